@@ -11,7 +11,7 @@ export interface NodeOutput {
   readonly id: string;
   readonly role: 'voter' | 'learner';
   readonly region: string;
-  readonly zone: string;
+  readonly zone: Output<string> | string;
   readonly instance: string;
   readonly internalIp: Output<string> | null;
   readonly externalIp: Output<string>;

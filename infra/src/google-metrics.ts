@@ -1,6 +1,7 @@
 import { readOtlpSettings } from '../../node/src/settings/outputs.ts';
 import type { StackConfig } from './config/schema.ts';
 import { type GivenSettings, isFileSetting } from './plan/node-settings.ts';
+import { TuttiError } from '../../node/src/lib/errors.ts';
 
 export interface MetricsNeeds {
   readonly apis: readonly string[];
@@ -29,4 +30,18 @@ export function metricsNeeds(config: StackConfig, secretValues: GivenSettings['s
     roles: ['roles/serviceusage.serviceUsageConsumer'],
     given: { settings: { ...settings, OTEL_RESOURCE_ATTRIBUTES: attributes }, secretSettings },
   };
+}
+
+/** Returns the `apis` of `metricsNeeds` for settings that have not been checked. Secret ones come from `environment`. */
+export function metricsApis(config: StackConfig, environment: NodeJS.ProcessEnv): readonly string[] {
+  try {
+    return metricsNeeds(
+      config,
+      Object.fromEntries(config.secretSettings.map((name) => [name, environment[name] ?? ''])),
+    ).apis;
+  } catch (thrown) {
+    // The check of the settings reports these.
+    if (TuttiError.from(thrown).code === 'SETTINGS_INVALID') return [];
+    throw thrown;
+  }
 }

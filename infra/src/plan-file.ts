@@ -87,13 +87,18 @@ function valueProblem(name: string): string {
   return `the nodes have no value for \${${name}}; create the stack with ${remedy}`;
 }
 
+type Profiled = { readonly profile?: string | undefined };
+
+export const profileOf = ({ profile }: Profiled): PlanOverrides => (profile === undefined ? {} : { profile });
+
 /** Loads a stack's plan, if it has one. A path is relative to the current folder. Rejects with StackConfigError. */
 export async function loadStackPlan(
-  config: PlanValueSources & { readonly plan?: string | null | undefined; readonly regions: readonly string[] },
+  config: PlanValueSources &
+    Profiled & { readonly plan?: string | null | undefined; readonly regions: readonly string[] },
 ): Promise<DeployedPlan | null> {
   if (typeof config.plan !== 'string') return null;
   try {
-    return await loadCloudPlan(config.plan, provisionsOf(config), config.regions);
+    return await loadCloudPlan(config.plan, provisionsOf(config), config.regions, profileOf(config));
   } catch (thrown) {
     const { code, message } = TuttiError.from(thrown);
     throw code === 'PLAN_INVALID' ? new StackConfigError([`tutti:plan: ${message}`]) : thrown;

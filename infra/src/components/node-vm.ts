@@ -8,6 +8,8 @@ import { diskType } from '../plan/disks.ts';
 
 export interface NodeVmArgs {
   readonly node: PlannedNode;
+  /** Whether the node goes to its planned zone even if that replaces its disk. */
+  readonly isZoneForced: boolean;
   readonly machineType: string;
   readonly dataDiskGib: number;
   readonly maxRunSecs: number;
@@ -32,6 +34,7 @@ export interface NodeVmArgs {
  */
 export class NodeVm extends ComponentResource {
   readonly selfLink: Output<string>;
+  readonly zone: Output<string>;
 
   constructor(name: string, args: NodeVmArgs, options?: ComponentResourceOptions) {
     super('tutti:infra:NodeVm', name, {}, options);
@@ -40,13 +43,15 @@ export class NodeVm extends ComponentResource {
     const disk = new Disk(
       `${name}-data`,
       { name: `${node.name}-data`, zone, labels, size: args.dataDiskGib, type: diskType },
-      { parent: this },
+      // The state of the stack keeps the zone, so that a change of the zones never replaces the disk with its log.
+      { parent: this, deleteBeforeReplace: true, ignoreChanges: args.isZoneForced ? [] : ['zone'] },
     );
+    this.zone = disk.zone;
     const machine = new Instance(
       name,
       {
         name: node.name,
-        zone,
+        zone: this.zone,
         labels,
         machineType: args.machineType,
         bootDisk: {
@@ -68,6 +73,7 @@ export class NodeVm extends ComponentResource {
       { parent: this, deleteBeforeReplace: true },
     );
     this.selfLink = machine.selfLink;
+    // This output outlasts the machine, and so tells that the disk has been used (../cloud/engine/automation.ts).
     this.registerOutputs({ selfLink: this.selfLink });
   }
 }

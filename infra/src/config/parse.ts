@@ -2,6 +2,8 @@ import { votingRegionsOf } from '../plan/cluster-plan.ts';
 import { settingProblems } from '../plan/node-settings.ts';
 import { registryOf } from '../plan/registry.ts';
 import { type StackConfig, stackSchema } from './schema.ts';
+import { subnetOf } from '../plan/addresses.ts';
+import { codeOf, regionOfZone } from '../plan/regions.ts';
 
 /** Lists every problem in the configuration of a stack, each with its key and the remedy. */
 export class StackConfigError extends Error {
@@ -49,6 +51,8 @@ export function parseStackConfig({ project, stack, values }: RawConfig): StackCo
   const problems = [
     ...misplaced,
     ...sizeProblems(parsed.data),
+    ...placeProblems(parsed.data),
+    ...profileProblems(parsed.data),
     ...memoryProblems(parsed.data),
     ...settingProblems(parsed.data),
   ];
@@ -106,6 +110,33 @@ function sizeProblems(config: StackConfig): readonly string[] {
   return problems;
 }
 
+function placeProblems({ regions, zones = [], nodeZones = {}, runtime }: StackConfig): readonly string[] {
+  if (runtime.kind === 'cloudrun' && zones.length > 0)
+    return ['tutti:zones: Cloud Run chooses the zones itself; remove them'];
+  const clashes = regions.flatMap((one) =>
+    regions
+      .filter((other) => one < other && (subnetOf(one) === subnetOf(other) || codeOf(one) === codeOf(other)))
+      .map(
+        (other) =>
+          `tutti:regions: ${one} and ${other} would share addresses or accounts; check their spelling, or remove one`,
+      ),
+  );
+  return [
+    ...clashes,
+    ...zones
+      .filter((zone) => !regions.includes(regionOfZone(zone)))
+      .map((zone) => `tutti:zones: ${zone} is in none of the regions; add ${regionOfZone(zone)}, or remove the zone`),
+    ...Object.entries(nodeZones)
+      .filter(([id, zone]) => !id.startsWith(`${regionOfZone(zone)}-`))
+      .map(([id, zone]) => `tutti:nodeZones.${id}: ${zone} is not in the region of this node; choose a zone there`),
+  ];
+}
+
+const profileProblems = ({ plan, profile }: StackConfig): readonly string[] =>
+  profile !== undefined && plan === undefined
+    ? ['tutti:profile: applies only to tutti:plan; set that too, or pass --profile to tutti cloud upload']
+    : [];
+
 function memoryProblems({ runtime }: StackConfig): readonly string[] {
   if (runtime.kind !== 'cloudrun') return [];
   const [least, most] = memoryRanges[runtime.cpu];
@@ -115,7 +146,7 @@ function memoryProblems({ runtime }: StackConfig): readonly string[] {
 
 const count = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? '' : 's'}`;
 
-const texts: ReadonlySet<string> = new Set(['plan', 'keys', 'bucketLocation']);
+const texts: ReadonlySet<string> = new Set(['plan', 'profile', 'keys', 'bucketLocation']);
 
 /**
  * Parses a value as JSON, which Pulumi uses for lists, maps, numbers and booleans. Other text stays as it is, for the

@@ -1,19 +1,19 @@
 import { z } from 'zod';
 import { diskType, supportsNodeDisks } from '../plan/disks.ts';
 import { machineTypes } from '../plan/prices.ts';
-import { regions } from '../plan/regions.ts';
+import { isRegionName } from '../plan/regions.ts';
 
-const names = new Set(regions.map(({ name }) => name));
 const wholeNumber = (min: number, max: number): z.ZodNumber => {
   const error = `must be a whole number from ${min} to ${max}`;
   return z.number({ error }).int({ error }).min(min, { error }).max(max, { error });
 };
 
-const region = z
-  .string({ error: 'must be the name of a region, such as europe-west1' })
-  .refine((name) => names.has(name), {
-    error: ({ input }) => `unknown region "${String(input)}"; to list all: \`gcloud compute regions list\``,
-  });
+const region = z.string({ error: 'must be the name of a region, such as europe-west1' }).refine(isRegionName, {
+  error: ({ input }) => `unknown region "${String(input)}"; to list all: \`gcloud compute regions list\``,
+});
+
+const notZone = 'must be the name of a zone, such as europe-west1-b';
+const zone = z.string({ error: notZone }).regex(/^[a-z]+-[a-z]+\d+-[a-z]$/, notZone);
 
 /** The nodes stop after this time, so that a forgotten test does not cost money for weeks. */
 const timeLimit = {
@@ -94,6 +94,7 @@ export const stackSchema = z.strictObject({
     .max(20, 'must name at most 20 regions'),
   /** The plan that starts once the cluster has formed. Without one, the nodes wait for an upload. */
   plan: z.string().min(1, 'must be the path of a plan file, relative to the folder infra').optional(),
+  profile: z.string().min(1, "must be the name of one of the plan's profiles").optional(),
   nodesPerRegion: wholeNumber(1, 7).default(1),
   loadNodesPerRegion: wholeNumber(0, 50).default(0),
   /**
@@ -101,6 +102,10 @@ export const stackSchema = z.strictObject({
    * generate load.
    */
   votingRegions: wholeNumber(1, 7).optional(),
+  /** The zones for new nodes, in the order of preference. A region without a zone in this list may use all of its zones. */
+  zones: z.array(zone, { error: 'must be a list of zones' }).optional(),
+  /** By node id, the zone that replaces one that had no machine for the node. */
+  nodeZones: z.record(z.string(), zone, { error: 'must map ids of nodes to zones' }).optional(),
   runtime: z.discriminatedUnion('kind', [gce, cloudRun], { error: kinds('gce', 'cloudrun') }).prefault({ kind: 'gce' }),
   /** Maps the NAME of each ${secret.NAME} to the file with its value, so that the configuration holds no secret. */
   secrets: z
@@ -130,7 +135,7 @@ export const stackSchema = z.strictObject({
   /** The location of the buckets. It does not follow `regions`, since regions may change and a bucket cannot move. */
   bucketLocation: z
     .string()
-    .refine((name) => ['US', 'EU', 'ASIA'].includes(name) || names.has(name), 'must be US, EU, ASIA or a region')
+    .refine((name) => ['US', 'EU', 'ASIA'].includes(name) || isRegionName(name), 'must be US, EU, ASIA or a region')
     .default('US'),
   /** Whether `pulumi destroy` keeps the results bucket. */
   keepResults: z.boolean({ error: 'must be true or false' }).default(true),

@@ -1,4 +1,5 @@
-import { regionOf } from './regions.ts';
+import { createHash } from 'node:crypto';
+import { numberedRegions, regions } from './regions.ts';
 
 /** The range of all subnets. */
 export const clusterRange = '10.64.0.0/10';
@@ -10,15 +11,12 @@ export const iapRange = '35.235.240.0/20';
  */
 const firstHost = 9;
 
-/** The number of regions for which 10.64.0.0/10 has room. */
-export const maxRegions = 64;
-
 /**
- * Returns the subnet of a region, a /20. It depends only on the region, so it never overlaps another subnet and never
- * moves when the list of regions changes.
+ * Returns the subnet of a region, a /20. It depends only on the region, so it never moves when the list of regions
+ * changes.
  */
 export function subnetOf(region: string): string {
-  return `10.${64 + rangeIndexOf(region)}.0.0/20`;
+  return `${networkOf(region)}.0/20`;
 }
 
 /**
@@ -26,16 +24,21 @@ export function subnetOf(region: string): string {
  * row, since each relay takes 16 addresses, and Google holds them for up to two hours.
  */
 export function relaySubnetOf(region: string): string {
-  return `10.${64 + rangeIndexOf(region)}.16.0/22`;
+  return `${networkOf(region, 16)}.0/22`;
 }
 
 /** Returns the internal address of a node. `ordinal` counts the nodes of a region from 1. */
 export function addressOf(region: string, ordinal: number): string {
-  return `10.${64 + rangeIndexOf(region)}.0.${firstHost + ordinal}`;
+  return `${networkOf(region)}.${firstHost + ordinal}`;
 }
 
-function rangeIndexOf(region: string): number {
-  const { slot } = regionOf(region);
-  if (slot >= maxRegions) throw new Error(`no address range is left for ${region}`);
-  return slot;
+/**
+ * Returns the first three bytes of an address in the /19 of a region. A numbered region has the first /19 of its own /16.
+ * The name of any other region selects one of the remaining 448.
+ */
+function networkOf(region: string, offset = 0): string {
+  const number = regions.slice(0, numberedRegions).findIndex(({ name }) => name === region);
+  if (number >= 0) return `10.${64 + number}.${offset}`;
+  const [second, third] = createHash('sha256').update(region).digest();
+  return `10.${64 + (second! % 64)}.${32 * (1 + (third! % 7)) + offset}`;
 }

@@ -1,5 +1,5 @@
 import { addressOf, subnetOf } from './addresses.ts';
-import { codeOf, regionOf } from './regions.ts';
+import { codeOf, zonesOf } from './regions.ts';
 import { estimateTimings, type Timings } from './timings.ts';
 
 /** The port on which nodes accept connections from each other. */
@@ -19,6 +19,8 @@ export interface ClusterPlanInput {
   /** Additional nodes in each region that generate load but have no vote. */
   readonly loadNodesPerRegion: number;
   readonly votingRegions?: number | undefined;
+  readonly zones?: readonly string[] | undefined;
+  readonly nodeZones?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface PlannedRegion {
@@ -35,6 +37,7 @@ export interface PlannedNode {
   /** The part of the service account before the @; Google allows 30 characters. */
   readonly accountId: string;
   readonly region: string;
+  /** Where the node goes if it is new. An existing node stays with its disk (../components/node-vm.ts). */
   readonly zone: string;
   /** `CLUSTER_ROLE`. */
   readonly role: 'voter' | 'learner';
@@ -80,14 +83,20 @@ export function planCluster(wanted: ClusterPlanInput): ClusterPlan {
   const timings = estimateTimings(voting.flatMap((region) => times(wanted.nodesPerRegion, () => region)));
   const isOneRegion = voting.length === 1;
   const priorityIn = (region: string): number => (!isOneRegion && timings.central.includes(region) ? 1 : 0);
+  const zoneOf = (id: string, region: string, ordinal: number): string => {
+    const zones = zonesOf(region, wanted.zones);
+    return wanted.nodeZones?.[id] ?? zones[(ordinal - 1) % zones.length]!;
+  };
   const nodes = wanted.regions.flatMap((region) => [
     ...times(votersIn(region), (ordinal) => ({
       ...locateVoter(prefix, region, ordinal),
+      zone: zoneOf(`${region}-${ordinal}`, region, ordinal),
       electionPriority: priorityIn(region),
       labels: { ...labels, node: `${region}-${ordinal}` },
     })),
     ...times(wanted.nodesPerRegion + wanted.loadNodesPerRegion - votersIn(region), (ordinal) => ({
       ...locateLearner(prefix, region, ordinal),
+      zone: zoneOf(`${region}-load-${ordinal}`, region, ordinal),
       electionPriority: 0,
       labels: { ...labels, node: `${region}-load-${ordinal}` },
     })),
@@ -114,12 +123,12 @@ function clusterNodesOf(nodes: readonly Pick<PlannedNode, 'id' | 'internalIp' | 
     .join(',');
 }
 
-type NodeLocation = Omit<PlannedNode, 'electionPriority' | 'labels'>;
+type NodeLocation = Omit<PlannedNode, 'zone' | 'electionPriority' | 'labels'>;
 
 function locateVoter(prefix: string, region: string, ordinal: number): NodeLocation {
   const accountId = `${prefix}-${codeOf(region)}-${ordinal}`;
   return {
-    ...locateNode(prefix, region, `${ordinal}`, ordinal),
+    ...locateNode(prefix, region, `${ordinal}`),
     accountId,
     role: 'voter',
     internalIp: addressOf(region, ordinal),
@@ -131,22 +140,11 @@ function locateLearner(prefix: string, region: string, ordinal: number): NodeLoc
   // letters cannot collide with it.
   const accountId = `${prefix}-${codeOf(region)}${lettersOf(ordinal)}`;
   const internalIp = addressOf(region, firstLearner + ordinal);
-  return { ...locateNode(prefix, region, `load-${ordinal}`, ordinal), accountId, role: 'learner', internalIp };
+  return { ...locateNode(prefix, region, `load-${ordinal}`), accountId, role: 'learner', internalIp };
 }
 
-function locateNode(
-  prefix: string,
-  region: string,
-  suffix: string,
-  ordinal: number,
-): Pick<PlannedNode, 'id' | 'name' | 'region' | 'zone'> {
-  const { zones } = regionOf(region);
-  return {
-    id: `${region}-${suffix}`,
-    name: `${prefix}-${region}-${suffix}`,
-    region,
-    zone: `${region}-${zones[(ordinal - 1) % zones.length]!}`,
-  };
+function locateNode(prefix: string, region: string, suffix: string): Pick<PlannedNode, 'id' | 'name' | 'region'> {
+  return { id: `${region}-${suffix}`, name: `${prefix}-${region}-${suffix}`, region };
 }
 
 /** Maps 1 to "aa", 2 to "ab" and 27 to "ba". */

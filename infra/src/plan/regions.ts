@@ -8,8 +8,8 @@ export interface Region {
 
 /**
  * The regions of Compute Engine (cloud.google.com/compute/docs/regions-zones), each at the city that Google names. The
- * addresses of nodes depend on the position in this list (./addresses.ts), so append new regions, and never sort or
- * remove any.
+ * addresses of nodes depend on the position of the first `numberedRegions` (./addresses.ts), so append new regions, and
+ * never sort or remove any.
  */
 const table: readonly (readonly [name: string, latitude: number, longitude: number, zones?: string])[] = [
   ['africa-south1', -26.2, 28],
@@ -54,7 +54,11 @@ const table: readonly (readonly [name: string, latitude: number, longitude: numb
   ['us-west2', 34.1, -118.2],
   ['us-west3', 40.8, -111.9],
   ['us-west4', 36.2, -115.1],
+  ['asia-southeast3', 13.8, 100.5],
 ];
+
+/** Later regions get their addresses from their names, so that adding one to the list moves no node. */
+export const numberedRegions = 42;
 
 export const regions: readonly Region[] = table.map(([name, latitude, longitude, zones = 'abc']) => ({
   name,
@@ -63,12 +67,30 @@ export const regions: readonly Region[] = table.map(([name, latitude, longitude,
   zones,
 }));
 
-/** Returns a region and its position in the list. Throws for unknown regions, which the schema rejects earlier. */
-export function regionOf(name: string): Region & { readonly slot: number } {
-  const slot = regions.findIndex((region) => region.name === name);
-  const region = regions[slot];
-  if (region === undefined) throw new Error(`unknown region "${name}" (infra/src/plan/regions.ts)`);
-  return { ...region, slot };
+/** Accepts regions that are newer than the list, but not the short names of other clouds, such as "eu-west1". */
+export const isRegionName = (name: string): boolean =>
+  /^(us|me|[a-z]{3,12})-(central|east|west|(north|south)(east|west)?)[1-9]\d?$/.test(name);
+
+export const isListed = (name: string): boolean => regions.some((region) => region.name === name);
+
+/** Returns a region. One that is not listed is assumed to have three zones, and to lie where its name suggests. */
+export function regionOf(name: string): Region {
+  const alike = [name.replace(/\d+$/, ''), name.replace(/-.*/, '-')].flatMap((start) =>
+    regions.filter((region) => region.name.startsWith(start)),
+  );
+  return alike.find((region) => region.name === name) ?? { latitude: 0, longitude: 0, ...alike[0], name, zones: 'abc' };
+}
+
+export const regionOfZone = (zone: string): string => zone.replace(/-[a-z]$/, '');
+
+/** Returns the zones that new nodes of a region may use: those among `chosen`, or else all. */
+export function zonesOf(region: string, chosen: readonly string[] = []): readonly string[] {
+  const own = chosen.filter((zone) => regionOfZone(zone) === region);
+  return own.length > 0
+    ? own
+    : regionOf(region)
+        .zones.split('')
+        .map((letter) => `${region}-${letter}`);
 }
 
 /** Returns the region of the jobs that stop worker pools, since Cloud Scheduler is not offered in every region. */

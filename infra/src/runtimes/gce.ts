@@ -32,6 +32,7 @@ export function runOnMachines(foundation: Foundation, runtime: GceRuntime): Runn
       node.name,
       {
         node,
+        isZoneForced: foundation.config.nodeZones?.[node.id] !== undefined,
         machineType: runtime.machineType,
         dataDiskGib: runtime.dataDiskGib,
         maxRunSecs: maxRunSecs(runtime),
@@ -53,7 +54,8 @@ export function runOnMachines(foundation: Foundation, runtime: GceRuntime): Runn
   const plan = foundation.uploadPlan([]);
   new Founding(`${prefix}-founding`, { bucket: foundation.configBucket, founders, needed: [...machines, ...plan] });
   return {
-    placeOf: ({ id, zone, name }) => {
+    placeOf: ({ id, name }) => {
+      const { zone } = machines[nodes.findIndex((node) => node.id === id)]!;
       const { internal, external } = addresses.get(id)!;
       return { zone, instance: name, internalIp: internal, externalIp: external };
     },

@@ -2,7 +2,7 @@ import { owner } from '../../support/cloud/iam/principal.ts';
 import { AccountQuota } from './account-quota.ts';
 import { type Action, needsOfResource } from './permissions.ts';
 import type { ResourceKind } from './resource-kind.ts';
-import { unknownMarker, type Value, type Values } from './values.ts';
+import { textOf, unknownMarker, type Value, type Values } from './values.ts';
 
 /** An existing resource. */
 export interface Resource {
@@ -34,6 +34,8 @@ export class FakeProject {
   allowedLocations: readonly string[] | null = null;
   /** The ids of the subnets in which Cloud Run still holds addresses. Clear it to let the hours pass. */
   readonly held = new Set<string>();
+  /** The zones that have disks, but no machines. */
+  readonly exhaustedZones = new Set<string>();
   readonly #accountQuota = new AccountQuota();
   readonly #kinds: Readonly<Record<string, ResourceKind>>;
   readonly #effects: ResourceHooks;
@@ -73,6 +75,10 @@ export class FakeProject {
       );
     if (type === 'gcp:serviceaccount/account:Account' && !(await this.#accountQuota.take()))
       throw new ProviderError(`Error 429: ${id}: Service accounts created per minute per project, rateLimitExceeded`);
+    if (type === 'gcp:compute/instance:Instance' && this.exhaustedZones.has(textOf(inputs, 'zone')))
+      throw new ProviderError(
+        `Error waiting for instance to create: The zone 'projects/${project}/zones/${textOf(inputs, 'zone')}' does not have enough resources available to fulfill the request.`,
+      );
     const present = this.get(type, id);
     if (present !== null && kind.outlivesDelete?.(present.inputs) === true) return this.change(type, id, inputs);
     if (present !== null) throw new ProviderError(`Error 409: ${id} already exists, alreadyExists`);

@@ -176,6 +176,7 @@ export class CloudRun implements ResourceHooks {
     const [subnet] = idsAt(of, 'template.vpcAccess.networkInterfaces.subnetwork');
     const range = textOf(resources().find((one) => one.id === subnet)!.inputs, 'ipCidrRange');
     const address = range.replace(/0\/\d+$/, String(15 + serial));
+    const region = textOf(of.inputs, 'location');
     const home = join(directory, 'instances', id);
     const root = join(home, 'root');
     mkdirSync(root, { recursive: true });
@@ -189,7 +190,7 @@ export class CloudRun implements ResourceHooks {
     const options = { home, node, core, checkout, hosts, authority, container, disks: [], images: {} };
     const machine = new Machine({ ...options, hostName: 'instance', directory: root }, ({ pid }) => {
       // No rule of a firewall can name the account of such an instance.
-      const wire = { pid, address, account: '', external: this.#natAddressOf(of, subnet!, serial) };
+      const wire = { pid, region, address, account: '', external: this.#natAddressOf(of, subnet!, serial) };
       instance.connected = delay(connectsAfterMs).then(() => vpc.connect(id, wire));
       return Promise.resolve();
     });

@@ -11,6 +11,7 @@ import type { Identity } from './google/metadata-server.ts';
 import type { FirewallRule } from './network/packet-filter.ts';
 import { run } from './run-command.ts';
 import type { Vpc } from './network/vpc.ts';
+import { regionOfZone } from '../../../infra/src/plan/regions.ts';
 
 const gib = 1024 ** 3;
 const lastLines = 15;
@@ -200,7 +201,7 @@ export class Machines implements ResourceHooks {
       async ({ pid }) => {
         await vpc.disconnect(name);
         const account = textsAt(inputs, 'serviceAccount.email')[0]!;
-        await vpc.connect(name, { pid, address, account, external });
+        await vpc.connect(name, { pid, address, account, external, region: regionOfZone(textOf(inputs, 'zone')) });
       },
     );
     this.#running.set(name, { machine, address, inputs });

@@ -12,7 +12,8 @@ import { type Started, UserMachine } from './user-machine.ts';
 
 /** Much longer than any step should take, since the rehearsal must also pass on a busy machine. */
 const timeoutMs = 300_000;
-const regions = ['us-central1', 'europe-west1', 'asia-northeast1'];
+/** The last one stands for a region that is newer than tutti's list. */
+const regions = ['us-central1', 'europe-west1', 'asia-southeast9'];
 const secret = 'a-secret-for-the-rehearsal';
 const path = `/ada/${secret}/from-the-environment`;
 
@@ -27,15 +28,21 @@ interface Rehearsal {
 
 const plan = `version: '1.0'
 config: { baseUrl: '${secureTargetUrl}', duration: 10m }
-load: { model: rps, target: 6 }
+variables: { rate: 600, users: 100 }
+profiles: { small: { rate: 6, users: 1 } }
+load: { model: rps, target: '\${rate}' }
 scenarios:
   - name: visit
     dataFile: { path: data/users.csv, strategy: cycle }
     steps:
       - request: { method: GET, path: '/\${user}/\${secret.KEY}/\${env.PLACE}' }
+  - name: stay
+    load: { model: concurrent, users: '\${users}' }
+    steps:
+      - { request: { method: GET, path: '/ada/\${secret.KEY}/\${env.PLACE}' }, thinkTime: 1s }
 `;
 const run = ['run', 'plan.yaml', '--project', project, '--regions', regions.join(), '--yes', '--out', 'result.json'];
-const values = ['--secret', 'KEY=key.txt', '--env', 'PLACE'];
+const values = ['--profile', 'small', '--secret', 'KEY=key.txt', '--env', 'PLACE'];
 const collectorKey = `${secret}-of-the-collector`;
 const environment = { PLACE: 'from-the-environment', OTEL_EXPORTER_OTLP_HEADERS: `x-key=${collectorKey}` };
 const settings = [
@@ -108,6 +115,7 @@ async function onCloudRun(rehearsal: Rehearsal): Promise<void> {
   running.signal('SIGINT');
   const { run: ended, books } = await reportOf(rehearsal, running);
   assert.equal(ended.ended, 'stopped');
+  assert.doesNotMatch(running.output.stderr, /cannot tell whether the last metrics/);
   await assertDeleted(rehearsal, ['Network', 'Subnetwork']);
   assert.match(running.output.stderr, /Cloud Run holds the network/);
   say(
@@ -145,13 +153,15 @@ async function onComputeEngine(rehearsal: Rehearsal): Promise<void> {
   );
   say('kill -9: the machines stay, with a limit of 21 minutes');
 
-  const running = cloud(...args);
+  world.sandbox.project.exhaustedZones.add('us-central1-f');
+  const running = cloud(...args, '--zones', 'us-central1-f,us-central1-c');
   const { run: ended, books } = await reportOf(rehearsal, running);
   assert.match(running.output.stderr, /an earlier run has left stack/);
+  assert.match(running.output.stderr, /us-central1-f has no machine for it; trying us-central1-c/);
   assert.equal(ended.ended, 'completed');
   const seen = await world.seenByPath();
   assert.deepEqual(Object.keys(seen), [path]);
-  assert.ok(seen[path]! >= books.answered && seen[path]! <= books.planned!, JSON.stringify({ seen, books }));
+  assert.ok(seen[path]! >= books.answered && seen[path]! <= books.fired + books.lost, JSON.stringify({ seen, books }));
   await assertDeleted(rehearsal);
   say(
     `tutti cloud run: deleted what was left; the report has ${books.answered} answers, and the target ${seen[path]!} requests`,
@@ -164,6 +174,7 @@ async function untilLoadFromAll(rehearsal: Rehearsal, command: Started): Promise
   await until(rehearsal, command, 'load from all regions', isFromAll);
   assert.deepEqual(Object.keys(await world.seenByPath()), [path]);
   say('target: HTTPS requests with the data file, the secret and the variable arrive from all regions');
+  say(await world.vpc.checkDistance(regions[1]!, regions[2]!));
 }
 
 /** Waits for the command to end, and returns the report that it has written. */
@@ -172,6 +183,11 @@ async function reportOf({ user }: Rehearsal, command: Started): Promise<RunRepor
   const report = JSON.parse(readFileSync(join(user.home, 'result.json'), 'utf8')) as RunReport;
   assert.equal(code, exitCodeOf(report));
   assert.ok(report.books.balanced, `the iterations do not add up: ${JSON.stringify(report.books)}`);
+  assert.equal(report.run.profile, 'small');
+  assert.deepEqual(
+    report.loads?.map(({ ratePerSecond, users }) => ratePerSecond ?? users),
+    [6, 1],
+  );
   return report;
 }
 

@@ -107,6 +107,7 @@ async function runFirstPlan(rehearsal: Rehearsal): Promise<void> {
   const formed = await nodes.formed(regions.length, formingTimeoutMs);
   say(`cluster: formed; the leader is ${formed.health.node_id}, on ${formed.machine}`);
   await checkResult(rehearsal, 'first');
+  say(await world.vpc.checkDistance(regions[1]!, regions[2]!));
   await checkFirewall(world, say);
   const seen = Object.keys(await world.seenByTarget());
   assert.ok(seen.length > 0 && seen.every((address) => address.startsWith('203.0.113.')), `load from ${seen.join()}`);

@@ -8,6 +8,7 @@ import { findFakeGcs } from '../../support/gcs/find.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
 import { Unavailable } from '../../support/unavailable.ts';
 import { run } from './run-command.ts';
+import { findWan } from '../../support/distance/network.ts';
 
 /** Tries everything that the rehearsal needs from the kernel, so that an unsuitable machine is reported at once. */
 const preflight = `set -e
@@ -52,6 +53,8 @@ export async function rehearseIsolated(options: Options): Promise<void> {
       programs.languageHost,
       '--fake-gcs',
       await findFakeGcs(),
+      '--wan',
+      await findWan(),
       '--scenario',
       scenario,
       '--tutti',

@@ -29,6 +29,7 @@ export interface Setup {
   readonly user: Principal;
   readonly pulumi: PulumiPrograms;
   readonly fakeGcs: string;
+  readonly wan: string;
 }
 
 /** Simulates the parts of Google Cloud that a stack needs, and the internet. Use it only in new namespaces. */
@@ -37,6 +38,7 @@ export class SimulatedCloud {
   readonly machines: Machines;
   readonly cloudRun: CloudRun;
   readonly store: BucketStore;
+  readonly vpc: Vpc;
   readonly #closing: readonly (() => Promise<void>)[];
 
   private constructor(
@@ -44,16 +46,18 @@ export class SimulatedCloud {
     machines: Machines,
     cloudRun: CloudRun,
     store: BucketStore,
+    vpc: Vpc,
     closing: readonly (() => Promise<void>)[],
   ) {
     this.sandbox = sandbox;
     this.machines = machines;
     this.cloudRun = cloudRun;
     this.store = store;
+    this.vpc = vpc;
     this.#closing = closing;
   }
 
-  static async open({ pulumi, fakeGcs, user }: Setup): Promise<SimulatedCloud> {
+  static async open({ pulumi, fakeGcs, wan, user }: Setup): Promise<SimulatedCloud> {
     await compileOnce(checkout);
     // The machines need the directory of the sandbox, which in turn needs these hooks.
     const hooks: Required<ResourceHooks>[] = [];
@@ -68,7 +72,7 @@ export class SimulatedCloud {
     sandbox.project.user = user;
     await makeCertificates(sandbox.directory);
     const internet = await startTarget(sandbox.directory);
-    const vpc = await Vpc.open({ pid: internet.pid! });
+    const vpc = await Vpc.open({ pid: internet.pid! }, wan);
     const storage = await FakeGcsServer.start(fakeGcs);
     const store = new BucketStore(storage.endpoint);
     const authority = readFileSync(join(sandbox.directory, 'ca.pem'), 'utf8');
@@ -94,12 +98,13 @@ export class SimulatedCloud {
     hooks.push(machines, cloudRun);
     await metadata.listen(metadataAddress);
     await apis.listen(googleApis);
-    return new SimulatedCloud(sandbox, machines, cloudRun, store, [
+    return new SimulatedCloud(sandbox, machines, cloudRun, store, vpc, [
       () => machines.powerOffAll(),
       () => cloudRun.powerOffAll(),
       () => apis.close(),
       () => metadata.close(),
       () => storage.stop(),
+      () => vpc.close(),
       () => endTarget(internet),
       () => Promise.resolve(sandbox.close()),
     ]);

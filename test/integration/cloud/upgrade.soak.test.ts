@@ -37,8 +37,9 @@ function useRelease({ directory, workspace }: PulumiSandbox, release: Release): 
 it.for([
   { release: 'second', replication: Array<string>(4).fill('auto') },
   { release: 'third', replication: Array<string>(5).fill('userManaged') },
+  { release: 'fourth', replication: Array<string>(5).fill('userManaged') },
 ] as const)(
-  '`pulumi up` on a stack of the $release release deletes only its bundle, and that last',
+  '`pulumi up` on a stack of the $release release deletes only its bundle, and that last, whatever zones are chosen',
   { timeout },
   async ({ release, replication }, context) => {
     const events: string[] = [];
@@ -56,6 +57,7 @@ it.for([
     expect(secrets.flatMap(({ inputs }) => Object.keys(inputs.replication as object))).toEqual(replication);
 
     useCurrent();
+    await stack.configure({ 'tutti:zones[0]': 'us-central1-f' });
     events.length = 0;
     const steps = await stack.up();
     expect(steps.filter(({ op }) => op.includes('replace'))).toEqual([]);

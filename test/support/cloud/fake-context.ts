@@ -58,6 +58,7 @@ export function fakeContext(parts: Parts = {}): FakeContext {
       configure: (path, value) => Promise.resolve(void done.push(`configure ${path}=${value}`)),
       outputs: () => Promise.resolve(stackOutputs),
       retainedBucket: () => Promise.resolve('my-results'),
+      disks: () => Promise.resolve([]),
       preview: () => Promise.resolve({ create: 2, same: 40 }),
       up: () => Promise.resolve((done.push('up'), {})),
       previewDestroy: () => Promise.resolve({ delete: 42 }),

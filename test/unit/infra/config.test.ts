@@ -49,7 +49,7 @@ describe('the configuration of a stack', () => {
   });
 
   it.each<[string, Record<string, string>, string]>([
-    ['an unknown key', { region: '["us-east1"]' }, 'tutti:region: unknown key (known: regions, plan, nodesPerRegion'],
+    ['an unknown key', { region: '["us-east1"]' }, 'tutti:region: unknown key (known: regions, plan, profile'],
     [
       'an unknown key of a runtime',
       { runtime: '{"kind":"gce","disk":1}' },
@@ -66,6 +66,11 @@ describe('the configuration of a stack', () => {
       'tutti:regions: lists us-east1 more than once',
     ],
     ['regions that are not a list', { regions: 'us-east1' }, 'tutti:regions: is required, as a list'],
+    ['a zone outside the regions', { zones: '["us-west1-a"]' }, 'us-west1-a is in none of the regions'],
+    ['a region as a zone', { zones: '["us-east1"]' }, 'tutti:zones[0]: must be the name of a zone'],
+    ['zones on Cloud Run', { zones: '["us-east1-b"]', runtime: '{"kind":"cloudrun"}' }, 'chooses the zones itself'],
+    ['a node in another region', { nodeZones: '{"us-east1-1":"europe-west1-b"}' }, 'not in the region of this node'],
+    ['regions with one code', { regions: '["us-east1","europ-west1","europe-west1"]' }, 'would share'],
     ['no region', { regions: '[]' }, 'tutti:regions: must name at least one region'],
     ['too few nodes', { regions: '["us-east1","us-west1"]' }, '`pulumi config set tutti:nodesPerRegion 2`'],
     [

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { clusterRange, maxRegions } from '../../../infra/src/plan/addresses.ts';
+import { clusterRange } from '../../../infra/src/plan/addresses.ts';
 import { planCluster, type ClusterPlan } from '../../../infra/src/plan/cluster-plan.ts';
 import { parseStackConfig } from '../../../infra/src/config/parse.ts';
 import { costOf } from '../../../infra/src/plan/cost.ts';
@@ -79,8 +79,7 @@ describe('planCluster', () => {
   });
 
   it('gives every region its own subnet, within the range that the machines admit', () => {
-    expect(regions.length).toBeLessThanOrEqual(maxRegions);
-    const subnets = plan(names, 1).regions;
+    const subnets = plan([...names, 'europe-west15', 'antarctica-south1'], 1).regions;
     const sorted = subnets.map(({ cidr }) => boundsOf(cidr)).sort(([a], [b]) => a - b);
     for (const [index, [first]] of sorted.entries()) expect(first).toBeGreaterThan(sorted[index - 1]?.[1] ?? 0);
     for (const { cidr } of subnets) expect(holds(clusterRange, cidr)).toBe(true);

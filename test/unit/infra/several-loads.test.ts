@@ -5,6 +5,8 @@ import { describeEgress, egressOf } from '../../../infra/src/plan/egress.ts';
 import type { Runtime } from '../../../infra/src/plan/runtime.ts';
 import { get, mix, rate, users } from '../load/plan/a-mix.ts';
 import { planOf } from '../load/plan/a-plan.ts';
+import { checkPlanFlags, definesStack, definitionOf } from '../../../infra/src/cloud/stacks/flags.ts';
+import { loadStackPlan } from '../../../infra/src/plan-file.ts';
 
 describe('the traffic of several loads', () => {
   const hooks = ['onStart', 'finally', 'onStop'].map((key) => `${key}: [{ name: ${key}, ${get} }]`).join();
@@ -53,4 +55,16 @@ it.each([
 it('warns of a load that outlasts the nodes, even if another load has no duration', () => {
   const plan = planOf(mix([rate(1, 'after: 1h, duration: 2h'), users(1, 'iterations: 1')], ''));
   expect(timeLimitWarnings(plan, { maxRunHours: 2 } as Runtime)).toEqual([expect.stringContaining('takes 3h')]);
+});
+
+it('the first plan of a stack gets its profile, in the text for the nodes and in the estimates', async () => {
+  const flags = { project: 'my-project', regions: 'us-east1', plan: 'examples/mix.yaml', profile: 'smoke' };
+  const { text, plan } = (await loadStackPlan(definitionOf(flags, 'dev').config))!;
+  expect(text).toMatch(/^"?profile"?: .?smoke/m);
+  expect(plan).toMatchObject({ profile: 'smoke', load: { ratePerSecond: 5 } });
+  await expect(loadStackPlan(definitionOf({ ...flags, profile: 'smog' }, 'dev').config)).rejects.toThrow('smog');
+  expect(() => checkPlanFlags({ profile: 'smoke' })).toThrow('needs --plan');
+  // `upload` and `run` pass the profile to their own plan.
+  expect(definesStack({ profile: 'smoke' })).toBe(false);
+  expect(definitionOf({ ...flags, plan: undefined }, 'dev').config.profile).toBeUndefined();
 });

@@ -5,17 +5,18 @@ import type { CloudCommand, CloudContext, CommandOptions } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';
 import { type Finding, missing, ok } from '../doctor/finding.ts';
 import { CloudFailure } from '../failure.ts';
-import { definesStack, definitionOf, planFlag, stackFlags } from '../stacks/flags.ts';
+import { checkPlanFlags, definesStack, definitionOf, planFlags, stackFlags } from '../stacks/flags.ts';
 
 /** Checks everything that `up` depends on, and shows for each problem the command that fixes it. Changes nothing. */
 export const doctor: CloudCommand = {
   usage: 'doctor',
   description:
     'Check what a stack needs: configuration, plan, login, project, billing, APIs, roles, quotas, organization policies.',
-  options: [...stackFlags, planFlag],
+  options: [...stackFlags, ...planFlags],
   examples: ['tutti cloud doctor --project my-project --regions europe-west1', 'tutti cloud doctor --stack dev --json'],
   notes: 'The exit code is 1 if something is missing, or if a quota of Compute Engine could not be checked.',
   async run(context, _args, options) {
+    checkPlanFlags(options);
     const { printer } = context;
     const { findings, areQuotasChecked } = await examine(context, options);
     printer.result({ findings }, () => findings.flatMap((finding) => findingLines(finding, printer.paint)));

@@ -12,12 +12,12 @@ import {
 } from '../command.ts';
 import { locationOf, deployedStack, machinesOf, outputsIfReadable } from '../deployed.ts';
 import { cloudRunFindings } from '../doctor/cloud-run-quotas.ts';
-import { findingLines } from '../doctor/examine.ts';
+import { findingLines, regionFindings } from '../doctor/examine.ts';
 import { describeChanges } from '../engine/events.ts';
 import { upWithRetries } from '../engine/retry.ts';
 import { CloudFailure } from '../failure.ts';
 import { grantLines } from '../run/invokers.ts';
-import { definesStack, definitionOf, planFlag, stackFlags } from '../stacks/flags.ts';
+import { checkPlanFlags, definesStack, definitionOf, planFlags, stackFlags } from '../stacks/flags.ts';
 import { isActive, storedReport } from '../tunnel/cluster-report.ts';
 import { waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
 
@@ -27,7 +27,7 @@ export const up: CloudCommand = {
   description: 'Create or update the stack, then wait until its nodes have formed a cluster.',
   options: [
     ...stackFlags,
-    planFlag,
+    ...planFlags,
     ['--yes', 'skip the preview and the question'],
     ['--no-wait', 'do not wait for the cluster'],
     ['--timeout <seconds>', 'how long to wait for the cluster', '900'],
@@ -40,6 +40,7 @@ export const up: CloudCommand = {
     'With --project, the flags replace the whole configuration of the stack; without it, the configuration stays.\n' +
     'An uploaded plan stays in place, unless the plan file of the stack has changed since the last up.',
   async run(context, _args, options) {
+    checkPlanFlags(options);
     const timeoutMs = numberOf(options, 'timeout', 1, 86_400) * 1000;
     const { engine, own } = context;
     const definition = own !== null && definesStack(options) ? definitionOf(options, own.name) : null;
@@ -54,7 +55,8 @@ export const up: CloudCommand = {
       );
     await engine.checkPlan(config);
     if (definition !== null) own?.save(definition, own.record?.state ?? 'empty');
-    const findings = (await cloudRunFindings(context, config)).filter(({ state }) => state !== 'ok');
+    const checked = await Promise.all([regionFindings(context, config), cloudRunFindings(context, config)]);
+    const findings = checked.flat().filter(({ state }) => state !== 'ok');
     const warnings = findings.flatMap((one) => findingLines(one, context.printer.paint));
     await bringUp(context, options, warnings);
     const outputs = await deployedStack(context);

@@ -11,8 +11,10 @@ import { type Finding, missing, ok, unknown } from './finding.ts';
 import { checkPolicies, constraintNames } from './policies.ts';
 import { checkQuotas, quotaNeedsOf } from './quotas.ts';
 import { checkRoles, deniedProject, permissionsToTest, rolesOf } from './rights.ts';
-import { unlessRefused } from '../google/requests.ts';
+import { isErrorResponse, unlessRefused } from '../google/requests.ts';
 import { apisOf, firstApis } from '../../plan/apis.ts';
+import { metricsApis } from '../../google-metrics.ts';
+import { isListed } from '../../plan/regions.ts';
 
 /** Checks both logins on this machine: gcloud's own, and the Application Default Credentials for everything else. */
 export async function localFindings({ facts, tunnels }: CloudContext): Promise<Record<'gcloud' | 'login', Finding>> {
@@ -44,11 +46,12 @@ export async function examineProject(context: CloudContext, config: StackConfig)
 
 async function examineUsableProject(context: CloudContext, config: StackConfig): Promise<Examined> {
   const { facts } = context;
-  const { project, runtime } = config;
+  const { project } = config;
   const roles = rolesOf(config);
-  const [state, enabled, granted, quotas, ofCloudRun, policies] = await Promise.all([
+  const [state, regions, enabled, granted, quotas, ofCloudRun, policies] = await Promise.all([
     projectFindings(context, config),
-    facts.enabledServices(project, neededApis(runtime.kind)),
+    regionFindings(context, config),
+    facts.enabledServices(project, neededApis(config)),
     facts.grantedPermissions(project, permissionsToTest(roles)),
     quotaFindings(context, config),
     cloudRunFindings(context, config),
@@ -56,6 +59,7 @@ async function examineUsableProject(context: CloudContext, config: StackConfig):
   ]);
   const findings = [
     ...state,
+    ...regions,
     checkApis(config, enabled),
     ...checkRoles(project, roles, granted),
     ...quotas,
@@ -68,11 +72,12 @@ async function examineUsableProject(context: CloudContext, config: StackConfig):
 const full = (names: readonly string[]): readonly string[] => names.map((name) => `${name}.googleapis.com`);
 
 /** All APIs that a stack needs, including the APIs that the user has to enable. */
-export const neededApis = (kind: StackConfig['runtime']['kind']): readonly string[] =>
-  full([...firstApis, ...apisOf(kind)]);
+export const neededApis = (config: StackConfig): readonly string[] =>
+  full([...firstApis, ...apisOf(config.runtime.kind), ...metricsApis(config, process.env)]);
 
-/** Reports the APIs that the user has to enable as missing. `up` enables the others itself. Pure. */
-export function checkApis({ project, runtime }: StackConfig, enabled: readonly string[] | null): Finding {
+/** Reports the APIs that the user has to enable as missing. `up` enables the others itself. */
+export function checkApis(config: StackConfig, enabled: readonly string[] | null): Finding {
+  const { project } = config;
   const enable = (names: readonly string[]): string => `gcloud services enable ${names.join(' ')} --project=${project}`;
   if (enabled === null) return unknown('APIs', 'cannot tell which are enabled', enable(full(firstApis)));
   const on = new Set(enabled);
@@ -83,8 +88,8 @@ export function checkApis({ project, runtime }: StackConfig, enabled: readonly s
       `enable ${first.join(', ')} first; tutti cloud up cannot enable the others without it`,
       enable(first),
     );
-  const later = full(apisOf(runtime.kind)).filter((name) => !on.has(name));
-  if (later.length === 0) return ok('APIs', `all ${neededApis(runtime.kind).length} are enabled`);
+  const later = neededApis(config).filter((name) => !on.has(name));
+  if (later.length === 0) return ok('APIs', `all ${neededApis(config).length} are enabled`);
   return ok('APIs', `tutti cloud up will enable ${later.join(', ')}`);
 }
 
@@ -107,6 +112,26 @@ async function projectFindings({ facts }: CloudContext, { project }: StackConfig
         ? unknown('billing', 'cannot tell whether it is enabled', `gcloud billing projects describe ${project}`)
         : missing('billing', 'is not enabled, and machines do not start without it', link),
   ];
+}
+
+/** Asks Compute Engine about the regions that tutti does not know, which may be new or misspelt. */
+export function regionFindings(
+  { compute }: CloudContext,
+  { project, regions }: StackConfig,
+): Promise<readonly Finding[]> {
+  const list = `gcloud compute regions list --project=${project}`;
+  const check = async (region: string): Promise<Finding> => {
+    try {
+      await compute.quotas(project, region);
+      return ok('region', `${region} exists`);
+    } catch (thrown) {
+      if (!isErrorResponse(thrown)) throw thrown;
+      return thrown.status === 404 || /unknown region/i.test(thrown.message)
+        ? missing('region', `Google does not know ${region}; check its spelling`, list)
+        : unknown('region', `cannot tell whether ${region} exists; check its spelling`, list);
+    }
+  };
+  return Promise.all(regions.filter((region) => !isListed(region)).map(check));
 }
 
 /** Checks the quotas only for nodes that do not exist yet, because Google already counts existing nodes as usage. */

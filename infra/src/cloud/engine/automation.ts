@@ -5,7 +5,7 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { parseStackConfig } from '../../config/parse.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { outputsSchema, type StackOutputs } from '../../outputs.ts';
-import { loadCloudPlan, provisionsOf, readPlanValues } from '../../plan-file.ts';
+import { loadCloudPlan, profileOf, provisionsOf, readPlanValues } from '../../plan-file.ts';
 import { hostWarnings } from '../plan-hosts.ts';
 import { natWarnings, timeLimitWarnings } from '../../plan-limits.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';
@@ -13,7 +13,7 @@ import { CloudFailure, orInputFailure } from '../failure.ts';
 import type { PulumiStack } from '../stacks/choose.ts';
 import { OwnStack } from '../stacks/own-stacks.ts';
 import { DownloadProgress } from './downloads.ts';
-import type { Engine, ProgressListener } from './engine.ts';
+import type { Engine, NodeDisk, ProgressListener } from './engine.ts';
 import { EventFormatter, withoutColors } from './events.ts';
 import { findPulumi, PulumiError } from './pulumi-command.ts';
 
@@ -28,8 +28,30 @@ const operations = {
   destroy: async (stack, options) => (await stack.destroy(options)).summary.resourceChanges,
 } satisfies Record<string, Operation>;
 
-interface State {
-  readonly resources?: readonly { readonly type: string; readonly id?: string; readonly retainOnDelete?: boolean }[];
+interface StoredResource {
+  readonly urn: string;
+  readonly type: string;
+  readonly id?: string;
+  readonly parent?: string;
+  readonly retainOnDelete?: boolean;
+  readonly inputs?: { readonly zone?: string; readonly labels?: { readonly node?: string } };
+  readonly outputs?: { readonly selfLink?: string };
+}
+
+async function resourcesOf(stack: Stack): Promise<readonly StoredResource[]> {
+  const state = (await stack.exportStack().catch(rethrow)).deployment as { resources?: StoredResource[] } | null;
+  return state?.resources ?? [];
+}
+
+function disksAmong(resources: readonly StoredResource[]): readonly NodeDisk[] {
+  const machines = resources.filter(({ outputs }) => outputs?.selfLink?.includes('/instances/'));
+  return resources
+    .filter(({ type }) => type === 'gcp:compute/disk:Disk')
+    .map(({ inputs, parent }) => ({
+      nodeId: inputs!.labels!.node!,
+      zone: inputs!.zone!,
+      isUsed: machines.some((machine) => machine.urn === parent || machine.parent === parent),
+    }));
 }
 
 /** Runs Pulumi on the local program. Opens the stack on first use, and tells of warnings and of installing Pulumi. */
@@ -69,6 +91,7 @@ export function automationEngine(chosen: OwnStack | PulumiStack, tell: ProgressL
             resolve(chosen.folder, config.plan),
             provisionsOf(config),
             config.regions,
+            profileOf(config),
           );
           for (const warning of [...hostWarnings(plan), ...timeLimitWarnings(plan, config.runtime)]) tell(warning);
           if (config.runtime.kind === 'cloudrun')
@@ -88,10 +111,11 @@ export function automationEngine(chosen: OwnStack | PulumiStack, tell: ProgressL
       );
     },
     async retainedBucket() {
-      const state = (await (await open()).exportStack().catch(rethrow)).deployment as State | null;
-      const kept = state?.resources?.find(({ type, retainOnDelete }) => type === bucketType && retainOnDelete === true);
+      const resources = await resourcesOf(await open());
+      const kept = resources.find(({ type, retainOnDelete }) => type === bucketType && retainOnDelete === true);
       return kept?.id ?? null;
     },
+    disks: async () => disksAmong(await resourcesOf(await open())),
     preview: operation('preview'),
     up: operation('up'),
     previewDestroy: operation('previewDestroy'),

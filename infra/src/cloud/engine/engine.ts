@@ -21,10 +21,19 @@ export interface Engine {
   outputs(): Promise<StackOutputs | null>;
   /** Returns the bucket that `destroy` would keep, or null. Needs no outputs, which an unfinished `up` lacks. */
   retainedBucket(): Promise<string | null>;
+  /** Lists the data disks in the state of the stack, also after an unfinished `up`. */
+  disks(): Promise<readonly NodeDisk[]>;
   preview(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
   up(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
   previewDestroy(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
   destroy(onProgress: ProgressListener, signal: AbortSignal): Promise<ChangeCounts>;
+}
+
+export interface NodeDisk {
+  readonly nodeId: string;
+  readonly zone: string;
+  /** Whether the node has ever had a machine. Otherwise the disk is empty. */
+  readonly isUsed: boolean;
 }
 
 /** Receives progress, line by line. `isNote` marks the Pulumi program's messages about costs and the next command. */

@@ -54,7 +54,8 @@ export function shielded({ command, version }: Pick<PulumiCommand, 'command' | '
     signal?.throwIfAborted();
     // Pulumi takes its language host and Node.js from the PATH.
     const folders = [...(isAbsolute(command) ? [dirname(command)] : []), dirname(process.execPath), process.env.PATH];
-    const child = spawn(command, [...args, '--non-interactive'], {
+    // `config set` has this flag already, and would take a second one after its `--` for a value.
+    const child = spawn(command, args.includes('--non-interactive') ? args : [...args, '--non-interactive'], {
       cwd,
       env: { ...process.env, ...environment, PULUMI_AUTOMATION_API: 'true', PATH: folders.join(delimiter) },
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -1,5 +1,6 @@
 import type { CloudContext } from '../command.ts';
 import type { ProgressListener } from './engine.ts';
+import { ZoneFallback } from './zones.ts';
 
 /** Google says that a new account or a newly enabled API may take a minute or more to be known everywhere. */
 const pausesSecs = [20, 40, 60, 60];
@@ -22,12 +23,14 @@ const transientErrors: readonly (readonly [pattern: RegExp, reason: string])[] =
 const isExhausted = (error: string): boolean =>
   /quota\b.*exceeded|RESOURCE_POOL_EXHAUSTED|not have enough resources/i.test(error) && !/per.?minute/i.test(error);
 
-/** Runs `pulumi up`, and continues it after a transient failure. Rejects as `Engine.up` does. */
+/** Runs `pulumi up`, and continues it after a transient failure or in another zone. Rejects as `Engine.up` does. */
 export async function upWithRetries(
   { engine, pause, signal }: Pick<CloudContext, 'engine' | 'pause' | 'signal'>,
   onProgress: ProgressListener,
 ): Promise<void> {
-  for (let attempt = 0; ; attempt += 1) {
+  const zones = new ZoneFallback(engine, onProgress);
+  await zones.prepare();
+  for (let attempt = 0; ;) {
     // The failure itself has only the last lines of Pulumi's output.
     const errors: string[] = [];
     try {
@@ -37,11 +40,13 @@ export async function upWithRetries(
       }, signal);
       return;
     } catch (thrown) {
+      if (!signal.aborted && (await zones.recover(errors))) continue;
       errors.push((thrown as Error).message);
       const [, reason] = transientErrors.find(([pattern]) => errors.some((error) => pattern.test(error))) ?? [];
       const secs = pausesSecs[attempt];
       if (reason === undefined || secs === undefined || signal.aborted || errors.some(isExhausted)) throw thrown;
-      onProgress(`${reason}; continuing in ${secs} s (retry ${attempt + 1} of ${pausesSecs.length}) ...`);
+      attempt += 1;
+      onProgress(`${reason}; continuing in ${secs} s (retry ${attempt} of ${pausesSecs.length}) ...`);
       await pause(secs * 1000);
     }
   }

@@ -109,7 +109,7 @@ async function collect(
   const running = placed.filter(({ machine }) => machine?.status === 'RUNNING').map(({ node }) => node.id);
   const report = orGap("the cluster's own state", askRunning(context, running));
   const nodes = placed.map(async ({ node, machine, logId = '' }): Promise<NodeEvidence> => {
-    const place = { project, zone: node.zone, instance: node.name };
+    const place = { project, zone: machine?.zone ?? node.zone, instance: node.name };
     const hasPort = !isCloudRun && machine?.status === 'RUNNING';
     const serial = hasPort ? await orGap('a serial port', compute.serialPort(place)) : null;
     const entries = (await logs.get(logId)) ?? null;

@@ -9,6 +9,7 @@ import type { StackDefinition } from './own-stacks.ts';
 export const stackFlags: CloudCommand['options'] = [
   ['--project <id>', 'Google Cloud project'],
   ['--regions <names>', 'regions to send the load from: NAME,NAME,...'],
+  ['--zones <names>', 'zones for new machines: NAME,NAME,... (default: any zone of the region)'],
   ['--runtime <gce|cloudrun>', 'machines of Compute Engine, or worker pools of Cloud Run (default: gce)'],
   ['--secret <name=file>', 'let plans read this file as ${secret.NAME}; may be repeated', []],
   ['--env <name>', 'let plans read this environment variable as ${env.NAME}; may be repeated', []],
@@ -20,7 +21,16 @@ export const stackFlags: CloudCommand['options'] = [
   ['--set <key=value>', 'any other key of the stack, such as runtime.machineType=e2-standard-8; may be repeated', []],
 ];
 
-export const planFlag = ['--plan <file>', 'with --project: the plan that runs first (default: none)'] as const;
+export const planFlags: CloudCommand['options'] = [
+  ['--plan <file>', 'with --project: the plan that runs first (default: none)'],
+  ['--profile <name>', "with --plan: take the variables from this one of the plan's profiles"],
+];
+
+/** Throws CloudFailure if one of `planFlags` would have no effect. */
+export function checkPlanFlags(options: CommandOptions): void {
+  if (textOf(options, 'profile') !== null && textOf(options, 'plan') === null)
+    throw CloudFailure.input('--profile needs --plan; for a later plan, pass it to tutti cloud upload');
+}
 
 type Values = Record<string, unknown>;
 
@@ -29,7 +39,7 @@ const minVoters = 3;
 
 /** Whether the options define a stack. Throws CloudFailure if they do so only in part. */
 export function definesStack(options: CommandOptions): boolean {
-  const given = ['project', 'regions', 'runtime', 'secret', 'env', 'setting', 'set', 'plan'].filter(
+  const given = ['project', 'regions', 'zones', 'runtime', 'secret', 'env', 'setting', 'set', 'plan'].filter(
     (name) => textsOf(options, name).length > 0,
   );
   const lacking = ['project', 'regions'].filter((name) => !given.includes(name));
@@ -43,7 +53,8 @@ export function definesStack(options: CommandOptions): boolean {
  */
 export function definitionOf(options: CommandOptions, stack: string, runtime: Values = {}): StackDefinition {
   const regions = (textOf(options, 'regions') ?? '').split(',').map((region) => region.trim());
-  const plan = textOf(options, 'plan');
+  const zones = textOf(options, 'zones')?.split(',');
+  const [plan, profile] = [textOf(options, 'plan'), textOf(options, 'profile')];
   const secrets = pairsOf(options, 'secret', 'NAME=FILE').map(([name, file]) => [name, resolve(file)]);
   const env = textsOf(options, 'env');
   // The message does not repeat the option, whose value may be a secret.
@@ -54,6 +65,9 @@ export function definitionOf(options: CommandOptions, stack: string, runtime: Va
     nodesPerRegion: Math.ceil(minVoters / regions.length),
     runtime: { kind: textOf(options, 'runtime') ?? 'gce', ...runtime },
     ...(plan !== null && { plan: resolve(plan) }),
+    // Without --plan, the profile belongs to the plan that `run` uploads.
+    ...(plan !== null && profile !== null && { profile }),
+    ...(zones && { zones: zones.map((zone) => zone.trim()) }),
     ...(secrets.length > 0 && { secrets: Object.fromEntries(secrets) as Values }),
     ...(env.length > 0 && { env }),
     ...settingsOf(textsOf(options, 'setting')),

@@ -16,6 +16,9 @@ export interface Interface {
   readonly account: string;
 }
 
+/** Packets between machines pass this device first, and meet the firewall when they come back from it. */
+export const delayDevice = 'wan';
+
 type Device = Interface & { readonly device: string };
 
 /**
@@ -41,6 +44,7 @@ export function filterTable(devices: readonly Device[], rules: readonly Firewall
     ':OUTPUT ACCEPT [0:0]',
     ...chains,
     '-A FORWARD -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT',
+    `-A FORWARD -o ${delayDevice} -j ACCEPT`,
     ...lines,
     'COMMIT\n',
   ].join('\n');

@@ -1,6 +1,11 @@
+import { strict as assert } from 'node:assert';
 import { writeFileSync } from 'node:fs';
-import { filterTable, type FirewallRule, type Interface, natTable } from './packet-filter.ts';
+import { delayDevice, filterTable, type FirewallRule, type Interface, natTable } from './packet-filter.ts';
 import { ip, run } from '../run-command.ts';
+import { clusterRange, subnetOf } from '../../../../infra/src/plan/addresses.ts';
+import { raftPort } from '../../../../infra/src/plan/cluster-plan.ts';
+import { estimateRoundTripMs } from '../../../../infra/src/plan/timings.ts';
+import { WideNetwork } from '../../../support/distance/network.ts';
 
 /** The address of the metadata server on Google Cloud. */
 export const metadataAddress = '169.254.169.254';
@@ -13,6 +18,8 @@ export const googleApis = '199.36.153.8';
 export const targetAddress = '198.51.100.10';
 const internetAddress = '198.51.100.1';
 const externalRange = '203.0.113.0/24';
+/** The routing table that sends packets through the delay. */
+const delayTable = '7';
 
 /** A network namespace, held by a process in it. */
 export interface Namespace {
@@ -22,12 +29,14 @@ export interface Namespace {
 /** The network interface of an instance. */
 export interface MachineInterface extends Interface {
   readonly device: string;
+  readonly region: string;
   readonly pid: number;
 }
 
 /**
  * The network between the instances. The namespace of this process routes like a VPC, applies the firewall rules, and
  * translates traffic to the internet to external addresses. Use it only in a new namespace, since it undoes nothing.
+ * Packets between instances take as long as the distance between their regions suggests.
  */
 export class Vpc {
   readonly #wires = new Map<string, MachineInterface>();
@@ -36,8 +45,18 @@ export class Vpc {
   /** Changes run one after the other, since each writes the whole table. */
   #last: Promise<unknown> = Promise.resolve();
 
-  static async open(internet: Namespace): Promise<Vpc> {
-    const vpc = new Vpc();
+  readonly #distance: WideNetwork;
+
+  private constructor(distance: WideNetwork) {
+    this.#distance = distance;
+  }
+
+  /** `wan` is the program that delays packets. */
+  static async open(internet: Namespace, wan: string): Promise<Vpc> {
+    const vpc = new Vpc(await WideNetwork.openRouter(wan, delayDevice));
+    // A delayed packet comes back from another device than the one that leads to its sender.
+    for (const device of ['all', delayDevice]) writeFileSync(`/proc/sys/net/ipv4/conf/${device}/rp_filter`, '0');
+    await ip('route', 'add', 'default', 'dev', delayDevice, 'table', delayTable);
     writeFileSync('/proc/sys/net/ipv4/ip_forward', '1');
     await ip('link', 'set', 'lo', 'up');
     for (const address of [metadataAddress, googleApis]) await ip('address', 'add', `${address}/32`, 'dev', 'lo');
@@ -55,6 +74,7 @@ export class Vpc {
     await linkNamespace(wire, device, gateway, wire.address);
     await ip('route', 'add', `${wire.address}/32`, 'dev', device);
     await inside(wire, 'route', 'add', 'default', 'via', gateway);
+    await ip('rule', 'add', 'iif', device, 'to', clusterRange, 'table', delayTable);
     this.#wires.set(name, { ...wire, device });
     await this.#filter();
   }
@@ -77,9 +97,40 @@ export class Vpc {
     return [...this.#wires].find(([, wire]) => wire.address === address)?.[0] ?? null;
   }
 
+  /** Times a TCP handshake between nodes of two regions, and describes it. Rejects if it is faster than the distance allows. */
+  async checkDistance(from: string, to: string): Promise<string> {
+    const [one, other] = [from, to].map((name) => [...this.#wires.values()].findLast(({ region }) => region === name)!);
+    const begunMs = performance.now();
+    await run('nsenter', [
+      `--net=/proc/${one!.pid}/ns/net`,
+      '--',
+      'bash',
+      '-c',
+      `: </dev/tcp/${other!.address}/${raftPort}`,
+    ]);
+    const tookMs = Math.round(performance.now() - begunMs);
+    const text = `distance: connecting from ${from} to ${to} took ${tookMs} ms`;
+    assert.ok(tookMs >= estimateRoundTripMs(from, to) && (await this.#distance.bytes(from, to)) > 0, text);
+    return text;
+  }
+
+  close(): Promise<void> {
+    return this.#distance.close();
+  }
+
+  async #addRegion(region: string): Promise<void> {
+    const distance = this.#distance;
+    if (distance.regions.includes(region)) return;
+    // The wider range includes the subnet of the relay.
+    await distance.addRegion(region, subnetOf(region).replace('/20', '/19'));
+    for (const other of distance.regions)
+      await distance.setRoundTrip(region, other, estimateRoundTripMs(region, other));
+  }
+
   #filter(): Promise<void> {
     const apply = async (): Promise<void> => {
       const wires = [...this.#wires.values()];
+      for (const { region } of wires) await this.#addRegion(region);
       await run('iptables-restore', [], filterTable(wires, this.#rules));
       await run('iptables-restore', [], natTable(wires));
     };
