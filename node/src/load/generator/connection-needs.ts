@@ -20,13 +20,14 @@ const maxInAdvance = 2_000;
 
 /**
  * Opens the shared connections that one of `generators` needs in the first second: one for each virtual user, or enough
- * for the arrivals of one response time. Gives up at `untilMs`.
+ * for the arrivals of one response time. Gives up at `untilMs`. Calls `onOpened` from the first connection on.
  */
 export async function openFirstConnections(
   client: HttpClient,
   plan: Plan,
   generators: number,
   untilMs: number,
+  onOpened?: () => void,
 ): Promise<void> {
   const loads = schedulesOf(plan)
     .filter(({ startMs }) => startMs < 1000)
@@ -40,7 +41,7 @@ export async function openFirstConnections(
       );
       return Math.ceil(Math.min(maxInAdvance, needed));
     };
-    const connectMs = await client.openInAdvance(origin, neededFor(assumedResponseMs), untilMs);
+    const connectMs = await client.openInAdvance(origin, neededFor(assumedResponseMs), untilMs, onOpened);
     if (connectMs === null || connectMs < distantAboveMs) return;
     const more = neededFor(assumedResponseMs + connectMs) - neededFor(assumedResponseMs);
     await client.openInAdvance(origin, more, untilMs);
@@ -108,7 +109,7 @@ export function shortageWarning(plan: Plan, limits: ConnectionLimits): string | 
 }
 
 /** A generator does not know the regions of the nodes, so it assumes that its node sends a whole region's part. */
-const largestShareAmong =
+export const largestShareAmong =
   (nodes: number): ShareOf =>
   (schedule) =>
     Math.max(1 / nodes, ...regionShares(schedule).values());

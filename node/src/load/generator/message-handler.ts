@@ -1,6 +1,6 @@
+import { deferred } from '../../lib/async/deferred.ts';
 import { monotonicMs } from '../../lib/clock.ts';
 import { invariant } from '../../lib/invariant.ts';
-import type { Plan } from '../plan/plan.ts';
 import { intervalToJson } from '../measure/encoding/encoding.ts';
 import { RunSecrets } from '../secrets/run-secrets.ts';
 import type { GetToken, TokenResult } from './auth/token-cache.ts';
@@ -12,12 +12,15 @@ import type { FromGenerator, ToGenerator } from './messages.ts';
 import { loadProtocols } from './protocols/protocols.ts';
 import { runHook } from './single-iteration.ts';
 import type { SharedValues } from './run-context.ts';
-import { warmUp } from './warm-up.ts';
+import { warmUp, warmUpIterations } from './warm-up.ts';
 
 /** A target that does not accept connections delays the start by no more than this. */
 const maxOpeningMs = 5_000;
+/** The warm-up shares the processor with the handshakes, which get this much more time for each of its iterations. */
+const warmUpIterationMs = 0.3;
 const reportOpeningEveryMs = 500;
 
+type WarmUp = (...job: Parameters<typeof warmUp>) => Promise<unknown>;
 type Prepare = Extract<ToGenerator, { kind: 'prepare' }>;
 
 interface Prepared extends ReturnType<typeof createEngine> {
@@ -28,7 +31,7 @@ interface Prepared extends ReturnType<typeof createEngine> {
 /** Controls an engine on behalf of the agent, which sends the messages of messages.ts. */
 export class MessageHandler {
   readonly #send: (message: FromGenerator) => void;
-  readonly #warm: (plan: Plan) => Promise<unknown>;
+  readonly #warm: WarmUp;
   /** The token requests that the node has not answered yet, by id. */
   readonly #tokenCallbacks = new Map<number, (result: TokenResult) => void>();
   #lastTokenId = 0;
@@ -37,7 +40,7 @@ export class MessageHandler {
   /** Identifies the newest `prepare`. Earlier ones are no longer answered. */
   #preparation = 0;
 
-  constructor(send: (message: FromGenerator) => void, warm: (plan: Plan) => Promise<unknown> = warmUp) {
+  constructor(send: (message: FromGenerator) => void, warm: WarmUp = warmUp) {
     this.#send = send;
     this.#warm = warm;
   }
@@ -133,15 +136,20 @@ export class MessageHandler {
       if (preparation === this.#preparation) this.#send({ kind: 'prepareFailed', step, message: messageOf(error) });
       return;
     }
-    const cold = await this.#warm(plan).then(
-      () => null,
-      (error: unknown) => messageOf(error),
-    );
-    const untilMs = monotonicMs() + Math.min(openWithinMs, maxOpeningMs);
+    const iterations = warmUpIterations(plan, share.of, nodes);
+    const untilMs = monotonicMs() + Math.min(openWithinMs, maxOpeningMs + iterations * warmUpIterationMs);
     const reporting = setInterval(() => {
       this.#send({ kind: 'opening', connections: created.client.counts().connectionsOpened });
     }, reportOpeningEveryMs);
-    await openFirstConnections(created.client, plan, nodes * share.of, untilMs).finally(() => clearInterval(reporting));
+    const first = deferred<undefined>();
+    const opening = openFirstConnections(created.client, plan, nodes * share.of, untilMs, () =>
+      first.resolve(undefined),
+    );
+    // The first connection measures the distance to the target, so the warm-up runs beside all others but not beside it.
+    await Promise.race([first.promise, opening]);
+    const warming = this.#warm(plan, iterations, opening).then(() => null, messageOf);
+    await opening.finally(() => clearInterval(reporting));
+    const cold = await warming;
     if (preparation !== this.#preparation) return created.client.close();
     this.#prepared = { ...created, job: message, platform };
     const warning = shortageWarning(plan, {

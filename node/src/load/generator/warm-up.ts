@@ -1,38 +1,43 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { monotonicMs } from '../../lib/clock.ts';
 import { intervalToJson } from '../measure/encoding/encoding.ts';
+import { peakOf, rateOf } from '../plan/estimates.ts';
 import { withoutData } from '../plan/files/without-data.ts';
 import { plainGet } from '../plan/kinds/request/step.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { schedulesOf } from '../plan/schedules.ts';
-import { termsOf } from '../schedule/load-changes.ts';
+import { largestShareAmong } from './connection-needs.ts';
 import { createEngine } from './create-engine.ts';
-import { loadHttp2 } from './http/http2/http2-connection.ts';
+import { respondOverHttp2 } from './http/http2/fixed-responder.ts';
 
+/** Up to this rate of one generator, the gaps between arrivals leave time for code that runs for the first time. */
+const coldUpToPerSecond = 100;
+/** Above it, the warm-up does the work of this much of the load, until V8's quick compilers have seen the code. */
+const rehearsedMs = 100;
+const minIterations = 10;
+const quickIterations = 300;
 /**
- * Long enough for V8 to compile the code. With this warm-up, on one busy core at 700 requests/s, the first request
- * arrived 3 ms after the start instead of 16, and the latest request of the first second was 8 to 23 ms late instead of
- * 51. A warm-up of 400 ms was no better.
+ * From this rate on, a core has no time to spare for V8's optimizing compiler, which takes a third of it for a second.
+ * Each further arrival a second adds an iteration, until that compiler has run too.
  */
-const fullDurationMs = 150;
-/** A plan with a lower rate gets a shorter warm-up, in proportion, because its arrivals leave time for slow code. */
-const fullFromRatePerSecond = 1_000;
-const minDurationMs = 5;
-const ratePerSecond = 3_000;
+const busyFromPerSecond = 5_000;
+const maxIterations = 5_000;
+/** Users wait for their responses, so slow code delays only their first requests. */
+const maxRateOfUsers = 1_000;
+const assumedPerUserPerSecond = 10;
+
+const ratePerSecond = 5_000;
 const users = 16;
 /**
- * On a busy machine, all users are soon waiting for responses and further iterations are dropped: as few as 16 of 450
- * ran, and the generator stayed cold. Rounds are therefore repeated until this share of the iterations of one round has
- * completed. No round starts after `lastRoundMs`, because a cold generator is better than a delayed run.
+ * While the code is slow or the machine is busy, all users are soon waiting for responses and further iterations are
+ * dropped, so rounds are repeated. No round starts after `lastRoundMs`, because a cold generator is better than a delayed
+ * run.
  */
-const enoughShare = 0.45;
+const roundMs = 150;
 const lastRoundMs = 1_000;
-/**
- * Counted from the start of the first round. If no iteration has completed by then, something on this machine prevents
- * the warm-up.
- */
+/** If no iteration has completed by then, something on this machine prevents the warm-up. */
 const deadlineMs = 2_000;
 
 const name = 'warm-up';
@@ -45,6 +50,7 @@ const common = plainGet(name, '/');
 
 /** The features that most scenarios use. */
 const steps: readonly Step[] = [
+  common,
   {
     ...common,
     path: '/items/${iteration}',
@@ -59,22 +65,41 @@ const steps: readonly Step[] = [
   { ...common, method: 'POST', path: '/items/${id}', body: '{"of":"${user}"}' },
 ];
 
+/** Returns how many iterations one of the `generators` of a machine needs to warm up for a plan. */
+export function warmUpIterations(plan: Plan, generators: number, nodes: number): number {
+  const demands = schedulesOf(plan).map((schedule) => {
+    const rate = rateOf(schedule);
+    const share = largestShareAmong(nodes)(schedule) / generators;
+    const ofUsers = Math.min(maxRateOfUsers, (schedule.workers ?? 0) * assumedPerUserPerSecond * share);
+    return { ...schedule, amount: rate === null ? ofUsers : rate * share };
+  });
+  const perSecond = peakOf(demands);
+  // The nodes of a cluster must start together, and cold code delays a first request by 10 ms or more.
+  if (perSecond <= coldUpToPerSecond) return nodes > 1 ? minIterations : 0;
+  const quick = Math.min(quickIterations, (perSecond * rehearsedMs) / 1_000);
+  return Math.ceil(Math.min(maxIterations, quick + Math.max(0, perSecond - busyFromPerSecond)));
+}
+
 /**
  * Sends a small load to a server in this process, through the engine, the scenario interpreter and the HTTP client, and
  * discards the measurements. Without the warm-up, the first arrivals of a run would wait for code to be loaded and
  * compiled. The server listens on a local socket, so no port is opened. Resolves with the number of completed
- * iterations. Rejects if the socket cannot be opened or no iteration completes in time.
+ * iterations. Rejects if the socket cannot be opened or no iteration completes in time. Its time limits count from the end
+ * of `opening`, since the run cannot start before that anyway.
  */
-export async function warmUp(given: Plan): Promise<number> {
+export async function warmUp(given: Plan, iterations: number, opening: Promise<void>): Promise<number> {
+  if (iterations === 0) return 0;
+  let openedAtMs = Infinity;
+  void Promise.allSettled([opening]).then(() => (openedAtMs = monotonicMs()));
+  const delayMs = (): number => Math.max(0, monotonicMs() - openedAtMs);
   const { httpVersion, proxy: _proxy, auth: _auth, setup: _setup, teardown: _teardown, ...plan } = withoutData(given);
-  const usesHttp2 =
-    httpVersion === '2' || plan.protos !== undefined || (httpVersion === 'auto' && plan.baseUrl.startsWith('https:'));
-  const rates = schedulesOf(given).map((each) => termsOf(each).ratePerSecond);
-  const share = Math.min(1, rates.reduce<number>((sum, rate) => sum + (rate ?? Infinity), 0) / fullFromRatePerSecond);
-  const durationMs = Math.max(minDurationMs, Math.round(share * fullDurationMs));
-  const enough = (enoughShare * ratePerSecond * durationMs) / 1_000;
+  const isSecure = plan.baseUrl.startsWith('https:');
+  const usesHttp2 = httpVersion === '2' || plan.protos !== undefined || (httpVersion === 'auto' && isSecure);
+  const durationMs = Math.min(roundMs, Math.ceil((iterations * 1_000) / ratePerSecond));
   const path = socketPath();
-  const server = await listen(usesHttp2 ? http2Server() : http1Server(), path);
+  const respond = usesHttp2 ? (socket: Socket) => respondOverHttp2(socket, headers, body) : respondOverHttp1;
+  const server = createServer(respond);
+  await once(server.listen(path), 'listening');
   try {
     const small: Plan = {
       ...plan,
@@ -85,10 +110,12 @@ export async function warmUp(given: Plan): Promise<number> {
       durationMs,
       timeoutMs: deadlineMs,
       workers: users,
-      load: rates.some((rate) => rate !== null) ? { model: 'rps', ratePerSecond } : { model: 'concurrent' },
+      load: schedulesOf(given).some(({ isClosed }) => !isClosed)
+        ? { model: 'rps', ratePerSecond }
+        : { model: 'concurrent' },
       scenarios: [{ name, weight: 1, steps }],
     };
-    const completed = await repeatRounds((leftMs) => fire(small, leftMs), enough, monotonicMs);
+    const completed = await repeatRounds((leftMs) => fire(small, leftMs), iterations, delayMs);
     if (completed === 0)
       throw new Error(`this machine is too busy: the warm-up got no response within ${deadlineMs / 1_000} s`);
     return completed;
@@ -123,26 +150,12 @@ function socketPath(): string {
   return process.platform === 'win32' ? `\\\\.\\pipe\\${unique}` : `/tmp/${unique}`;
 }
 
-async function listen(server: Server, path: string): Promise<Server> {
-  await once(server.listen(path), 'listening');
-  return server;
-}
-
-function http1Server(): Server {
-  return createServer((socket) => {
-    // The client closes its connections abruptly at the end.
-    socket.on('error', () => socket.destroy());
-    // A request of this size arrives in one piece. If it ever arrives in two, it gets two responses, which the client
-    // can handle.
-    socket.on('data', () => socket.write(response));
-  });
-}
-
-function http2Server(): Server {
-  return loadHttp2().createServer((request, reply) => {
-    request.resume();
-    reply.writeHead(200, headers).end(body);
-  });
+function respondOverHttp1(socket: Socket): void {
+  // The client closes its connections abruptly at the end.
+  socket.on('error', () => socket.destroy());
+  // A request of this size arrives in one piece. If it ever arrives in two, it gets two responses, which the client can
+  // handle.
+  socket.on('data', () => socket.write(response));
 }
 
 function fire(plan: Plan, withinMs: number): Promise<number> {

@@ -143,10 +143,15 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
   }
 
   /** See pool/open-in-advance.ts. Opens nothing unless requests share connections. */
-  async openInAdvance(origin: Origin, requests: number, untilMs: number): Promise<number | null> {
+  async openInAdvance(
+    origin: Origin,
+    requests: number,
+    untilMs: number,
+    onOpened?: () => void,
+  ): Promise<number | null> {
     if (!this.#pool.isShared || requests === 0) return null;
     const parts = { pool: this.#pool, resolver: this.#resolver, connector: this.#connector, clock: this.#loop };
-    return openInAdvance(parts, origin, requests, untilMs);
+    return openInAdvance({ ...parts, onOpened }, origin, requests, untilMs);
   }
 
   /** Sends the request of the exchange. Its handler is called exactly once. */

@@ -40,7 +40,8 @@ export class ConnectPacer {
     return this.#reservedUntilMs - burstMs;
   }
 
-  started(isSecure: boolean): void {
+  /** A connection that is not paced counts for the measured cost, but reserves no time. */
+  started(isSecure: boolean, isPaced: boolean): void {
     const nowMs = this.#loop.nowMs();
     if (nowMs - this.#lastStartMs > staleAfterMs) {
       this.#costMs = this.#lowestCostMs === Infinity ? assumedCostMs : Math.min(this.#lowestCostMs, 2 * assumedCostMs);
@@ -48,7 +49,7 @@ export class ConnectPacer {
     }
     const weight = isSecure ? 1 : plainWeight;
     this.#lastStartMs = nowMs;
-    this.#reservedUntilMs = Math.max(this.#reservedUntilMs, nowMs) + (this.#costMs * weight) / targetUse;
+    if (isPaced) this.#reservedUntilMs = Math.max(this.#reservedUntilMs, nowMs) + (this.#costMs * weight) / targetUse;
     this.#count('started', weight);
   }
 

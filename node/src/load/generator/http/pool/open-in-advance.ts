@@ -13,6 +13,7 @@ interface Parts {
   readonly resolver: Resolver;
   readonly connector: Connector;
   readonly clock: Clock;
+  readonly onOpened: (() => void) | undefined;
 }
 
 /**
@@ -39,7 +40,7 @@ export async function openInAdvance(
 
 /** Opens a connection for each `turn` (exchange.ts) from `from` to `to - 1`. */
 async function openRange(
-  { pool, resolver, clock }: Parts,
+  { pool, resolver, clock, onOpened }: Parts,
   origin: Origin,
   { from, to }: { readonly from: number; readonly to: number },
   untilMs: number,
@@ -60,6 +61,7 @@ async function openRange(
         if (connection !== null) {
           firstMs ??= clock.nowMs() - startedMs;
           opened[turn] = connection;
+          onOpened?.();
         }
         if (--left === 0 || connection === null) resolve();
       };

@@ -21,6 +21,8 @@ export interface OpenerOwner extends ConnectionOwner {
 const shortagePauseMs = 100;
 /** About the time in which a busy generator sends one request from the queue. */
 const queuedRequestMs = 0.05;
+/** Before the start no response needs the processor, so this many handshakes may always be under way. */
+const unpacedInAdvance = 16;
 
 /** Opens connections in the order of their demands, as fast as the pacer and the limits of the machine allow. */
 export class ConnectionOpener {
@@ -173,7 +175,13 @@ export class ConnectionOpener {
     // A demand that cannot wait for a freed connection tries anyway, and fails if there is no file descriptor left.
     this.#isFull = !hasRoom && canWait(demand);
     if (this.#isFull) this.#noteShortage('outOfFiles');
-    return this.#isFull ? Infinity : Math.max(this.#pacer.nextMs, this.#pausedUntilMs);
+    const pacedMs = this.#isPaced(demand) ? this.#pacer.nextMs : -Infinity;
+    return this.#isFull ? Infinity : Math.max(pacedMs, this.#pausedUntilMs);
+  }
+
+  /** A batch must wait for the first connection, which measures the distance and provides the TLS session. */
+  #isPaced({ settle, address }: Demand): boolean {
+    return settle === null || address.connections === 0 || this.#attempts.size >= unpacedInAdvance;
   }
 
   #connectLater(atMs: number): void {
@@ -202,7 +210,7 @@ export class ConnectionOpener {
   #connect(demand: Demand, nowMs: number): void {
     const { origin, address, group } = demand;
     this.endTurn(demand);
-    this.#pacer.started(origin.secure);
+    this.#pacer.started(origin.secure, this.#isPaced(demand));
     const attempt: Attempt = {
       demands: [demand],
       endsMs: nowMs + this.#limits.timeoutMs,
