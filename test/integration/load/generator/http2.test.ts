@@ -9,6 +9,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { monotonicMs } from '../../../../node/src/lib/clock.ts';
 import type { Exchange } from '../../../../node/src/load/generator/http/exchange.ts';
 import { phase } from '../../../../node/src/load/generator/http/phase-clock.ts';
+import { frame, frames } from '../../../unit/load/generator/http/http2/wire.ts';
 import { aClient, ask, closeAll, get, http, listen, raw, ShiftedClock } from './a-client.ts';
 import { selfSigned } from './self-signed.ts';
 
@@ -38,23 +39,11 @@ function answer(stream: ServerHttp2Stream, body: string | Buffer = 'ok', headers
   stream.end(body);
 }
 
-function frame(type: number, flags: number, stream: number, payload: readonly number[] = []): Buffer {
-  return Buffer.from([0, 0, payload.length, type, flags, 0, 0, 0, stream, ...payload]);
-}
-const frames = {
-  settings: frame(4, 0, 0),
-  /** 0x88 is the entry of HPACK for status 200. */
-  head: (stream: number, isLast = false) => frame(1, isLast ? 5 : 4, stream, [0x88]),
-  data: frame(0, 0, 1, [0x61]),
-  reset: (code: number) => frame(3, 0, 1, [0, 0, 0, code]),
-  goAway: (lastStream: number, code: number) => frame(7, 0, 0, [0, 0, 0, lastStream, 0, 0, 0, code]),
-};
-
 /** Answers the first request of each connection with the given frames, and then closes it. */
 async function scripted(reply: (connection: number) => readonly Buffer[]): Promise<string> {
   const port = await raw((socket, number) => {
     let received = Buffer.alloc(0);
-    socket.write(frames.settings);
+    socket.write(frames.settings());
     socket.on('data', (bytes: Buffer) => {
       received = Buffer.concat([received, bytes]);
       for (let at = 24; at + 9 <= received.length && socket.writable; at += 9 + received.readUIntBE(at, 3))
@@ -97,6 +86,11 @@ it('a missing client certificate is named at once, although TLS 1.3 reports it a
   const server = createSecureServer({ ...selfSigned, ca: selfSigned.cert, requestCert: true });
   const { reason } = await ask(aClient(http2Only), `https://127.0.0.1:${await listen(server)}`);
   expect(reason).toContain('client certificate');
+});
+
+it('pings are acknowledged, also if no request follows', async () => {
+  const { url } = await serve((stream) => stream.session!.ping(() => stream.session!.ping(() => answer(stream))));
+  expect(await get(aClient(http2Only), url)).toBe('200 ok');
 });
 
 describe('requests', () => {
@@ -200,6 +194,23 @@ describe('requests', () => {
   });
 });
 
+it.each([
+  ['200 ', frame(0, 1, 1)],
+  ['reset_error', frames.reset(2)],
+])('a slow reader gets all data before "%s", although the connection has closed', async (outcome, last) => {
+  const pieces = Array.from({ length: 20 }, (_, at) => Buffer.alloc(5000, at));
+  const url = await scripted(() => [frames.head(1), ...pieces.map((piece) => frame(0, 0, 1, piece)), last]);
+  const clock = new ShiftedClock();
+  const read: Buffer[] = [];
+  const onData = (bytes: Buffer): boolean => {
+    clock.shiftMs += 5;
+    return read.push(Buffer.from(bytes)) > 0;
+  };
+  const prepare = (exchange: Exchange): unknown => (exchange.bodyReader = { onData });
+  expect(await get(aClient(http2Only, undefined, clock.nowMs), url, { prepare })).toBe(outcome);
+  expect(Buffer.concat(read).equals(Buffer.concat(pieces))).toBe(true);
+});
+
 describe('a request is sent again only if the target has not processed it', () => {
   it('after REFUSED_STREAM, three times', async () => {
     let refusals = 2;
@@ -259,6 +270,7 @@ describe('a request is sent again only if the target has not processed it', () =
     ],
     ['a head without a status', [frame(1, 5, 1, [0x90])], 'protocol_error', 'HTTP/2'],
     ['headers that cannot be decoded', [frame(1, 5, 1, [0xff, 0xff, 0xff])], 'protocol_error', 'HTTP/2'],
+    ['a flood', [Buffer.alloc(9 * 30_000, frame(99, 0, 0))], 'protocol_error', 'floods the connection'],
     ['bytes that are no frames', [Buffer.from('HTTP/1.1 200 OK\r\n\r\n')], 'protocol_error', 'HTTP/2'],
   ])('and not after %s', async (_, reply, outcome, reason) => {
     expect(await ask(aClient(http2Only), await scripted(() => reply))).toEqual({

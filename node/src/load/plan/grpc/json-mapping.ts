@@ -72,12 +72,13 @@ export function encodeMessage(type: Type, json: unknown): Uint8Array {
  */
 export function messageToJson(type: Type, message: object): string {
   const { root } = type;
+  const lookupType = Reflect.get(root, 'lookupType');
   // The library has no option for unknown types, but asks the root for the type in each Any.
   root.lookupType = (name) => typeNamed(root, name as string) ?? unknownType();
   try {
     return JSON.stringify(withDefaults(type, protoJson().toJson(type, message)));
   } finally {
-    Reflect.deleteProperty(root, 'lookupType');
+    root.lookupType = lookupType;
   }
 }
 

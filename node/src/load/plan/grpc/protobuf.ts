@@ -34,8 +34,20 @@ function withQuickAdd(loaded: typeof Protobuf): typeof Protobuf {
 /** Converts the definitions of a .proto file and its imports to the text that is sent with the plan. */
 export const packDefinitions = (root: Protobuf.Root): string => pack(Buffer.from(JSON.stringify(root.toJSON())));
 
-export const unpackDefinitions = (packed: string): Protobuf.Root =>
-  protobuf().Root.fromJSON(JSON.parse(unpack(packed).toString()) as Protobuf.INamespace);
+export function unpackDefinitions(packed: string): Protobuf.Root {
+  const root = protobuf().Root.fromJSON(JSON.parse(unpack(packed).toString()) as Protobuf.INamespace);
+  storeFullNames(root);
+  return root;
+}
+
+/** The library would build a full name anew several times for each message that it converts. */
+function storeFullNames(namespace: Protobuf.NamespaceBase): void {
+  const { Namespace, Type } = protobuf();
+  for (const each of [...namespace.nestedArray, ...(namespace instanceof Type ? namespace.fieldsArray : [])]) {
+    Object.defineProperty(each, 'fullName', { value: `${namespace.fullName}.${each.name}` });
+    if (each instanceof Namespace) storeFullNames(each);
+  }
+}
 
 /** Returns the name with the package, as .proto files write it. */
 export const nameOf = ({ fullName }: Protobuf.ReflectionObject): string => fullName.slice(1);

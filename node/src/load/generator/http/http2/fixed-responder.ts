@@ -30,7 +30,7 @@ export function respondOverHttp2(
     prefaceLeft -= bytes.length - frames.length;
     try {
       reader.push(frames, frames.length);
-      if (!writer.isEmpty) socket.write(writer.take());
+      if (writer.length > 0) socket.write(writer.take());
     } catch (error) {
       socket.destroy(error as Error);
     }

@@ -17,6 +17,11 @@ import { Http2Stream, type StreamOwner } from './http2-stream.ts';
 
 /** Stream ids end at 2^31, which a busy connection reaches within a day. */
 const retiringStreamId = 2 ** 30;
+/**
+ * How long the acknowledgement of a ping waits for a request to leave with. gRPC servers ping after nearly every
+ * message to size their windows, which would double the writes.
+ */
+const pingAckDelayMs = 20;
 
 /** A socket that serves as many exchanges at once as the server allows. Pass what the socket reads to `received`. */
 export class Http2Connection implements Connection, SessionListener, StreamOwner {
@@ -35,6 +40,7 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
   #hasSettings = false;
   #goAwayCode: number | null = null;
   #isFlushDue = false;
+  #hasPingTimer = false;
   /** Whether the connection takes no more requests, and closes after the last response. */
   #isRetired = false;
   #isClosed = false;
@@ -81,11 +87,12 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
   received(bytes: Buffer, length: number): boolean {
     this.session.receive(bytes, length);
     this.flushSoon();
+    if (this.session.hasPingAck && !this.#hasPingTimer) this.#startPingTimer();
     return true;
   }
 
   flushSoon(): void {
-    if (this.#isFlushDue || !this.session.hasOutput) return;
+    if (this.#isFlushDue || !this.session.hasUrgentOutput) return;
     this.#isFlushDue = true;
     process.nextTick(this.#flush);
   }
@@ -133,6 +140,15 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
     const speaksHttp2 = this.#hasSettings || this.origin.secure;
     const reason = speaksHttp2 ? `the target violates HTTP/2: ${problem}` : noHttp2(this.origin);
     this.#end({ category: 'protocol_error', reason });
+  }
+
+  #startPingTimer(): void {
+    const { clock } = this.parts;
+    this.#hasPingTimer = true;
+    clock.at(clock.nowMs() + pingAckDelayMs, () => {
+      this.#hasPingTimer = false;
+      this.#flush();
+    });
   }
 
   readonly #flush = (): void => {

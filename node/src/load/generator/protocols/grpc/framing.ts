@@ -46,7 +46,7 @@ export class FrameSplitter {
     const skippedBytes = this.#skipped === null ? 0 : Math.min(this.#neededBytes, bytes.length);
     this.#neededBytes -= skippedBytes;
     if (skippedBytes === bytes.length) return;
-    this.#pieces.push(Buffer.from(bytes.subarray(skippedBytes)));
+    this.#pieces.push(Buffer.from(skippedBytes === 0 ? bytes : bytes.subarray(skippedBytes)));
     this.#length += bytes.length - skippedBytes;
   }
 

@@ -38,11 +38,6 @@ export class BodySender {
     return this.#waiting.size > 0 || this.#draining.size > 0;
   }
 
-  /** Whether a body that had to wait has more to send. */
-  get hasMore(): boolean {
-    return this.#waiting.size > 0;
-  }
-
   /** See `Session.write`. */
   write(stream: Stream, bytes: Buffer, isLast: boolean): boolean {
     const unsent = this.#waiting.get(stream);

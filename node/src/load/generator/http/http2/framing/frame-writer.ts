@@ -6,6 +6,8 @@ export const noBytes: Buffer = Buffer.alloc(0);
 
 /** Thousands of connections may be idle, so each keeps at most this much for its next frames. */
 const keptBytes = 16 * 1024;
+/** The larger buffer that a connection has given up last, so that uploads need not allocate one for each write. */
+let spare = noBytes;
 
 /** Collects the outgoing frames of a connection in one buffer. Each method that adds frames returns their size. */
 export class FrameWriter {
@@ -20,8 +22,9 @@ export class FrameWriter {
   #start = 0;
   #end = 0;
 
-  get isEmpty(): boolean {
-    return this.#start === this.#end;
+  /** How much `take` would return. */
+  get length(): number {
+    return this.#end - this.#start;
   }
 
   raw(bytes: Buffer): number {
@@ -72,12 +75,14 @@ export class FrameWriter {
   }
 
   /** Notes that the transport has written all that it has taken, except for the last `queuedBytes`. */
-  onWritten(queuedBytes: number, expectsMore: boolean): void {
-    this.writtenBytes = this.addedBytes - (this.#end - this.#start) - queuedBytes;
+  onWritten(queuedBytes: number): void {
+    this.writtenBytes = this.addedBytes - this.length - queuedBytes;
     this.stalledFrames = 0;
     if (this.writtenBytes < this.addedBytes) return;
     this.#start = this.#end = 0;
-    if (!expectsMore && this.#buffer.length > keptBytes) this.#buffer = noBytes;
+    if (this.#buffer.length <= keptBytes) return;
+    spare = this.#buffer;
+    this.#buffer = noBytes;
   }
 
   /** Puts the frame header before a payload that is already in place. */
@@ -99,7 +104,10 @@ export class FrameWriter {
 
   #reserve(length: number): void {
     if (this.#end + length <= this.#buffer.length) return;
-    const larger = Buffer.allocUnsafeSlow(Math.max(1024, 2 * (this.#end - this.#start + length)));
+    const needed = this.length + length;
+    const takesSpare = 2 * needed > keptBytes && needed <= spare.length;
+    const larger = takesSpare ? spare : Buffer.allocUnsafeSlow(Math.max(1024, 2 * needed));
+    if (takesSpare) spare = noBytes;
     this.#end = this.#buffer.copy(larger, 0, this.#start, this.#end);
     this.#start = 0;
     this.#buffer = larger;

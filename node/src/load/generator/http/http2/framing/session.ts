@@ -47,6 +47,7 @@ export class Session<Listener extends StreamListener = StreamListener> implement
   #usedWindow = 0;
   /** The DATA that may still be on its way for the streams that the client has reset. */
   #lateBytes = 0;
+  #pingAckBytes = 0;
   #isClosed = false;
 
   constructor(listener: SessionListener, nowMs: () => number) {
@@ -63,9 +64,13 @@ export class Session<Listener extends StreamListener = StreamListener> implement
     return this.#bodies.isBusy;
   }
 
-  /** Whether `takeOutput` may return something. */
-  get hasOutput(): boolean {
-    return !this.#writer.isEmpty || this.#bodies.isBusy;
+  /** Whether `takeOutput` may return more than acknowledgements of pings. */
+  get hasUrgentOutput(): boolean {
+    return this.#writer.length > this.#pingAckBytes || this.#bodies.isBusy;
+  }
+
+  get hasPingAck(): boolean {
+    return this.#pingAckBytes > 0;
   }
 
   /** Opens a stream, whose frames count in `traffic`. `:method` comes first. The caller keeps to the stream limit. */
@@ -119,12 +124,13 @@ export class Session<Listener extends StreamListener = StreamListener> implement
   /** Returns the bytes to send, or null. They are valid until `onWritten` covers them. */
   takeOutput(): Buffer | null {
     if (this.#bodies.isBusy && !this.#isClosed) this.#bodies.sendWaiting();
-    return this.#writer.isEmpty ? null : this.#writer.take();
+    this.#pingAckBytes = 0;
+    return this.#writer.length === 0 ? null : this.#writer.take();
   }
 
   /** Call this after each write of the transport. `queuedBytes` is how much of the output it has yet to write. */
   onWritten(queuedBytes: number): void {
-    this.#writer.onWritten(queuedBytes, this.#bodies.hasMore);
+    this.#writer.onWritten(queuedBytes);
     if (this.#bodies.isBusy && !this.#isClosed) this.#bodies.reportDrained();
   }
 
@@ -170,8 +176,13 @@ export class Session<Listener extends StreamListener = StreamListener> implement
     if (type === frameType.windowUpdate) return this.#bodies.widen(null, read31Bits(payload, 0));
     if (type === frameType.goAway) return this.#listener.onGoAway(payload.readUInt32BE(4), read31Bits(payload, 0));
     if ((flags & flag.ack) !== 0) return;
-    this.traffic.bytesSent += this.#writer.frame(type, flag.ack, 0, type === frameType.ping ? payload : noBytes);
-    if (type === frameType.ping) return;
+    const ackBytes = this.#writer.frame(type, flag.ack, 0, type === frameType.ping ? payload : noBytes);
+    this.traffic.bytesSent += ackBytes;
+    if (type === frameType.ping) this.#pingAckBytes += ackBytes;
+    else this.#onSettings(payload);
+  }
+
+  #onSettings(payload: Buffer): void {
     readSettings(payload, {
       headerTableSize: (bytes) => this.#writer.encoder.limitTable(bytes),
       initialWindowSize: (bytes) => this.#bodies.setInitialWindow(bytes),

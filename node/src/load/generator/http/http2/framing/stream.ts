@@ -78,7 +78,7 @@ export class Stream<Listener extends StreamListener = StreamListener> {
   }
 }
 
-const validName = /^[a-z\d!#$%&'*+.^_`|~-]+$/;
+const invalidInName = /[^a-z\d!#$%&'*+.^_`|~-]|^$/;
 const validValue = /^(?![ \t])[\t -~\u0080-\u00ff]*$(?<![ \t])/;
 
 /** Leaves out a header with an invalid character, because one sloppy header should not fail every request. */
@@ -86,8 +86,8 @@ function headersOf(fields: readonly Field[], start: number): Field[] | null {
   const headers: Field[] = [];
   for (let at = start; at < fields.length; at++) {
     const field = fields[at]!;
-    if (!validName.test(field.name)) {
-      if (/^:|[A-Z]/.test(field.name)) return null;
+    if (invalidInName.test(field.name)) {
+      if (field.name.startsWith(':') || /[A-Z]/.test(invalidInName.exec(field.name)![0])) return null;
     } else if (isConnectionHeader(field)) return null;
     else if (validValue.test(field.value)) headers.push(field);
   }
