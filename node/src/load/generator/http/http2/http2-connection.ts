@@ -212,6 +212,3 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
 }
 
 const wentAway = (code: number): string => `the target closed the connection (GOAWAY with ${errorName(code)})`;
-
-/** Only the warm-up's server needs this module. */
-export const loadHttp2 = (): typeof import('node:http2') => process.getBuiltinModule('node:http2');
