@@ -80,6 +80,7 @@ export async function startByDiscovery(
         reconciler = new MembershipReconciler({
           consensus,
           identify,
+          probesSparingly: true,
           ownAddress: self.address,
           isLearner: node.isLearner,
           log: hooks.log,

@@ -75,6 +75,7 @@ function admitLearners(node: NodeContext, own: ListedPeer, list: MemberList, con
     ownAddress: self.address,
     isLearner: false,
     identify,
+    probesSparingly: true,
     clock: systemClock,
     log: node.hooks.log,
     addresses: () => list.members()?.map(({ address }) => address) ?? [],

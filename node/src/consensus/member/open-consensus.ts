@@ -87,6 +87,7 @@ async function build<Result>(
     const core = createCore({
       self: { id: self.nodeId, incarnation: self.incarnation },
       priority: electionPriority,
+      isPassive: options.isPassive ?? false,
       lease: options.lease ?? null,
       listedSize,
       listedIds,

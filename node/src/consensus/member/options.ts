@@ -57,6 +57,8 @@ export interface ConsensusOptions<Result> {
    * ends.
    */
   readonly readmits?: boolean;
+  /** While this node is a learner, it gets only committed entries and fewer heartbeats, which relieves the leader. */
+  readonly isPassive?: boolean;
   readonly store: LogStore;
   /** Creates the transport, which calls `self` at each handshake because the cluster id becomes known only later. */
   readonly transport: (self: () => PeerIdentity) => Transport;

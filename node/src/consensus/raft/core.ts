@@ -37,6 +37,8 @@ export interface RaftOptions {
   readonly removeDeadAfterMs: number;
   /** Of the voters that could lead, the one with the highest priority is preferred. 0 by default. */
   readonly priority?: number;
+  /** Asks leaders for fewer messages while this node is a learner (replication/passive-learners.ts). */
+  readonly isPassive?: boolean;
   /**
    * Lets leaders answer reads under a lease. Must be the same on every node. Without it, this node neither requests nor
    * promises leases.

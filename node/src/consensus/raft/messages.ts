@@ -78,6 +78,8 @@ export interface HeartbeatResponse extends MessageBase {
   readonly leaseMs: number;
   /** Whether the sender is still applying the entries its log held when it started. */
   readonly isReplaying: boolean;
+  /** Set by a passive learner, which needs a message only this often. */
+  readonly maxIdleMs?: number | null;
 }
 
 export type Message =

@@ -33,6 +33,11 @@ export interface PeerTransportOptions {
    */
   readonly selfIndex: number | { readonly host: string; readonly port: number };
   readonly security: { readonly secret: string | null; readonly tls: TlsSource | null };
+  /**
+   * For clusters with many learners: dials only a few peers at a time, and rarely pings on idle connections with a
+   * learner at either end, so their loss is noticed a few seconds later. Default: false.
+   */
+  readonly passiveLearners?: boolean;
   readonly clock: Clock;
   /** Services for programs outside the cluster, on the same port. Default: none. */
   readonly services?: AddServices;

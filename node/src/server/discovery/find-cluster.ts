@@ -1,4 +1,5 @@
 import { deferred } from '../../lib/async/deferred.ts';
+import { fewPeers } from '../../consensus/transport/connect/dial-queue.ts';
 import type { PeerIdentity } from '../../consensus/transport/transport.ts';
 import type { NodeContext } from '../node-context.ts';
 import { locateNodes } from '../../consensus/discovery/membership/address-prober.ts';
@@ -57,7 +58,9 @@ export async function findCluster(options: FindClusterOptions): Promise<KnownClu
       },
     });
     const others = method.addresses().filter((address) => address !== self.address);
-    const contacts = contactsOf(self.nodeId, founding, await locateNodes(others, identify));
+    // Asking each of many nodes would double the handshakes of a start. The log names them, and they dial this learner.
+    const asked = self.isLearner && others.length > fewPeers ? [] : others;
+    const contacts = contactsOf(self.nodeId, founding, await locateNodes(asked, identify));
     writeFounding(settings.dataDirectory, founding);
     return { founding, joins, contacts, identify };
   } finally {

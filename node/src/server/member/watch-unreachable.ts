@@ -1,10 +1,13 @@
 import { isAnswering, connectionProblem } from '../../consensus/member/peers/unconnected-peer.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
+import { fewPeers } from '../../consensus/transport/connect/dial-queue.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 
 /** Longer than a peer takes to restart, but soon enough for an operator who is watching. */
 const silentForMs = 3000;
+/** In a large cluster, nodes dial a few peers at a time, so a peer without a problem may be waiting for its turn. */
+const turnMsPerPeer = 1000;
 const checkEveryMs = 1000;
 
 /** The most reasons to log for one address. Beyond this number, they differ only in their wording. */
@@ -29,7 +32,9 @@ export function watchUnreachable(
   let cancel = (): void => undefined;
   const look = (): void => {
     const nowMs = clock.nowMs();
-    for (const peer of peers()) {
+    const all = peers();
+    const turnMs = all.length > fewPeers ? all.length * turnMsPerPeer : silentForMs;
+    for (const peer of all) {
       const { address, expectedId, state } = peer;
       const reason = connectionProblem(peer);
       if (reason === null) {
@@ -39,7 +44,7 @@ export function watchUnreachable(
       const known = missing.get(address) ?? { sinceMs: nowMs, logged: new Set() };
       missing.set(address, known);
       // A refusal is logged where it happens.
-      if (state === 'refused' || nowMs - known.sinceMs < silentForMs) continue;
+      if (state === 'refused' || nowMs - known.sinceMs < (peer.problem === null ? turnMs : silentForMs)) continue;
       if (known.logged.has(reason) || known.logged.size >= maxReasons) continue;
       known.logged.add(reason);
       const what = isAnswering(peer) ? 'not connected to the node' : 'cannot reach a node';

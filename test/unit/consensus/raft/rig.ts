@@ -84,6 +84,7 @@ export interface RigOptions {
   readonly base?: LogPosition;
   readonly random?: () => number;
   readonly priority?: number;
+  readonly isPassive?: boolean;
   readonly lease?: LeaseOptions;
   readonly limits?: Partial<RaftLimits>;
 }
@@ -117,6 +118,7 @@ export class Rig {
       removeDeadAfterMs: options.removeDeadAfterMs ?? Infinity,
       random: options.random ?? (() => 0.5),
       priority: options.priority ?? 0,
+      isPassive: options.isPassive ?? false,
       lease: options.lease ?? null,
       snapshot: options.snapshot ?? null,
       base: options.base ?? { index: 0, term: 0 },

@@ -73,3 +73,14 @@ it('logs nothing for a peer that was refused, because it was reached', () => {
   pass(60);
   expect(logged).toEqual([]);
 });
+
+it('gives the peers of a large cluster time to be dialled, but logs a failure without that delay', () => {
+  end();
+  const waiting = Array.from({ length: 29 }, (_, port) => ({ ...peer('connecting', null), address: `other:${port}` }));
+  const log = { ...silentLog, warn: () => void logged.push('warning') };
+  watchUnreachable(() => [status, ...waiting], 'CLUSTER_NODES', clock, log);
+  pass(20);
+  expect(logged).toHaveLength(1);
+  pass(10);
+  expect(logged).toHaveLength(30);
+});

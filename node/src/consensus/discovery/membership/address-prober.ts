@@ -20,6 +20,8 @@ export interface AddressProberOptions {
   /** Addresses that need no probe: this node's own, and those of connected peers. */
   readonly explained: () => ReadonlySet<string>;
   readonly identify: Identify;
+  /** Returns how many addresses a round may ask. The following rounds ask the others. Default: all. */
+  readonly maxPerRound?: () => number;
   /** Called after each round, even if nothing has changed, so that a step that failed for a node is tried again. */
   readonly onLocated: (nodes: readonly LocatedNode[]) => void;
   readonly clock: Clock;
@@ -30,6 +32,8 @@ export class AddressProber {
   readonly #options: AddressProberOptions;
   #isProbing = false;
   #isClosed = false;
+  /** The addresses that the last round had no room for, in the order of their turn. */
+  #remaining: readonly string[] = [];
   #cancel: () => void = () => undefined;
 
   constructor(options: AddressProberOptions) {
@@ -45,7 +49,7 @@ export class AddressProber {
     const { addresses, explained, identify } = this.#options;
     const known = explained();
     const unknown = addresses().filter((address) => !known.has(address));
-    void locateNodes(unknown, identify).then((nodes) => {
+    void locateNodes(this.#nextOf(unknown), identify).then((nodes) => {
       this.#isProbing = false;
       if (this.#isClosed) return;
       const { clock, onLocated } = this.#options;
@@ -57,6 +61,14 @@ export class AddressProber {
   close(): void {
     this.#isClosed = true;
     this.#cancel();
+  }
+
+  #nextOf(unknown: readonly string[]): readonly string[] {
+    const limit = this.#options.maxPerRound?.() ?? Infinity;
+    if (unknown.length <= limit) return unknown;
+    const inTurn = [...new Set([...this.#remaining.filter((address) => unknown.includes(address)), ...unknown])];
+    this.#remaining = inTurn.slice(limit);
+    return inTurn.slice(0, limit);
   }
 }
 

@@ -2,8 +2,13 @@ import type { Consensus } from '../../member/consensus.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { MemberChange } from '../../raft/core.ts';
+import { fewPeers } from '../../transport/connect/dial-queue.ts';
+import type { PeerStatus } from '../../transport/transport.ts';
 import { AddressProber, type Identify, type LocatedNode } from './address-prober.ts';
 import { Admissions, type Situation } from './admissions.ts';
+
+/** If every node asked every newcomer each second, a hundred nodes would make ten thousand handshakes a second. */
+const maxSparingProbes = 2;
 
 export interface PolicyEvents {
   /** Called when nodes may have appeared or disappeared. */
@@ -27,6 +32,8 @@ export interface MembershipReconcilerOptions {
   readonly ownAddress: string;
   readonly isLearner: boolean;
   readonly identify: Identify;
+  /** Among many addresses, asks only a few at a time, unless this node has to admit newcomers or to find a majority. */
+  readonly probesSparingly?: boolean;
   readonly createPolicy: (on: PolicyEvents) => MembershipPolicy;
   readonly clock: Clock;
   readonly log: Log;
@@ -54,6 +61,7 @@ export class MembershipReconciler {
     this.#prober = new AddressProber({
       ...options,
       explained: () => this.#explained(),
+      maxPerRound: () => this.#maxProbes(),
       onLocated: (nodes) => this.#located(nodes),
     });
     this.#unsubscribe = consensus.subscribe(({ kind }) => {
@@ -68,10 +76,26 @@ export class MembershipReconciler {
     this.#prober.close();
   }
 
+  get #isSparing(): boolean {
+    return this.#options.probesSparingly === true && this.#options.addresses().length > fewPeers;
+  }
+
+  #maxProbes(): number {
+    const { consensus, isLearner } = this.#options;
+    if (!this.#isSparing) return Infinity;
+    const { leaderId, nodeId } = consensus.status();
+    if (leaderId === nodeId || (leaderId === null && !isLearner)) return Infinity;
+    if (consensus.peers().some(isUntried)) return 0;
+    // A learner only looks for members that have moved, and those fail to answer at their old addresses.
+    const isMissing = leaderId === null || consensus.peers().some(({ problem }) => problem !== null);
+    return isMissing || !isLearner ? maxSparingProbes : 0;
+  }
+
   #explained(): ReadonlySet<string> {
     const { consensus, ownAddress } = this.#options;
-    const connected = consensus.peers().filter(({ state }) => state === 'connected');
-    return new Set([ownAddress, ...connected.map(({ address }) => address)]);
+    const isSparing = this.#isSparing;
+    const known = consensus.peers().filter((peer) => peer.state === 'connected' || (isSparing && isUntried(peer)));
+    return new Set([ownAddress, ...known.map(({ address }) => address)]);
   }
 
   #located(nodes: readonly LocatedNode[]): void {
@@ -79,4 +103,9 @@ export class MembershipReconciler {
     this.#policy.onLocated?.(nodes);
     this.#admissions.found(nodes);
   }
+}
+
+/** Whether the transport's first attempt to reach the peer has not ended yet. */
+function isUntried({ identity, problem }: PeerStatus): boolean {
+  return identity === null && problem === null;
 }

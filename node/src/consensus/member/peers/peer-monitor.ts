@@ -53,7 +53,9 @@ export class PeerMonitor {
    */
   get problems(): readonly PeerProblem[] {
     const met = [...this.#problems].filter(([, seen]) => this.#lasts(seen));
-    const noticed = this.#options.transport.peers().flatMap(({ address, state, problem }) => {
+    // `status` reads this at every event, and filtering a hundred peers is much cheaper than `flatMap`.
+    const affected = this.#options.transport.peers().filter(({ problem }) => problem !== null);
+    const noticed = affected.flatMap(({ address, state, problem }) => {
       const isFound = met.some(([place, { isClaimed }]) => place === address && isClaimed !== true);
       return state === 'connected' && problem !== null && !isFound ? [{ address, reason: problem }] : [];
     });

@@ -9,11 +9,10 @@ type Addresses = Readonly<Record<NodeId, string>>;
 
 /** How long to dial an unknown peer that does not connect. It is dialled again when it next connects here. */
 export const dialUnknownMs = 10_000;
-/**
- * More than any cluster has members. These peers have proven that they know the secret, but must still not be able to
- * fill the memory.
- */
+/** These peers have proven that they know the secret, but must still not be able to fill the memory. */
 const maxUnknownPeers = 16;
+/** All members dial a new node at once, and it knows none of them until it has the log. */
+const maxUnknownPeersWithoutLog = 256;
 
 /**
  * Keeps the transport's peers in line with the membership: adds the members that are in the log but not in the list,
@@ -61,7 +60,8 @@ export class PeerReconciler {
    * too many are being dialled.
    */
   dialUnknown(id: NodeId, address: string): void {
-    if (id === this.#self || this.#added.has(id) || this.#dialling.size >= maxUnknownPeers) return;
+    const limit = this.#membership === null ? maxUnknownPeersWithoutLog : maxUnknownPeers;
+    if (id === this.#self || this.#added.has(id) || this.#dialling.size >= limit) return;
     this.#added.set(id, address);
     this.#transport.addPeer(id, address);
     this.#dialling.set(

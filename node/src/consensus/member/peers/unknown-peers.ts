@@ -68,7 +68,7 @@ export class UnknownPeers {
     // The log names no addresses of the founders, so a node that joined while one was away learns its address only
     // here.
     const isMember = membership !== null && memberIds(membership).includes(nodeId);
-    if (readmits && leaderId !== null && !isMember) return;
+    if (readmits && leaderId !== null && membership !== null && !isMember) return;
     if (this.#isOfThisCluster(clusterId)) this.#dial(nodeId, address);
   }
 

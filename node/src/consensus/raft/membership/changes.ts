@@ -104,6 +104,7 @@ export function advanceMembership(state: RaftState, leadership: LeaderState): vo
 
 /** Returns the membership with one more listed member that connected after the founding, or null if there is none. */
 function withMetFounder(state: RaftState, membership: Membership): Membership | null {
+  if (membership.unmet === 0) return null;
   const isFree = (id: NodeId): boolean => hasUnmetPlaceFor(membership, id) && boundIncarnation(membership, id) === null;
   const next = [...state.knownPeers.values()].find(({ member, up }) => up && isFree(member.id));
   return next === undefined ? null : bindVoter(membership, next.member);

@@ -5,6 +5,7 @@ import type { AppendResponse, HeartbeatResponse } from '../messages.ts';
 import type { Progress } from '../state/progress.ts';
 import { quorumValue } from '../state/quorum.ts';
 import { notePeerContact } from '../leadership/liveness.ts';
+import { isPassive, skipsHeartbeat } from './passive-learners.ts';
 import { needsSnapshot, startSnapshot } from './snapshots.ts';
 import { requestElectionIfCaughtUp } from '../leadership/transfer.ts';
 import { type LeaderState, type RaftState, commitTo, electorate, send } from '../state/state.ts';
@@ -39,14 +40,22 @@ function sendEntries(state: RaftState, progress: Progress, asks = false): void {
   // In mode `assumed`, send at most one append's worth. If the assumption is wrong, the peer must refuse everything in
   // flight before its log can be repaired.
   const roomBytes = progress.mode === 'assumed' ? Math.min(maxAppendBytes, maxInflightBytes) : maxInflightBytes;
+  const lastIndex = lastIndexFor(state, progress);
   let sent = false;
-  while (progress.nextIndex <= state.log.lastIndex && progress.hasRoom(roomBytes)) {
-    sendAppend(state, progress, state.log.slice(progress.nextIndex, maxAppendBytes));
+  while (progress.nextIndex <= lastIndex && progress.hasRoom(roomBytes)) {
+    const entries = state.log.slice(progress.nextIndex, maxAppendBytes);
+    entries.splice(lastIndex - progress.nextIndex + 1);
+    sendAppend(state, progress, entries);
     sent = true;
   }
   if (sent) return;
   if (asks) sendAppend(state, progress, []);
   else if (lacksCommit(state, progress)) scheduleCommitUpdate(state);
+}
+
+/** A passive learner gets an entry once it is committed, which saves the message that would tell it of the commit. */
+function lastIndexFor(state: RaftState, progress: Progress): number {
+  return isPassive(state, progress) ? state.commitIndex : state.log.lastIndex;
 }
 
 function lacksCommit(state: RaftState, progress: Progress): boolean {
@@ -75,6 +84,7 @@ function sendAppend(state: RaftState, progress: Progress, entries: readonly Entr
   send(state, progress.id, { kind: 'appendRequest', prevLogIndex, prevLogTerm, entries, commitIndex });
   const lastIndex = prevLogIndex + entries.length;
   progress.sentCommitIndex = Math.max(progress.sentCommitIndex, Math.min(commitIndex, lastIndex));
+  progress.lastAppendMs = state.nowMs;
   progress.sent(lastIndex, sumBytes(entries));
 }
 
@@ -89,9 +99,11 @@ export function sendHeartbeats(state: RaftState, leadership: LeaderState): void 
   // The interval starts now, not at the missed deadline: after a pause, the leader does not make up for missed
   // heartbeats (scenario H5).
   leadership.heartbeatDeadlineMs = state.nowMs + state.options.timings.heartbeatMs;
-  for (const { id, matchIndex } of leadership.progress.values()) {
-    const commitIndex = Math.min(state.commitIndex, matchIndex);
-    send(state, id, { kind: 'heartbeat', commitIndex, round: leadership.round, leaseMs });
+  for (const progress of leadership.progress.values()) {
+    if (skipsHeartbeat(state, progress)) continue;
+    progress.lastHeartbeatMs = state.nowMs;
+    const commitIndex = Math.min(state.commitIndex, progress.matchIndex);
+    send(state, progress.id, { kind: 'heartbeat', commitIndex, round: leadership.round, leaseMs });
   }
 }
 
@@ -101,11 +113,13 @@ export function handleHeartbeatResponse(state: RaftState, message: HeartbeatResp
   if (leadership === null || progress === undefined) return;
   notePeerContact(state, progress);
   progress.isReplaying = message.isReplaying;
+  progress.maxIdleMs = message.maxIdleMs ?? progress.maxIdleMs;
   progress.answeredRound = Math.max(progress.answeredRound, message.round);
   notePromise(leadership, message.from, message.round, message.leaseMs);
   // The peer is alive, so whatever it has not answered may be lost; asking again finds out (scenarios R12 and R13).
   progress.probing = false;
-  if (progress.mode === 'probe' || progress.matchIndex < state.log.lastIndex) sendEntries(state, progress, true);
+  if (progress.mode === 'probe' || progress.matchIndex < lastIndexFor(state, progress))
+    sendEntries(state, progress, true);
   requestElectionIfCaughtUp(state, leadership);
 }
 

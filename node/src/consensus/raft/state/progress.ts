@@ -32,6 +32,10 @@ export class Progress {
   /** The highest commit index sent to this peer in an append, so that the leader sends only changes. */
   sentCommitIndex = 0;
   lastHeardMs: number | null;
+  /** How often a passive learner needs a message; null for any other peer. */
+  maxIdleMs: number | null = null;
+  lastHeartbeatMs = -Infinity;
+  lastAppendMs = -Infinity;
   /** When the peer last stored more of the log, or was last seen to lack none of it. */
   lastStoredMs = -Infinity;
   /** Whether the peer reports that it is still applying old entries. If it led now, writers would have to wait. */
@@ -114,6 +118,7 @@ export class Progress {
 
   /** Handles a new or lost connection: whatever was in flight may be gone. */
   restart(baseIndex: number): void {
+    this.maxIdleMs = null;
     if (this.mode === 'probe') this.#switchTo('probe', this.nextIndex);
     else if (this.mode === 'assumed') this.#switchTo('probe', Math.max(this.#assumedFrom, baseIndex + 1));
     else this.#probeFromMatch(baseIndex);

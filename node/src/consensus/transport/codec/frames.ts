@@ -42,6 +42,10 @@ export interface Ping {
   readonly sequence: number;
   /** Milliseconds of the sender's monotonic clock. */
   readonly sentMs: number;
+  /** Proposes that the next ping follows within this time. */
+  readonly pauseMs?: number | null;
+  /** The nodes that the sender has lost since its last ping. */
+  readonly lost?: { readonly ids: readonly NodeId[] } | null;
 }
 
 export interface Pong {
@@ -52,6 +56,8 @@ export interface Pong {
   /** Milliseconds of the answering node's monotonic clock. */
   readonly receivedMs: number;
   readonly repliedMs: number;
+  /** The pause that the answering node agrees to. Earlier releases agree to none. */
+  readonly pauseMs?: number | null;
 }
 
 /** All frames that can occur on the wire. */

@@ -6,7 +6,7 @@ import type { ConnectionHandlers, DialTarget, EndCause, FrameConnection, Wire } 
 import { connect } from 'node:net';
 
 /** Dials a peer. Frames may be written at once; they are sent when the connection is open. */
-export function dial(wire: Wire, target: DialTarget): FrameConnection {
+export function dial(wire: Wire, target: DialTarget): FrameConnection & { readonly hasConnected: boolean } {
   return new PendingConnection(wire, target);
 }
 
@@ -34,6 +34,10 @@ class PendingConnection implements FrameConnection {
     this.#wire = wire;
     this.#target = target;
     this.#socket = net.connect(connectOptions(target.host, target.port, target.timeoutMs)).setNoDelay(true);
+  }
+
+  get hasConnected(): boolean {
+    return this.#connection !== null;
   }
 
   open(handlers: ConnectionHandlers): void {

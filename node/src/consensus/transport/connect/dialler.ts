@@ -9,7 +9,7 @@ import {
   type ProvenPeer,
 } from '../handshake/handshake.ts';
 import type { TlsSource } from '../options.ts';
-import { OutboundLink } from '../stream/outbound-link.ts';
+import { OutboundLink, type PingPause } from '../stream/outbound-link.ts';
 import { PeerStream } from '../stream/peer-stream.ts';
 import type { EndCause, Wire } from '../stream/wire.ts';
 import type { CertificateNames } from '../tls/certificate-names.ts';
@@ -17,6 +17,7 @@ import { tlsRemedy } from '../tls/failures.ts';
 import { TlsClient } from '../tls/mutual-tls.ts';
 import type { ListedPeer, PeerIdentity } from '../transport.ts';
 import { reconnectDelayMs, refusedDelayMs, stableAfterMs } from './backoff.ts';
+import { busyHandshakeTimeoutMs, type DialQueue } from './dial-queue.ts';
 import { dial } from './dial.ts';
 
 export interface DiallerOptions {
@@ -26,6 +27,11 @@ export interface DiallerOptions {
   readonly clock: Clock;
   readonly random: () => number;
   readonly handshake: () => HandshakeSettings;
+  readonly queue: DialQueue;
+  readonly isUrgent: () => boolean;
+  readonly peerCount: () => number;
+  /** Returns how long the pings to the peer may pause, or null. */
+  readonly pause: (peer: PeerIdentity) => PingPause | null;
 }
 
 export interface DiallerHandlers {
@@ -54,7 +60,7 @@ export class Dialler {
   readonly address: string;
   #failures = 0;
   #isStopped = false;
-  /** Whether the last attempt has failed and the next one is scheduled. */
+  /** Whether the last attempt has failed and the next one is scheduled, or an attempt waits in the queue. */
   #isPausing = false;
   #cancelTimer: () => void = () => undefined;
   #stream: PeerStream | null = null;
@@ -66,25 +72,27 @@ export class Dialler {
   }
 
   start(): void {
-    this.#dial();
+    this.#isPausing = true;
+    this.#options.queue.add(this.#dial, this.#options.isUrgent());
   }
 
   stop(): void {
     this.#isStopped = true;
     this.#cancelTimer();
     this.#stream?.close();
+    this.#options.queue.remove(this.#dial);
   }
 
   /**
-   * Dials at once if the dialler is pausing after a failure or refusal. Call this when the peer has dialled this node.
+   * Dials at once if the dialler is waiting for its next attempt. Call this when the peer has dialled this node.
    */
   wake(): void {
     if (!this.#isPausing || this.#isStopped) return;
     this.#cancelTimer();
-    this.#dial();
+    this.#options.queue.add(this.#dial, true);
   }
 
-  #dial(): void {
+  readonly #dial = (): void => {
     this.#isPausing = false;
     const { wire, clock, peer } = this.#options;
     const tls = this.#options.tls === null ? null : new TlsClient(this.#options.tls(), peer.host);
@@ -93,9 +101,9 @@ export class Dialler {
     this.#stream = stream;
     const certificateNames = (): CertificateNames | null => tls?.peerNames ?? null;
     const handshake = new DiallerHandshake(this.#options.handshake(), this.address, peer.id, certificateNames);
-    const cancelDeadline = clock.at(clock.nowMs() + handshakeTimeoutMs, () => {
+    const cancelDeadline = this.#limitTime(connection, (limitMs) => {
       stream.close();
-      this.#failed(`${this.address} did not answer within ${handshakeTimeoutMs} ms`, false);
+      this.#failed(`${this.address} did not answer within ${limitMs} ms`, false);
     });
     this.#cancelTimer = () => {
       cancelDeadline();
@@ -110,6 +118,18 @@ export class Dialler {
       },
     };
     stream.send(handshake.hello);
+  };
+
+  /** A peer that has accepted the connection gets more time than a host that may be gone. Returns how to cancel. */
+  #limitTime(connection: { readonly hasConnected: boolean }, onTimeout: (limitMs: number) => void): () => void {
+    const { clock, peerCount } = this.#options;
+    const startMs = clock.nowMs();
+    let cancel = clock.at(startMs + handshakeTimeoutMs, () => {
+      const limitMs = connection.hasConnected ? busyHandshakeTimeoutMs(peerCount()) : handshakeTimeoutMs;
+      if (limitMs === handshakeTimeoutMs) onTimeout(limitMs);
+      else cancel = clock.at(startMs + limitMs, () => onTimeout(limitMs));
+    });
+    return () => cancel();
   }
 
   /** `isUnanswered` means that this node has accepted the peer's certificate, and the peer has sent nothing. */
@@ -167,13 +187,15 @@ export class Dialler {
   }
 
   #opened(stream: PeerStream, proven: ProvenPeer): void {
-    const { clock } = this.#options;
+    const { clock, pause, queue } = this.#options;
+    queue.remove(this.#dial);
     const openedMs = clock.nowMs();
     this.#cancelTimer = () => undefined;
     const resetFailuresIfStable = (): void => {
       if (clock.nowMs() - openedMs >= stableAfterMs) this.#failures = 0;
     };
     const link = new OutboundLink(stream, proven, clock, {
+      pause: () => pause(proven.peer),
       onEnd: (reason) => {
         resetFailuresIfStable();
         this.#handlers.onClosed(link, reason, false);
@@ -213,7 +235,8 @@ export class Dialler {
 
   #redialAfter(delayMs: number): void {
     if (this.#isStopped) return;
-    const { clock } = this.#options;
-    this.#cancelTimer = clock.at(clock.nowMs() + delayMs, () => this.#dial());
+    const { clock, queue } = this.#options;
+    queue.remove(this.#dial);
+    this.#cancelTimer = clock.at(clock.nowMs() + delayMs, () => this.start());
   }
 }

@@ -2,11 +2,11 @@ import net from 'node:net';
 import type { Clock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { formatAddress } from '../addresses.ts';
-import { handshakeTimeoutMs } from '../handshake/handshake.ts';
 import type { TlsSource } from '../options.ts';
 import { remoteAddress, remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
 import { type CertificateNames, unknownCertificate } from '../tls/certificate-names.ts';
+import { busyHandshakeTimeoutMs } from './dial-queue.ts';
 import { TlsAcceptor, type TlsAcceptorHandlers } from './tls-acceptor.ts';
 
 /** The first byte of a TLS record that opens a handshake (RFC 8446 section 5.1). */
@@ -107,7 +107,7 @@ export class PeerListener {
     // A peer may reset its connection at any time. The `close` event handles this.
     socket.on('error', () => socket.destroy());
     this.#sockets.set(remote, socket);
-    const deadlineMs = this.#clock.nowMs() + handshakeTimeoutMs;
+    const deadlineMs = this.#clock.nowMs() + busyHandshakeTimeoutMs(this.#handlers.expectedPeers());
     this.#unproven.set(
       remote,
       this.#clock.at(deadlineMs, () => socket.destroy()),

@@ -8,6 +8,8 @@ export interface GrpcConnectionOptions {
   readonly clock: Clock;
   /** How often to check whether part of a message has arrived, because the library reports only whole messages. */
   readonly arrivalCheckMs: number;
+  /** While its pings wait behind a long message, a dialler may receive nothing but updates of the window. */
+  readonly isDialler: boolean;
   /** Accepts messages up to `maxFrameBytes` from now on. */
   readonly trust: () => void;
   /** Releases what the library holds for the stream. */
@@ -23,7 +25,8 @@ export class GrpcConnection implements FrameConnection {
   /** How many bytes the socket had received at the last call of `onFrame` or `onProgress`. */
   #reportedBytes = 0;
   #isDestroyed = false;
-  #cancelCheck: () => void = () => undefined;
+  #isExpecting = false;
+  #cancelCheck: (() => void) | null = null;
 
   constructor(
     stream: ClientDuplexStream<Uint8Array, Buffer> | ServerDuplexStream<Buffer, Uint8Array>,
@@ -52,19 +55,26 @@ export class GrpcConnection implements FrameConnection {
       this.#handlers?.onEnd(reason, cause);
     });
     socket.on('end', lost).on('close', lost);
-    this.#checkArrivalLater();
+  }
+
+  /** Checks for arriving bytes until the next message is complete. An idle connection thus needs no timer. */
+  expectMessage(): void {
+    this.#isExpecting = true;
+    if (this.#cancelCheck === null && !this.#isDestroyed) this.#checkArrivalLater();
   }
 
   open(handlers: ConnectionHandlers): void {
     this.#handlers = handlers;
     this.#stream.on('data', (message: Buffer) => {
       this.#reportedBytes = this.#socket?.bytesRead ?? 0;
+      this.#isExpecting = false;
       handlers.onFrame(message);
     });
     this.#stream.on('end', () => handlers.onEnd('closed: the peer ended the stream', 'lost'));
   }
 
   write(frame: Uint8Array, written: () => void): void {
+    if (this.#options.isDialler) this.expectMessage();
     this.#stream.write(frame, written);
   }
 
@@ -84,7 +94,7 @@ export class GrpcConnection implements FrameConnection {
 
   destroy(): void {
     this.#isDestroyed = true;
-    this.#cancelCheck();
+    this.#cancelCheck?.();
     this.#socket?.destroy();
     this.#options.release();
   }
@@ -92,12 +102,13 @@ export class GrpcConnection implements FrameConnection {
   #checkArrivalLater(): void {
     const { clock, arrivalCheckMs } = this.#options;
     this.#cancelCheck = clock.at(clock.nowMs() + arrivalCheckMs, () => {
+      this.#cancelCheck = null;
       const bytes = this.#socket?.bytesRead ?? 0;
       if (bytes !== this.#reportedBytes) {
         this.#reportedBytes = bytes;
         this.#handlers?.onProgress();
       }
-      if (!this.#isDestroyed) this.#checkArrivalLater();
+      if (this.#isExpecting) this.expectMessage();
     });
   }
 }

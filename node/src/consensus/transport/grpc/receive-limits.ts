@@ -1,5 +1,5 @@
-import type { Http2Server, ServerHttp2Session } from 'node:http2';
-import type { ChannelOptions, Server } from '@grpc/grpc-js';
+import type { ServerHttp2Session } from 'node:http2';
+import type { ChannelOptions } from '@grpc/grpc-js';
 import { maxFrameBytes } from '../stream/wire.ts';
 import { windowBytes } from './peer-service.ts';
 
@@ -38,17 +38,10 @@ export class ReceiveLimits {
     'grpc.max_concurrent_streams': maxConcurrentCalls,
   };
 
-  /** Call this before the server gets its connection. */
-  applyTo(server: Server): void {
-    // The library has an option for the window of a client, but none for that of a server, nor access to its HTTP/2
-    // session.
-    const { http2Servers } = server as unknown as { readonly http2Servers: ReadonlyMap<Http2Server, unknown> };
-    for (const http2Server of http2Servers.keys()) {
-      http2Server.once('session', (session) => {
-        this.#session = session;
-        session.settings({ initialWindowSize: unprovenBytes });
-      });
-    }
+  /** Sets the window. The library has an option for the window of a client, but none for that of a server. */
+  applyTo(session: ServerHttp2Session): void {
+    this.#session = session;
+    session.settings({ initialWindowSize: unprovenBytes });
   }
 
   /** Raises the message limit to `maxFrameBytes`, and enlarges the client's flow-control window. */

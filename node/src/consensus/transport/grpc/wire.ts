@@ -1,3 +1,4 @@
+import type { Http2Server, ServerHttp2Session } from 'node:http2';
 import { isIPv6, type Socket } from 'node:net';
 import { type ChannelOptions, Client, Server, ServerCredentials, type ServerDuplexStream, status } from '@grpc/grpc-js';
 import { pingIntervalMs } from '../stream/liveness.ts';
@@ -57,6 +58,7 @@ function dialGrpc(found: Socket, target: DialTarget): FrameConnection {
   const connection = new GrpcConnection(stream, {
     clock: target.clock,
     arrivalCheckMs: pingIntervalMs,
+    isDialler: true,
     trust: () => undefined,
     release: () => client.close(),
   });
@@ -82,19 +84,18 @@ function serveGrpc(socket: Socket, { clock, client, services, onConnection }: Ac
     'grpc.max_send_message_length': -1,
     'grpc.enable_channelz': 0,
   });
-  let hasPeerStream = false;
+  let connection: GrpcConnection | null = null;
   server.addService(peerService, {
     connect: (stream: ServerDuplexStream<Buffer, Uint8Array>) => {
-      if (hasPeerStream) {
+      if (connection !== null) {
         stream.emit('error', {
           code: status.RESOURCE_EXHAUSTED,
           details: 'a node opens one stream on each connection',
         });
         return;
       }
-      hasPeerStream = true;
       const release = (): void => undefined;
-      const connection = new GrpcConnection(stream, { clock, arrivalCheckMs, trust, release });
+      connection = new GrpcConnection(stream, { clock, arrivalCheckMs, isDialler: false, trust, release });
       connection.onSocket(socket);
       onConnection(connection);
     },
@@ -109,6 +110,15 @@ function serveGrpc(socket: Socket, { clock, client, services, onConnection }: Ac
   socket.once('close', () => server.forceShutdown());
   // TLS, if there is any, has already been removed.
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
-  limits.applyTo(server);
+  onSession(server, (session) => {
+    limits.applyTo(session);
+    session.on('stream', (stream) => stream.on('data', () => connection?.expectMessage()));
+  });
   injector.injectConnection(socket);
+}
+
+/** Calls back with the server's HTTP/2 session, to which the library gives no access. */
+function onSession(server: Server, callback: (session: ServerHttp2Session) => void): void {
+  const { http2Servers } = server as unknown as { readonly http2Servers: ReadonlyMap<Http2Server, unknown> };
+  for (const http2Server of http2Servers.keys()) http2Server.once('session', callback);
 }

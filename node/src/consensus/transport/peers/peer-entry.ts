@@ -43,18 +43,23 @@ export class PeerEntry<Outbound extends OutboundConnection = OutboundConnection>
     return this.#outbound;
   }
 
+  /** Whether the peer wanted a vote when it was last reached. */
+  get isKnownVoter(): boolean {
+    return this.#identity?.isLearner === false;
+  }
+
   status(isUp: boolean): PeerStatus {
     const problem = isUp ? (this.#notices.inbound ?? this.#notices.outbound) : this.#problem;
-    return {
+    const status: PeerStatus = {
       address: this.address,
       expectedId: this.listed.id,
       identity: this.#identity,
       state: isUp ? 'connected' : this.#isRefused ? 'refused' : 'connecting',
       problem,
-      // The peer protocol has no code for a refusal, so this is the one place that reads the marker in its text.
-      ...(problem?.includes(replacedDiskMarker) === true && { isDiskReplaced: true }),
       lastHeardMs: this.#outbound?.lastHeardMs ?? this.#lastHeardMs,
     };
+    // The peer protocol has no code for a refusal, so this is the one place that reads the marker in its text.
+    return problem?.includes(replacedDiskMarker) === true ? { ...status, isDiskReplaced: true } : status;
   }
 
   outboundOpened(link: Outbound): void {

@@ -4,6 +4,7 @@ import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { addressKey, defaultClusterPort, formatAddress } from '../addresses.ts';
 import { Acceptor } from '../connect/acceptor.ts';
+import { DialQueue, maxDials } from '../connect/dial-queue.ts';
 import { Dialler } from '../connect/dialler.ts';
 import { onPortClosed } from '../connect/dial.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
@@ -20,6 +21,7 @@ import { DiallerSet } from './dialler-set.ts';
 import { decideAdmission, findAddressTakeover, findIdConflict } from './id-conflicts.ts';
 import { PeerEntries, type PeerEntry } from './peer-entry.ts';
 import { PeerProblems, type ProblemSinks } from './peer-problems.ts';
+import { QuietLinks } from './quiet-links.ts';
 
 /**
  * If two processes claim the same id, the one that holds it has this long to show that it is alive: three times the
@@ -37,6 +39,8 @@ export class PeerTransport implements Transport {
   readonly #selfAddress: string;
   readonly #entries: PeerEntries<OutboundLink>;
   readonly #diallers: DiallerSet;
+  readonly #dialQueue: DialQueue;
+  readonly #quietLinks: QuietLinks;
   /**
    * The entries of the connected peers, so that no frame costs a search. When a peer goes down, its stream is already
    * closed, and a list without ids no longer shows which entry was its own.
@@ -51,7 +55,7 @@ export class PeerTransport implements Transport {
   /** `wires` are all wire protocols, so that a dialler with a different one gets an answer that it can read. */
   constructor(wire: Wire, wires: readonly Wire[], options: PeerTransportOptions) {
     this.#wire = wire;
-    const { listed, selfIndex, security } = options;
+    const { listed, selfIndex, security, passiveLearners = false, self } = options;
     const tls = security.tls === null ? null : lastGoodKeys(security.tls, options.log);
     this.#options = { ...options, security: { ...security, tls } };
     const own = typeof selfIndex === 'number' ? listed[selfIndex] : selfIndex;
@@ -65,6 +69,10 @@ export class PeerTransport implements Transport {
       repeat: (problem) => this.#handlers?.onMismatchAgain(problem),
     };
     this.#problems = new PeerProblems(this.#entries, sinks, options.clock);
+    this.#quietLinks = new QuietLinks(this.#entries, options);
+    this.#dialQueue = new DialQueue(() =>
+      passiveLearners ? maxDials(this.#entries.all.length, self().isLearner) : Infinity,
+    );
     this.#diallers = new DiallerSet((entry) => this.#diallerOf(entry));
     for (const entry of this.#entries.all) this.#diallers.add(entry);
     this.#acceptor = this.#createAcceptor(wires);
@@ -136,6 +144,7 @@ export class PeerTransport implements Transport {
   }
 
   async close(): Promise<void> {
+    this.#dialQueue.clear();
     this.#pairs?.dropAll('closed: this node is shutting down');
     this.#connections.close();
     this.#diallers.stop();
@@ -177,6 +186,7 @@ export class PeerTransport implements Transport {
           this.#pairs?.closed(link, `refused: ${reason}`, true);
         },
         onTick: (link) => this.#reportUnlisted(link),
+        onLostByPeer: (ids) => this.#quietLinks.check(ids),
         onProblem: (remote, reason, claimed) => this.#problems.reportFrom(claimed, remote, reason),
       },
     );
@@ -191,6 +201,10 @@ export class PeerTransport implements Transport {
         tls: security.tls,
         clock,
         random: random ?? Math.random,
+        queue: this.#dialQueue,
+        isUrgent: () => entry.isKnownVoter,
+        peerCount: () => this.#entries.all.length,
+        pause: (peer) => this.#quietLinks.pause(peer),
         handshake: () => this.#handshake(),
       },
       {
@@ -253,6 +267,7 @@ export class PeerTransport implements Transport {
     this.#problems.clearIfStable(entry, this.#options.clock.nowMs());
     this.#connections.lost(peer.nodeId, reason, isRefusal);
     entry.markDown(peer, reason);
+    this.#quietLinks.lost(peer);
     this.#handlers?.onPeerDown(peer, reason);
   }
 

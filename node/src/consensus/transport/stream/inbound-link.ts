@@ -1,8 +1,9 @@
 import type { Clock } from '../../../lib/clock.ts';
-import type { Pong, WireFrame } from '../codec/frames.ts';
+import type { NodeId } from '../../raft/types.ts';
+import type { Ping, Pong, WireFrame } from '../codec/frames.ts';
 import type { ProvenPeer } from '../handshake/handshake.ts';
 import type { PeerFrame, PeerIdentity } from '../transport.ts';
-import { pingIntervalMs, watchLiveness } from './liveness.ts';
+import { maxPauseMs, pingIntervalMs, watchLiveness } from './liveness.ts';
 import type { PeerStream } from './peer-stream.ts';
 import type { PeerLink } from './stream-pairs.ts';
 
@@ -12,8 +13,10 @@ export interface InboundHandlers {
   /** Called when the peer or the network has ended the stream. */
   onClosed(link: InboundLink, reason: string): void;
   onRefused(link: InboundLink, reason: string): void;
-  /** Called twice a second for as long as the stream is open. */
+  /** Called twice a second for as long as the stream is open, or at each ping if the pings pause. */
   onTick(link: InboundLink): void;
+  /** Called with the nodes that the peer has lost. */
+  onLostByPeer?(ids: readonly NodeId[]): void;
 }
 
 export interface LinkOrigin {
@@ -32,7 +35,7 @@ export class InboundLink implements PeerLink {
   readonly #stream: PeerStream;
   readonly #clock: Clock;
   readonly #handlers: InboundHandlers;
-  readonly #stopWatching: () => void;
+  #stopWatching: () => void;
   #lastPongMs: number;
   /** The last ping, and when it arrived. */
   #lastPing: Omit<Pong, 'kind' | 'repliedMs'> | null = null;
@@ -51,8 +54,7 @@ export class InboundLink implements PeerLink {
     this.#stream = stream;
     this.#clock = clock;
     this.#handlers = handlers;
-    const onSilent = (reason: string): void => this.#ended(reason);
-    this.#stopWatching = watchLiveness(clock, stream, () => handlers.onTick(this), onSilent);
+    this.#stopWatching = this.#watchFrom(clock.nowMs());
     this.#lastPongMs = clock.nowMs();
     stream.handlers = {
       onFrame: (frame) => this.#receive(frame),
@@ -77,12 +79,8 @@ export class InboundLink implements PeerLink {
 
   #receive(frame: WireFrame): void {
     switch (frame.kind) {
-      case 'ping': {
-        const { sequence, sentMs } = frame;
-        this.#lastPing = { sequence, sentMs, receivedMs: this.#stream.lastHeardMs };
-        this.#sendPong();
-        return;
-      }
+      case 'ping':
+        return this.#answer(frame);
       case 'raft':
       case 'request':
       case 'response':
@@ -103,6 +101,24 @@ export class InboundLink implements PeerLink {
       case 'pong':
         this.#ended(`reset: the peer sent a ${frame.kind} frame out of order`);
     }
+  }
+
+  #answer({ sequence, sentMs, lost, pauseMs: proposedMs }: Ping): void {
+    const receivedMs = this.#stream.lastHeardMs;
+    const pauseMs = proposedMs == null ? null : Math.min(proposedMs, maxPauseMs);
+    const wasPaused = this.#lastPing?.pauseMs != null;
+    this.#lastPing = { sequence, sentMs, receivedMs, pauseMs };
+    this.#sendPong();
+    if (lost != null) this.#handlers.onLostByPeer?.(lost.ids);
+    if (pauseMs === null && !wasPaused) return;
+    this.#stopWatching();
+    this.#stopWatching = this.#watchFrom(receivedMs + (pauseMs ?? 0));
+    this.#handlers.onTick(this);
+  }
+
+  #watchFrom(fromMs: number): () => void {
+    const onSilent = (reason: string): void => this.#ended(reason);
+    return watchLiveness(this.#clock, this.#stream, () => this.#handlers.onTick(this), onSilent, fromMs);
   }
 
   /**

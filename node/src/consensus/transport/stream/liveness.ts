@@ -14,26 +14,30 @@ export const pingIntervalMs = 500;
  */
 export const silentAfterMs = 2_000;
 
+/** The longest pause of the pings. Some firewalls forget a connection after four minutes. */
+export const maxPauseMs = 180_000;
+
 /** If a tick is this late, this process itself was paused, so the silence says nothing about the peer. */
 const stalledAfterMs = silentAfterMs / 2;
 
 /**
- * Calls `onTick` every `pingIntervalMs`, and `onSilent` once if the peer is silent. Returns a function that stops the
- * watch.
+ * Calls `onTick` every `pingIntervalMs`, and `onSilent` once if the peer is silent. Silence before `fromMs` does not
+ * count. Returns a function that stops the watch.
  */
 export function watchLiveness(
   clock: Clock,
   stream: PeerStream,
   onTick: () => void,
   onSilent: (reason: string) => void,
+  fromMs = clock.nowMs(),
 ): () => void {
-  let lastTickMs = clock.nowMs();
+  let lastTickMs = fromMs;
   let cancel = clock.at(lastTickMs + pingIntervalMs, tick);
   function tick(): void {
     const nowMs = clock.nowMs();
     if (nowMs - lastTickMs > stalledAfterMs) stream.lastHeardMs = nowMs;
     lastTickMs = nowMs;
-    if (nowMs - stream.lastHeardMs > silentAfterMs)
+    if (nowMs - Math.max(stream.lastHeardMs, fromMs) > silentAfterMs)
       return onSilent(`silent: nothing received from the peer for ${silentAfterMs} ms`);
     cancel = clock.at(nowMs + pingIntervalMs, tick);
     // This comes last because it may end the stream.

@@ -1,4 +1,5 @@
 import type { Clock } from '../../../lib/clock.ts';
+import type { NodeId } from '../../raft/types.ts';
 import type { WireFrame, Pong } from '../codec/frames.ts';
 import type { ProvenPeer } from '../handshake/handshake.ts';
 import type { PeerIdentity, ClockOffset } from '../transport.ts';
@@ -12,7 +13,15 @@ import type { PeerLink } from './stream-pairs.ts';
  */
 const firstExchanges = 4;
 
+export interface PingPause {
+  readonly lengthMs: number;
+  /** How much longer than usual each side waits for the other after the pause. */
+  readonly graceMs: number;
+}
+
 export interface OutboundHandlers {
+  /** Returns how long the pings may pause after the next one, or null. */
+  pause(): PingPause | null;
   /** Called when the peer or the network has ended the stream. */
   onEnd(reason: string): void;
   onRefused(reason: string): void;
@@ -28,7 +37,13 @@ export class OutboundLink implements PeerLink {
   readonly #stream: PeerStream;
   readonly #clock: Clock;
   readonly #handlers: OutboundHandlers;
-  readonly #stopWatching: () => void;
+  #stopWatching: () => void;
+  #state: 'pinging' | 'paused' | 'checking' = 'pinging';
+  /** The end of the pause that the last ping has proposed. */
+  #proposedUntilMs: number | null = null;
+  #hasSentSincePing = false;
+  /** The nodes to name in the next ping. */
+  readonly #lost = new Set<NodeId>();
   /** Callbacks by the sequence number of the ping that they wait for. */
   readonly #pongWaiters = new Map<number, (isAlive: boolean) => void>();
   #sequence = 0;
@@ -40,8 +55,7 @@ export class OutboundLink implements PeerLink {
     this.#stream = stream;
     this.#clock = clock;
     this.#handlers = handlers;
-    const ping = (): void => void this.#ping();
-    this.#stopWatching = watchLiveness(clock, stream, ping, (reason) => this.#ended(reason));
+    this.#stopWatching = this.#watch();
     stream.handlers = { onFrame: (frame) => this.#receive(frame), onEnd: (reason) => this.#ended(reason) };
     this.#ping();
   }
@@ -55,7 +69,24 @@ export class OutboundLink implements PeerLink {
   }
 
   send(frame: WireFrame): boolean {
+    this.#hasSentSincePing = true;
+    if (this.#state !== 'pinging' && this.#stream.isOpen) this.#resume();
     return this.#stream.send(frame);
+  }
+
+  /** If the pings pause, pings now, and ends the stream unless the peer answers. */
+  endPause(): void {
+    if (this.#state !== 'paused' || !this.#stream.isOpen) return;
+    this.#state = 'checking';
+    this.#stopWatching();
+    const pause = this.#handlers.pause();
+    this.#stopWatching = this.#watch(pause?.graceMs);
+    this.#ping(pause);
+  }
+
+  /** Tells the peer with the next ping that this node has lost another one. */
+  reportLost(id: NodeId): void {
+    this.#lost.add(id);
   }
 
   close(reason: string): void {
@@ -74,7 +105,8 @@ export class OutboundLink implements PeerLink {
   isAlive(withinMs: number): Promise<boolean> {
     if (!this.#stream.isOpen) return Promise.resolve(false);
     const askedMs = this.#clock.nowMs();
-    this.#ping();
+    if (this.#state === 'pinging') this.#ping();
+    else this.#resume();
     const sequence = this.#sequence;
     return new Promise((resolve) => {
       const finish = (isAlive: boolean): void => {
@@ -100,9 +132,39 @@ export class OutboundLink implements PeerLink {
     for (const finish of this.#pongWaiters.values()) finish(false);
   }
 
-  #ping(): boolean {
+  #resume(): void {
+    this.#state = 'pinging';
+    this.#stopWatching();
+    this.#stopWatching = this.#watch();
+    this.#ping();
+  }
+
+  #watch(graceMs = 0): () => void {
+    const ping = (): void => this.#ping();
+    return watchLiveness(
+      this.#clock,
+      this.#stream,
+      ping,
+      (reason) => this.#ended(reason),
+      this.#clock.nowMs() + graceMs,
+    );
+  }
+
+  #pauseUntil(untilMs: number): void {
+    this.#state = 'paused';
+    this.#stopWatching();
+    this.#stopWatching = this.#clock.at(untilMs, () => this.endPause());
+  }
+
+  #ping(pause = this.#hasSentSincePing ? null : this.#handlers.pause()): void {
     this.#sequence += 1;
-    return this.#stream.send({ kind: 'ping', sequence: this.#sequence, sentMs: this.#clock.nowMs() });
+    const lost = this.#lost.size === 0 ? null : { ids: [...this.#lost] };
+    this.#lost.clear();
+    const sentMs = this.#clock.nowMs();
+    const pauseMs = pause === null ? null : pause.lengthMs + pause.graceMs;
+    this.#hasSentSincePing = false;
+    this.#proposedUntilMs = pause === null ? null : sentMs + pause.lengthMs;
+    this.#stream.send({ kind: 'ping', sequence: this.#sequence, sentMs, pauseMs, lost });
   }
 
   #receive(frame: WireFrame): void {
@@ -113,7 +175,9 @@ export class OutboundLink implements PeerLink {
     } else if (frame.kind === 'pong') {
       this.#pongs += 1;
       this.clockOffset.add(frame, this.#clock.nowMs());
-      if (this.#pongs < firstExchanges) this.#ping();
+      const untilMs = frame.pauseMs == null || this.#hasSentSincePing ? null : this.#proposedUntilMs;
+      if (untilMs !== null) this.#pauseUntil(untilMs);
+      else if (this.#pongs < firstExchanges) this.#ping();
       this.#pongWaiters.get(frame.sequence)?.(true);
     } else {
       this.#ended(`reset: the peer sent a ${frame.kind} frame on a stream that this node has dialled`);
@@ -132,6 +196,8 @@ export class OutboundLink implements PeerLink {
  * without queueing delays, and short enough for clock drift (50 ppm) to add less than 0.4 ms.
  */
 const sampleCount = 16;
+/** If the pings pause, older exchanges are dropped, because the clocks may have drifted by a millisecond since. */
+const maxSampleAgeMs = 20_000;
 
 /**
  * Estimates the offset of a peer's monotonic clock from four timestamps (RFC 5905 section 8). Of the last exchanges,
@@ -139,7 +205,7 @@ const sampleCount = 16;
  * the round trip longer.
  */
 export class ClockOffsetEstimator {
-  readonly #samples: ClockOffset[] = [];
+  #samples: { readonly offset: ClockOffset; readonly arrivedMs: number }[] = [];
 
   /** `arrivedMs` is when the pong was read, on this node's clock. */
   add(pong: Pong, arrivedMs: number): void {
@@ -149,14 +215,14 @@ export class ClockOffsetEstimator {
     // round trip.
     if (!Number.isFinite(roundTripMs) || roundTripMs < 0 || peerMs < 0) return;
     const offsetMs = (pong.receivedMs - pong.sentMs + (pong.repliedMs - arrivedMs)) / 2;
-    this.#samples.push({ offsetMs, errorMs: roundTripMs / 2, roundTripMs });
-    if (this.#samples.length > sampleCount) this.#samples.shift();
+    this.#samples.push({ offset: { offsetMs, errorMs: roundTripMs / 2, roundTripMs }, arrivedMs });
+    this.#samples = this.#samples.slice(-sampleCount).filter((sample) => arrivedMs - sample.arrivedMs < maxSampleAgeMs);
   }
 
   /** Returns null before the first exchange. */
   best(): ClockOffset | null {
     let best: ClockOffset | null = null;
-    for (const sample of this.#samples) if (best === null || sample.roundTripMs < best.roundTripMs) best = sample;
+    for (const { offset } of this.#samples) if (best === null || offset.roundTripMs < best.roundTripMs) best = offset;
     return best;
   }
 }

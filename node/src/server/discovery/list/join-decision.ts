@@ -59,3 +59,15 @@ export function decideJoin({ self, founders, list, located }: JoinView): JoinDec
   }
   return { kind: 'found', founding: { founders, clusterId: null } };
 }
+
+/**
+ * Returns where to ask for a cluster in this round. A voter asks everywhere, because it must not found a second cluster.
+ * A learner founds none, so it asks the voters in turn, and each learner begins with another one.
+ */
+export function addressesToAsk(self: JoinView['self'], list: JoinView['list'], round: number): readonly string[] {
+  const others = list.filter(({ id }) => id !== self.nodeId);
+  const voters = others.filter(({ isLearner }) => !isLearner);
+  if (!self.isLearner || voters.length === 0) return others.map(({ address }) => address);
+  const turn = list.findIndex(({ id }) => id === self.nodeId) + round;
+  return [voters.at(turn % voters.length)!.address];
+}

@@ -7,7 +7,7 @@ import { DepartedMember } from '../departed-member.ts';
 import type { ClusterSearch, Departure, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founder, Founding } from '../founding.ts';
 import { unlessStopped } from '../../waiting.ts';
-import { type JoinDecision, decideJoin } from './join-decision.ts';
+import { addressesToAsk, type JoinDecision, decideJoin } from './join-decision.ts';
 import { ListPolicy } from './list-policy.ts';
 import { foundersOf } from './founders-object.ts';
 import { fixedList, type ListedMember, type MemberList } from './member-list.ts';
@@ -98,8 +98,8 @@ export class ListDiscovery implements DiscoveryMethod {
   }
 
   async #untilDecided(search: ClusterSearch): Promise<Joining> {
-    for (;;) {
-      const decision = await this.#decide(search);
+    for (let round = 0; ; round += 1) {
+      const decision = await this.#decide(search, round);
       if (decision.kind !== 'wait') return decision;
       search.onWaiting(decision.reason);
       const retry = new Promise<void>((resolve) => {
@@ -113,12 +113,12 @@ export class ListDiscovery implements DiscoveryMethod {
     }
   }
 
-  async #decide({ identify, self }: ClusterSearch): Promise<JoinDecision> {
+  async #decide({ identify, self }: ClusterSearch, round: number): Promise<JoinDecision> {
     const { founders, foundersProblem, members } = this.#list;
     const list = members.members();
     if (list === null) return { kind: 'wait', reason: members.problem() ?? 'reading the list of nodes' };
     const known = founders();
-    const others = list.filter(({ id }) => id !== self.nodeId).map(({ address }) => address);
+    const others = addressesToAsk(self, list, round);
     const decision = decideJoin({ self, founders: known, list, located: await locateNodes(others, identify) });
     const problem = foundersProblem();
     if (decision.kind !== 'wait' || known !== null || problem === null) return decision;

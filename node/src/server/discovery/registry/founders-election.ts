@@ -97,7 +97,9 @@ export class FoundersElection {
     if (others.length + 1 < expectedNodes) {
       return this.#wait(`${others.length + 1} of ${expectedNodes} expected nodes are registered with ${store.name}`);
     }
-    const step = nextStep(self, expectedNodes, await locateNodes(others, identify), registry.replacesNodes);
+    // A learner only waits for the founders, so it need not add to the handshakes that they answer.
+    const asked = self.isLearner ? [] : others;
+    const step = nextStep(self, expectedNodes, await locateNodes(asked, identify), registry.replacesNodes);
     if (step.kind === 'wait') return this.#wait(step.reason);
     if (this.#isClosed) return;
     try {

@@ -122,6 +122,12 @@ describe('an unknown peer', () => {
     expect(dialled).toHaveLength(16);
   });
 
+  it('may be one of a hundred while a new node waits for the log of its leader', () => {
+    const { unknownPeers } = peersOf({ membership: null, leaderId: 'b' }, { joins: true, readmits: true });
+    for (let at = 0; at < 100; at += 1) unknownPeers.onConnected(identity(`d${at}`, 'x'), 'host-d:7000');
+    expect(dialled).toHaveLength(100);
+  });
+
   it('stays while it is connected, and for good once the log names it', () => {
     const { unknownPeers, peerReconciler } = peersOf({});
     const peer = identity('d', 'x');

@@ -17,6 +17,7 @@ const count = fc.maxSafeNat();
 const bytes = fc.uint8Array({ maxLength: 200 }).map((all) => Buffer.from(all));
 const text = fc.string({ unit: 'grapheme', maxLength: 40 });
 const instant = fc.double({ noNaN: true });
+const pauseMs = fc.option(fc.nat());
 
 const identity = fc.record({
   nodeId: text,
@@ -48,8 +49,8 @@ const kinds = {
   proof: fc.record({ mac: bytes }),
   admitted: fc.record({ mac: bytes, notice: fc.option(text) }),
   refused: fc.record({ reason: text }),
-  ping: fc.record({ sequence: count, sentMs: instant }),
-  pong: fc.record({ sequence: count, sentMs: instant, receivedMs: instant, repliedMs: instant }),
+  ping: fc.record({ sequence: count, sentMs: instant, pauseMs, lost: fc.option(fc.record({ ids: fc.array(text) })) }),
+  pong: fc.record({ sequence: count, sentMs: instant, receivedMs: instant, repliedMs: instant, pauseMs }),
   request: fc.record({ requestId: count, method: text, body: bytes }),
   response: fc.record({ requestId: count, body: bytes }),
   failure: fc.record({ requestId: count, code: text, message: text }),
@@ -107,6 +108,7 @@ const kinds = {
       fc.record({
         ...envelope,
         kind: fc.constant('heartbeatResponse'),
+        maxIdleMs: fc.option(count),
         round: count,
         leaseMs: count,
         isReplaying: fc.boolean(),
@@ -132,7 +134,7 @@ describe('codec', () => {
     // A ping with the fields 9 (varint), 10 (8 bytes), 11 (2 bytes) and 12 (4 bytes) before the sequence.
     const ping = [0x48, 0x96, 0x01, 0x51, 1, 2, 3, 4, 5, 6, 7, 8, 0x5a, 2, 9, 9, 0x65, 1, 2, 3, 4, 0x08, 7];
     const unknown = Buffer.from([0xf8, 0x07, 1, 0x32, ping.length, ...ping]);
-    expect(decodeFrame(unknown, ends)).toEqual({ kind: 'ping', sequence: 7, sentMs: 0 });
+    expect(decodeFrame(unknown, ends)).toEqual({ kind: 'ping', sequence: 7, sentMs: 0, pauseMs: null, lost: null });
   });
 
   it('sets the proven ends of the stream in a Raft message, whatever the sender claimed', () => {
@@ -152,7 +154,7 @@ describe('codec', () => {
   });
 
   it('accepts 2^53 - 1 and rejects 2^53 in both directions', () => {
-    const ping = (sequence: number): WireFrame => ({ kind: 'ping', sequence, sentMs: 0 });
+    const ping = (sequence: number): WireFrame => ({ kind: 'ping', sequence, sentMs: 0, pauseMs: null, lost: null });
     expect(decodeFrame(encodeFrame(ping(2 ** 53 - 1)), ends)).toEqual(ping(2 ** 53 - 1));
     expect(() => encodeFrame(ping(2 ** 53))).toThrow('whole number');
     expect(() => encodeFrame(ping(-1))).toThrow('whole number');

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { LocatedNode } from '../../../../../node/src/server/discovery/founding.ts';
-import { decideJoin } from '../../../../../node/src/server/discovery/list/join-decision.ts';
+import { addressesToAsk, decideJoin } from '../../../../../node/src/server/discovery/list/join-decision.ts';
 import type { ListedMember } from '../../../../../node/src/server/discovery/list/member-list.ts';
 import { newcomer } from '../../../consensus/discovery/membership/situation.ts';
 
@@ -17,6 +17,15 @@ describe('a node without a log', () => {
 
   it('founds the cluster with the other founders, whether they answer or not', () => {
     expect(decideJoin(view)).toEqual({ kind: 'found', founding: { founders: view.founders, clusterId: null } });
+  });
+
+  it('asks all others if it is a voter, and one voter after the other if it is a learner', () => {
+    const list = listed('a', 'b', 'c/learner', 'd/learner');
+    const rounds = (nodeId: string): string[] =>
+      [0, 1].map((round) => addressesToAsk({ nodeId, isLearner: true }, list, round).join());
+    expect(addressesToAsk(self, list, 0)).toEqual(['b:7000', 'c:7000', 'd:7000']);
+    expect(rounds('c')).toEqual(['a:7000', 'b:7000']);
+    expect(rounds('d')).toEqual(['b:7000', 'a:7000']);
   });
 
   it('waits until the founders are known', () => {

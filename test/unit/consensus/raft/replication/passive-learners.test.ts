@@ -1,0 +1,74 @@
+import { describe, expect, it } from 'vitest';
+import type { Effects } from '../../../../../node/src/consensus/raft/core.ts';
+import { timingsForRung } from '../../../../../node/src/consensus/raft/timings.ts';
+import { Rig, sent } from '../rig.ts';
+
+const learners = ['passive', 'plain'];
+const distant = { kind: 'timings', timings: timingsForRung(320) } as const;
+
+/** Returns a leader whose peers are up to date. The voter n2 also asks to be passive, which must have no effect. */
+function leader(learnerTimings = distant): Rig {
+  const rig = new Rig({ learners });
+  rig.lead();
+  rig.step(distant);
+  for (const id of ['n2', ...learners]) {
+    rig.meet(id);
+    rig.acknowledge(id, rig.status.lastIndex);
+    const peer = new Rig({ id, learners, isPassive: id !== 'plain' });
+    peer.step(learnerTimings);
+    rig.receive(sent(peer.heartbeat('n1', rig.status.term), 'heartbeatResponse')[0]!);
+  }
+  return rig;
+}
+
+const receivers = (effects: Effects): string[] => sent(effects, 'appendRequest').map(({ to }) => to);
+
+/** Counts the heartbeats of 30 rounds for n2 and both learners. */
+function heartbeats(rig: Rig, beforeRound = (): void => undefined): number[] {
+  const all = Array.from({ length: 30 }).flatMap(() => {
+    beforeRound();
+    return sent(rig.beat(), 'heartbeat');
+  });
+  return ['n2', ...learners].map((id) => all.filter(({ to }) => to === id).length);
+}
+
+describe('a passive learner', () => {
+  it('gets an entry and its commit in one message', () => {
+    const rig = leader();
+    expect(receivers(rig.propose('a', 'b'))).toEqual(['n2', 'plain']);
+    expect(receivers(rig.answer('passive'))).toEqual([]);
+    rig.persist();
+    const appends = sent(rig.acknowledge('n2', 3), 'appendRequest');
+    expect(appends).toMatchObject([{ to: 'passive', entries: [{ index: 3 }], commitIndex: 3 }]);
+    expect(receivers(rig.tick())).toEqual(['n2', 'plain']);
+  });
+
+  it('gets as few heartbeats as its own election timeout allows', () => {
+    expect(heartbeats(leader())).toEqual([30, 5, 30]);
+    expect(heartbeats(leader({ kind: 'timings', timings: timingsForRung(5) }))).toEqual([30, 30, 30]);
+  });
+
+  it.each([
+    ['needs no heartbeats while it answers appends', ['n2', 'passive'], 0],
+    ['gets heartbeats again if it answers no appends', ['n2'], 5],
+  ])('%s', (_what, answering, expected) => {
+    const rig = leader();
+    const [, passive] = heartbeats(rig, () => {
+      rig.propose('a');
+      rig.persist();
+      for (const id of answering) rig.acknowledge(id, rig.status.lastIndex);
+    });
+    expect(passive).toBe(expected);
+  });
+
+  it('gets its promotion at once, since the commit may depend on it', () => {
+    expect(receivers(leader().change({ kind: 'promote', id: 'passive' }))).toContain('passive');
+  });
+
+  it('is served like any other after it reconnects, since it may now be of an earlier release', () => {
+    const rig = leader();
+    rig.meet('passive');
+    rig.acknowledge('passive', rig.status.lastIndex);
+    expect(heartbeats(rig)).toEqual([30, 30, 30]);
+  });
+});
