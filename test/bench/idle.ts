@@ -3,7 +3,6 @@
 //   scripts/with-node test/bench/idle.ts [seconds, 60] [grpc | tcp] [rounds, 3]
 // Prints the percentage of one core for leader and followers, soon after the start and five minutes later, as JSON:
 // medians over rounds with new clusters. A round takes 6 minutes. Needs Linux and Debian's etcd-server.
-import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,6 +13,7 @@ import { EtcdCluster } from './etcd/clusters.ts';
 import { findEtcd } from './etcd/etcd-member.ts';
 import { median } from '../support/quantile.ts';
 import { missedTargets } from './targets.ts';
+import { cpuMs } from './cpu-time.ts';
 import { directoryOnDisk } from './directory-on-disk.ts';
 
 /** By then a node has compiled its modules and collected its first garbage. */
@@ -23,8 +23,6 @@ const startedMs = 10_000;
  * first five.
  */
 const settledMs = 300_000;
-/** USER_HZ: the same on every Linux that Node.js runs on. */
-const ticksPerSecond = 100;
 
 const seconds = Number(process.argv[2] ?? 60);
 if (!Number.isInteger(seconds) || seconds < 1) throw new Error('usage: idle.ts [seconds, at least 1]');
@@ -35,13 +33,6 @@ if (!Number.isInteger(rounds) || rounds < 1)
 const disk = directoryOnDisk('idle-bench-');
 const ids = ['a', 'b', 'c'];
 const nodes = ids.map((id, at) => `${id}=127.0.0.1:${17_770 + at}`).join(',');
-/** User and system time of the process so far. */
-function cpuMs(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  // The name in parentheses may hold spaces; the fields behind it begin with the third (proc_pid_stat(5)).
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return ((Number(fields[11]) + Number(fields[12])) * 1_000) / ticksPerSecond;
-}
 
 interface Pids {
   readonly leader: number;
