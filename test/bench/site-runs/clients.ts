@@ -62,7 +62,8 @@ export const wrk: Client = {
     await findDebianProgram('wrk', 'wrk'),
     '-t1',
     `-c${users}`,
-    `-d${seconds}s`,
+    // Its time includes the handshakes.
+    `-d${seconds + 1}s`,
     `${url}/`,
   ],
 };

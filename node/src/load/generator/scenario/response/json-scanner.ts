@@ -4,9 +4,16 @@
  */
 
 /** The scanner leaves larger and deeper texts to the parser, which keeps its own memory small and fixed. */
+const maxBytes = 4 << 20;
 const maxEntries = 1 << 18;
 const maxDepth = 256;
 
+/**
+ * A copy of the last text, because V8 reads a constant array much faster. A zero follows the text, and ends every loop
+ * since JSON allows it nowhere.
+ */
+const bytes = Buffer.alloc(maxBytes + 4);
+const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 /**
  * Each key and value of the last text has an entry, in the order of the text: its first byte, the byte after its last,
  * and the place of the entry that follows it and its contents. The system provides only the pages that get used.
@@ -28,33 +35,32 @@ const toClosing = 2;
 const invalid = -1;
 
 export class ScannedJson {
-  readonly #bytes: Buffer;
+  readonly #source: Buffer;
   #scan = scans;
 
-  private constructor(bytes: Buffer) {
-    this.#bytes = bytes;
+  private constructor(source: Buffer) {
+    this.#source = source;
   }
 
-  /** `bytes` must be valid UTF-8, and must not change while the result is in use. */
-  static of(bytes: Buffer): ScannedJson | 'invalid' | 'tooLarge' {
-    const outcome = scan(bytes);
-    return outcome === 'valid' ? new ScannedJson(bytes) : outcome;
+  /** `source` must be valid UTF-8, and must not change while the result is in use. */
+  static of(source: Buffer): ScannedJson | 'invalid' | 'tooLarge' {
+    const outcome = scan(source);
+    return outcome === 'valid' ? new ScannedJson(source) : outcome;
   }
 
   get length(): number {
-    return this.#bytes.length;
+    return this.#source.length;
   }
 
   /** Returns the JSON text of the value at a path, or null. A negative index counts from the end of a list. */
   textAt(path: readonly (string | number)[]): string | null {
-    const bytes = this.#bytes;
-    // All texts share the entries.
-    if (this.#scan !== scans) scan(bytes);
+    // All texts share the copy and the entries.
+    if (this.#scan !== scans) scan(this.#source);
     this.#scan = scans;
     let entry: number | null = 0;
     for (const segment of path) {
       if (bytes[entries[entry]!] !== (typeof segment === 'number' ? openList : openObject)) return null;
-      entry = typeof segment === 'number' ? itemOf(entry, segment) : memberOf(bytes, entry, segment);
+      entry = typeof segment === 'number' ? itemOf(entry, segment) : memberOf(entry, segment);
       if (entry === null) return null;
     }
     return bytes.toString('utf8', entries[entry], entries[entry + 1]);
@@ -72,14 +78,14 @@ function itemOf(list: number, index: number): number | null {
 }
 
 /** Like JSON.parse, takes the last of several values with the same key. */
-function memberOf(bytes: Buffer, object: number, name: string): number | null {
+function memberOf(object: number, name: string): number | null {
   let found = null;
   for (let key = object + 3; key < following(object); key = following(key + 3))
-    if (isKey(bytes, entries[key]!, entries[key + 1]!, name)) found = key + 3;
+    if (isKey(entries[key]!, entries[key + 1]!, name)) found = key + 3;
   return found;
 }
 
-function isKey(bytes: Buffer, start: number, end: number, name: string): boolean {
+function isKey(start: number, end: number, name: string): boolean {
   const length = end - start - 2;
   for (let at = 0; at < length; at++) {
     const byte = bytes[start + 1 + at]!;
@@ -89,7 +95,10 @@ function isKey(bytes: Buffer, start: number, end: number, name: string): boolean
   return length === name.length;
 }
 
-function scan(bytes: Buffer): 'valid' | 'invalid' | 'tooLarge' {
+function scan(source: Buffer): 'valid' | 'invalid' | 'tooLarge' {
+  if (source.length > maxBytes) return 'tooLarge';
+  bytes.set(source);
+  bytes[source.length] = 0;
   scans++;
   let at = 0;
   let next = 0;
@@ -99,8 +108,8 @@ function scan(bytes: Buffer): 'valid' | 'invalid' | 'tooLarge' {
   let expectsKey = false;
   for (;;) {
     if (next === entries.length || depth === maxDepth) return 'tooLarge';
-    let byte = byteAt(bytes, at);
-    while (isSpace(byte)) byte = byteAt(bytes, ++at);
+    let byte = bytes[at]!;
+    while (isSpace(byte)) byte = bytes[++at]!;
     if (expectsKey && byte !== quote) return 'invalid';
     const entry = next;
     next += 3;
@@ -111,13 +120,13 @@ function scan(bytes: Buffer): 'valid' | 'invalid' | 'tooLarge' {
       inside = byte;
       at++;
     } else {
-      at = byte === quote ? afterString(bytes, at) : byte > colon ? afterWord(bytes, at) : afterNumber(bytes, at);
+      at = byte === quote ? afterString(at) : byte > colon ? afterWord(at) : afterNumber(at);
       if (at === invalid) return 'invalid';
       entries[entry + 1] = at;
       entries[entry + 2] = next;
     }
-    byte = byteAt(bytes, at);
-    while (isSpace(byte)) byte = byteAt(bytes, ++at);
+    byte = bytes[at]!;
+    while (isSpace(byte)) byte = bytes[++at]!;
     if (expectsKey) {
       if (byte !== colon) return 'invalid';
       at++;
@@ -130,10 +139,10 @@ function scan(bytes: Buffer): 'valid' | 'invalid' | 'tooLarge' {
         entries[closed + 1] = ++at;
         entries[closed + 2] = next;
         if (depth > 0) inside = bytes[entries[parents[depth - 1]!]!]!;
-        byte = byteAt(bytes, at);
-        while (isSpace(byte)) byte = byteAt(bytes, ++at);
+        byte = bytes[at]!;
+        while (isSpace(byte)) byte = bytes[++at]!;
       }
-      if (depth === 0) return at === bytes.length ? 'valid' : 'invalid';
+      if (depth === 0) return at === source.length ? 'valid' : 'invalid';
       if (byte !== comma) return 'invalid';
       at++;
     }
@@ -141,8 +150,6 @@ function scan(bytes: Buffer): 'valid' | 'invalid' | 'tooLarge' {
   }
 }
 
-/** Returns 0, which JSON allows nowhere, after the end. A read beyond the end would make V8 compile slower code. */
-const byteAt = (bytes: Buffer, at: number): number => (at < bytes.length ? bytes[at]! : 0);
 const isSpace = (byte: number): boolean =>
   byte <= 0x20 && (byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09);
 const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;
@@ -151,48 +158,50 @@ const toLowerCase = (byte: number): number => byte | 0x20;
 /** Returns a table with a 1 for each byte that the pattern matches. */
 const byteSet = (pattern: RegExp): Uint8Array =>
   new Uint8Array(256).map((_, byte) => Number(pattern.test(String.fromCharCode(byte))));
-const unescaped = byteSet(/[^"\\\u0000-\u001f]/);
 const shortEscapes = byteSet(/["\\/bfnrt]/);
 const hexDigits = byteSet(/[\da-f]/i);
 
 /** This function and the following ones return the position after a token, or `invalid`. */
-function afterString(bytes: Buffer, start: number): number {
-  const { length } = bytes;
-  const isPlain = unescaped;
+function afterString(start: number): number {
   let at = start + 1;
-  while (at < length) {
-    const byte = bytes[at++]!;
-    if (isPlain[byte] === 1) continue;
+  for (;;) {
+    // Tests four bytes at once. A subtraction sets the top bit of the first control character, quote or backslash.
+    const word = words.getInt32(at, true);
+    const borrows = (word - 0x20202020) | ((word ^ 0x22222222) - 0x01010101) | ((word ^ 0x5c5c5c5c) - 0x01010101);
+    const marks = borrows & ~word & 0x80808080;
+    at += 4;
+    if (marks === 0) continue;
+    at -= Math.clz32(marks & -marks) >> 3;
+    const byte = bytes[at - 1];
     if (byte === quote) return at;
-    if (byte !== backslash || (at = afterEscape(bytes, at)) === invalid) break;
+    if (byte !== backslash || (at = afterEscape(at)) === invalid) return invalid;
   }
-  return invalid;
 }
 
-function afterEscape(bytes: Buffer, start: number): number {
-  const letter = byteAt(bytes, start);
+function afterEscape(start: number): number {
+  const letter = bytes[start]!;
   if (letter !== 0x75 /* u */) return shortEscapes[letter] === 1 ? start + 1 : invalid;
-  for (let at = start + 1; at < start + 5; at++) if (hexDigits[byteAt(bytes, at)] === 0) return invalid;
+  for (let at = start + 1; at < start + 5; at++) if (hexDigits[bytes[at]!] === 0) return invalid;
   return start + 5;
 }
 
-function afterWord(bytes: Buffer, start: number): number {
+function afterWord(start: number): number {
   const word = bytes[start] === 0x74 /* t */ ? 'true' : bytes[start] === 0x66 /* f */ ? 'false' : 'null';
-  for (let at = 0; at < word.length; at++) if (byteAt(bytes, start + at) !== word.charCodeAt(at)) return invalid;
+  for (let at = 0; at < word.length; at++) if (bytes[start + at] !== word.charCodeAt(at)) return invalid;
   return start + word.length;
 }
 
-function afterNumber(bytes: Buffer, start: number): number {
-  let at = byteAt(bytes, start) === minus ? start + 1 : start;
-  at = byteAt(bytes, at) === 0x30 /* 0 */ ? at + 1 : afterDigits(bytes, at);
-  if (at !== invalid && byteAt(bytes, at) === 0x2e /* . */) at = afterDigits(bytes, at + 1);
-  if (at === invalid || toLowerCase(byteAt(bytes, at)) !== 0x65 /* e */) return at;
-  const sign = byteAt(bytes, at + 1);
-  return afterDigits(bytes, sign === minus || sign === 0x2b /* + */ ? at + 2 : at + 1);
+function afterNumber(start: number): number {
+  let at = bytes[start] === minus ? start + 1 : start;
+  at = bytes[at] === 0x30 /* 0 */ ? at + 1 : afterDigits(at);
+  if (at !== invalid && bytes[at] === 0x2e /* . */) at = afterDigits(at + 1);
+  if (at === invalid || toLowerCase(bytes[at]!) !== 0x65 /* e */) return at;
+  const sign = bytes[at + 1]!;
+  return afterDigits(sign === minus || sign === 0x2b /* + */ ? at + 2 : at + 1);
 }
 
-function afterDigits(bytes: Buffer, start: number): number {
+function afterDigits(start: number): number {
   let at = start;
-  while (isDigit(byteAt(bytes, at))) at++;
+  while (isDigit(bytes[at]!)) at++;
   return at > start ? at : invalid;
 }
