@@ -55,7 +55,7 @@ class Trio {
 
   cut(...paths: readonly string[]): void {
     for (const path of paths) {
-      this.#paths.get(path)!.hang();
+      this.#paths.get(path)!.cut();
       this.#paths.delete(path);
     }
   }

@@ -23,6 +23,13 @@ export class BadLink {
     for (const socket of this.#sockets) socket.removeAllListeners('data').pause();
   }
 
+  /** Like `hang`, but neither the end of a connection nor a new one gets through. */
+  cut(): void {
+    this.hang();
+    this.#server.close();
+    for (const socket of this.#sockets) socket.removeAllListeners('end').removeAllListeners('close');
+  }
+
   /** Stops what the target sends on the current connections, but not what is sent to it. */
   holdAnswers(): void {
     for (const socket of this.#answering) socket.removeAllListeners('data').pause();
