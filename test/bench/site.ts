@@ -1,5 +1,5 @@
 // Measures the whole command `tutti run` beside release 0.4.0, k6, wrk, h2load and vegeta, for docs/performance.md:
-//   scripts/with-node test/bench/site.ts [row...] [--seconds 4] [--rounds 3] [--node 20] [--tutti PATH] [--only CLIENT]...
+//   scripts/with-node test/bench/site.ts [row...] [--seconds 5] [--rounds 3] [--node 20] [--tutti PATH] [--only CLIENT]...
 // Without rows, it prints the main tables. It packs and installs this clone, unless --tutti names a command. Each client
 // has one core. The site has another, and counts what arrives. Standard error shows each run. Needs Linux, Go, nginx,
 // openssl, wrk, h2load and micromamba.
@@ -17,7 +17,7 @@ import { installPackage, installRelease, nodeFolder, sizeMb } from './site-runs/
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    seconds: { type: 'string', default: '4' },
+    seconds: { type: 'string', default: '5' },
     rounds: { type: 'string', default: '3' },
     node: { type: 'string' },
     tutti: { type: 'string' },
@@ -45,7 +45,9 @@ async function interleaved(clients: readonly Client[], shape: loads.Shape, count
   const runs = new Map(chosen.map((client): [Client, Measurement[]] => [client, []]));
   for (let round = 0; round < count; round++) {
     for (const client of chosen) {
-      const seen = await measure(client, { seconds, ...shape });
+      // The other tools compile nothing while they run, so their cost is steady sooner.
+      const isBrief = shape.rate === undefined && ![ours, released].includes(client);
+      const seen = await measure(client, { seconds: isBrief ? Math.ceil(seconds * 0.6) : seconds, ...shape });
       runs.get(client)!.push(seen);
       console.error(
         `${client.name}: start ${figure(seen.startMs)} ms, ${figure(seen.requestsPerSecond)}/s at ` +
@@ -97,7 +99,7 @@ const cost = (name: string, shape: loads.Shape, ...others: readonly Client[]): P
 
 /** Compares what clients report with what the site saw, in one run each. */
 async function accuracy(shape: loads.Shape, kind = 'HTTPS', others = [released]): Promise<Row[]> {
-  const load = { seconds: 2 * seconds, ...shape };
+  const load = { seconds: Math.max(8, seconds), ...shape };
   const { rate, users, delayMs = 0 } = load;
   return [...(await interleaved([ours, ...others], load, 1))].map(([{ name }, [seen]]) => {
     const { site, reported, clientBusy, memoryMib } = seen!;
@@ -134,7 +136,7 @@ const mainCases: Cases = {
   streams: () => cost('HTTP/2, 50 streams on each connection', loads.http2Streams, h2load),
   grpc: () => cost('a unary gRPC call', { ...grpcCalls, users: 50, config: { connections: 'perUser' } }, k6),
   start: () => compare({ startMs: 'to the first request at 20/s' }, small, [k6]),
-  start5000: () => compare({ startMs: 'the same at 5,000/s over HTTPS' }, atRate(5_000), [k6]),
+  start5000: () => compare({ startMs: 'the same at 5,000/s over HTTPS' }, { ...atRate(5_000), seconds: 3 }, [k6]),
   lateness50: () => accuracy(atRate(3_000)),
   lateness300: () => accuracy(atRate(3_000, 300)),
   rate10000: () => accuracy(atRate(10_000)),
@@ -155,7 +157,7 @@ const cases: Cases = {
   flow: () => cost('a condition, a computed header, a loop', loads.decidingJourney),
   rate1000: () => accuracy(atRate(1_000), 'HTTPS', [released, k6]),
   plain10000: () => accuracy({ ...atRate(10_000), isSecure: false }, 'HTTP', [released, k6]),
-  stall: () => accuracy({ ...atRate(1_000), siteFlags: [`-stall-at=${seconds}s`] }, 'HTTPS, a stall of 1 s', [k6]),
+  stall: () => accuracy({ ...atRate(1_000), siteFlags: ['-stall-at=3s'] }, 'HTTPS, a stall of 1 s', [k6]),
   overload: () => accuracy(atRate(100_000)),
   http2Rate: () => accuracy({ ...atRate(10_000), siteFlags: ['-http2'], config: { httpVersion: '2' } }, 'HTTP/2'),
   grpcRate: () => accuracy({ ...grpcCalls, ...atRate(3_000) }, 'gRPC'),

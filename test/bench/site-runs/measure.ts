@@ -56,7 +56,7 @@ export async function measure(client: Client, load: Load): Promise<Measurement> 
     const { requests } = await site.counts();
     return { requests, atMs: performance.now(), cpuMs: totalOf(child.pid!, cpuMsOf), siteCpuMs: cpuMsOf(site.pid) };
   };
-  const [from, to] = [await sampleAt(0.5), await sampleAt(0.9)];
+  const [from, to] = [await sampleAt(0.6), await sampleAt(0.9)];
   const memoryMib = totalOf(child.pid!, memoryMibOf);
   await exited;
   const totalCpuMs = endedChildrenCpuMs() - cpuBeforeMs;
