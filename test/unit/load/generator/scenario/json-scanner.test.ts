@@ -137,7 +137,7 @@ describe('a JSONPath that is read from the bytes', () => {
       const bodyText = vi.spyOn(view.response, 'bodyText');
       search(view);
       const hasDecoded = bodyText.mock.calls.length > 0;
-      if (isParsedLater) void view.json;
+      if (isParsedLater) expect(view.json).toEqual(JsonDocument.parse(body));
       return hasDecoded;
     };
     const body = '{"a":[1,2]}';
