@@ -40,6 +40,7 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
   #hasSettings = false;
   #goAwayCode: number | null = null;
   #isFlushDue = false;
+  #flushes = 0;
   #hasPingTimer = false;
   /** Whether the connection takes no more requests, and closes after the last response. */
   #isRetired = false;
@@ -115,7 +116,7 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
   }
 
   onSettings(maxStreams: number): void {
-    const hadRoom = this.hasRoom;
+    const wasFull = this.session.streams.size >= this.#streamLimit;
     const onOpened = this.#onOpened;
     this.#hasSettings = true;
     this.#streamLimit = Math.min(maxStreams, httpLimits.streams);
@@ -126,7 +127,7 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
     } else if (onOpened !== null) {
       this.#onOpened = null;
       onOpened(null);
-    } else if (!hadRoom && this.hasRoom) this.parts.owner.release(this, null, this.parts.clock.nowMs());
+    } else if (wasFull && this.hasRoom) this.parts.owner.release(this, null, this.parts.clock.nowMs());
   }
 
   onGoAway(code: number, lastStreamId: number): void {
@@ -144,16 +145,19 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
 
   #startPingTimer(): void {
     const { clock } = this.parts;
+    const flushes = this.#flushes;
     this.#hasPingTimer = true;
     clock.at(clock.nowMs() + pingAckDelayMs, () => {
       this.#hasPingTimer = false;
-      this.#flush();
+      if (this.#flushes === flushes) this.#flush();
+      else if (this.session.hasPingAck) this.#startPingTimer();
     });
   }
 
   readonly #flush = (): void => {
     const { socket } = this.parts;
     this.#isFlushDue = false;
+    this.#flushes++;
     const bytes = this.session.takeOutput();
     if (bytes !== null && socket.writable) socket.write(bytes, this.#onWritten);
   };

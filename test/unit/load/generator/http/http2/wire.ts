@@ -23,7 +23,7 @@ export function frame(
 }
 
 export const frames = {
-  settings: (values: Readonly<Record<number, number>> = {}) =>
+  settings: (values: Readonly<Record<number, number>> = {}): Buffer =>
     frame(
       4,
       0,
@@ -31,12 +31,12 @@ export const frames = {
       Object.entries(values).flatMap(([id, value]) => [0, Number(id), ...word(value)]),
     ),
   /** 0x88 is the entry of HPACK for status 200. */
-  head: (stream: number, isLast = false) => frame(1, isLast ? 5 : 4, stream, [0x88]),
+  head: (stream: number, isLast = false): Buffer => frame(1, isLast ? 5 : 4, stream, [0x88]),
   data: frame(0, 0, 1, [0x61]),
-  reset: (code: number) => frame(3, 0, 1, word(code)),
+  reset: (code: number): Buffer => frame(3, 0, 1, word(code)),
   ping: frame(6, 0, 0, Buffer.from('12345678')),
-  goAway: (lastStream: number, code: number) => frame(7, 0, 0, [...word(lastStream), ...word(code)]),
-  windowUpdate: (stream: number, bytes: number) => frame(8, 0, stream, word(bytes)),
+  goAway: (lastStream: number, code: number): Buffer => frame(7, 0, 0, [...word(lastStream), ...word(code)]),
+  windowUpdate: (stream: number, bytes: number): Buffer => frame(8, 0, stream, word(bytes)),
 };
 
 /** What a client has seen of a response. */
