@@ -88,7 +88,7 @@ describe('the command line', () => {
     const answers = [504, 200];
     const url = await serve((request, response) => {
       response.setHeader('content-type', 'application/json');
-      if (request.url === '/run') return void response.end('{"runId":"run-1","state":"running"}');
+      if (request.url === '/health') return void response.end('{"node_id":"a","run_id":"run-1","run_state":"running"}');
       request.setEncoding('utf8').on('data', (body: string) => {
         stops.push(body);
         const status = answers[stops.length - 1] ?? 500;

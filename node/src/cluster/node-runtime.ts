@@ -2,6 +2,7 @@ import { Agent } from './agent/agent.ts';
 import type { AgentContext } from './agent/context.ts';
 import { PassedValueStore } from './agent/passed-values.ts';
 import { StandbyLoad } from './agent/standby-load.ts';
+import { Brake } from './brake.ts';
 import { ClusterOutputs } from './cluster-outputs.ts';
 import type { Output } from '../load/run/output.ts';
 import type { CommandResult } from './state/commands.ts';
@@ -58,19 +59,32 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
   const outputs = new ClusterOutputs({ outputs: [], ...options, isLeader: () => consensus.status().leading });
   const unsubscribe = consensus.subscribe(() => outputs.reconcile());
   const passedValues = new PassedValueStore(options);
+  const runMs = (runId: string): number | null => agent.runMs(runId);
+  const brake: Brake = new Brake({
+    ...options,
+    runMs,
+    commit: (request, signal) => runs.stop(request, signal),
+    onBraked: () => {
+      agent.scheduleReconcile();
+      standby.scheduleReconcile();
+    },
+  });
+  const isBraked = (runId: string): boolean => brake.of(runId) !== null;
   const agent = new Agent({
     ...options,
     passedValues,
+    isBraked,
     onSamples: () => outputs.onSamples(),
     prepareTimeoutMs: ownShareOfTimeout * settings.configTimeoutMs,
     prepareAttemptMs: settings.configTimeoutMs / maxPrepareAttempts,
   });
-  const standby = new StandbyLoad({ ...options, passedValues, prepareTimeoutMs: settings.configTimeoutMs });
-  const runMs = (runId: string): number | null => agent.runMs(runId);
+  const standby = new StandbyLoad({ ...options, passedValues, isBraked, prepareTimeoutMs: settings.configTimeoutMs });
   const coordinator = new Coordinator({
     ...options,
     ...settings,
     runMs,
+    brake: (runId, threshold) => brake.apply(runId, threshold),
+    brakeOf: (runId) => brake.of(runId),
     shareValues: (...given) => passedValues.share(...given),
   });
   const leading = (): LeaderContext | null => coordinator.leading;
@@ -85,12 +99,13 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     live: () => liveRunOf({ state, presence: coordinator.presence, runMs }),
   });
   return {
-    runs,
+    runs: { ...runs, stop: (request, signal) => brake.stop(request, signal) },
     calls,
     leading,
     runMs,
     close: async () => {
       await Promise.all([agent.end(), standby.close()]);
+      brake.close();
       coordinator.close();
       await agent.close();
       passedValues.close();

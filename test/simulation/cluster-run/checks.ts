@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
 import { agentKey, type Run } from '../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
-import { arrivalsBefore } from '../../../node/src/load/schedule/arrivals.ts';
+import { arrivalsBefore, arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
 import { ownerOf } from '../../support/stripes.ts';
 import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
 import type { IterationCounts } from '../../../node/src/load/measure/measurements.ts';
@@ -67,6 +67,8 @@ function everyIntervalOnce(sim: SimulatedCluster, run: Run): void {
     const counted = sim.witness.cuts.get(slot)!.filter((cut) => cut.number <= progress.lastInterval);
     const sum = (of: keyof IterationCounts): number => counted.reduce((total, cut) => total + cut.books[of], 0);
     for (const of of countNames) {
+      // After a brake, the agent adds the arrivals that its generators did not know of.
+      if (of === 'notFired' && progress.brakedAtMs !== undefined) continue;
       expect(progress.books[of], `${of} of ${slot}`).toBe(sum(of));
     }
     requests += sum('answered');
@@ -81,9 +83,16 @@ function everyIntervalOnce(sim: SimulatedCluster, run: Run): void {
 /** Checks that arrivals missing at the target are reported as lost, not fired or dropped, by count and by name. */
 function lostAreNamed(sim: SimulatedCluster, run: Run, report: RunReport): void {
   if (run.phase.name !== 'finished' || run.plan.load.model === 'concurrent') return;
-  const planned = arrivalsBefore(run.plan.load, Math.min(run.plan.durationMs, run.phase.stop.atMs));
+  const untilHorizon = arrivalsBefore(run.plan.load, Math.min(run.plan.durationMs, run.phase.stop.atMs));
   const fired = [...sim.witness.firedBy.keys()];
-  expect(Math.max(-1, ...fired)).toBeLessThan(planned);
+  expect(Math.max(-1, ...fired)).toBeLessThan(untilHorizon);
+  const brakes = new Map(
+    run.phase.stop.reason === 'stopped' ? run.agents.map(({ agent, brakedAtMs }) => [agentKey(agent), brakedAtMs]) : [],
+  );
+  const planned = Array.from({ length: untilHorizon }, (_, arrival) => arrival).filter(
+    (arrival) =>
+      arrivalTimeMs(run.plan.load, arrival) < (brakes.get(ownerOf(run.tables, run.plan.load, arrival)!) ?? Infinity),
+  ).length;
   expect(report.books.planned).toBe(planned);
   // A lost agent may have fired arrivals that it never reported. All others must also be missing at the target.
   const missing = planned - fired.length;

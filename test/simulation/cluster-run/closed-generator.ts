@@ -152,7 +152,15 @@ export class ClosedGenerator {
     if (this.isAlive) this.#engine.extendHorizon(horizonMs);
   }
 
-  set drain({ atMs, deadlineMs }: { readonly atMs: number; readonly deadlineMs: number }) {
-    if (this.isAlive) this.#engine.drain(atMs, deadlineMs);
+  set drain({
+    atMs,
+    deadlineMs,
+    isStop,
+  }: {
+    readonly atMs: number;
+    readonly deadlineMs: number;
+    readonly isStop: boolean;
+  }) {
+    if (this.isAlive) this.#engine.drain(atMs, deadlineMs, isStop);
   }
 }

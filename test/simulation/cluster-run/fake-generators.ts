@@ -329,10 +329,10 @@ export class FakeGenerators implements Generators {
     for (const each of this.#all) each.horizonMs = horizonMs;
   }
 
-  drain(atMs: number, deadlineMs: number): void {
+  drain(atMs: number, deadlineMs: number, isStop = false): void {
     this.#accounts.drain(atMs);
     this.#whenRead(() => {
-      for (const each of this.#all) each.drain = { atMs, deadlineMs };
+      for (const each of this.#all) each.drain = { atMs, deadlineMs, isStop };
     });
   }
 

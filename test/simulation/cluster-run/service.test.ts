@@ -8,8 +8,6 @@ import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { checkFinished } from './checks.ts';
 import { others, planText, runningAt, SimulatedCluster } from './simulated-cluster.ts';
 
-const horizonMs = 1_500;
-
 describe('a run that is submitted while the cluster is still forming', () => {
   it.each([1, 2, 3, 4, 5])(
     'waits a moment for the other listed nodes, whichever node received it (seed %i)',
@@ -113,23 +111,10 @@ describe('the service on any node', () => {
       const { report } = checkFinished(sim);
       expect((await stopped).runId).toBe(report.run.id);
       expect(report.run.ended).toBe('stopped');
-      // The horizon may move once before the stop is committed.
-      expect(report.run.durationMs).toBeLessThan(horizonMs + 250);
+      expect(report.run.durationMs).toBeLessThan(100);
       expect(report.books.fired).toBe(sim.witness.firedBy.size);
     },
   );
-
-  it('stops the run at the current horizon, so that every node ends at the same arrival', async () => {
-    const sim = await runningAt(3_000);
-    const follower = others(sim, sim.leader()!.id)[0]!;
-    const stopped = sim.nodes.get(follower)!.runtime.runs.stop({ tenant: null, runId: null });
-    expect(await sim.untilOver()).toBe(true);
-    const { run, report } = checkFinished(sim);
-    expect((await stopped).runId).toBe(run.id);
-    expect(report.run.ended).toBe('stopped');
-    expect(report.run.durationMs).toBeLessThan(3_000 + horizonMs + 600);
-    expect(report.books.notFired + report.books.lost).toBe(0);
-  });
 
   it.each([1, 2, 3, 4, 5, 6])('stops no earlier than a horizon that is being committed (seed %i)', async (seed) => {
     const sim = await runningAt(2_000 + 41 * seed, { seed });

@@ -10,7 +10,7 @@ import type { ClusterClient } from '../cluster/client.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import type { PassedEnv } from '../cluster/pass-env.ts';
-import { stopRun } from '../cluster/stop-on-exit.ts';
+import { stopRun } from '../cluster/stop-run.ts';
 import { notesOn, sendPlan } from '../cluster/submit.ts';
 import { resultOf, showRun } from '../cluster/watch.ts';
 

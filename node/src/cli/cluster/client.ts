@@ -71,6 +71,23 @@ export class ClusterClient {
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value as Body] : []));
   }
 
+  /**
+   * Sends a request to every node at once, so that a node that hangs delays nothing. Resolves with the first successful
+   * response, or with null if there is none; `get` or `post` can then retry, and say why.
+   */
+  async anyNode<Body extends object>(request: NodeRequest): Promise<Body | null> {
+    const authorized = { ...request, headers: { ...request.headers, ...this.#authorization } };
+    const done = new AbortController();
+    const answers = this.#nodes.map(async (node) => {
+      const answer = await sendRequest(node, authorized, readTimeoutMs, { ca: this.#ca, cancelled: done.signal });
+      this.#answered(node);
+      return answer as Body;
+    });
+    const first = await Promise.any(answers).catch(() => null);
+    done.abort();
+    return first;
+  }
+
   /** Yields the result of `everyNode` again and again, with a pause of `intervalMs`, until `signal` is aborted. */
   async *poll<Body extends object>(
     path: string,

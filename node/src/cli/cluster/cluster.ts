@@ -1,15 +1,13 @@
 import type { Command } from 'commander';
 import type { ClusterHealth } from '../../server/api/health.ts';
-import { isStoppable, type RunProgress } from '../../load/result/progress.ts';
-import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { addClusterOptions, clientOf, type ClusterOptions } from './connect.ts';
-import { addSummaryOptions, checkOutputFiles, printJson, printLine, printReport } from '../output.ts';
+import { addSummaryOptions, checkOutputFiles, printJson, printLine, printNote, printReport } from '../output.ts';
 import { describeProgress } from '../terminal/progress-line.ts';
 import { addBaselineOption } from '../results/baseline-option.ts';
 import { addPassEnvOption } from './pass-env.ts';
-import { stopRun } from './stop-on-exit.ts';
+import { describeLoadEnd, stopCurrentRun } from './stop-run.ts';
 import { type Accepted, notesOn, submit } from './submit.ts';
 import { addPlanOptions } from '../plan/plan-overrides.ts';
 import { currentRun } from './watch.ts';
@@ -107,10 +105,8 @@ async function result(run: string | undefined, options: ClusterOptions): Promise
 }
 
 async function stop(options: ClusterOptions & { readonly tenant?: string }): Promise<void> {
-  const client = clientOf(options);
-  const progress = await client.get<RunProgress>('/run');
-  if (!isStoppable(progress)) throw new TuttiError('RUN_NOT_FOUND', 'no run is in progress');
-  const stopped = await stopRun(client, progress.runId, options.tenant);
+  const stopped = await stopCurrentRun(clientOf(options), options.tenant);
   if (options.json) return printJson(stopped);
   printLine(`stopping ${stopped.run_id}`);
+  if (stopped.unconfirmed?.length !== 0) printNote(describeLoadEnd(stopped));
 }

@@ -16,6 +16,7 @@ export interface NodeRequest {
  * with 200 and JSON.
  */
 const expectedField: Readonly<Record<string, string>> = {
+  '/health': 'node_id',
   '/health/cluster': 'node_id',
   '/run': 'runId',
   '/result': 'books',

@@ -2,12 +2,12 @@ import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
-import type { RunProgress } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { printNote } from '../output.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import type { ClusterClient } from './client.ts';
 import { type ClusterOptions, nodesOf } from './connect.ts';
+import { describeLoadEnd, stopRun } from './stop-run.ts';
 import { resultOf, showRun } from './watch.ts';
 
 /** CI systems kill a cancelled job ten seconds after their first signal, and the reports need the rest of that time. */
@@ -92,10 +92,9 @@ export async function followOrStopRun(
     const ended = showRun(client, runId, line, done.signal);
     const isCancelled = await Promise.race([ended.then(() => false), requested.then(() => true)]);
     if (isCancelled) {
-      await limit(stopRun(client, runId, null, { timeoutMs: stopTimeoutMs }));
+      const stopped = await limit(stopRun(client, runId, null, { timeoutMs: stopTimeoutMs }));
       isStopped = true;
-      const progress = await limit(client.get<RunProgress>('/run'), waitForResultMs);
-      say(`stopped ${runId}: ${describeLoadEnd(runId, progress)}, and the reports cover only a part of the plan`);
+      say(`stopped ${runId}: ${describeLoadEnd(stopped)}; the reports cover only a part of the plan`);
       line.say('waiting for the run to end (repeat to get the result so far)');
       await Promise.race([ended, overdue]);
     }
@@ -115,20 +114,4 @@ export async function followOrStopRun(
     done.abort();
     line.end();
   }
-}
-
-/** A stop takes effect at the horizon, which then becomes the duration of the run. */
-function describeLoadEnd(stoppedId: string, { runId, state, durationMs, elapsedMs }: RunProgress): string {
-  const leftMs = runId === stoppedId && state === 'draining' ? durationMs - elapsedMs : 0;
-  return leftMs > 0 ? `its load ends in ${Math.ceil(leftMs / 1_000)} s` : 'its load has ended';
-}
-
-/** Stops the run with this id, so that a retry can never stop a later one. Rejects with the node's error. */
-export function stopRun(
-  client: ClusterClient,
-  runId: string,
-  tenant: string | null = null,
-  times: { readonly timeoutMs?: number } = {},
-): Promise<{ readonly run_id: string }> {
-  return client.post('/stop', { 'content-type': 'application/json' }, JSON.stringify({ run_id: runId, tenant }), times);
 }

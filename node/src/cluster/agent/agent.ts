@@ -42,16 +42,16 @@ export class Agent {
     this.#context = {
       ...options,
       hasLed: (term) => this.#ledTerms.has(term),
-      scheduleReconcile: () => this.#scheduleReconcile(),
+      scheduleReconcile: () => this.scheduleReconcile(),
     };
     options.consensus.handle(agentMethods.runTime, (body) => this.#answerRunTime(body));
     options.consensus.handle(agentMethods.setupValues, (body) => this.#answerSetupValues(body));
     this.#unsubscribe = options.consensus.subscribe((event) => {
       if (event.kind === 'leadershipGained') this.#ledTerms.add(event.term);
       if (event.kind === 'fatal') this.#isFatal = true;
-      this.#scheduleReconcile();
+      this.scheduleReconcile();
     });
-    this.#scheduleReconcile();
+    this.scheduleReconcile();
   }
 
   /** Returns the run time, or null while this node does not know it or takes no part in the run. */
@@ -76,7 +76,7 @@ export class Agent {
       resolve(undefined);
     });
     this.#onDone = () => resolve(undefined);
-    this.#scheduleReconcile();
+    this.scheduleReconcile();
     await promise;
     cancel();
   }
@@ -90,7 +90,7 @@ export class Agent {
   }
 
   /** Reconciles once for all changes that are made in one go, so that a long replay counts as one change. */
-  #scheduleReconcile(): void {
+  scheduleReconcile(): void {
     if (this.#isScheduled || this.#isClosed) return;
     this.#isScheduled = true;
     queueMicrotask(() => {
@@ -112,7 +112,7 @@ export class Agent {
     this.#cancelTimer = null;
     if (this.#local === null) return;
     const { clock } = this.#context;
-    this.#cancelTimer = clock.at(clock.nowMs() + reconcileIntervalMs, () => this.#scheduleReconcile());
+    this.#cancelTimer = clock.at(clock.nowMs() + reconcileIntervalMs, () => this.scheduleReconcile());
   }
 
   /**

@@ -42,6 +42,8 @@ export interface AgentContext {
   readonly onSamples?: () => RunOutput['onSamples'];
   readonly provideFiles: ProvideFiles;
   readonly passedValues: PassedValues;
+  /** Returns whether this node has heard that the run is stopped, even if the log does not show it yet. */
+  readonly isBraked: (runId: string) => boolean;
   /** Rehearses what this process does in each second of a run, so that V8 has compiled it (../warm-up.ts). */
   readonly warmUp: (plan: Plan) => Promise<unknown>;
   /** How long generators may take to prepare before they are stopped. */
@@ -63,3 +65,8 @@ export const connectedNodes = (consensus: AgentConsensus): string[] =>
   consensus
     .peers()
     .flatMap(({ identity, state }) => (state === 'connected' && identity !== null ? [identity.nodeId] : []));
+
+/** Returns whether a node is this one, or has announced that it reads the log format. */
+export const readsFormat = (consensus: AgentConsensus, node: string, format: number): boolean =>
+  node === consensus.status().nodeId ||
+  consensus.peers().some(({ identity }) => identity?.nodeId === node && (identity.readableFormat ?? 0) >= format);

@@ -3,7 +3,7 @@ import { handOverFormat } from '../state/formats.ts';
 import type { StartQuality } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { EncodedInterval } from '../../load/measure/measurements.ts';
-import type { AgentContext } from './context.ts';
+import { type AgentContext, readsFormat } from './context.ts';
 import { Outbox } from './outbox.ts';
 
 /**
@@ -59,16 +59,11 @@ export class IntervalSender {
     const last = head?.last ?? this.#sentUpTo;
     const isNews = last > this.#sentUpTo || addressee !== this.#sentTo || sendsNoMoreLoad !== this.#sentNoMoreLoad;
     if (!isNews && this.#context.clock.nowMs() < this.#nextSendMs) return;
-    const promise = this.#untilMs !== null && this.#readsPromises(leaderId) && { untilMs: this.#untilMs };
+    const promise = this.#untilMs !== null &&
+      readsFormat(this.#context.consensus, leaderId, handOverFormat) && { untilMs: this.#untilMs };
     const message = { runId: this.#runId, agent: this.#context.self, start, generators, isEnding, ...promise };
     this.#sentNoMoreLoad = sendsNoMoreLoad;
     void this.#send(leaderId, addressee, encodeInterval(message, head?.texts ?? []), last);
-  }
-
-  #readsPromises(leaderId: string): boolean {
-    const { consensus, self } = this.#context;
-    const leader = consensus.peers().find(({ identity }) => identity?.nodeId === leaderId);
-    return leaderId === self.node || (leader?.identity?.readableFormat ?? 0) >= handOverFormat;
   }
 
   async #send(leaderId: string, addressee: string, body: Uint8Array, last: number): Promise<void> {

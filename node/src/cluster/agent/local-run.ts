@@ -1,10 +1,13 @@
 import type { SharedValues } from '../../load/generator/run-context.ts';
+import { brakeLeadMs, timeToFinishMs } from '../../load/plan/graceful-stop.ts';
 import type { Generators, GeneratorsListener } from '../../load/run/generators/generators.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { withoutExtrasOfFormat23 } from '../state/formats.ts';
+import { isStopped } from '../state/reducer/transitions.ts';
 import { tracksVisits } from '../state/reducer/visits.ts';
 import { agentKey, type Run, type StartQuality } from '../state/state.ts';
 import { BlockRequester } from './block-requester.ts';
+import { BrakedIntervals } from './braked-intervals.ts';
 import type { AgentContext } from './context.ts';
 import { IntervalSender } from './interval-sender.ts';
 import { maxUnsentBytes } from './outbox.ts';
@@ -38,6 +41,7 @@ export class LocalRun {
   readonly #context: AgentContext;
   readonly runTime: RunTimeSync;
   readonly #sender: IntervalSender;
+  readonly #intervals: BrakedIntervals;
   readonly #unsentSaver: UnsentIntervalSaver;
   readonly #preparation: RunPreparation;
   readonly #hooks: HookRunner;
@@ -64,6 +68,7 @@ export class LocalRun {
     this.#context = context;
     this.runTime = new RunTimeSync(context, runId);
     this.#sender = new IntervalSender(context, runId);
+    this.#intervals = new BrakedIntervals(context, (interval) => this.#sender.add(interval));
     this.#unsentSaver = new UnsentIntervalSaver(context, runId, this.#sender.outbox);
     this.#preparation = new RunPreparation(context, this.#listener());
     this.#hooks = new HookRunner(context);
@@ -88,6 +93,7 @@ export class LocalRun {
     if (generators !== null && values === 'ready') this.#updateGenerators(run, generators);
     if (generators !== null && this.#startedWithMs !== null)
       for (const link of (this.#links ??= this.#linksTo(generators, run))) link.reconcile(run, this.#runMs());
+    this.#intervals.reconcile(run);
     this.#report(run);
   }
 
@@ -137,7 +143,7 @@ export class LocalRun {
         // measurements that it would refuse.
         const measurements =
           (this.#rules ?? 1) >= 3 ? interval.measurements : withoutExtrasOfFormat23(interval.measurements);
-        this.#sender.add({ ...interval, final, measurements });
+        this.#intervals.add({ ...interval, final, measurements });
         scheduleReconcile();
       },
       onRequest: scheduleReconcile,
@@ -155,16 +161,18 @@ export class LocalRun {
   #updateGenerators(run: Run, generators: Generators): void {
     const runClock = this.runTime.clock;
     if (runClock === null) return;
-    if (run.tables.length > this.#tablesGiven) {
+    const wasBraked = this.#intervals.brakedAtMs !== null;
+    if (!wasBraked && run.tables.length > this.#tablesGiven) {
       this.#tablesGiven = run.tables.length;
       generators.setTables(run.tables);
     }
     // Once the run is draining, generators need the horizon to account for their remaining arrivals.
-    const mayExtend = run.phase.name === 'draining' || !this.#holdsBackHorizon();
+    const mayExtend = !wasBraked && (run.phase.name === 'draining' || !this.#holdsBackHorizon());
     if (run.horizonMs > this.#horizonGivenMs && mayExtend) {
       this.#horizonGivenMs = run.horizonMs;
       generators.setHorizon(run.horizonMs);
     }
+    if (!wasBraked && (isStopped(run.phase) || this.#context.isBraked(run.id))) this.#brake(run, generators);
     const nowMs = this.#context.clock.nowMs();
     const startMs = runClock.startMs(nowMs);
     if (this.#startedWithMs === null) {
@@ -185,10 +193,19 @@ export class LocalRun {
     if (deadlineMs < this.#deadlineMs - minSlewMs) this.#drain(generators, this.#drainAtMs, deadlineMs);
   }
 
+  /** Ends the load now, and for good: the generators get no further table or horizon. */
+  #brake(run: Run, generators: Generators): void {
+    const isSending = this.#startedWithMs !== null && this.#runMs() < this.#horizonGivenMs;
+    const brakedAtMs = Math.max(0, Math.floor(this.#runMs()) + (isSending ? brakeLeadMs : 0));
+    this.#intervals.brakedAtMs = brakedAtMs;
+    const deadlineMs = Math.min(this.#deadlineMs, brakedAtMs + timeToFinishMs(run.plan, 'stopped'));
+    this.#drain(generators, Math.min(brakedAtMs, this.#horizonGivenMs, this.#drainAtMs), deadlineMs);
+  }
+
   #drain(generators: Generators, atMs: number, deadlineMs: number): void {
     this.#drainAtMs = atMs;
     this.#deadlineMs = deadlineMs;
-    generators.drain(atMs, deadlineMs);
+    generators.drain(atMs, deadlineMs, this.#intervals.brakedAtMs !== null);
   }
 
   /**
@@ -264,6 +281,6 @@ export class LocalRun {
     if (isReady) this.#sender.reconcile(this.#startQuality(), generators?.aliveCount() ?? 0, isEnding);
     // The log does not advance during a teardown. The saver must not mistake that for a lost quorum.
     if (!this.#isFullyCounted(run))
-      this.#unsentSaver.reconcile(run, this.runTime.clock, generators, this.#horizonGivenMs);
+      this.#unsentSaver.reconcile(run, this.runTime.clock, generators, Math.min(this.#horizonGivenMs, this.#drainAtMs));
   }
 }

@@ -16,7 +16,15 @@ const extendEveryMs = 1_000;
 
 type Context = Pick<
   AgentContext,
-  'consensus' | 'self' | 'state' | 'createGenerators' | 'passedValues' | 'prepareTimeoutMs' | 'clock' | 'log'
+  | 'consensus'
+  | 'self'
+  | 'state'
+  | 'isBraked'
+  | 'createGenerators'
+  | 'passedValues'
+  | 'prepareTimeoutMs'
+  | 'clock'
+  | 'log'
 >;
 
 /** The generators that send this node's share, for one run. */
@@ -41,8 +49,8 @@ export class StandbyLoad {
 
   constructor(context: Context) {
     this.#context = context;
-    this.#unsubscribe = context.consensus.subscribe(() => this.#scheduleReconcile());
-    this.#scheduleReconcile();
+    this.#unsubscribe = context.consensus.subscribe(() => this.scheduleReconcile());
+    this.scheduleReconcile();
   }
 
   async close(): Promise<void> {
@@ -53,7 +61,7 @@ export class StandbyLoad {
     await this.#closing;
   }
 
-  #scheduleReconcile(): void {
+  scheduleReconcile(): void {
     if (this.#isScheduled || this.#isClosed) return;
     this.#isScheduled = true;
     queueMicrotask(() => {
@@ -66,13 +74,13 @@ export class StandbyLoad {
     const { clock, self, state } = this.#context;
     const { run } = state();
     const order = standbyOf(run);
-    const isWanted = order?.slots.includes(agentKey(self)) === true;
+    const isWanted = order?.slots.includes(agentKey(self)) === true && !this.#context.isBraked(run!.id);
     if (!isWanted || this.#sending?.runId !== run!.id) this.#stop();
     this.#cancelTimer();
     if (!isWanted) return;
     if (this.#sending === null && clock.nowMs() >= this.#retryAtMs) this.#start(run!.id, run!.plan, order);
     this.#extendHorizon();
-    this.#cancelTimer = clock.at(clock.nowMs() + extendEveryMs, () => this.#scheduleReconcile());
+    this.#cancelTimer = clock.at(clock.nowMs() + extendEveryMs, () => this.scheduleReconcile());
   }
 
   #start(runId: string, plan: Plan, order: StandbyOrder): void {

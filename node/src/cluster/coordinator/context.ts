@@ -5,6 +5,7 @@ import { regionsNamedIn } from '../../load/plan/schedules.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
 import type { CheckSubmission } from '../../load/run/read-secrets.ts';
 import { totalConcurrency } from '../../load/schedule/schedule-tables.ts';
+import type { BrakeMessage } from '../state/agent-messages.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { currentTerms } from '../state/reducer/load-change.ts';
 import { agentKey, type AgentRef, type ClusterState, type Run } from '../state/state.ts';
@@ -36,6 +37,10 @@ export interface LeaderContext {
   readonly exclusively: <Result>(step: () => Promise<Result>) => Promise<Result>;
   /** Returns the current run time, or null while this node does not know it. */
   readonly runMs: (runId: string) => number | null;
+  /** Brakes this node and its peers, and sees to it that the stop is committed. */
+  readonly brake: (runId: string, threshold?: number) => void;
+  /** Returns the brake of the run, if this node has heard of one. */
+  readonly brakeOf: (runId: string) => BrakeMessage | null;
   readonly checkPlan: CheckSubmission;
   /** Gives the passed values of a run to this node and to the peers. Rejects with BUSY if no peer confirms them. */
   readonly shareValues: (runId: string, values: SecretValues, peers: readonly string[]) => Promise<void>;
@@ -51,7 +56,7 @@ export interface LeaderContext {
 
 /** Compares the current run with its desired state, and takes the next step towards it, if any. */
 export interface Controller {
-  reconcile(run: Run): Promise<void>;
+  reconcile(run: Run): Promise<void> | void;
 }
 
 /** Returns how many agents may share the current load. With regions, any agent may be the one that is needed. */

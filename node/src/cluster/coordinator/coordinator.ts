@@ -22,7 +22,7 @@ import { memberNames, whenAllConnected } from './missing-members.ts';
 import { Presence } from './presence.ts';
 import { horizonLengthMs, memberWaitMs } from './timings.ts';
 
-export interface CoordinatorOptions extends Pick<LeaderContext, 'checkPlan' | 'shareValues'> {
+export interface CoordinatorOptions extends Pick<LeaderContext, 'checkPlan' | 'shareValues' | 'brake' | 'brakeOf'> {
   readonly consensus: Consensus<CommandResult>;
   readonly self: AgentRef;
   readonly state: () => ClusterState;
@@ -127,6 +127,8 @@ export class Coordinator {
       },
       runMs,
       checkPlan,
+      brake: this.#options.brake,
+      brakeOf: this.#options.brakeOf,
       shareValues: this.#options.shareValues,
       slowestRoundTripMs: () =>
         Math.max(0, ...this.#presence.connected().map(({ node }) => consensus.clockOffset(node)?.roundTripMs ?? 0)),

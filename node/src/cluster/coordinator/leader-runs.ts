@@ -160,10 +160,8 @@ function mayStartRun({ run, submissions, sources }: ClusterState, { submissionId
 }
 
 /**
- * Stops a run. Before its start is scheduled, the run is aborted. After that, every node may send load up to the
- * horizon even if it does not learn of the stop, so the run ends at the horizon and everything sent is counted. After
- * the run, stops its standby load, if there is any. Rejects with RUN_NOT_FOUND if it is not the current run or belongs
- * to another tenant.
+ * Brakes a run and commits its stop. Before its start is scheduled, the run is aborted. After the run, stops its
+ * standby load, if there is any. Rejects with RUN_NOT_FOUND if it is not the current run or belongs to another tenant.
  */
 export async function stopAsLeader(
   context: LeaderContext,
@@ -176,6 +174,7 @@ export async function stopAsLeader(
   if (tenant !== null && tenant !== run.plan.metadata.tenant) {
     throw new TuttiError('RUN_NOT_FOUND', `no run of tenant ${tenant} is in progress`);
   }
+  context.brake(runId);
   if (isStandby) return { runId: runIdOrThrow(await context.propose({ kind: 'endStandby', runId })) };
   if (await abortUnlessScheduled(context, runId)) return { runId };
   if (currentRun(context.state()).phase.name === 'scheduled') {

@@ -46,6 +46,12 @@ export interface StopRequest {
   readonly runId: string | null;
 }
 
+export interface Stopped {
+  readonly runId: string;
+  /** The nodes that have not confirmed the stop, and may send up to the horizon. Absent if there are none. */
+  readonly unconfirmed?: readonly string[];
+}
+
 /**
  * The run service, which every node offers to the API. A follower forwards each call to the leader over the cluster's
  * streams. Calls reject with a TuttiError, such as NO_LEADER or TIMEOUT. A change is cancelled if `signal` is aborted
@@ -65,11 +71,11 @@ export interface RunService {
    */
   changeLoad(request: { readonly runId: string; readonly change: LoadChange }, signal?: AbortSignal): Promise<void>;
   /**
-   * Stops a run gracefully, and resolves once the stop is committed. A request that names a run may be repeated, even
-   * after the run has ended. Rejects with RUN_NOT_FOUND if the named run is neither the current nor the last one, or if
-   * no run is named and none is in progress.
+   * Stops a run at once, whatever happens to `signal`. Resolves once the stop is committed, or a majority of the voters
+   * knows of it. A request that names a run may be repeated, even after the run has ended. Rejects with RUN_NOT_FOUND
+   * if the named run is neither the current nor the last one, or if no run is named and none is in progress.
    */
-  stop(request: StopRequest, signal?: AbortSignal): Promise<{ readonly runId: string }>;
+  stop(request: StopRequest, signal?: AbortSignal): Promise<Stopped>;
   /**
    * Returns the progress of the current run, or of the last one. Rejects with RUN_NOT_FOUND if there has been no run.
    */

@@ -26,6 +26,7 @@ export const agentMethods = {
   setupValues: 'agent.setupValues',
   passedValues: 'agent.passedValues',
   keepPassedValues: 'agent.keepPassedValues',
+  brake: 'agent.brake',
 } as const;
 
 export interface AcknowledgeMessage {
@@ -40,6 +41,15 @@ export type HookEndedMessage = Omit<Extract<CommandBody, { kind: 'endOnce' }>, '
 export interface PassedValuesMessage {
   readonly runId: string;
   readonly values: SecretValues;
+}
+
+/** Tells a node that the run has been stopped, before the log does. */
+export interface BrakeMessage {
+  readonly runId: string;
+  /** The run time of the stop, or null if the node that got the stop did not know it. */
+  readonly atMs: number | null;
+  /** The index of the threshold that stopped the run, if one did. */
+  readonly threshold?: number;
 }
 
 /** Asks another agent for the run time, the values of the setup, or the passed values. */
@@ -81,6 +91,7 @@ export interface IntervalMessage {
 export type ReceivedInterval = Omit<Interval, 'measurements' | 'usage'> & {
   readonly measurements: unknown;
   readonly usage?: NodeUsage;
+  readonly brakedAtMs?: number;
 };
 
 const agent = z.object({ node: z.string().min(1), session: z.string().min(1), region: z.string() });
@@ -111,6 +122,7 @@ const interval = z.object({
   inFlight: count,
   loads: loadCounts.exactOptional(),
   measurements: z.unknown(),
+  brakedAtMs: z.number().nonnegative().exactOptional(),
   usage: z
     .object({
       ...Object.fromEntries(optionalFields.map((field) => [field, count.exactOptional()])),
@@ -140,7 +152,14 @@ const hookEndedMessage = z.object({ runId: z.string().min(1), part: hook, outcom
 /** The values go to generators, never to the log, so their fields are not checked here. */
 const setupValues = z.array(z.unknown());
 const passedValues = z.object({ runId: z.string().min(1), values: z.record(z.string(), z.string()) });
+const brakeMessage = z.object({
+  runId: z.string().min(1),
+  atMs: z.number().nullable(),
+  threshold: count.exactOptional(),
+});
 
+export const encodeBrake = (message: BrakeMessage): Uint8Array => encode(message);
+export const decodeBrake = (body: Uint8Array): BrakeMessage => decode(brakeMessage, body);
 export const encodeIterations = (message: IterationsMessage): Uint8Array => encode(message);
 export const decodeIterations = (body: Uint8Array): IterationsMessage => decode(iterationsMessage, body);
 export const encodeVisits = (message: VisitsMessage): Uint8Array => encode(message);

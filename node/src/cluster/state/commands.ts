@@ -171,6 +171,8 @@ export interface CountedInterval {
   readonly start: StartQuality | null;
   /** Absent if the agent or the leader is older. It needs no format (usage-in-log.ts). */
   readonly usage?: NodeUsage;
+  /** The run time at which a stop ended the load of the agent. It needs no format either. */
+  readonly brakedAtMs?: number;
 }
 
 /** The reducer's answer to the proposer. A refused command does not change the run. */

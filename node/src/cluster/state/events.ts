@@ -1,6 +1,7 @@
 import { formatRunTime } from '../../lib/text/format-number.ts';
 import type { RunEvent } from '../../load/result/schema/report.ts';
 import { stopEvent } from '../../load/result/live-run.ts';
+import { brakedRun } from './braked-run.ts';
 import { byAgent } from './by-agent.ts';
 import type { Run } from './state.ts';
 
@@ -16,7 +17,8 @@ export function eventsOf(run: Run): readonly RunEvent[] {
     kind: 'noMajority',
     text: `no load was sent for ${formatRunTime(toMs - fromMs)}, because no leader had a majority`,
   }));
-  return [...tableEvents(run), ...elections, ...standstills, ...endEvents(run)].sort((a, b) => a.atMs - b.atMs);
+  const changes = tableEvents(run).filter(({ atMs }) => atMs <= (brakedRun(run)?.endMs ?? Infinity));
+  return [...changes, ...elections, ...standstills, ...endEvents(run)].sort((a, b) => a.atMs - b.atMs);
 }
 
 /** Each stripe table after the first has a reason in `changes`. */
@@ -37,11 +39,12 @@ function tableEvents({ agents, changes, tables }: Run): readonly RunEvent[] {
   });
 }
 
-function endEvents({ phase, plan }: Run): readonly RunEvent[] {
+function endEvents(run: Run): readonly RunEvent[] {
+  const { phase, plan } = run;
   if (phase.name === 'aborted')
     return phase.endMs === 0
       ? []
       : [{ atMs: phase.endMs, kind: 'stopped', text: `the run was aborted: ${phase.reason}` }];
   if (!('stop' in phase) || phase.stop.reason !== 'stopped') return [];
-  return [stopEvent(plan, phase.stop.atMs, phase.stop.threshold)];
+  return [stopEvent(plan, brakedRun(run)?.stoppedAtMs ?? phase.stop.atMs, phase.stop.threshold)];
 }

@@ -29,6 +29,9 @@ export const handOverFormat = 19;
 /** A node of this format also takes the values of `--pass-env`. */
 export const passedValuesFormat = 24;
 
+/** A node of this format also takes a brake from its peers, and as the leader it records when each agent braked. */
+export const brakeFormat = 24;
+
 /**
  * Every later format, oldest first. Add a row for a new command or a new field: the leader then proposes it only once
  * every member can read it. Never remove a row, because old logs still contain its commands.

@@ -251,7 +251,7 @@ export interface StartInstant {
 
 export interface DrainOrder {
   readonly reason: 'completed' | 'stopped';
-  /** The run time after which no more iterations start. */
+  /** The run time after which no more iterations start. Agents that hear of a stop end sooner (ADR 133). */
   readonly atMs: number;
   /** The run time at which iterations in flight are abandoned as unanswered. */
   readonly deadlineMs: number;
@@ -283,6 +283,8 @@ export interface AgentProgress {
   /** The quality of the agent's start, which it reported with its first interval. */
   readonly start: StartQuality | null;
   readonly usage?: UsageSoFar;
+  /** The run time at which a stop ended the load of this agent. Replicas of older versions do not keep it. */
+  readonly brakedAtMs?: number;
 }
 
 /** How precisely an agent started together with the others. */

@@ -13,9 +13,13 @@ import type { Command } from './commands.ts';
  * Every run reports usage. If usage needed a new log format, you could not downgrade after the first run. So the log
  * stores usage in the only place where older versions ignore unknown fields: inside the measurements. The first
  * scenario of a command gets a field `usage`, with one element per interval. An element is null, or lists the values of
- * `usageFields`, followed by the values of `optionalFields` if it has any.
+ * `usageFields`, followed by the values of `optionalFields` if it has any. The times of brakes are stored beside it, so
+ * that a cluster with older members can record them.
  */
-const packed = z.object({ usage: z.array(z.array(z.int().nonnegative()).min(usageFields.length).nullable()) });
+const packed = z.object({
+  usage: z.array(z.array(z.int().nonnegative()).min(usageFields.length).nullable()),
+  brakes: z.array(z.number().nonnegative().nullable()).exactOptional(),
+});
 
 function valuesOf(usage: NodeUsage): readonly number[] {
   const hasMore = optionalFields.some((field) => field in usage);
@@ -27,17 +31,20 @@ const usageOf = (values: readonly number[]): NodeUsage => ({
   ...optionalUsage((_field, position) => values[usageFields.length + position]),
 });
 
-/** Moves the usage of a command's intervals to the place where the log stores it. */
+/** Moves the usage and the brakes of a command's intervals to the place where the log stores them. */
 export function packUsage(command: Command): Command {
-  if (command.kind !== 'countIntervals' || command.intervals.every(({ usage }) => usage === undefined)) return command;
+  if (command.kind !== 'countIntervals') return command;
+  const brakes = command.intervals.map(({ brakedAtMs }) => brakedAtMs ?? null);
+  const hasBrakes = brakes.some((atMs) => atMs !== null);
+  if (!hasBrakes && command.intervals.every(({ usage }) => usage === undefined)) return command;
   const [region, ...regions] = command.regions;
   const [scenario, ...scenarios] = region?.measurements ?? [];
   invariant(region !== undefined && scenario !== undefined, 'intervals with usage have no measurements');
   const usage = command.intervals.map(({ usage: each }) => (each ? valuesOf(each) : null));
-  const carrier = { ...scenario, usage };
+  const carrier = { ...scenario, usage, ...(hasBrakes && { brakes }) };
   return {
     ...command,
-    intervals: command.intervals.map(({ usage: _usage, ...interval }) => interval),
+    intervals: command.intervals.map(({ usage: _usage, brakedAtMs: _brakedAtMs, ...interval }) => interval),
     regions: [{ ...region, measurements: [carrier, ...scenarios] }, ...regions],
   };
 }
@@ -51,7 +58,8 @@ export function unpackUsage(command: Command): Command {
   invariant(read.success, 'the usage in a command is damaged');
   const intervals = command.intervals.map((interval, at) => {
     const values = read.data.usage[at];
-    return values ? { ...interval, usage: usageOf(values) } : interval;
+    const brakedAtMs = read.data.brakes?.[at] ?? null;
+    return { ...interval, ...(values && { usage: usageOf(values) }), ...(brakedAtMs !== null && { brakedAtMs }) };
   });
   return { ...command, intervals };
 }

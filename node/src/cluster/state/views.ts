@@ -9,12 +9,13 @@ import { progressOf, reportInputOf, type RunTally } from '../../load/result/tall
 import { arrivalsBefore } from '../../load/schedule/arrivals.ts';
 import { termsOf } from '../../load/schedule/load-changes.ts';
 import { mayEndEarly } from '../../load/schedule/pools.ts';
+import { brakedRun, runEndMs } from './braked-run.ts';
 import { assignedNow, byAgent, everAssigned, isReady } from './by-agent.ts';
 import { eventsOf } from './events.ts';
 import { heldStripes } from './reducer/held-stripes.ts';
 import { currentTerms } from './reducer/load-change.ts';
 import { loadEndMs } from './reducer/pools.ts';
-import { neverBegan, plannedArrivals, plannedEndMs } from './reducer/settle.ts';
+import { neverBegan, plannedArrivals } from './reducer/settle.ts';
 import { isOver } from './reducer/transitions.ts';
 import { standbyOf } from './standby.ts';
 import { agentKey, type AgentProgress, type AgentRef, type LostSpan, type Run } from './state.ts';
@@ -29,20 +30,22 @@ const everyone: IsConnected = () => true;
  */
 export function reportInput(run: Run, isConnected: IsConnected = everyone): ReportInput {
   const { phase } = run;
-  return reportInputOf(tallyOf(run, isConnected), phase.name === 'finished' ? plannedEndMs(run) : measuredMs(run), {
+  const braked = brakedRun(run);
+  return reportInputOf(tallyOf(run, isConnected), phase.name === 'finished' ? runEndMs(run) : measuredMs(run), {
     neverBegan: neverBegan(run),
     nodesFiring: phase.name === 'running' ? firingAgents(run, isConnected).length : null,
     outOfContact: outOfContact(run, isConnected),
     loads: schedulesOf(run.plan).map((schedule) => ({
-      planned: plannedArrivals(run, schedule),
+      planned: braked?.planned[schedule.index] ?? plannedArrivals(run, schedule),
       endMs: loadEndMs(run, schedule),
     })),
     ...possibleOverlaps(run),
+    ...(braked !== null && braked.lateStops.length > 0 && { lateStops: braked.lateStops }),
     ...(run.connections && { mostConnections: run.connections.most }),
     nodes: reportNodes(run),
     missing: run.missing,
     withoutMajority: standstills(run),
-    stripeChanges: run.changes,
+    stripeChanges: inEffect(run, run.changes),
     firedPerSecond: perSecond(run, run.firedPerSecond),
     endedPerSecond: perSecond(run, run.endedPerSecond),
     events: eventsOf(run),
@@ -65,6 +68,7 @@ function tallyOf(run: Run, isConnected: IsConnected): RunTally {
   return {
     ...run,
     rules: run.rules,
+    tables: inEffect(run, run.tables),
     submission: run.submissionId,
     state: phase.name,
     ended: phase.name === 'aborted' ? phase.reason : phase.name === 'finished' ? phase.stop.reason : null,
@@ -74,14 +78,18 @@ function tallyOf(run: Run, isConnected: IsConnected): RunTally {
   };
 }
 
+/** Leaves out the changes that a stop has forestalled. */
+function inEffect<Change extends { readonly fromMs: number }>(run: Run, changes: readonly Change[]): readonly Change[] {
+  const braked = brakedRun(run);
+  return braked === null ? changes : changes.filter(({ fromMs }) => fromMs <= braked.endMs);
+}
+
 /** Names the nodes that had virtual users when the cluster stopped waiting for their visits. */
 function possibleOverlaps(run: Run): Pick<ReportInput, 'possibleOverlaps'> {
   const overlaps = (run.visits ?? []).flatMap(({ agent, givenUpAtMs: atMs }) => {
     if (atMs === undefined) return [];
     const hadUsers = (each: Schedule): boolean =>
-      each.isClosed &&
-      atMs < Math.min(each.endMs, plannedEndMs(run)) &&
-      heldStripes(run, each, atMs).has(agentKey(agent));
+      each.isClosed && atMs < Math.min(each.endMs, runEndMs(run)) && heldStripes(run, each, atMs).has(agentKey(agent));
     return schedulesOf(run.plan).some(hadUsers) ? [{ node: agent.node, atMs }] : [];
   });
   return overlaps.length === 0 ? {} : { possibleOverlaps: overlaps };
@@ -129,7 +137,7 @@ function standstills({ plan, standstills: all }: Run): ReportInput['withoutMajor
 
 /** Returns the run time up to which the planned load has been measured. */
 function measuredMs(run: Run): number {
-  return Math.min(plannedEndMs(run), countedSeconds(run) * 1_000);
+  return Math.min(runEndMs(run), countedSeconds(run) * 1_000);
 }
 
 /** Returns how many seconds of the run have been measured by at least one agent. */
@@ -157,7 +165,7 @@ function perSecond(run: Run, series: readonly number[]): readonly number[] {
 /** Returns the agents that reported intervals, and the agents that were lost before they reported any. */
 function reportNodes(run: Run): readonly ReportNode[] {
   const lost = new Map<string, LostSpan>(
-    'lostSpans' in run.phase ? run.phase.lostSpans.map((span) => [agentKey(span.agent), span]) : [],
+    'lostSpans' in run.phase ? (brakedRun(run) ?? run.phase).lostSpans.map((span) => [agentKey(span.agent), span]) : [],
   );
   const reported = new Set(run.agents.map((progress) => agentKey(progress.agent)));
   const silent = [...lost.values()].filter((span) => !reported.has(agentKey(span.agent)));
@@ -208,7 +216,7 @@ export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnecte
     : Infinity;
   const progress = progressOf(tallyOf(run, isConnected), run.agents, {
     elapsedMs,
-    durationMs: run.phase.name === 'aborted' ? run.plan.durationMs : Math.min(plannedEndMs(run), lastEndMs),
+    durationMs: run.phase.name === 'aborted' ? run.plan.durationMs : Math.min(runEndMs(run), lastEndMs),
     iterationsPerSecond: isSilent ? 0 : (run.firedPerSecond[lastWholeStep(run)] ?? 0) / run.secondsPerStep,
     nodesFiring,
     ...(standby && { standbyPerSecond: standby.ratePerSecond }),
@@ -224,7 +232,10 @@ function drainingOf(run: Run, elapsedMs: number): Pick<RunProgress, 'draining'> 
     .filter(
       (agent) => assignedNow(run).has(agentKey(agent)) && byAgent(run.agents).get(agentKey(agent))?.final !== true,
     );
-  const remainingMs = Math.max(0, run.phase.stop.deadlineMs - elapsedMs);
+  const { atMs, deadlineMs } = run.phase.stop;
+  const endsMs = awaited.map((agent) => byAgent(run.agents).get(agentKey(agent))?.brakedAtMs ?? atMs);
+  const soonerMs = brakedRun(run) === null ? 0 : Math.max(0, atMs - Math.max(0, ...endsMs));
+  const remainingMs = Math.max(0, deadlineMs - soonerMs - elapsedMs);
   return { draining: { remainingMs, nodes: awaited.map(({ node }) => node).sort() } };
 }
 
@@ -238,7 +249,7 @@ function lastWholeStep(run: Run): number {
   const firing = run.agents.filter((progress) => !progress.final && assigned.has(agentKey(progress.agent)));
   const seconds = Math.min(
     ...firing.map((progress) => progress.lastInterval + 1),
-    Math.ceil(plannedEndMs(run) / 1_000),
+    Math.ceil(runEndMs(run) / 1_000),
     countedSeconds(run),
   );
   return Math.floor(seconds / run.secondsPerStep) - 1;

@@ -46,9 +46,9 @@ export type ToGenerator =
   | { readonly kind: 'tables'; readonly tables: readonly StripeTable[] }
   /**
    * No iteration starts at or after the run time `atMs` (the end of the plan, or a stop). Iterations in flight may
-   * finish before the deadline. It may be sent again with an earlier time.
+   * finish before the deadline. It may be sent again with an earlier time. After a stop, overdue arrivals are dropped.
    */
-  | { readonly kind: 'drain'; readonly atMs: number; readonly deadlineMs: number }
+  | { readonly kind: 'drain'; readonly atMs: number; readonly deadlineMs: number; readonly isStop?: boolean }
   /** Adds iterations or rows to the generator's stock of a pool. */
   | { readonly kind: 'blocks'; readonly pool: number; readonly blocks: readonly Block[]; readonly supply: Supply }
   | { readonly kind: 'visits'; readonly visits: Visits }

@@ -1,7 +1,7 @@
 import { deferred } from '../../lib/async/deferred.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { stoppedGraceMs, timeToFinishMs } from '../plan/graceful-stop.ts';
+import { brakeLeadMs, stoppedGraceMs, timeToFinishMs } from '../plan/graceful-stop.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { mayEndEarly } from '../schedule/pools.ts';
 import type { LoadChange } from '../schedule/requested-change.ts';
@@ -17,9 +17,8 @@ const prepareTimeoutMs = 30_000;
 /** Generators get the order to start this much in advance. If one reads it late, it still fires all its arrivals. */
 const startLeadMs = 25;
 /**
- * How far ahead the generators may fire, as in a cluster. If this process pauses, they stop. A stop takes effect at the
- * horizon, so no generator has fired beyond it, however late it learns of the stop. The time is shorter than in a
- * cluster, because it need not outlast an election, and because the user waits this long for a stop.
+ * How far ahead the generators may fire, as in a cluster. If this process pauses, they stop. The time is shorter than
+ * in a cluster, because it need not outlast an election.
  */
 const horizonLengthMs = 1_000;
 const extendEveryMs = 100;
@@ -121,10 +120,11 @@ export class StandaloneLoad {
     this.#planEnd();
   }
 
-  /** Stops the load at the horizon. If the load has already ended, this only shortens the time to finish. */
+  /** Stops the load at once. If the load has already ended, this only shortens the time to finish. */
   stop(): void {
     const { deadlineMs = 0, endMs, state } = this.status;
-    if (state === 'running') return this.#drain('stopped', this.#horizonMs);
+    const atMs = Math.min(endMs, this.#horizonMs, Math.ceil(this.elapsedMs) + brakeLeadMs);
+    if (state === 'running') return this.#drain('stopped', atMs);
     const soonerMs = Math.max(endMs, this.elapsedMs) + stoppedGraceMs;
     if (soonerMs < deadlineMs) this.#setDeadline(soonerMs);
   }
@@ -188,7 +188,7 @@ export class StandaloneLoad {
 
   #setDeadline(deadlineMs: number): void {
     this.status = { ...this.status, deadlineMs };
-    this.#generators.drain(this.status.endMs, deadlineMs);
+    this.#generators.drain(this.status.endMs, deadlineMs, this.status.ended === 'stopped');
     this.#at('deadline', this.#startMs! + deadlineMs + lastIntervalTimeoutMs, () => {
       this.#options.log.error({}, 'generators did not send their last measurements in time; the rest counts as lost');
       this.#ended.resolve(undefined);

@@ -153,7 +153,7 @@ export class StandaloneResult {
     return [{ region: 'local', measurements: this.#measurements, ...(windows && { windows }) }];
   }
 
-  #tally({ state, ended, stoppedBy }: RunStatus): RunTally {
+  #tally({ state, ended, endMs, stoppedBy }: RunStatus): RunTally {
     return {
       ...this.#runInfo,
       submission: null,
@@ -162,7 +162,7 @@ export class StandaloneResult {
       plan: this.#plan,
       rules: 4,
       startedAtUnixMs: this.startedAtUnixMs,
-      tables: this.#tables,
+      tables: this.#tables.filter(({ fromMs }) => fromMs <= endMs),
       hooks: this.hooks,
       stoppedBy,
       regions: this.#regions(),
@@ -174,22 +174,23 @@ export class StandaloneResult {
   reportInput(status: RunStatus): ReportInput {
     const { state, ended, endMs, stoppedBy } = status;
     const wasStopped = ended === 'stopped' && state !== 'aborted';
+    const changes = this.#loadEvents.filter(({ atMs }) => atMs <= endMs);
     const measuredMs = Math.min(endMs, this.#firedPerSecond.length * 1_000);
     return reportInputOf(this.#tally(status), state === 'finished' && this.#isFinal ? endMs : measuredMs, {
       isStandalone: true,
       neverBegan: state === 'aborted',
       nodesFiring: null,
       loads: schedulesOf(this.#plan).map((each) => ({
-        planned: this.#planned(each, state, endMs),
+        planned: this.#planned(each, status),
         endMs: this.pools.endMs(each),
       })),
-      nodes: [this.#node(state, endMs)],
+      nodes: [this.#node(status)],
       missing: [],
       withoutMajority: [],
-      stripeChanges: this.#loadEvents.map(({ atMs, text }) => ({ fromMs: atMs, reason: text })),
+      stripeChanges: changes.map(({ atMs, text }) => ({ fromMs: atMs, reason: text })),
       firedPerSecond: this.#firedPerSecond,
       endedPerSecond: this.#endedPerSecond,
-      events: [...this.#loadEvents, ...(wasStopped ? [stopEvent(this.#plan, endMs, stoppedBy)] : [])],
+      events: [...changes, ...(wasStopped ? [stopEvent(this.#plan, endMs, stoppedBy)] : [])],
     });
   }
 
@@ -207,22 +208,26 @@ export class StandaloneResult {
     return { ...progress, reason: ended, ...(state === 'draining' && { draining }) };
   }
 
-  #planned(schedule: Schedule, state: RunStatus['state'], endMs: number): number | null {
+  #planned(schedule: Schedule, { state, ended, endMs }: RunStatus): number | null {
     // If the generators fail, all remaining iterations of a fixed number count as lost, however long they would have
     // taken.
     if (schedule.load.iterations !== undefined && this.hasFailed) return plannedIterations(schedule, schedule.endMs, 0);
-    return plannedIterations(schedule, endMs, state === 'finished' ? this.pools.undealt(schedule) : 0);
+    const planned = plannedIterations(schedule, endMs, state === 'finished' ? this.pools.undealt(schedule) : 0);
+    if (planned === null || schedule.isClosed || ended !== 'stopped') return planned;
+    // A generator that reads the stop late has started a few more arrivals.
+    return Math.max(planned, accountedIn(this.#loads[schedule.index]!.books));
   }
 
   /**
    * Describes this machine as the only node. If a finished run has no final interval, its generators have died, and the
    * remaining arrivals count as lost.
    */
-  #node(state: RunStatus['state'], endMs: number): ReportNode {
+  #node(status: RunStatus): ReportNode {
+    const { state, endMs } = status;
     const isLost = state === 'finished' && !this.#isFinal;
     const fromMs = Math.min(endMs, (this.#lastInterval + 1) * 1_000);
     const loads = schedulesOf(this.#plan).map((schedule) => {
-      const [counts, planned] = [this.#loads[schedule.index]!, this.#planned(schedule, state, endMs)];
+      const [counts, planned] = [this.#loads[schedule.index]!, this.#planned(schedule, status)];
       const arrivals = planned === null ? null : Math.max(0, planned - accountedIn(counts.books));
       const span = {
         fromMs: Math.max(fromMs, Math.min(endMs, schedule.startMs)),

@@ -159,7 +159,7 @@ export function runRoutes(
   server.post('/stop', { onRequest: authorize, config: taking('run_id', 'tenant') }, async (request, reply) => {
     const stopped = await backend.runs.stop(stopRequestOf(request), whileConnected(reply));
     log.info({ run: stopped.runId, from: request.ip }, 'a client is stopping this run');
-    return { stopped: true, run_id: stopped.runId };
+    return { stopped: true, run_id: stopped.runId, unconfirmed: stopped.unconfirmed ?? [] };
   });
 }
 

@@ -23,19 +23,23 @@ afterEach(() => void vi.useRealTimers().restoreAllMocks());
 
 function cancel(answers: Record<string, object>): Promise<unknown> {
   const ask = (path: string): Promise<unknown> => (path in answers ? Promise.resolve(answers[path]) : hang());
-  const client = { get: ask, post: ask, poll: () => [] } as unknown as ClusterClient;
+  const client = {
+    get: ask,
+    anyNode: ({ path }: { path: string }) => ask(path),
+    poll: () => [],
+  } as unknown as ClusterClient;
   return followOrStopRun(client, 'run-1', progressLine(options), options, cancelled());
 }
 
-it('a quiet command says when the load of its stopped run ends, and that the reports are partial', async () => {
+it('a quiet command says which nodes may still send load, and that the reports are partial', async () => {
   const report = cancel({
-    '/stop': {},
+    '/stop': { unconfirmed: ['asia'] },
     '/run': { runId: 'run-1', state: 'draining', elapsedMs: 3_200, durationMs: 18_000 },
     '/result': { run: { id: 'run-1', ended: null } },
   });
   await vi.advanceTimersByTimeAsync(7_000);
   await report;
-  expect(said).toMatch(/stopped run-1: its load ends in 15 s.*\n.*reports are partial/);
+  expect(said).toMatch(/stopped run-1: asia did not confirm the stop.*\n.*reports are partial/);
 });
 
 it.each([

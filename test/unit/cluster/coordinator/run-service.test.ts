@@ -223,6 +223,7 @@ describe('stopRun', () => {
       exclusively: (work: () => Promise<boolean>) => work(),
       state: () => ({ run }),
       runMs: () => nowRunMs,
+      brakeOf: () => null,
       log: { info: () => undefined },
       propose: (command: { readonly stop: unknown }) => {
         proposed = command.stop;

@@ -90,8 +90,8 @@ describe('the horizon of a standalone run', () => {
   it.each([
     ['30 s by default', {}, null, [40_000]],
     ['gracefulStop', { gracefulStopMs: 90_000 }, null, [100_000]],
-    ['5 s after a stop', { gracefulStopMs: 90_000 }, 9_500, [15_000]],
-    ['no more after a stop than without', { gracefulStopMs: 0 }, 9_500, [10_000]],
+    ['5 s after a stop', { gracefulStopMs: 90_000 }, 9_500, [14_550]],
+    ['no more after a stop than without', { gracefulStopMs: 0 }, 9_500, [9_550]],
     ['5 s after a stop while they finish', { gracefulStopMs: 90_000 }, 20_000, [100_000, 25_000]],
   ])('leaves iterations in flight %s', async (_name, keys, stopAtMs, deadlinesMs) => {
     expect((await follow(10, stopAtMs, keys)).deadlinesMs).toEqual(deadlinesMs);
@@ -108,15 +108,9 @@ describe('the horizon of a standalone run', () => {
     expect(Math.max(...gapsMs.slice(1))).toBeLessThan(500);
   });
 
-  it.each([0, 1, 130, 4_321, 9_900])(
-    'is where a stop ends the load, so that no generator has fired beyond it (stopped at %i ms)',
-    async (stopAtMs) => {
-      const { horizons, drains } = await follow(10, stopAtMs);
-      const furthestMs = Math.max(...horizons.map(({ horizonMs }) => horizonMs));
-      expect(drains).toEqual([{ atMs: furthestMs }]);
-      expect(furthestMs).toBeLessThanOrEqual(stopAtMs + 1_000);
-    },
-  );
+  it.each([0, 130, 9_900])('does not delay a stop at %i ms', async (stopAtMs) => {
+    expect((await follow(10, stopAtMs)).drains).toEqual([{ atMs: stopAtMs + 50 }]);
+  });
 });
 
 describe('a standalone run whose generators fail', () => {

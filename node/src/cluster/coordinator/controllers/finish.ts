@@ -38,6 +38,8 @@ export class FinishController implements Controller {
   async reconcile(run: Run): Promise<void> {
     const runMs = this.#context.runMs(run.id);
     const { durationMs } = run.plan;
+    // A braked run must not end as completed while its stop is on the way to the log.
+    if (run.phase.name === 'running' && this.#context.brakeOf(run.id) !== null) return;
     // After an election the horizon may still lag behind. It must reach the end first, so that generators account for
     // all arrivals.
     if (run.phase.name === 'running' && runMs !== null && runMs >= durationMs && run.horizonMs >= durationMs) {
@@ -88,7 +90,12 @@ export class FinishController implements Controller {
           (key) => !this.#isSilent(key, silentAfterMs),
         );
     if (awaited.length > 0) return;
-    if (awaitsTeardown(run)) return this.#beginTeardown(run);
+    if (awaitsTeardown(run)) {
+      // A node that is cut off sends up to the horizon, and needs what the setup has created.
+      const maySend =
+        (runMs ?? Infinity) < stop.atMs && open.some((key) => progress.get(key)?.brakedAtMs === undefined);
+      return maySend ? undefined : this.#beginTeardown(run);
+    }
     if (open.length > 0)
       log.warn({ run: run.id, agents: open }, 'finishing the run without the last intervals of some nodes');
     if (stop.abortReason === undefined) await propose({ kind: 'finishRun', runId: run.id });
@@ -107,15 +114,16 @@ export class FinishController implements Controller {
 }
 
 /**
- * Ends a run early, at the current horizon. No agent has sent load beyond it, so all of them end at the same arrival.
- * Returns false if the run is not running. If a failed threshold is the reason, `threshold` is its index.
+ * Commits the stop of a braked run. The log ends the run at the current horizon, up to which agents may send if they
+ * do not hear of the stop. Returns false if the run is not running.
  */
-export function stopRun(context: LeaderContext, runId: string, threshold?: number): Promise<boolean> {
+export function stopRun(context: LeaderContext, runId: string): Promise<boolean> {
   return beginDraining(context, runId, (run) => {
     const { durationMs } = run.plan;
     const atMs = Math.min(durationMs, run.horizonMs);
-    // If the planned end has already passed, as it may if there was no leader for a while, the run is complete.
-    const isOver = atMs === durationMs && (context.runMs(runId) ?? 0) >= durationMs;
+    const { atMs: stoppedAtMs, threshold } = context.brakeOf(runId) ?? {};
+    // If the stop came after the planned end, as it may if there was no leader for a while, the run is complete.
+    const isOver = atMs === durationMs && (stoppedAtMs ?? context.runMs(runId) ?? 0) >= durationMs;
     const deadlineMs = atMs + timeToFinishMs(run.plan, 'stopped');
     if (isOver) return { reason: 'completed', atMs, deadlineMs };
     return { reason: 'stopped', atMs, deadlineMs, ...(threshold !== undefined && { threshold }) };
@@ -153,12 +161,12 @@ export class ThresholdController implements Controller {
     this.#context = context;
   }
 
-  async reconcile(run: Run): Promise<void> {
+  reconcile(run: Run): void {
     if (run.phase.name !== 'running' || run.plan.thresholds?.some(({ abortOnFail }) => abortOnFail) !== true) return;
     if (run.id !== this.#runId) [this.#runId, this.#judgedMs] = [run.id, 0];
     const measuredMs = reportedMs(run);
     // Judging takes a while with hundreds of steps, so it is done once for each second of the run.
-    if (measuredMs <= this.#judgedMs) return;
+    if (measuredMs <= this.#judgedMs || this.#context.brakeOf(run.id) !== null) return;
     this.#judgedMs = measuredMs;
     const failed = thresholdToStopAt(
       run.plan,
@@ -169,7 +177,7 @@ export class ThresholdController implements Controller {
     if (failed === null) return;
     const threshold = describeThreshold(run.plan.thresholds[failed]!);
     this.#context.log.warn({ run: run.id, threshold }, 'stopping the run, because a threshold failed');
-    await stopRun(this.#context, run.id, failed);
+    this.#context.brake(run.id, failed);
   }
 }
 

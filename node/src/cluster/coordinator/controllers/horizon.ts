@@ -45,6 +45,8 @@ export class HorizonController implements Controller {
     await exclusively(async () => {
       const latest = state().run;
       if (latest?.id !== run.id || latest.phase.name !== 'running') return;
+      // Nodes that the brake does not reach send up to the horizon.
+      if (this.#context.brakeOf(run.id) !== null) return;
       const assignment = this.#nextAssignment(latest, runMs);
       if (assignment === null) return this.#abortWithoutAgents(latest);
       if (assignment.reason !== null) {

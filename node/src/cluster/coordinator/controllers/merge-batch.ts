@@ -104,7 +104,7 @@ function commandOf(run: Run, parts: readonly Part[]): CountIntervals {
     runId: run.id,
     intervals: parts
       .flatMap(({ intervals }) => intervals)
-      .map(({ agent, start, interval: { number, final, books, inFlight, loads, usage } }) => ({
+      .map(({ agent, start, interval: { number, final, books, inFlight, loads, usage, brakedAtMs } }) => ({
         agent,
         number,
         final,
@@ -113,6 +113,7 @@ function commandOf(run: Run, parts: readonly Part[]): CountIntervals {
         ...(loads && { loads }),
         start,
         ...(usage && { usage }),
+        ...(brakedAtMs !== undefined && { brakedAtMs }),
       })),
     regions: parts.map(({ encoded }) => encoded),
   };

@@ -65,6 +65,7 @@ function advanced(known: AgentProgress | undefined, interval: CountedInterval): 
   if (known !== undefined) addCounts(counts, known.books);
   addCounts(counts, interval.books);
   const usage = withUsage(known?.usage, interval.usage);
+  const brakedAtMs = known?.brakedAtMs ?? interval.brakedAtMs;
   return {
     agent: known?.agent ?? interval.agent,
     lastInterval: interval.number,
@@ -75,6 +76,7 @@ function advanced(known: AgentProgress | undefined, interval: CountedInterval): 
     ...(interval.loads && { loads: loadsAfter(known?.loads, interval.loads) }),
     start: known?.start ?? interval.start,
     ...(usage && { usage }),
+    ...(brakedAtMs !== undefined && { brakedAtMs }),
   };
 }
 

@@ -13,11 +13,20 @@ export interface HeldStripes {
   readonly arrivals: number;
 }
 
+/** The run times at which agents braked, by their keys. */
+export type Brakes = ReadonlyMap<string, number>;
+
 /**
- * Returns what each agent held of a load up to `endMs`, by its key. Counts the same arrivals as `OwnArrivals`, but for all agents
- * in one pass: with 300 agents and a thousand tables, one pass for each would block every member for seconds.
+ * Returns what each agent held of a load up to `endMs` or its brake, by its key. Counts the same arrivals as
+ * `OwnArrivals`, but for all agents in one pass: with 300 agents and a thousand tables, one pass for each would block
+ * every member for seconds.
  */
-export function heldStripes(run: Run, schedule: Schedule, endMs: number): ReadonlyMap<string, HeldStripes> {
+export function heldStripes(
+  run: Run,
+  schedule: Schedule,
+  endMs: number,
+  brakes?: Brakes,
+): ReadonlyMap<string, HeldStripes> {
   const tables = tablesOf(run.plan, schedule, run.tables);
   const arrivalsAt = (ms: number): number => (schedule.isClosed ? 0 : arrivalsBefore(schedule.load, ms));
   const held = new Map<string, HeldStripes>();
@@ -28,9 +37,16 @@ export function heldStripes(run: Run, schedule: Schedule, endMs: number): Readon
     for (const part of partsOf(table)) {
       const [first, end] = [rankIn(part, arrivalsAt(fromMs)), rankIn(part, arrivalsAt(untilMs))];
       for (const [slot, key] of part.slots.entries()) {
-        const arrivals = countBelow(end, slot, part.slots.length) - countBelow(first, slot, part.slots.length);
+        const ownUntilMs = Math.min(untilMs, brakes?.get(key) ?? Infinity);
+        if (ownUntilMs <= fromMs) continue;
+        const ownEnd = ownUntilMs === untilMs ? end : rankIn(part, arrivalsAt(ownUntilMs));
+        const arrivals = countBelow(ownEnd, slot, part.slots.length) - countBelow(first, slot, part.slots.length);
         const before = held.get(key);
-        held.set(key, { fromMs: before?.fromMs ?? fromMs, untilMs, arrivals: (before?.arrivals ?? 0) + arrivals });
+        held.set(key, {
+          fromMs: before?.fromMs ?? fromMs,
+          untilMs: ownUntilMs,
+          arrivals: (before?.arrivals ?? 0) + arrivals,
+        });
       }
     }
   }

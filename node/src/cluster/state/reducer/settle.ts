@@ -4,7 +4,7 @@ import { isOpenEnded } from '../../../load/schedule/choose-scenario.ts';
 import { plannedIterations } from '../../../load/schedule/pools.ts';
 import { agentOfKey, byAgent, everAssigned } from '../by-agent.ts';
 import { agentKey, type AgentRef, type LostSpan, type Run } from '../state.ts';
-import { heldStripes } from './held-stripes.ts';
+import { heldStripes, type Brakes } from './held-stripes.ts';
 import { iterationsToDeal, poolOf, strandedIterations } from './pools.ts';
 import { isOver } from './transitions.ts';
 
@@ -35,12 +35,12 @@ export function plannedEndMs(run: Run): number {
  * the run, so each arrival is accounted for exactly once, by its agent or here. A leader that did not know that an
  * agent had ended may have given it another stripe; that stripe is missing too.
  */
-export function lostSpans(run: Run, endMs = plannedEndMs(run)): readonly LostSpan[] {
+export function lostSpans(run: Run, endMs = plannedEndMs(run), brakes?: Brakes): readonly LostSpan[] {
   const reported = byAgent(run.agents);
   const unreported = [...everAssigned(run)].filter((key) => !reported.has(key)).map((key) => agentOfKey(run, key));
   const open = run.agents.filter((progress) => !progress.final).map((progress) => progress.agent);
   const ended = run.agents.filter((progress) => progress.final).map((progress) => progress.agent);
-  const ofLoads = schedulesOf(run.plan).map((schedule) => lossesOf(run, schedule, endMs));
+  const ofLoads = schedulesOf(run.plan).map((schedule) => lossesOf(run, schedule, endMs, brakes));
   const spanOf = (agent: AgentRef): LostSpan => {
     const all = ofLoads.map((lossOf) => lossOf(agentKey(agent)));
     if (!countsByLoad(run.plan)) return { agent, ...all[0]! };
@@ -61,8 +61,8 @@ function isLoss({ arrivals, fromMs, toMs }: Loss): boolean {
 }
 
 /** Returns a function that says what the agent with a key has lost of a load. */
-function lossesOf(run: Run, schedule: Schedule, endMs: number): (key: string) => Loss {
-  const stripes = heldStripes(run, schedule, endMs);
+function lossesOf(run: Run, schedule: Schedule, endMs: number, brakes?: Brakes): (key: string) => Loss {
+  const stripes = heldStripes(run, schedule, endMs, brakes);
   const stranded = strandedIterations(run, schedule);
   const holders = byAgent(poolOf(run, schedule.index).holders);
   return (key) => {

@@ -49,6 +49,11 @@ export function shortensDrain({ phase, plan }: Run, { deadlineMs }: DrainOrder):
   return phase.name === 'draining' && plan.gracefulStopMs !== undefined && deadlineMs < phase.stop.deadlineMs;
 }
 
+/** Returns whether the log shows that a user or a threshold has stopped the load. */
+export function isStopped(phase: RunPhase): boolean {
+  return 'stop' in phase && phase.stop.reason === 'stopped' && phase.stop.abortReason === undefined;
+}
+
 /** Returns whether the run has ended. Such a run accepts no more commands. */
 export function isOver(phase: RunPhase): boolean {
   return phase.name === 'finished' || phase.name === 'aborted';

@@ -76,7 +76,8 @@ export class ArrivalRateLoad implements LoadModel {
       if (this.#shedder.holdsBack(backlogMs) || !(isFirst || this.#starter.hasTime)) return plannedMs;
       if (!this.#recorder.reach(plannedMs)) return plannedMs;
       this.#index = index + 1;
-      const tooLateMs = Math.min(this.#shedder.tooLateBeforeMs(runMs), mayDecide);
+      const tooLateMs =
+        runMs > limits.lastStartMs ? mayDecide : Math.min(this.#shedder.tooLateBeforeMs(runMs), mayDecide);
       if (plannedMs <= this.#missedUntilMs) this.#recorder.notFired(1);
       else if (plannedMs < tooLateMs) this.#shedUntil(index, plannedMs, tooLateMs);
       else if (this.#recorder.inFlight >= this.#maxInFlightAt(plannedMs)) this.#recorder.dropped(1);

@@ -144,8 +144,8 @@ export class LoadEngine implements RunnerHost {
     for (const { model } of this.#group.loads) model.retryWaiting?.(runMs);
   }
 
-  drain(atMs: number, deadlineMs: number): void {
-    this.#limits.drain = { atMs, deadlineMs };
+  drain(atMs: number, deadlineMs: number, isStop = false): void {
+    this.#limits.drain = { atMs, deadlineMs, isStop };
     this.#tick();
   }
 

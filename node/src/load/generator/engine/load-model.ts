@@ -13,6 +13,8 @@ export interface TimeLimits {
   readonly horizonMs: number;
   /** Nothing is planned at or beyond the end of the plan, or an earlier stop. */
   readonly endMs: number;
+  /** Arrivals that have not started by this time are dropped. */
+  readonly lastStartMs: number;
 }
 
 /** The time of the engine's current round of decisions, on the monotonic clock and as run time. */

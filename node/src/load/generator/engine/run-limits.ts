@@ -1,11 +1,14 @@
 import type { TimeLimits } from './load-model.ts';
 
+/** After a stop, a generator that is behind may start overdue arrivals for this long. */
+const catchUpMs = 400;
+
 /** What a generator has been told about how far the run may go, in run time. */
 export class RunLimits implements TimeLimits {
   horizonMs = 0;
   /** The duration from the plan, or from the newest table that changed it. */
   durationMs: number;
-  drain: { readonly atMs: number; readonly deadlineMs: number } | null = null;
+  drain: { readonly atMs: number; readonly deadlineMs: number; readonly isStop: boolean } | null = null;
 
   constructor(durationMs: number) {
     this.durationMs = durationMs;
@@ -15,11 +18,15 @@ export class RunLimits implements TimeLimits {
     return Math.min(this.durationMs, this.drain?.atMs ?? Infinity);
   }
 
+  get lastStartMs(): number {
+    return this.drain?.isStop === true ? this.endMs + catchUpMs : Infinity;
+  }
+
   /**
-   * When the load ends on all nodes. A stopped run ends at its horizon. A node that shuts down drains earlier, but the
-   * other nodes continue, so the horizon keeps moving.
+   * The end of the time that rates count. A node that shuts down drains early, but the other nodes continue, so the
+   * horizon keeps moving.
    */
   get loadEndMs(): number {
-    return this.drain === null ? this.durationMs : Math.min(this.durationMs, this.horizonMs);
+    return this.drain === null || this.drain.isStop ? this.endMs : Math.min(this.durationMs, this.horizonMs);
   }
 }

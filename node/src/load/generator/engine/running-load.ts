@@ -26,7 +26,7 @@ export class RunningLoad implements LoadModelHost {
   /** Set by `begin`. */
   model!: LoadModel;
   /** The limits of the run, with the end of this load. */
-  limits: TimeLimits = { horizonMs: 0, endMs: 0 };
+  limits: TimeLimits = { horizonMs: 0, endMs: 0, lastStartMs: 0 };
   /** The run time up to which everything is decided. */
   settledMs = -Infinity;
   #tables: readonly ScheduleTable[] = [];
@@ -58,8 +58,8 @@ export class RunningLoad implements LoadModelHost {
     for (const each of [this.model, this.stock, this.starter]) each?.setTables(this.#tables);
   }
 
-  setLimits({ horizonMs, endMs }: TimeLimits): void {
-    this.limits = { horizonMs, endMs: Math.min(endMs, this.schedule.load.untilMs ?? Infinity) };
+  setLimits({ horizonMs, endMs, lastStartMs }: TimeLimits): void {
+    this.limits = { horizonMs, endMs: Math.min(endMs, this.schedule.load.untilMs ?? Infinity), lastStartMs };
   }
 
   /** Starts what is due. */

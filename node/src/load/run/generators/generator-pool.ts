@@ -173,9 +173,9 @@ class GeneratorPool implements Generators {
     this.#broadcast({ kind: 'horizon', horizonMs });
   }
 
-  drain(atMs: number, deadlineMs: number): void {
+  drain(atMs: number, deadlineMs: number, isStop = false): void {
     this.#accounting.drain(atMs);
-    this.#broadcast({ kind: 'drain', atMs, deadlineMs });
+    this.#broadcast({ kind: 'drain', atMs, deadlineMs, isStop });
   }
 
   confirm(onConfirmed: () => void): void {

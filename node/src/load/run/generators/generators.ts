@@ -33,8 +33,8 @@ export interface Generators {
   /** Replaces the list of tables. Call it before `setHorizon` moves beyond the start of the newest table. */
   setTables(tables: readonly StripeTable[]): void;
   setHorizon(horizonMs: number): void;
-  /** Starts nothing from `atMs` on. It may be called again with an earlier time. */
-  drain(atMs: number, deadlineMs: number): void;
+  /** Starts nothing from `atMs` on. It may be called again with an earlier time. A stop drops overdue arrivals. */
+  drain(atMs: number, deadlineMs: number, isStop?: boolean): void;
   /** Calls back once every live generator has handled all messages so far. Call it at most once. */
   confirm(onConfirmed: () => void): void;
   /** Ends all generators and resolves once they have exited. May be called twice. */

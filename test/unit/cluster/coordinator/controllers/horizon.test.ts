@@ -36,6 +36,7 @@ describe('the horizon controller', () => {
       },
       exclusively: (step) => step(),
       runMs: () => nowMs,
+      brakeOf: () => null,
       clock: { nowMs: () => nowMs, at: () => () => undefined },
       log: silentLog,
       horizonLengthMs: 1_500,

@@ -160,3 +160,15 @@ it('notes no wait for the time of its own pause, because the responses may only 
   clock.advanceTo(4100);
   expect(runner.waitsNotedAtMs.map((ms) => Math.round(ms / 100))).toEqual([10, 14, 14, 40]);
 });
+
+it('an engine that is behind at a stop drops its overdue arrivals, and later requests count for no rate', () => {
+  const { clock, engine, intervals, runner } = anEngine(aPlan({ load: rps(10), durationMs: 10_000 }));
+  engine.setTables(alone);
+  engine.extendHorizon(10_000);
+  engine.start(0);
+  clock.advanceTo(950);
+  clock.pauseUntil(3_000);
+  engine.drain(2_000, 7_000, true);
+  expect([runner.started.length, sum(intervals, 'dropped')]).toEqual([10, 10]);
+  expect(engine.segmentOf(3_000, 3_000)).toBeNull();
+});

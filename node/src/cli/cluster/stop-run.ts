@@ -1,0 +1,51 @@
+import { TuttiError } from '../../lib/errors.ts';
+import { isStoppable, type RunProgress } from '../../load/result/progress.ts';
+import type { ClusterClient } from './client.ts';
+
+/** The response to `POST /stop`. */
+export interface StopAnswer {
+  readonly run_id: string;
+  /** Nodes before version 0.5 omit it, and stop at the horizon. */
+  readonly unconfirmed?: readonly string[];
+}
+
+/** Stops the run with this id, so that a retry can never stop a later one. Rejects with the node's error. */
+export async function stopRun(
+  client: ClusterClient,
+  runId: string,
+  tenant: string | null = null,
+  times: { readonly timeoutMs?: number } = {},
+): Promise<StopAnswer> {
+  const headers = { 'content-type': 'application/json' };
+  const body = JSON.stringify({ run_id: runId, tenant });
+  const answer = await client.anyNode<StopAnswer>({ method: 'POST', path: '/stop', headers, body });
+  return answer ?? client.post('/stop', headers, body, times);
+}
+
+/** Stops the run in progress, also while there is no leader. Rejects with RUN_NOT_FOUND if there is none. */
+export async function stopCurrentRun(client: ClusterClient, tenant: string | null = null): Promise<StopAnswer> {
+  const local = await client.anyNode<{ readonly run_id: string; readonly run_state: string | null }>({
+    method: 'GET',
+    path: '/health',
+    headers: {},
+    body: null,
+  });
+  try {
+    if (local?.run_state != null && !['finished', 'aborted'].includes(local.run_state))
+      return await stopRun(client, local.run_id, tenant);
+  } catch (thrown) {
+    // The node may be behind, and only the leader knows for sure.
+    if (TuttiError.from(thrown).code !== 'RUN_NOT_FOUND') throw thrown;
+  }
+  const progress = await client.get<RunProgress>('/run');
+  if (!isStoppable(progress)) throw new TuttiError('RUN_NOT_FOUND', 'no run is in progress');
+  return stopRun(client, progress.runId, tenant);
+}
+
+/** Says whether the target is still under load. */
+export function describeLoadEnd({ unconfirmed }: StopAnswer): string {
+  if (unconfirmed?.length === 0) return 'its load has ended';
+  const nodes =
+    unconfirmed === undefined ? 'nodes older than 0.5.0' : `${unconfirmed.join(', ')} did not confirm the stop, and`;
+  return `${nodes} may send load until the horizon (15 s with wan timings)`;
+}

@@ -1,0 +1,104 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { exitCodeOf } from '../../node/src/load/judge/exit-code.ts';
+import { byDepth } from '../support/depth.ts';
+import type { Hit } from '../support/distance/target.ts';
+import { releaseOrSkip } from '../support/releases.ts';
+import { distantClusterForTest, type DistantCluster } from './support/distant-cluster.ts';
+import { monotonicNowMs } from './support/pause-recorder.ts';
+import { Started } from './support/started.ts';
+
+/** The horizon is then 15 s ahead. */
+const wan = { timings: 'wan' };
+/** Leaves a busy machine time beyond the promised second, but ends before an election could. */
+const stoppedWithinMs = 3_000;
+
+const sendersAfter = (hits: readonly Hit[], stopMs: number): readonly string[] => [
+  ...new Set(hits.filter(({ atMs }) => atMs > stopMs + stoppedWithinMs).map(({ region }) => region)),
+];
+
+/** Waits for the result, and checks that the target counted the same for each node that reported to the end. */
+async function outcomeOf({ cluster, target }: DistantCluster, earlierHits = 0) {
+  await cluster.runReaches('finished');
+  const report = await cluster.report();
+  const hits = (await target.hits()).slice(earlierHits);
+  expect(new Set(hits.map(({ path }) => path)).size).toBe(hits.length);
+  for (const { node, books } of report.nodes.filter(({ state }) => state === 'finished'))
+    expect(hits.filter(({ region }) => region === node).length, node).toBe(books.fired);
+  expect([report.books.balanced, exitCodeOf(report)]).toEqual([true, 105]);
+  return { report, hits };
+}
+
+it('a stop ends the load on three continents at once, with a leader and without', async (context) => {
+  const distant = await distantClusterForTest(context);
+  const { cluster, network, target } = distant;
+  await distant.start(wan);
+  const steps = [{ request: { method: 'GET', path: '/hit/${iteration}' } }];
+  const scenarios = [
+    { name: 'rate', load: { model: 'rps', target: 30 }, steps },
+    { name: 'users', load: { model: 'concurrent', users: 3 }, steps },
+    { name: 'batch', load: { model: 'concurrent', users: 3, iterations: 9_000 }, steps },
+  ];
+  const plan = JSON.stringify({ version: '1.0', config: { baseUrl: target.baseUrl, duration: '5m' }, scenarios });
+  const file = join(cluster.directory, 'plan.yaml');
+  writeFileSync(file, plan);
+  const job = new Started([
+    'node/bin/tutti',
+    'submit',
+    file,
+    '--wait',
+    '--stop-on-exit',
+    '--node',
+    cluster.member('asia').api,
+  ]);
+  context.onTestFinished(() => job.killGroup());
+  await cluster.runReaches('running', 2_000);
+  const interruptedMs = monotonicNowMs();
+  job.signalGroup('SIGINT');
+  expect(await job.closed, job.stderr).toBe(105);
+  const first = await outcomeOf(distant);
+  expect(sendersAfter(first.hits, interruptedMs)).toEqual([]);
+  expect(first.report.books).toMatchObject({ fired: first.hits.length, lost: 0 });
+
+  await cluster.submit(plan, 'second');
+  await cluster.runReaches('running', 2_000);
+  const leader = await cluster.leader();
+  await network.cut(leader);
+  const stopMs = monotonicNowMs();
+  const { text } = await cluster.postTo(leader === 'eu' ? 'asia' : 'eu', '/stop', {});
+  expect(JSON.parse(text)).toMatchObject({ unconfirmed: [leader] });
+  const second = await outcomeOf(distant, first.hits.length);
+  expect(sendersAfter(second.hits, stopMs).filter((region) => region !== leader)).toEqual([]);
+  expect(second.report.lateStops!.map(({ node }) => node)).toContain(leader);
+});
+
+it.for(byDepth({ quick: ['eu'], all: ['eu'], soak: ['eu', 'us'] }))(
+  'a node of 0.4.0 in us stops at the horizon and is named, while the others stop at once (%s leads)',
+  async (leader, context) => {
+    const old = await releaseOrSkip(context, 'fourth');
+    const distant = await distantClusterForTest(context);
+    const { cluster, target } = distant;
+    for (const { id } of cluster.members) cluster.startNode(id, wan, {}, id === 'us' ? old : undefined);
+    await cluster.formed();
+    await cluster.until(`${leader} to lead`, async () => {
+      if ((await cluster.leader()) === leader) return true;
+      await cluster.client.post(
+        '/admin/leadership/transfer',
+        { 'content-type': 'application/json' },
+        JSON.stringify({ target_node_id: leader }),
+      );
+      return false;
+    });
+    await cluster.submit(target.plan('5m'), 'first');
+    await cluster.runReaches('running', 2_000);
+    const stopMs = monotonicNowMs();
+    expect(JSON.parse((await cluster.postTo('asia', '/stop', {})).text)).toMatchObject({ unconfirmed: ['us'] });
+    const { report, hits } = await outcomeOf(distant);
+    expect(sendersAfter(hits, stopMs)).toEqual(['us']);
+    expect(report.books).toMatchObject({ fired: hits.length, lost: 0 });
+    // The old leader counts the load between the brakes and the horizon as not fired.
+    expect(report.books.notFired > 200).toBe(leader === 'us');
+    if (leader !== 'us') expect(report.lateStops!.map(({ node }) => node)).toContain('us');
+  },
+);
