@@ -41,7 +41,7 @@ export function createGeneratorPool(options: GeneratorPoolOptions): CreateGenera
   return (job, listener) => new GeneratorPool(options, launcher, job, listener);
 }
 
-const defaultOpenWithinMs = 5_000;
+const defaultOpenWithinMs = 10_000;
 const endedEarly: PrepareOutcome = { ok: false, step: 'prepare', message: 'the run ended while it was being prepared' };
 
 class GeneratorPool implements Generators {
