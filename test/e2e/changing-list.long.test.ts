@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { TestAuthority } from '../integration/consensus/transport/support/certificates.ts';
 import { FakeGoogle } from '../unit/integrations/google/storage/fake-google.ts';
 import type { TestCluster } from './support/cluster.ts';
+import { expectPlannedUntilStop } from './support/fired-once.ts';
 import type { Recorder } from './support/recorder.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 import { depth } from '../support/depth.ts';
@@ -115,10 +116,10 @@ it('a cluster grows from three nodes to four and a learner, and shrinks again, d
   expect(await formed('abc')).toBe(founded);
 
   await cluster.until('the stripes without them', async () => (await cluster.firing()) === 'abc');
-  const { books, run } = await cluster.stopRun();
+  await cluster.stopRun();
   const { numbers } = await recorder.hits();
   expect(new Set(numbers).size).toBe(numbers.length);
-  expect(books).toMatchObject({ planned: Math.ceil((ratePerSecond * run.durationMs) / 1000), balanced: true });
+  await expectPlannedUntilStop(cluster, ratePerSecond);
 }, 600_000);
 
 if (depth === 'soak') {

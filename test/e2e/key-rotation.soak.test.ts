@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { TlsIdentity } from '../../node/src/consensus/transport/options.ts';
 import { TestAuthority } from '../integration/consensus/transport/support/certificates.ts';
 import { type LogLine, TestCluster } from './support/cluster.ts';
-import { expectFiredOnce } from './support/fired-once.ts';
+import { expectFiredOnce, expectPlannedUntilStop } from './support/fired-once.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
 
 const takes = /^using the new keys/;
@@ -75,8 +75,8 @@ describe.each(['grpc', 'tcp'])(
       expect(isLost().slice(lostBefore)).toEqual([]);
       expect([await cluster.leader(), lines(/^elected leader/).length]).toEqual([leader, elections]);
       expect((await cluster.runReaches('running')).state).toBe('running');
-      const { run } = await cluster.stopRun();
-      await expectFiredOnce(cluster, recorder, Math.ceil((ratePerSecond * run.durationMs) / 1000));
+      await cluster.stopRun();
+      await expectFiredOnce(cluster, recorder, await expectPlannedUntilStop(cluster, ratePerSecond));
       // The existing connections use keys that no node trusts any more. A new connection needs the new keys.
       const follower = cluster.members.find(({ id }) => id !== leader)!.id;
       await cluster.processes.kill(follower, 'SIGTERM');

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LiveView, RunProgress } from '../../node/src/load/result/progress.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { type LogLine, TestCluster } from './support/cluster.ts';
-import { expectFiredOnce } from './support/fired-once.ts';
+import { expectFiredOnce, expectPlannedUntilStop } from './support/fired-once.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
 
 const ratePerSecond = 60;
@@ -35,13 +35,11 @@ describe('a cluster whose leader goes during a run', () => {
   const takeoverFrom = (gone: string): Promise<boolean> =>
     cluster.until(`the others to take over from ${gone}`, async () => !(await cluster.firing()).includes(gone));
 
-  async function reportAfterASecond(): Promise<RunReport> {
+  async function reportBeyondHorizon(): Promise<RunReport> {
     const { elapsedMs } = await cluster.client.get<RunProgress>('/run');
-    await cluster.runReaches('running', elapsedMs + 1_000);
+    await cluster.runReaches('running', elapsedMs + 2_500);
     return cluster.stopRun();
   }
-
-  const plannedIn = ({ run }: RunReport): number => Math.ceil((ratePerSecond * run.durationMs) / 1_000);
 
   const logLengths = (ids: readonly string[]): ReadonlyMap<string, number> =>
     new Map(ids.map((id) => [id, cluster.log(id).length]));
@@ -77,7 +75,7 @@ describe('a cluster whose leader goes during a run', () => {
     await lineAfter(leader, 0, ({ msg }) => msg.startsWith('restored the state after entry'));
     await cluster.until('all to send load again', async () => (await cluster.firing()) === 'abc');
 
-    const { books, loadChanges, nodes, timeline, totals, verdict } = await reportAfterASecond();
+    const { books, loadChanges, nodes, timeline, totals, verdict } = await reportBeyondHorizon();
     expect(books.balanced).toBe(true);
     expect(loadChanges).toMatchObject([{ ratePerSecond: 90 }]);
     const ofLeader = nodes.filter(({ node }) => node === leader).map(({ state }) => state);
@@ -92,7 +90,8 @@ describe('a cluster whose leader goes during a run', () => {
     // An arrival that the report does not count died with the leader, and is part of what the report calls lost.
     expect(numbers.length).toBeGreaterThanOrEqual(books.answered);
     expect(numbers.length).toBeLessThanOrEqual(books.fired + books.lost);
-    const missing = Array.from({ length: books.planned! }, (_, number) => number).filter((n) => !arrived.has(n));
+    // The nodes brake at different arrivals, so the last second may have gaps.
+    const missing = Array.from({ length: books.planned! - 90 }, (_, number) => number).filter((n) => !arrived.has(n));
     const missingOf = (stripe: number): number => missing.filter((number) => number % 3 === stripe).length;
     const missingOfSurvivors = missing.length - Math.max(missingOf(0), missingOf(1), missingOf(2));
     expect(missingOfSurvivors).toBeLessThanOrEqual(books.notFired + books.dropped);
@@ -119,14 +118,17 @@ describe('a cluster whose leader goes during a run', () => {
     await cluster.processes.kill(leader, 'SIGTERM');
 
     await takeoverFrom(leader);
-    const report = await reportAfterASecond();
+    const report = await reportBeyondHorizon();
     expect(report.stripeChanges.map(({ reason }) => reason)).toContain(`${leader} is shutting down`);
     const losing = report.nodes.filter(({ lost }) => lost !== null).map(({ node }) => node);
     // A node warns when it has to end before the cluster has everything from it, which a busy machine can cause.
     const hasWarned = cluster.log(leader).some(({ level }, line) => line >= linesBefore && level === 'warn');
     // It may also warn of other things, such as the new stripes if it still leads then.
     expect(losing.filter((node) => node !== leader || !hasWarned)).toEqual([]);
-    if (losing.length === 0) expect(await expectFiredOnce(cluster, recorder, plannedIn(report))).toBe(earlier);
+    if (losing.length === 0)
+      expect(await expectFiredOnce(cluster, recorder, await expectPlannedUntilStop(cluster, ratePerSecond))).toBe(
+        earlier,
+      );
   });
 
   it('names the node in every line of the log, and the term in every line about a run', () => {

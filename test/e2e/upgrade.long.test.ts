@@ -6,6 +6,7 @@ import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { depth } from '../support/depth.ts';
 import { releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';
+import { expectPlannedUntilStop } from './support/fired-once.ts';
 import { type Recorder, startRecorder } from './support/recorder.ts';
 
 const ratePerSecond = 60;
@@ -88,8 +89,8 @@ it('a cluster of the first release can be upgraded node by node during a run, an
   cluster.startNode('b', flags);
   await cluster.formed();
   await cluster.until('all to send load', async () => (await cluster.firing()) === 'abc');
-  const { books, run } = await cluster.stopRun();
-  expect(books).toMatchObject({ planned: Math.ceil((ratePerSecond * run.durationMs) / 1000), balanced: true });
+  const { run } = await cluster.stopRun();
+  await expectPlannedUntilStop(cluster, ratePerSecond);
   const fired = (await recorder.hits()).numbers;
   expect(new Set(fired).size).toBe(fired.length);
 
@@ -251,8 +252,8 @@ it('a cluster of the third release keeps its result and its history, is upgraded
   cluster.startNode('b', flags);
   await cluster.formed();
   await cluster.until('all to send load', async () => (await cluster.firing()) === 'abc');
-  const { books, run, totals } = await cluster.stopRun();
-  expect(books).toMatchObject({ planned: Math.ceil((ratePerSecond * run.durationMs) / 1000), balanced: true });
+  const { run, totals } = await cluster.stopRun();
+  await expectPlannedUntilStop(cluster, ratePerSecond);
   expect([totals.failedRequests, run.rules, totals.duringLoad]).toEqual([0, 2, undefined]);
 
   expect(await submitNewer('a', withCookies(withPath(withFunction)))).toMatchObject(accepted);
@@ -300,6 +301,8 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
     await cluster.runReaches('running', 1_500);
     if (upgraded !== undefined) await upgrade(upgraded);
     await cluster.until('all to send load', async () => (await cluster.firing()) === 'abc');
+    // The upgraded node gets its share only at the horizon.
+    await cluster.runReaches('running', (await cluster.runReaches('running')).elapsedMs + 2_000);
     const report = await cluster.stopRun();
     expect(report.books).toMatchObject({ balanced: true, failed: 0 });
     const rows = (await recorder.hits()).numbers.filter((row) => row >= firstRow && row !== browsed);

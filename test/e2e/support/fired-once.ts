@@ -15,3 +15,14 @@ export async function expectFiredOnce(cluster: TestCluster, recorder: Recorder, 
   expect(new Set(numbers.slice(-books.fired)).size).toBe(books.fired);
   return numbers.length - books.fired;
 }
+
+/** Expects a stopped run to have planned its rate up to the brakes of its nodes. Returns the planned iterations. */
+export async function expectPlannedUntilStop(cluster: TestCluster, ratePerSecond: number): Promise<number> {
+  const { books, events, run } = await cluster.report();
+  const firstBrakeMs = events!.find(({ kind }) => kind === 'stopped')!.atMs;
+  expect(books.balanced).toBe(true);
+  expect(books.planned).toBeGreaterThanOrEqual(Math.floor((ratePerSecond * firstBrakeMs) / 1_000));
+  // A node that has gone, or a generator that reads its brake late, adds its share up to the horizon.
+  expect(books.planned).toBeLessThanOrEqual(ratePerSecond * (run.durationMs / 1_000 + 2));
+  return books.planned!;
+}
