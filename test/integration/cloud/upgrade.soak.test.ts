@@ -18,7 +18,7 @@ const timeout = buildTimeoutMs + 600_000;
 function useRelease({ directory, workspace }: PulumiSandbox, release: Release): () => void {
   const tree = join(directory, 'release');
   mkdirSync(tree);
-  const parts = ['package.json', 'LICENSE', 'infra', 'node', 'proto'];
+  const parts = ['package.json', 'LICENSE', 'infra', 'node', 'proto', 'scripts', 'tsconfig.base.json'];
   execFileSync('git', ['archive', '--output', join(tree, 'tree.tar'), releases[release], ...parts]);
   execFileSync('tar', ['-xf', 'tree.tar'], { cwd: tree });
   // Its bundle gets the packages that are installed here, since no node runs it.

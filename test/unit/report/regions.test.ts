@@ -85,6 +85,11 @@ describe('a region that fails while the others are served', () => {
     }
   });
 
+  it('is no stall of the target, even if it lasts only two seconds', () => {
+    const { outages, stalls } = reportOf({ asia: silent(5.4, 7.4), us: healthy });
+    expect([outages, stalls]).toMatchObject([[{ region: 'asia' }], undefined]);
+  });
+
   it('explains the iterations that never ended', () => {
     const report = reportOf({ asia: silent(5, hang), us: healthy }, { config: 'gracefulStop: 3s' });
     expect(report.verdict.reasons).toContainEqual(expect.stringMatching(/still unanswered.*region asia got no/));
@@ -150,4 +155,8 @@ it('every report shows the round trip of each region beside its response times',
   for (const text of documentsOf(report).slice(1)) expect(text).not.toMatch(/<asia>(?!`)/);
   expect(summaryOf(report)).toMatch(/<asia>.* ░{31}█{9}\n +us.* ░{2}█{8}\n/);
   expect(renderCsv(report)).toMatch(/,round_trip_ms,outage_ms\n[^]*,region,<asia>,.*,190[.\d]*,0\n/);
+});
+
+it('a round trip is never longer than the fastest response, however late the handshakes were noticed', () => {
+  expect(reportOf({ us: { ...healthy, roundTripMs: 120 } }).regions[0]!.roundTripMs).toBeCloseTo(50, 0);
 });

@@ -206,15 +206,6 @@ describe('doctor', () => {
 });
 
 describe('checkApis', () => {
-  it.each([
-    ['https://telemetry.googleapis.com', 'tutti cloud up will enable telemetry.googleapis.com'],
-    ['https://collector.example.com', 'all 10 are enabled'],
-    ['no URL', 'all 10 are enabled'],
-  ])('knows what metrics for %s need', (endpoint, detail) => {
-    const settings = { OTLP_ENABLED: 'true', OTEL_EXPORTER_OTLP_ENDPOINT: endpoint };
-    expect(checkApis({ ...inP, settings }, neededApis(inP)).detail).toBe(detail);
-  });
-
   it('reports only the APIs as missing that up cannot enable itself', () => {
     expect(checkApis(inP, neededApis(inP)).detail).toBe('all 10 are enabled');
     const first = checkApis(inP, ['compute.googleapis.com', 'cloudresourcemanager.googleapis.com']);

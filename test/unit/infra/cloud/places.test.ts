@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandOptions } from '../../../../infra/src/cloud/command.ts';
-import { examineProject } from '../../../../infra/src/cloud/doctor/examine.ts';
+import { checkApis, examineProject, neededApis } from '../../../../infra/src/cloud/doctor/examine.ts';
 import type { Engine, NodeDisk } from '../../../../infra/src/cloud/engine/engine.ts';
 import { upWithRetries } from '../../../../infra/src/cloud/engine/retry.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
@@ -81,4 +81,13 @@ describe('a region that is newer than the list', () => {
     const { findings } = await examineProject(context, config);
     expect(findings.filter(({ what }) => what === 'region').map(({ state }) => state)).toEqual(['ok', 'missing']);
   });
+});
+
+it.each([
+  ['https://telemetry.googleapis.com', 'tutti cloud up will enable telemetry.googleapis.com'],
+  ['https://collector.example.com', 'all 10 are enabled'],
+  ['no URL', 'all 10 are enabled'],
+])('doctor knows the APIs that metrics for %s need', (endpoint, detail) => {
+  const settings = { OTLP_ENABLED: 'true', OTEL_EXPORTER_OTLP_ENDPOINT: endpoint };
+  expect(checkApis({ ...configOf({}), settings }, neededApis(configOf({}))).detail).toBe(detail);
 });

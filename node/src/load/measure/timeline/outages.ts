@@ -62,6 +62,7 @@ export function outagesOf(regions: readonly RegionSeries[], stalls: readonly Tim
     const others = regions.filter((other) => other !== own && other.scenarios.some((at) => scenarios.includes(at)));
     const failures = downTimes(own.series, others, endMs).flatMap((time) => {
       const isStall = stalls.some((stall) => overlap(stall, time));
+      if (!isStall && time.toMs - time.fromMs < minLengthMs) return [];
       return compare(own, others, time, isStall) ?? [];
     });
     if (lost === null) return failures;
@@ -100,7 +101,7 @@ function downTimes(series: Series, others: readonly RegionSeries[], endMs: numbe
       isOpen = down.toMs + minLengthMs > timeOf(span).toMs;
     }
   }
-  return times.filter(({ fromMs, toMs }) => toMs - fromMs >= minLengthMs);
+  return times.filter(({ fromMs, toMs }) => toMs > fromMs);
 }
 
 function isServed({ series, lost }: RegionSeries, time: Time): boolean {

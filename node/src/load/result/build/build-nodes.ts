@@ -37,9 +37,18 @@ export function connectionsOf({ nodes, mostConnections = 0 }: ReportInput): Pick
   return { connections: { opened, mostOpen } };
 }
 
-export function roundTripOf(region: string, { nodes }: ReportInput): Pick<RegionReport, 'roundTripMs'> {
+export function roundTripOf(
+  { region, scenarios }: RegionReport,
+  { nodes }: ReportInput,
+): Pick<RegionReport, 'roundTripMs'> {
   const allUs = nodes.flatMap((node) => (node.region === region ? (node.usage?.total.roundTripUs ?? []) : []));
-  return allUs.length === 0 ? {} : { roundTripMs: Math.min(...allUs) / 1_000 };
+  if (allUs.length === 0) return {};
+  // A busy machine may notice all of its few handshakes late, but no response takes less than a round trip. The slowest
+  // step sets this limit, because other steps may go to nearer hosts.
+  const fastestMs = scenarios.flatMap(({ steps }) =>
+    steps.map(({ outcomes, response }) => (outcomes?.succeeded ?? response).min),
+  );
+  return { roundTripMs: Math.min(Math.min(...allUs) / 1_000, Math.max(0, ...fastestMs) || Infinity) };
 }
 
 function usageOf(

@@ -44,7 +44,7 @@ export function buildReport(input: ReportInput): RunReport {
     ...tooShortFor(input, scenarios),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
-    regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each.region, input) })),
+    regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each, input) })),
     ...accounts,
     ...(possibleOverlaps.length > 0 && { possibleOverlaps }),
     ...(input.lateStops && { lateStops: input.lateStops }),
