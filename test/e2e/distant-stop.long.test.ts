@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { exitCodeOf } from '../../node/src/load/judge/exit-code.ts';
 import { byDepth } from '../support/depth.ts';
+import { threeContinents } from '../support/distance/network.ts';
 import type { Hit } from '../support/distance/target.ts';
 import { releaseOrSkip } from '../support/releases.ts';
 import { distantClusterForTest, type DistantCluster } from './support/distant-cluster.ts';
@@ -31,7 +32,9 @@ async function outcomeOf({ cluster, target }: DistantCluster, earlierHits = 0) {
 }
 
 it('a stop ends the load on three continents at once, with a leader and without', async (context) => {
-  const distant = await distantClusterForTest(context);
+  // The target has its own region, so that a node that is cut off from its peers still reaches it.
+  const roundTrips = { ...threeContinents, site: { us: 2, eu: 100, asia: 190 } };
+  const distant = await distantClusterForTest(context, { roundTrips, targetRegion: 'site' });
   const { cluster, network, target } = distant;
   await distant.start(wan);
   const steps = [{ request: { method: 'GET', path: '/hit/${iteration}' } }];
@@ -64,12 +67,12 @@ it('a stop ends the load on three continents at once, with a leader and without'
   await cluster.submit(plan, 'second');
   await cluster.runReaches('running', 2_000);
   const leader = await cluster.leader();
-  await network.cut(leader);
+  for (const { id } of cluster.members) if (id !== leader) await network.cut(leader, id);
   const stopMs = monotonicNowMs();
   const { text } = await cluster.postTo(leader === 'eu' ? 'asia' : 'eu', '/stop', {});
   expect(JSON.parse(text)).toMatchObject({ unconfirmed: [leader] });
   const second = await outcomeOf(distant, first.hits.length);
-  expect(sendersAfter(second.hits, stopMs).filter((region) => region !== leader)).toEqual([]);
+  expect(sendersAfter(second.hits, stopMs)).toEqual([leader]);
   expect(second.report.lateStops!.map(({ node }) => node)).toContain(leader);
 });
 
