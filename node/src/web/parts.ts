@@ -16,7 +16,7 @@ export const quietButton = (label: string, onClick: () => void): ComponentChild 
 export const problemBox = (...children: ComponentChildren[]): ComponentChild =>
   h('div', { class: 'problem', role: 'alert' }, ...children);
 
-/** Returns a component that loads its code when it first appears. server/page/read-files.ts must list that module. */
+/** Returns a component that loads its code when it first appears. */
 export function onDemand<Props extends object>(
   name: string,
   load: () => Promise<FunctionComponent<Props>>,

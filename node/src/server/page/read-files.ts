@@ -59,10 +59,17 @@ function addModule(path: string, scripts: Map<string, string>): void {
   if (scripts.has(`/page/${path}`)) return;
   const source = read(new URL(path, root)).replace(comments, (comment) => comment.replace(/[^\n]/g, ''));
   // Stripping types and comments keeps their line breaks, so line numbers in the browser match the source.
-  const text = path.endsWith('.ts') ? module.stripTypeScriptTypes(source).replace(/ +$/gm, '') : source;
+  const text = path.endsWith('.ts') ? withoutTypes(source) : source;
   scripts.set(`/page/${path}`, text);
   for (const [, name] of text.matchAll(relativeImports)) addModule(posix.join(path, '..', name!), scripts);
 }
+
+/** Node.js replaces each type by as many spaces, which the browser need not download. */
+const withoutTypes = (source: string): string =>
+  module
+    .stripTypeScriptTypes(source)
+    .replace(/ {2,}/g, (spaces, at: number) => (source.startsWith(spaces, at) ? spaces : ' '))
+    .replace(/ +$/gm, '');
 
 function file(type: string, text: string, allowed: readonly string[] = []): PageFile {
   const denied = ["default-src 'none'", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"];
