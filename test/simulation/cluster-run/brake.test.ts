@@ -42,6 +42,9 @@ const stopAt = (sim: SimulatedCluster, node: string, tenant: string | null = nul
     .runtime.runs.stop({ tenant, runId: null })
     .catch((error: unknown) => error);
 
+/** Virtual time stands still while a test waits, so a pending answer would never come. */
+const soFar = (answer: Promise<unknown>): Promise<unknown> => Promise.race([answer, Promise.resolve('pending')]);
+
 /** Names the nodes that started an iteration after this time. */
 const sendersAfter = ({ witness }: SimulatedCluster, afterMs: number): readonly string[] => [
   ...new Set(witness.iterations.filter(({ atMs }) => atMs > afterMs).map(({ slot }) => slot.split('/')[0]!)),
@@ -69,7 +72,7 @@ describe('a stop', () => {
     const report = await resultOf(sim);
     expect(sim.world.nowMs - nowMs).toBeLessThan(2_000);
     expect(sendersAfter(sim, nowMs + 200)).toEqual([]);
-    expect(await stopped).toEqual({ runId: report.run.id });
+    expect(await soFar(stopped)).toEqual({ runId: report.run.id });
     expect(report.verdict).toEqual({ kind: 'valid', reasons: [] });
     expect(report.books).toMatchObject({ notFired: 0, lost: 0, unanswered: 0 });
     expect(report.run.durationMs).toBeCloseTo(2_480, -2);
@@ -96,7 +99,7 @@ describe('a stop', () => {
     const stopped = stopAt(sim, near);
     await sim.until(() => false, 4_000);
     expect(sim.leader()).toBeNull();
-    expect(await stopped).toMatchObject({ unconfirmed: [leader] });
+    expect(await soFar(stopped)).toMatchObject({ unconfirmed: [leader] });
     sim.kill(near);
     sim.boot(leader);
     await resultOf(sim);
@@ -108,7 +111,7 @@ describe('a stop', () => {
     strike(sim, far, 'cutOff', 11_000);
     const stopped = stopAt(sim, far);
     const report = await resultOf(sim);
-    expect(await stopped).toMatchObject({
+    expect(await soFar(stopped)).toMatchObject({
       code: 'NO_LEADER',
       message: expect.stringContaining(`stopped on ${far},`) as string,
     });
@@ -124,7 +127,7 @@ describe('a stop', () => {
     const stopped = stopAt(sim, near);
     const report = await resultOf(sim);
     await sim.until(() => false, 2_000);
-    expect(await stopped).toMatchObject({ unconfirmed: [far] });
+    expect(await soFar(stopped)).toMatchObject({ unconfirmed: [far] });
     expect(sendersAfter(sim, nowMs + 200)).toEqual([far]);
     expect(sendersAfter(sim, sim.witness.once[0]!.atMs)).toEqual([]);
     expect(report.lateStops).toEqual([{ node: far, untilMs: sim.run(near)!.horizonMs }]);
@@ -155,7 +158,7 @@ describe('a stop', () => {
     const { sim, near } = await running(oneLoad(rate), { duration: '4s' });
     const stopped = stopAt(sim, near, 'bank');
     await sim.untilOver();
-    expect(await stopped).toMatchObject({ code: 'RUN_NOT_FOUND' });
+    expect(await soFar(stopped)).toMatchObject({ code: 'RUN_NOT_FOUND' });
     expect(sim.witness.iterations).toHaveLength(120);
   });
 
