@@ -28,7 +28,7 @@ export interface Timings {
  * The nodes do not use this estimate: they are set to `auto`, which measures (ADR 49). Nodes read their settings only
  * when they start, so after a change of the regions, old and new nodes would have different timings and depose each
  * other's leaders. `auto` sets the election timeout to ten times the smallest of the steps 5, 10, 20, ... 640 ms that
- * covers the round trip time.
+ * covers the round trip time, and to five times the last two steps.
  */
 export function estimateTimings(regions: readonly string[]): Timings {
   const names = [...new Set(regions)];
@@ -39,7 +39,7 @@ export function estimateTimings(regions: readonly string[]): Timings {
   const best = Math.min(...waits);
   return {
     longestRoundTripMs,
-    electionTimeoutMs: Math.max(150, stepMs * 10),
+    electionTimeoutMs: Math.max(150, Math.min(10 * stepMs, 1_600), 5 * stepMs),
     central: names.filter((_, index) => waits[index] === best),
   };
 }

@@ -71,7 +71,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
       log,
       readSecrets,
     }),
-    provideFiles: (largeFiles, signal) => files.large.provide(largeFiles, signal),
+    provideFiles: (...given) => files.large.provide(...given),
     warmUp: (plan) => warmUpIntervals(plan, systemClock),
     settings: {
       configTimeoutMs: settings.configTimeoutSecs * 1000,

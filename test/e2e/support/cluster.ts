@@ -195,16 +195,18 @@ export class TestCluster {
    */
   async runReaches(state: string, elapsedMs = 0, timeoutMs = waitMs): Promise<RunProgress> {
     let abortedSinceMs = Infinity;
+    let reason = '';
     const hasReached = async (): Promise<RunProgress | false> => {
       const progress = await this.client.get<RunProgress>('/run');
+      reason = progress.reason ?? '';
       if (progress.state !== 'aborted') abortedSinceMs = Infinity;
       else abortedSinceMs = Math.min(abortedSinceMs, performance.now());
-      if (progress.state !== state) throw new Error(`the run is ${progress.state}: ${progress.reason ?? ''}`);
+      if (progress.state !== state) throw new Error(`the run is ${progress.state}: ${reason}`);
       return progress.elapsedMs >= elapsedMs && progress;
     };
     const stopWhen = (): string | null =>
       performance.now() - abortedSinceMs > abortedTimeoutMs && state !== 'aborted'
-        ? 'the run was aborted'
+        ? `the run was aborted: ${reason}`
         : this.processes.firstDead();
     const what = `the run to be ${state}${elapsedMs > 0 ? ` for ${elapsedMs} ms` : ''}`;
     return waitFor(what, timeoutMs, hasReached, stopWhen).catch((error: unknown) => {

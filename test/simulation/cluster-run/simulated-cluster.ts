@@ -1,3 +1,4 @@
+import type { ProvideFiles } from '../../../node/src/cluster/agent/context.ts';
 import type { SecretValues } from '../../../node/src/load/plan/secrets.ts';
 import type { GeneratorsJob, PrepareOutcome } from '../../../node/src/load/run/generators/generators.ts';
 import type { AgentRef, Run } from '../../../node/src/cluster/state/state.ts';
@@ -52,6 +53,7 @@ export class SimulatedCluster {
   readonly slowStartMs = new Map<string, number>();
   /** Nodes that never become warm. */
   readonly cold = new Set<string>();
+  provideFiles: ProvideFiles = () => Promise.reject(new Error('these plans have no large files'));
   #sessions = 0;
   readonly #electionTimeoutMaxMs: number;
 
@@ -70,7 +72,7 @@ export class SimulatedCluster {
     const self = { node: id, session, region: consensus.identity.region };
     const log = this.#logOf(id);
     const runtime = createNodeRuntime({
-      provideFiles: () => Promise.reject(new Error('these plans have no large files')),
+      provideFiles: (...given) => this.provideFiles(...given),
       checkPlan: checkPlanHere,
       rememberedFormat: () => null,
       consensus,

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:https';
 import { monotonicNowMs } from '../../e2e/support/pause-recorder.ts';
 
@@ -10,7 +11,9 @@ const server = createServer({ key, cert, keepAliveTimeout: 120_000 }, (request, 
   const query = new URL(request.url!, 'https://target').searchParams;
   response.statusCode = Number(query.get('status') ?? 200);
   request.resume();
-  setTimeout(() => response.end('x'.repeat(Number(query.get('bytes') ?? 2))), Number(query.get('ms') ?? responseMs));
+  const bytes = Number(query.get('bytes') ?? 2);
+  const body = JSON.stringify({ text: randomBytes(bytes).toString('base64url').slice(0, bytes) });
+  setTimeout(() => response.end(body), Number(query.get('ms') ?? responseMs));
 });
 server.listen(443, address, () => process.send!('ready'));
 process.on('message', () => process.send!(hits));

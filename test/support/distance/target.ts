@@ -24,7 +24,7 @@ export interface CountingTarget {
 
 /**
  * Starts an HTTPS server in the region, which records every request and answers after `responseMs`. A request can choose
- * its response with the query parameters `ms`, `status` and `bytes`.
+ * its response with the query parameters `ms`, `status` and `bytes`, the length of the random `text` in its JSON.
  */
 export async function startTarget(network: WideNetwork, region: string, responseMs: number): Promise<CountingTarget> {
   const address = network.address(region, 254);

@@ -191,7 +191,7 @@ describe('estimateTimings', () => {
       electionTimeoutMs: 150,
       central: ['us-east1'],
     });
-    expect(estimateTimings(['us-east1', 'europe-west1', 'asia-northeast1']).electionTimeoutMs).toBe(3200);
+    expect(estimateTimings(['us-east1', 'europe-west1', 'asia-northeast1']).electionTimeoutMs).toBe(1_600);
     fc.assert(
       fc.property(lists, (list) => {
         const { longestRoundTripMs, electionTimeoutMs } = estimateTimings(list);

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
-import { sendRequest, type NodeRequest, authorizationOf } from './node-request.ts';
+import { sendRequest, type NodeRequest, authorizationOf, pieceBytes } from './node-request.ts';
 
 /** The pause before trying all nodes again. An election takes a few hundred milliseconds. */
 const retryIntervalMs = 200;
@@ -8,8 +8,6 @@ const retryIntervalMs = 200;
 const readTimeoutMs = 3_000;
 /** Must exceed the five seconds that a new leader waits for missing members before it accepts a plan. */
 const changeTimeoutMs = 6_000;
-/** The slowest upload speed that timeouts allow for. A plan with files can be large. */
-const slowestBytesPerMs = 1_000;
 /** Every node gets at least this long, however little time is left: a healthy node on a slow network needs it. */
 const leastTimeoutMs = 1_000;
 
@@ -45,7 +43,7 @@ export class ClusterClient {
   }
 
   /**
-   * `timeoutMs` is the longest time that one node may take. `neededMs` is the time that a healthy node may need; each
+   * `timeoutMs` is the longest time that one node may be silent. `neededMs` is the time that a healthy node may need; each
    * node gets at least that long, even if this leaves less time for the other nodes.
    */
   post<Body extends object>(
@@ -109,7 +107,7 @@ export class ClusterClient {
     neededMs = 0,
   ): Promise<Body> {
     const authorized = { ...request, headers: { ...request.headers, ...this.#authorization } };
-    const givingUpAt = performance.now() + this.#patienceMs;
+    let givingUpAt = performance.now() + this.#patienceMs;
     const failures = new Map<string, TuttiError>();
     for (;;) {
       for (const node of this.#nodes) {
@@ -117,9 +115,11 @@ export class ClusterClient {
         if (failures.has(node) && leftMs <= 0) throw await this.#givingUp(authorized, failures);
         // The nodes that have not been tried yet share the time that is left.
         const share = Math.max(leftMs / Math.max(1, this.#nodes.length - failures.size), Math.min(neededMs, leftMs));
-        const sendMs = (authorized.body?.length ?? 0) / slowestBytesPerMs;
-        const longestMs = authorized.method === 'GET' ? readTimeoutMs : postTimeoutMs + sendMs;
-        const timeoutMs = Math.round(Math.max(leastTimeoutMs, Math.min(longestMs, share)));
+        // Starting a large upload again costs more than waiting through a pause.
+        const leastMs = (request.body?.length ?? 0) > pieceBytes ? postTimeoutMs : leastTimeoutMs;
+        const longestMs = authorized.method === 'GET' ? readTimeoutMs : postTimeoutMs;
+        const timeoutMs = Math.round(Math.max(leastMs, Math.min(longestMs, share)));
+        const dueAt = performance.now() + timeoutMs;
         try {
           // `sendRequest` has checked that this is a tutti node's response for this path; the caller knows its type.
           const answer = (await sendRequest(node, authorized, timeoutMs, { ca: this.#ca })) as Body;
@@ -128,6 +128,8 @@ export class ClusterClient {
         } catch (thrown) {
           const error = TuttiError.from(thrown);
           if (!worthAnotherNode.has(error.code)) throw error;
+          // The time in which a first attempt made progress does not use up the patience.
+          if (!failures.has(node)) givingUpAt += Math.max(0, performance.now() - dueAt);
           failures.set(node, error);
           this.#failed(node, error.code === 'TIMEOUT');
         }

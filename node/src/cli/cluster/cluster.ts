@@ -76,6 +76,7 @@ async function status(options: ClusterOptions): Promise<void> {
     printLine(`  problem at ${address}: ${first}`);
     for (const line of others) printLine(`    ${line}`);
   }
+  if (cluster.warning !== undefined) printLine(`  warning: ${cluster.warning}`);
   const none = hasLeader ? 'none yet' : 'unknown until a leader is elected';
   printLine(`run      ${run === null ? none : `${run.runId}: ${describeProgress(run)}`}`);
 }

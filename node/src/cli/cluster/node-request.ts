@@ -1,8 +1,10 @@
 import { once } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { text } from 'node:stream/consumers';
+import type { ClientRequest, IncomingMessage } from 'node:http';
+import { IdleTimeout } from '../../lib/async/idle-timeout.ts';
+import { systemClock } from '../../lib/clock.ts';
 import { type ErrorCode, errorCodes, TuttiError } from '../../lib/errors.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
+import { readUpTo } from '../../lib/read-up-to.ts';
 
 export interface NodeRequest {
   readonly method: 'GET' | 'POST' | 'PUT';
@@ -29,6 +31,15 @@ const expectedField: Readonly<Record<string, string>> = {
   '/admin/nodes': 'nodes',
 };
 
+/** The routes behind which a node may move many bytes before it can respond. */
+const largeRoutes = /^\/(config|reload|result|runs\/)/;
+/** A body is written in pieces, each of which shows progress. */
+export const pieceBytes = 64 * 1024;
+/** An older node or a proxy does not confirm an upload, so the bytes in the buffers get the time for 0.8 Mbit/s. */
+const slowestBytesPerMs = 100;
+/** Twice what a node sends at most. Another server's response may never end. */
+const maxResponseBytes = 128 * 1024 * 1024;
+
 const tokenRemedy = 'set API_AUTH_TOKEN to the token of the nodes, or API_AUTH_TOKEN_FILE to a file with it';
 
 /** Errors of a connection that was already open, so the request may have arrived. */
@@ -45,8 +56,8 @@ export interface NodeConnection {
 }
 
 /**
- * Sends one request to one node. Rejects with the error in the node's response, with TIMEOUT if no complete response
- * arrives in time, with PEER_UNREACHABLE if nothing responds or the server is not a tutti node, and with
+ * Sends one request to one node. Rejects with the error in the node's response, with TIMEOUT if nothing advances for
+ * `timeoutMs`, with PEER_UNREACHABLE if nothing responds or the server is not a tutti node, and with
  * OUTCOME_UNKNOWN if the connection failed after a change may have arrived.
  */
 export async function sendRequest(
@@ -80,18 +91,26 @@ async function exchange(
   timeoutMs: number,
   { ca, cancelled }: NodeConnection,
 ): Promise<{ readonly status: number; readonly text: string }> {
-  const inTime = AbortSignal.timeout(timeoutMs);
+  const stalled = new AbortController();
+  const inTime = stalled.signal;
   const signal = cancelled === undefined ? inTime : AbortSignal.any([inTime, cancelled]);
   const url = new URL(path, node);
   const isSecure = url.protocol === 'https:';
   const { request } = isSecure ? process.getBuiltinModule('node:https') : nodeHttp;
   let response: IncomingMessage | null = null;
+  const timeout = new IdleTimeout(systemClock, timeoutMs, () => stalled.abort());
   try {
     const outgoing = request(url, { method, headers, signal, ...(ca == null ? {} : { ca: [...ca] }) });
     // A connection may also fail after it has delivered the response.
-    outgoing.on('error', () => undefined).end(body ?? undefined);
+    outgoing.on('error', () => undefined);
+    if (largeRoutes.test(path)) outgoing.setHeader('connection', 'keep-alive, progress');
+    sendBody(outgoing, Buffer.from(body ?? ''), timeout);
     [response] = (await once(outgoing, 'response')) as [IncomingMessage];
-    return { status: response.statusCode ?? 0, text: await text(response) };
+    timeout.refresh();
+    const received = await readUpTo(response, maxResponseBytes, () => timeout.refresh());
+    // The node may have refused a body before its end.
+    if (!outgoing.writableEnded) outgoing.destroy();
+    return { status: response.statusCode ?? 0, text: received.toString() };
   } catch (thrown) {
     if (inTime.aborted) {
       throw new TuttiError('TIMEOUT', `no answer within ${(timeoutMs / 1000).toFixed(1)} s`, { cause: thrown });
@@ -104,7 +123,26 @@ async function exchange(
         : `the response broke off (${why}); is this a tutti node?`;
     const isUnknown = method === 'POST' && (response !== null || wasSent.has(code));
     throw new TuttiError(isUnknown ? 'OUTCOME_UNKNOWN' : 'PEER_UNREACHABLE', problem, { cause: thrown });
+  } finally {
+    timeout.cancel();
   }
+}
+
+/** Ends the request with this body, and refreshes the timeout for as long as the upload or the node advances. */
+function sendBody(outgoing: ClientRequest, body: Buffer, timeout: IdleTimeout): void {
+  let isConfirmed = false;
+  outgoing.on('information', () => {
+    isConfirmed = true;
+    timeout.refresh();
+  });
+  if (body.length <= pieceBytes) return void outgoing.end(body, () => timeout.refresh());
+  outgoing.setHeader('content-length', body.length);
+  const writeFrom = (at: number): void => {
+    timeout.refresh(isConfirmed ? 0 : at / slowestBytesPerMs);
+    if (at >= body.length) outgoing.end();
+    else if (!outgoing.destroyed) outgoing.write(body.subarray(at, at + pieceBytes), () => writeFrom(at + pieceBytes));
+  };
+  writeFrom(0);
 }
 
 const unknownAuthority =

@@ -140,7 +140,8 @@ async function formOf(
   passedEnv: PassedEnv,
 ): Promise<{ readonly body: Buffer; readonly type: string }> {
   const form = new FormData();
-  form.set('plan', text);
+  // In a text field, each line break would become CRLF, and a plan could grow beyond its limit.
+  form.set('plan', new Blob([text]));
   if (Object.keys(passedEnv).length > 0) form.set('passedEnv', JSON.stringify(passedEnv));
   const summaries = Object.entries(files).filter(([, file]) => typeof file !== 'string');
   if (summaries.length > 0) form.set('largeFiles', JSON.stringify(Object.fromEntries(summaries)));

@@ -1,5 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { encodeRunQuestion } from '../state/agent-messages.ts';
+import { announceTransfer } from './announce-transfer.ts';
 import { type AgentContext, connectedNodes } from './context.ts';
 
 const timeoutMs = 2_000;
@@ -14,12 +15,14 @@ interface Question<Values> {
 
 /** Asks the connected nodes in turn for values that are not in the log. Resolves with null if no node returns them. */
 export async function askPeers<Values>(
-  { consensus, log }: Pick<AgentContext, 'consensus' | 'log'>,
+  context: Pick<AgentContext, 'clock' | 'consensus' | 'log'>,
   { runId, method, decode, first }: Question<Values>,
 ): Promise<Values | null> {
+  const { consensus, log } = context;
   for (const peer of connectedNodes(consensus).sort((a, b) => Number(b === first) - Number(a === first))) {
     try {
-      return decode(await consensus.request(peer, method, encodeRunQuestion({ runId }), timeoutMs));
+      const answer = consensus.request(peer, method, encodeRunQuestion({ runId }), timeoutMs);
+      return decode(await announceTransfer(context, answer));
     } catch (thrown) {
       const { code } = TuttiError.from(thrown);
       log.debug({ run: runId, peer, method, code }, 'a node did not return the values of the run');

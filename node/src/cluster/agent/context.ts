@@ -21,7 +21,11 @@ export interface ProvidedFiles {
 }
 
 /** Rejects with a message that names the file and the remedy, at the latest when the signal aborts. */
-export type ProvideFiles = (files: readonly LargeFile[], signal: AbortSignal) => Promise<ProvidedFiles>;
+export type ProvideFiles = (
+  files: readonly LargeFile[],
+  signal: AbortSignal,
+  onProgress?: () => void,
+) => Promise<ProvidedFiles>;
 
 /** The values that clients have passed for their runs. */
 export interface PassedValues {

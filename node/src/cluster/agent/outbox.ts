@@ -10,6 +10,8 @@ export const maxUnsentBytesAfterStop = maxUnsentBytes + 16 * 1024 * 1024;
 /** Large enough to catch up quickly after an election, and small compared with the transport's frame limit. */
 const maxIntervalsPerMessage = 8;
 const maxBytesPerMessage = 1024 * 1024;
+/** How many uncounted intervals the leader gets. More would only fill its memory. */
+const maxIntervalsAhead = 16;
 
 interface StoredInterval {
   readonly number: number;
@@ -44,19 +46,25 @@ export class Outbox {
     return this.#bytes;
   }
 
+  /** The number of the first uncounted interval, or -1. */
+  get oldest(): number {
+    return this.#kept[0]?.number ?? -1;
+  }
+
   get size(): number {
     return this.#kept.length;
   }
 
   /**
-   * Returns the oldest intervals, as JSON texts for one message. They must begin with the first uncounted one, because
-   * a leader that does not know this agent yet takes the first interval of a message for the agent's first.
+   * Returns the oldest intervals after the number `after`, as JSON texts for one message. Skip only intervals that the
+   * leader has, because a leader that does not know this agent yet takes the first one that it gets for the agent's first.
    */
-  head(): { readonly texts: readonly string[]; readonly last: number } | null {
+  head(after = -1): { readonly texts: readonly string[]; readonly last: number } | null {
     const texts: string[] = [];
     let bytes = 0;
     let last = -1;
-    for (const { number, text } of this.#kept) {
+    for (const { number, text } of this.#kept.slice(0, maxIntervalsAhead)) {
+      if (number <= after) continue;
       if (texts.length > 0 && (texts.length >= maxIntervalsPerMessage || bytes + text.length > maxBytesPerMessage))
         break;
       texts.push(text);

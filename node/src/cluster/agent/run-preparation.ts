@@ -2,6 +2,9 @@ import { agentMethods, encodeAcknowledge } from '../state/agent-messages.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { agentKey, type Run } from '../state/state.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
+import { IdleTimeout } from '../../lib/async/idle-timeout.ts';
+import { noticeIntervalMs } from '../state/transfer-notices.ts';
+import { announceTransfer } from './announce-transfer.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext, ProvidedFiles } from './context.ts';
 import type { ValuesState } from './setup-teardown.ts';
@@ -97,19 +100,25 @@ export class RunPreparation {
 
   async #prepareWithFiles(run: Run, largeFiles: readonly LargeFile[]): Promise<void> {
     const { clock, log, prepareTimeoutMs, provideFiles } = this.#context;
-    const deadlineMs = clock.nowMs() + prepareTimeoutMs + readingTimeMs(run.plan);
+    const limitMs = prepareTimeoutMs + readingTimeMs(run.plan);
+    let movedAtMs = clock.nowMs();
     const reading = (this.#reading = new AbortController());
-    const cancel = clock.at(deadlineMs, () => reading.abort());
+    const timeout = new IdleTimeout(clock, limitMs, () => reading.abort());
+    const onProgress = (): void => {
+      movedAtMs = clock.nowMs();
+      timeout.refresh();
+    };
     log.info({ run: run.id, files: largeFiles.map(({ path }) => path) }, 'reading the large files of the plan');
     try {
-      this.#files = await provideFiles(largeFiles, reading.signal).finally(cancel);
+      const files = provideFiles(largeFiles, reading.signal, onProgress).finally(() => timeout.cancel());
+      this.#files = await announceTransfer(this.#context, files, () => clock.nowMs() - movedAtMs < noticeIntervalMs);
       if (this.#isClosed) return await this.#files.release();
     } catch (thrown) {
       const { message } = thrown as Error;
       if (!this.#isClosed) this.#settle(run.id, { ok: false, step: 'read large files', message });
       return;
     }
-    this.#prepareGenerators(run, Math.max(1, Math.round(deadlineMs - clock.nowMs())));
+    this.#prepareGenerators(run, Math.max(1, Math.round(movedAtMs + limitMs - clock.nowMs())));
   }
 
   #prepareGenerators(run: Run, prepareTimeoutMs: number): void {

@@ -9,6 +9,7 @@ import type { BrakeMessage } from '../state/agent-messages.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { currentTerms } from '../state/reducer/load-change.ts';
 import { agentKey, type AgentRef, type ClusterState, type Run } from '../state/state.ts';
+import type { Transfers } from './transfers.ts';
 import type { FormatReader } from './format-readers.ts';
 import type { Presence } from './presence.ts';
 
@@ -18,6 +19,9 @@ export interface LeaderContext {
   readonly term: number;
   readonly state: () => ClusterState;
   readonly presence: Pick<Presence, 'upForMs' | 'downForMs'>;
+  readonly transfers: Pick<Transfers, keyof Transfers>;
+  /** Says which timings would fit the measured round trips, or returns null if the current ones do. */
+  readonly timingsAdvice: () => string | null;
   /** Returns the agents of all connected members, including this node. They take part in a new run. */
   readonly members: () => readonly AgentRef[];
   /** Waits until all members are connected, but not for long. Resolves with those that are still missing. */

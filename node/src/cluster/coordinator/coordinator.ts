@@ -15,11 +15,13 @@ import { encodeCommand } from '../state/codec.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { isOver } from '../state/reducer/transitions.ts';
 import { agentKey, type AgentRef, type ClusterState } from '../state/state.ts';
+import { Transfers } from './transfers.ts';
 import type { LeaderContext } from './context.ts';
 import { checkAllCanRead, type FormatReader } from './format-readers.ts';
 import { LeaderControllers } from './leader-controllers.ts';
 import { memberNames, whenAllConnected } from './missing-members.ts';
 import { Presence } from './presence.ts';
+import { timingsAdvice } from './timings-advice.ts';
 import { horizonLengthMs, memberWaitMs } from './timings.ts';
 
 export interface CoordinatorOptions extends Pick<LeaderContext, 'checkPlan' | 'shareValues' | 'brake' | 'brakeOf'> {
@@ -45,6 +47,7 @@ export interface CoordinatorOptions extends Pick<LeaderContext, 'checkPlan' | 's
 export class Coordinator {
   readonly #options: CoordinatorOptions;
   readonly #presence: Presence;
+  readonly #transfers: Transfers;
   readonly #unsubscribe: () => void;
   #controllers: LeaderControllers | null = null;
 
@@ -52,6 +55,7 @@ export class Coordinator {
     this.#options = options;
     const { clock, consensus, self } = options;
     this.#presence = new Presence(consensus, self, clock);
+    this.#transfers = new Transfers(consensus, clock);
     consensus.handle(agentMethods.acknowledge, (body) =>
       this.#propose(() => ({ kind: 'acknowledge', ...decodeAcknowledge(body) })),
     );
@@ -110,6 +114,8 @@ export class Coordinator {
       term,
       state,
       presence: this.#presence,
+      transfers: this.#transfers,
+      timingsAdvice: () => timingsAdvice(consensus),
       members: () => {
         const members = new Set(memberNames(consensus.status()));
         return this.#presence.connected().filter(({ node }) => node === self.node || members.has(node));
@@ -136,7 +142,10 @@ export class Coordinator {
       unixMs,
       log,
       configTimeoutMs,
-      horizonLengthMs: horizonLengthMs(electionTimeoutMaxMs()),
+      // With `auto`, the timings may change during a term.
+      get horizonLengthMs() {
+        return horizonLengthMs(electionTimeoutMaxMs());
+      },
     };
   }
 

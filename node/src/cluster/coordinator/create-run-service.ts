@@ -42,8 +42,9 @@ export function createRunService(options: RunServiceOptions): RunService {
         throw thrown;
       });
       const { run } = leader.state();
-      if (run?.id !== runId || run.rules === 4) return submitted;
-      return { ...submitted, warning: earlierRulesWarning(run.rules, leader.readers()) };
+      if ('unfit' in submitted || run?.id !== runId || run.rules === 4) return submitted;
+      const warnings = [earlierRulesWarning(run.rules, leader.readers()), submitted.warning];
+      return { ...submitted, warning: warnings.filter((text) => text !== undefined).join('. Also, ') };
     },
   };
   const submitWithValues = { ...submit, method: submitWithValuesMethod };

@@ -1,14 +1,16 @@
 import type { CommandResult } from '../state/commands.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
+import { keepAlive } from '../../lib/async/idle-timeout.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError, type ErrorCode } from '../../lib/errors.ts';
+import { noticeIntervalMs, readsNotices } from '../state/transfer-notices.ts';
 import type { LeaderContext } from './context.ts';
 
 /** Long enough for several elections and a retry, but not too long for a user at a terminal. */
 const serviceDeadlineMs = 10_000;
 /**
- * A healthy leader answers as soon as it has committed a command. After this time, the call is sent again, possibly to
- * a new leader.
+ * A healthy leader answers, or says that it is still working. After this much silence, the call is sent again, possibly
+ * to a new leader.
  */
 const forwardTimeoutMs = 3_000;
 /** Retries even without an event on this node, because the change may have happened on the leader. */
@@ -44,12 +46,17 @@ export class LeaderCalls {
 
   /** Serves calls of this kind from other nodes. Every node must register each kind once. */
   register<Request extends object, Answer>(call: LeaderCall<Request, Answer>): void {
-    this.#options.consensus.handle(call.method, async (body) => {
+    const { clock, consensus } = this.#options;
+    consensus.handle(call.method, async (body, from, keepWaiting) => {
       const request = await Promise.resolve(body).then(fromJson);
       const leader = this.#options.leading();
       if (leader === null) throw new TuttiError('NOT_LEADER', 'this node is not the leader');
       // The request comes from the same code on an authenticated peer. Each call checks what it stores.
-      return toJson(await call.local(leader, request as Request));
+      const answer = Promise.resolve(call.local(leader, request as Request));
+      const notify = (): void => {
+        if (this.#options.leading() !== null && readsNotices(consensus.peers(), from)) keepWaiting?.();
+      };
+      return toJson(await keepAlive(clock, noticeIntervalMs, notify, answer));
     });
   }
 
@@ -60,7 +67,7 @@ export class LeaderCalls {
     signal?: AbortSignal,
   ): Promise<Answer> {
     const { clock } = this.#options;
-    const deadlineMs = clock.nowMs() + serviceDeadlineMs;
+    let deadlineMs = clock.nowMs() + serviceDeadlineMs;
     let last: TuttiError | null = null;
     while (clock.nowMs() < deadlineMs) {
       if (signal?.aborted === true)
@@ -69,6 +76,9 @@ export class LeaderCalls {
         const answer = await this.#tryOnce(call, request, deadlineMs);
         if (answer !== null) return answer.value;
       } catch (thrown) {
+        // Only a large transfer takes this long, and it deserves the same retries as any other call.
+        if (last === null && clock.nowMs() > deadlineMs + retryIntervalMs)
+          deadlineMs = clock.nowMs() + serviceDeadlineMs;
         last = TuttiError.from(thrown);
         if (!mayRetry(last)) throw last;
       }

@@ -1,4 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
+import { travellingBytes } from '../../load/plan/files/plan-files.ts';
 import { planHash } from '../../load/plan/check/plan-hash.ts';
 import { withFileName } from '../../load/plan/file-name.ts';
 import { schedulesOf } from '../../load/plan/schedules.ts';
@@ -24,6 +25,15 @@ import { hastenEnd, stopRun } from './controllers/finish.ts';
 import { checkAllKnow, lossBy } from './format-readers.ts';
 import type { PlanSubmission, RunProgress, Submitted } from './run-service.ts';
 import { goneAfterMs } from './timings.ts';
+
+/** A larger plan would delay the horizon of a run in progress, which travels in the same log. */
+const largePlanBytes = 32 * 1024;
+const placeholderPlan = `
+version: "1.0"
+config: { baseUrl: "http://placeholder.invalid", duration: 1s }
+load: { model: rps, target: 1 }
+scenarios: [{ name: placeholder, steps: [{ request: { method: GET, path: / } }] }]
+`;
 
 /** The plan is valid by itself, but the nodes of this cluster cannot send it. */
 export class UnfitPlanError extends TuttiError {}
@@ -56,7 +66,13 @@ export async function submitAsLeader(
     missing,
     submittedAtUnixMs: Math.round(context.unixMs()),
   } as const;
-  const result = await proposeRun(context, command, fileName, warnings).catch((thrown: unknown) => {
+  if (!mayStart && planText.length + travellingBytes(files ?? {}) > largePlanBytes) {
+    const earlier = await decideWithoutPlan(context, command);
+    if (earlier !== null) return { runId: earlier, created: earlier === runId, missing: [] };
+  }
+  const advice = context.timingsAdvice();
+  const allWarnings = advice === null ? warnings : [advice, ...(warnings ?? [])];
+  const result = await proposeRun(context, command, fileName, allWarnings).catch((thrown: unknown) => {
     if (warnings === undefined || !(thrown instanceof TuttiError) || thrown.code !== 'UPGRADE_NEEDED') throw thrown;
     // Nodes of version 0.1.0 cannot read the escapes that the parser has added, but run the plan as it was written.
     const asWritten = { ...command, plan: toLiteralFields(plan) };
@@ -67,8 +83,22 @@ export async function submitAsLeader(
   const created = accepted === runId;
   if (created && missing.length > 0)
     context.log.warn({ run: runId, missing }, 'starting without members that are not connected');
-  if (created) for (const text of warnings ?? []) context.log.warn({ run: runId }, text);
-  return { runId: accepted, created, missing: created ? missing : [] };
+  if (created) for (const text of allWarnings ?? []) context.log.warn({ run: runId }, text);
+  return { runId: accepted, created, missing: created ? missing : [], ...(advice !== null && { warning: advice }) };
+}
+
+/**
+ * Lets the log refuse a submission, or recognize it as a repeat, without carrying its plan. Returns the run of a
+ * repeat, or null if the plan could start after all. The placeholder can never start, because its run id is taken.
+ */
+async function decideWithoutPlan(
+  context: LeaderContext,
+  command: Extract<CommandBody, { kind: 'submitRun' }>,
+): Promise<string | null> {
+  const { warnings: _warnings, baselineThresholds: _, ...plan } = await context.checkPlan(placeholderPlan);
+  const { runId } = context.state().submissions.at(-1)!;
+  const result = await context.propose({ ...command, runId, plan, planText: placeholderPlan });
+  return !result.ok && result.code === 'STALE_COMMAND' ? null : runIdOrThrow(result);
 }
 
 /** The members get the values before the run is proposed, so that an accepted run survives the death of this leader. */

@@ -63,6 +63,8 @@ export const startLeadMs = (slowestRoundTripMs: number): number =>
 
 /** The time between two interval batches. All nodes' intervals for one second then fit into one or two batches. */
 export const batchIntervalMs = 200;
+/** The longest pause between two commands of a batch on a free path. Heartbeats and the horizon go in between. */
+export const commandGapMs = 20;
 /** Lets a small cluster catch up quickly after an election. */
 const minBatchLimit = 64;
 /**

@@ -1,6 +1,6 @@
 import type { MemberChange } from '../raft/core.ts';
 import type { Membership, NodeId, Role, Timings } from '../raft/types.ts';
-import type { ClockOffset, PeerProblem, PeerStatus } from '../transport/transport.ts';
+import type { ClockOffset, LogTransfer, PeerProblem, PeerStatus } from '../transport/transport.ts';
 import type { EventFilter, ObservedEvent } from './observation/observers.ts';
 import type { ConsensusStats } from './observation/stats.ts';
 
@@ -60,7 +60,8 @@ export interface ConsensusStatus {
 export type { ConsensusEvent } from './observation/events.ts';
 export type { ObservedEvent } from './observation/observers.ts';
 
-export type RequestHandler = (body: Uint8Array, from: NodeId) => Promise<Uint8Array>;
+/** `keepWaiting` starts the timeout of a caller on another member again. */
+export type RequestHandler = (body: Uint8Array, from: NodeId, keepWaiting?: () => void) => Promise<Uint8Array>;
 
 export interface ReadOptions {
   /**
@@ -79,8 +80,8 @@ export interface Consensus<Result> {
    * Appends a command and resolves with the result of `apply` once the command is committed and applied here. If
    * nothing happened, rejects with NOT_LEADER, BUSY (too much is pending, the leadership is being transferred, or all
    * members have only just started), TOO_LARGE, NOT_BYTES or SHUTTING_DOWN. Rejects with OUTCOME_UNKNOWN if the command
-   * may still commit: leadership was lost, or no majority wrote it within 30 seconds. The bytes are copied before this
-   * returns.
+   * may still commit: leadership was lost, or no majority wrote it within 30 seconds of its transfer. The bytes are
+   * copied before this returns.
    */
   propose(command: Uint8Array): Promise<{ readonly index: number; readonly result: Result }>;
   /**
@@ -94,6 +95,7 @@ export interface Consensus<Result> {
   /**
    * Sends a request to a member, which may be this one, over the cluster's connections. Rejects with PEER_UNREACHABLE
    * if nothing was sent, with PEER_LOST or TIMEOUT if the member may have carried it out, or with the handler's error.
+   * The timeout starts again whenever a large request or response advances.
    */
   request(to: NodeId, method: string, body: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   handle(method: string, handler: RequestHandler): void;
@@ -156,6 +158,8 @@ export interface Consensus<Result> {
   movePeer(id: NodeId, address: string): void;
   /** How far the peer's clock is ahead of this member's; zero for this member itself. */
   clockOffset(to: NodeId): ClockOffset | null;
+  /** On the leader: how large entries are advancing towards a peer. Null if that is unknown. */
+  logTransfer?(to: NodeId): LogTransfer | null;
   /**
    * Ends this member at once. Call `transferLeadership` first on a leader, so that the others need not detect its
    * absence.

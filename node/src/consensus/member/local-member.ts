@@ -1,7 +1,7 @@
 import { copyBytes } from '../../lib/copy-bytes.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { NodeId } from '../raft/types.ts';
-import type { ClockOffset, PeerProblem, PeerStatus, TransportHandlers } from '../transport/transport.ts';
+import type { ClockOffset, LogTransfer, PeerProblem, PeerStatus, TransportHandlers } from '../transport/transport.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Consensus, ConsensusStatus, ObservedEvent, ReadOptions, RequestHandler } from './consensus.ts';
@@ -41,6 +41,7 @@ export class LocalMember<Result> implements Consensus<Result> {
       if (!this.#stopped) this.#components.onFrame(from, frame);
     },
     onArriving: ({ nodeId }) => {
+      this.#components.requestClient.onArriving(nodeId);
       if (!this.#stopped) this.#components.driver.feed({ kind: 'arriving', from: nodeId });
     },
     onPeerUp: (peer) => {
@@ -126,6 +127,10 @@ export class LocalMember<Result> implements Consensus<Result> {
 
   peers(): readonly PeerStatus[] {
     return this.#context.transport.peers();
+  }
+
+  logTransfer(to: NodeId): LogTransfer | null {
+    return this.#context.transport.logTransfer?.(to) ?? null;
   }
 
   movePeer(id: NodeId, address: string): void {

@@ -16,10 +16,10 @@ import { TransferTracker } from './leadership/transfer-tracker.ts';
 import { LeadershipTracker } from './leadership/leadership-tracker.ts';
 import { MembershipChanges, removedError } from './membership/membership-changes.ts';
 import { PeerMonitor } from './peers/peer-monitor.ts';
-import { Proposals } from './operations/proposals.ts';
+import { logMovedAtMs, Proposals } from './operations/proposals.ts';
 import { readIndexMethod } from './operations/read-index.ts';
 import { ReadQueue } from './operations/read-queue.ts';
-import { RequestClient } from './requests/request-client.ts';
+import { keepWaitingMethod, RequestClient } from './requests/request-client.ts';
 import { RequestServer } from './requests/request-server.ts';
 import type { Snapshots } from './snapshots/snapshots.ts';
 import { openSnapshots, refuseSnapshot, type SnapshotContext } from './snapshots/open-snapshots.ts';
@@ -116,6 +116,7 @@ export class MemberComponents<Result> {
       feed,
       isWriting: () => this.driver.isWriting,
       committedIndex: () => this.applier.committedIndex,
+      movedAtMs: () => logMovedAtMs(transport, core.status().membership),
       isBehind: () => this.applier.isFull && core.status().role === 'leader',
       onEnd: (end, sinceMs) => this.monitor.stats.proposalEnded(end, sinceMs),
     });
@@ -232,6 +233,7 @@ export class MemberComponents<Result> {
         if (this.snapshots !== null) return this.snapshots.onFrame(from.nodeId, frame);
         return refuseSnapshot(this.#context.transport, from.nodeId, frame);
       case 'request':
+        if (frame.method === keepWaitingMethod) return this.requestClient.keepWaiting(from.nodeId, frame.body);
         return this.requestServer.onRequest(from, frame);
       case 'response':
       case 'failure':

@@ -8,10 +8,12 @@ export const minHeartbeatsPerElection = 2;
 
 /** A vote takes two round trips and a write on each side; the rest is for queues. etcd gives the same advice. */
 const roundTripsPerElection = 10;
+/** Queues do not grow with distance, so beyond this timeout, half as many round trips leave enough room for them. */
+const ampleTimeoutMs = 1_600;
 
 /** Below this, clock resolution and the disk matter more than the network, so `lan` is the minimum. */
 const minRungMs = 5;
-/** Allows election timeouts of up to 12 seconds. An even slower network is broken. */
+/** Allows election timeouts of up to 6.4 seconds. An even slower network is broken. */
 const maxRungMs = 640;
 
 /**
@@ -31,7 +33,8 @@ export function rungOf(roundTripMs: number): number {
  * leader that sends heartbeats less often.
  */
 export function timingsForRung(rungMs: number): Timings {
-  const electionTimeoutMinMs = Math.max(150, roundTripsPerElection * rungMs);
+  const fullMs = roundTripsPerElection * rungMs;
+  const electionTimeoutMinMs = Math.max(150, Math.min(fullMs, ampleTimeoutMs), fullMs / 2);
   return {
     heartbeatMs: 50,
     electionTimeoutMinMs,

@@ -79,12 +79,12 @@ export type PeerFrame =
   | { readonly kind: 'failure'; readonly requestId: number; readonly code: string; readonly message: string };
 
 export interface TransportHandlers {
-  /** Called for each frame of a connected peer, in the order in which the peer sent them. */
-  onFrame(from: PeerIdentity, frame: PeerFrame): void;
   /**
-   * Called from time to time while a long frame is arriving. Everything that the peer has sent since waits behind that
-   * frame.
+   * Called for each frame of a connected peer, in the order in which the peer sent them. Only a large frame may be
+   * overtaken, and appends keep their order among themselves.
    */
+  onFrame(from: PeerIdentity, frame: PeerFrame): void;
+  /** Called from time to time while a long frame is arriving, which may be a response or may hold up other frames. */
   onArriving(from: PeerIdentity): void;
   /** Called when both directions are open, and again, with the new identity, when a peer comes back. */
   onPeerUp(peer: PeerIdentity): void;
@@ -150,15 +150,25 @@ export interface ClockOffset {
   readonly roundTripMs: number;
 }
 
+/** How large entries of the log are advancing towards a peer. */
+export interface LogTransfer {
+  /** When the peer last confirmed some of their bytes, or -Infinity. */
+  readonly movedAtMs: number;
+  /** Whether entries are waiting for room on the path. */
+  readonly isBacklogged: boolean;
+}
+
 /** Carries frames between the members of a cluster, and keeps trying to connect to those that it cannot reach. */
 export interface Transport {
   /** Starts to listen and to dial. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID. */
   start(handlers: TransportHandlers): Promise<void>;
   /**
    * Queues a frame. Returns false if the transport dropped it, because the peer is not connected or too many bytes are
-   * queued. Raft sends again what matters.
+   * queued. Raft sends again what matters. `onProgress` is called from time to time while a large frame advances.
    */
-  send(to: NodeId, frame: PeerFrame): boolean;
+  send(to: NodeId, frame: PeerFrame, onProgress?: () => void): boolean;
+  /** Returns null if the peer is not connected. A transport whose frames take no time needs no such method. */
+  logTransfer?(to: NodeId): LogTransfer | null;
   /**
    * Adds a member that the list does not contain: from now on the transport dials and admits it. Does nothing for a
    * member that is already known; to change an address, call `movePeer`.

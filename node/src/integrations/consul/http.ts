@@ -3,6 +3,8 @@ import { EventEmitter } from 'node:events';
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import type { z } from 'zod';
+import { IdleTimeout } from '../../lib/async/idle-timeout.ts';
+import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
 import { sharedLookup } from '../../lib/net/shared-lookup.ts';
@@ -10,6 +12,8 @@ import { parseJson } from '../../lib/text/parse-json.ts';
 
 /** Consul limits a value to half a MiB, which base64 makes a third larger. Lists of services are smaller. */
 const maxResponseBytes = 4 * 1024 * 1024;
+/** Less than a packet's worth is no progress, so that a server cannot hold a request with a byte now and then. */
+const progressBytes = 1024;
 /** The beginning of an error response is enough to explain it. */
 const maxReasonChars = 300;
 
@@ -32,7 +36,7 @@ export interface ConsulAddress {
 }
 
 export interface ConsulLimits {
-  /** The time limit, from the call to the last byte of the response. */
+  /** The time limit, from the call or the last progress to the end of the response. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** Statuses other than 200 and 404 that are normal for this request. */
@@ -42,7 +46,6 @@ export interface ConsulLimits {
 /** Options to pass to each call of the `consul` package. Its types do not declare them. */
 export interface CallOptions {
   readonly ctx: EventEmitter;
-  readonly timeout: number;
 }
 
 /** What a call with `CallOptions` resolves with: first the response, then what the package has read from it. */
@@ -77,7 +80,7 @@ export async function askConsul(
   let response: Response;
   try {
     signal?.throwIfAborted();
-    [response] = (await call(clientOf(consul), { ctx, timeout: timeoutMs })) as CallResult;
+    [response] = (await call(clientOf(consul, timeoutMs), { ctx })) as CallResult;
   } catch (thrown) {
     const failure = thrown as Failure;
     if (failure.isResponse !== true) {
@@ -117,7 +120,7 @@ interface PapiRequest {
   transport: { request(options: RequestOptions): ClientRequest };
 }
 
-function clientOf({ url, token, ca, cert, key, serverName, verify }: ConsulAddress): ConsulClient {
+function clientOf({ url, token, ca, cert, key, serverName, verify }: ConsulAddress, timeoutMs: number): ConsulClient {
   const isEncrypted = url.protocol === 'https:';
   const options = {
     baseUrl: `${url.origin}${url.pathname.replace(/\/$/, '')}/v1`,
@@ -140,7 +143,7 @@ function clientOf({ url, token, ca, cert, key, serverName, verify }: ConsulAddre
     const { transport } = request;
     // Turn off the package's decoding, which throws an uncatchable error if a list contains null.
     request.opts.buffer = true;
-    request.transport = { request: (asked) => bounded(transport.request(withoutBrackets(asked))) };
+    request.transport = { request: (asked) => bounded(transport.request(withoutBrackets(asked)), timeoutMs) };
     next();
   });
   return client;
@@ -151,11 +154,17 @@ function withoutBrackets(asked: RequestOptions): RequestOptions {
   return { ...asked, hostname: asked.hostname?.replace(/^\[(.*)\]$/, '$1') };
 }
 
-/** Fails the request if the response is too large or cut off. The package checks neither. */
-function bounded(request: ClientRequest): ClientRequest {
+/** Fails the request if the response stalls, is too large or is cut off. The package checks none of these. */
+function bounded(request: ClientRequest, timeoutMs: number): ClientRequest {
+  const timeout = new IdleTimeout(systemClock, timeoutMs, () => {
+    request.emit('timeout');
+    request.destroy();
+  });
+  request.once('close', () => timeout.cancel());
   return request.on('response', (response) => {
     let bytes = 0;
     response.on('data', (chunk: Buffer) => {
+      if ((bytes % progressBytes) + chunk.length >= progressBytes) timeout.refresh();
       bytes += chunk.length;
       if (bytes > maxResponseBytes)
         response.destroy(new Error(`the response is larger than ${maxResponseBytes} bytes`));

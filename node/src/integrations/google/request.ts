@@ -1,5 +1,6 @@
 import { backoffMs } from '../../lib/async/backoff.ts';
 import { unlessAborted } from '../../lib/async/deferred.ts';
+import { IdleTimeout } from '../../lib/async/idle-timeout.ts';
 import { type Clock, systemClock, waitUntil, type RetryTiming } from '../../lib/clock.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 import type { Credentials } from './credentials.ts';
@@ -13,7 +14,7 @@ export interface GoogleAccess {
 }
 
 export interface GoogleRequest extends FailureTexts {
-  /** The time limit, from the call to the last byte of the response. */
+  /** The time limit, from the call or the last progress to the end of the response. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -23,26 +24,32 @@ export const neverAborted: AbortSignal = new AbortController().signal;
 
 /**
  * Makes one attempt at a request to `host`. `send` gets the headers that authenticate the request, and must read the
- * whole response before its signal aborts. Rejects with a GoogleFailure, which is transient if there is no response.
+ * whole response before its signal aborts; `onProgress` starts the time limit again. Rejects with a GoogleFailure,
+ * which is transient if there is no response.
  */
 export async function attempt<Result>(
   credentials: Credentials,
   host: string,
   request: GoogleRequest,
-  send: (headers: Headers, signal: AbortSignal) => Promise<Result>,
+  send: (headers: Headers, signal: AbortSignal, onProgress: () => void) => Promise<Result>,
 ): Promise<Result> {
   const { about, noResponse, timeoutMs } = request;
-  const timeout = AbortSignal.timeout(timeoutMs);
-  const signal = AbortSignal.any([timeout, request.signal]);
+  const stalled = new AbortController();
+  const timeout = new IdleTimeout(systemClock, timeoutMs, () => stalled.abort());
+  const signal = AbortSignal.any([stalled.signal, request.signal]);
   const tooLate = (): Error =>
     new GoogleFailure('transient', `timed out looking for Google credentials; ${credentialsRemedy}`);
   try {
     // The library accepts no signal. If it finds the credentials too late, the next attempt uses them.
-    return await send(new Headers(await unlessAborted(credentials(), signal, tooLate)), signal);
+    return await send(new Headers(await unlessAborted(credentials(), signal, tooLate)), signal, () =>
+      timeout.refresh(),
+    );
   } catch (thrown) {
     if (thrown instanceof GoogleFailure) throw thrown;
-    const why = timeout.aborted ? `no response within ${timeoutMs / 1000} s` : fetchProblem(thrown);
+    const why = stalled.signal.aborted ? `no response within ${timeoutMs / 1000} s` : fetchProblem(thrown);
     throw new GoogleFailure('transient', withRemedy(`${about} at ${host}: ${why}`, noResponse), { cause: thrown });
+  } finally {
+    timeout.cancel();
   }
 }
 

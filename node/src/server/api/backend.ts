@@ -13,6 +13,8 @@ export interface ApiBackend {
   reload(signal?: AbortSignal): Promise<Reloaded>;
   status(): ConsensusStatus;
   peers(): ReturnType<Consensus<unknown>['peers']>;
+  /** Says which timings would fit the measured round trips, or returns null if the current ones do. */
+  timingsAdvice?(): string | null;
   /**
    * Returns the current or last run as this node's replica has it. `acknowledged` means that the run is in progress and
    * every expected agent has acknowledged it.

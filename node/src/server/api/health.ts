@@ -56,6 +56,8 @@ export interface ClusterHealth {
     /** Present if no leader can be elected: the reason, without the remedies. Earlier releases omit it. */
     readonly no_quorum?: string;
   }[];
+  /** Present if the timings are too short for the round trips that this node measures. Says which would fit. */
+  readonly warning?: string;
 }
 
 export function clusterHealth(backend: ApiBackend): ClusterHealth {
@@ -74,6 +76,7 @@ export function clusterHealth(backend: ApiBackend): ClusterHealth {
   });
   const isSettled = ({ identity }: (typeof peers)[number], role: 'voter' | 'learner' | null): boolean =>
     role === (identity?.isLearner === true ? 'learner' : 'voter');
+  const warning = backend.timingsAdvice?.() ?? null;
   return {
     state: nodeState(status),
     node_id: nodeId,
@@ -96,6 +99,7 @@ export function clusterHealth(backend: ApiBackend): ClusterHealth {
       ...others,
     ],
     problems: status.problems.map(({ noQuorum, ...rest }) => (noQuorum ? { ...rest, no_quorum: noQuorum } : rest)),
+    ...(warning !== null && { warning }),
   };
 }
 

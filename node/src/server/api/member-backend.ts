@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { timingsAdvice } from '../../cluster/coordinator/timings-advice.ts';
 import type { ApiBackend } from './backend.ts';
 import { nodeState } from './health.ts';
 import type { CommandResult } from '../../cluster/state/commands.ts';
@@ -42,6 +43,7 @@ export function createBackend(parts: {
       return problem === null ? status : { ...status, problems: [...status.problems, problem] };
     },
     peers: () => consensus.peers(),
+    timingsAdvice: () => timingsAdvice(consensus),
     admin: () => admin,
     localRun() {
       const run = state().run;

@@ -8,6 +8,7 @@ import { historyRoutes } from './history-routes.ts';
 import { liveCluster, nodeRoutes, runRoutes } from './routes.ts';
 import { authorizing, TokenGuard } from './http/token-guard.ts';
 import { protectReading } from './http/protect-reading.ts';
+import { reportProgress } from './http/slow-transfers.ts';
 import { reportRoutes } from './report-routes.ts';
 import { ownHostNames } from '../../lib/net/host-header.ts';
 import type { NodeContext } from '../node-context.ts';
@@ -34,6 +35,8 @@ export function startApi(options: ApiOptions): Promise<ApiServer> {
   return startHttpServer(options, 'CLUSTER_HEALTH_ADDR', (server) => {
     const guard = new TokenGuard({ token, clock: systemClock, log });
     if (options.protectsReading === true) protectReading(server, guard);
+    // Without a leader, the client does better to try another node.
+    reportProgress(server.server, () => backend.status().leaderId !== null);
     nodeRoutes(server, backend, guard, log);
     const scheme = options.certificate == null ? 'http' : 'https';
     runRoutes(server, { backend, guard, log, cluster: () => liveCluster(backend, scheme) });

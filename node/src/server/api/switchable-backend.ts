@@ -40,6 +40,7 @@ export class SwitchableBackend implements ApiBackend {
   readonly reload: ApiBackend['reload'] = (signal) => this.#current.reload(signal);
   readonly status: ApiBackend['status'] = () => this.#current.status();
   readonly peers: ApiBackend['peers'] = () => this.#current.peers();
+  readonly timingsAdvice = (): string | null => this.#current.timingsAdvice?.() ?? null;
   readonly localRun: ApiBackend['localRun'] = () => this.#current.localRun();
   readonly localPlan: ApiBackend['localPlan'] = () => this.#current.localPlan();
   readonly admin: ApiBackend['admin'] = () => this.#current.admin();

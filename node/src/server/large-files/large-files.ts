@@ -48,15 +48,15 @@ export class LargeFiles {
 
   /**
    * Makes the files available on this machine and checks their digests. Rejects with a message that names the file and
-   * the remedy, also as soon as the signal aborts; it then keeps no copies.
+   * the remedy, also as soon as the signal aborts; it then keeps no copies. `onProgress` is called during downloads.
    */
-  async provide(files: readonly LargeFile[], signal: AbortSignal): Promise<ProvidedFiles> {
+  async provide(files: readonly LargeFile[], signal: AbortSignal, onProgress?: () => void): Promise<ProvidedFiles> {
     const fetched: LocalFile[] = [];
     const release = async (): Promise<void> => {
       await Promise.all(fetched.map((each) => each.release()));
     };
     for (const file of files) {
-      const fetching = this.#fetchChecked(file, signal);
+      const fetching = this.#fetchChecked(file, signal, onProgress);
       try {
         const tooSlow = `ran out of time while reading ${file.path}; raise CLUSTER_CONFIG_TIMEOUT_SECS on all nodes`;
         fetched.push(await unlessAborted(fetching, signal, () => new TuttiError('SOURCE_FAILED', tooSlow)));
@@ -73,7 +73,11 @@ export class LargeFiles {
     this.#closed.abort();
   }
 
-  async #fetchChecked({ path, bytes, sha256 }: LargeFile, signal: AbortSignal): Promise<LocalFile> {
+  async #fetchChecked(
+    { path, bytes, sha256 }: LargeFile,
+    signal: AbortSignal,
+    onProgress?: () => void,
+  ): Promise<LocalFile> {
     const found = await this.#find(path, signal);
     if (found === null) throw new TuttiError('SOURCE_FAILED', this.#missing(path));
     // The message does not reveal the actual digest, because a client that knows a file's digest can use that file.
@@ -84,7 +88,7 @@ export class LargeFiles {
     const known = this.#digests.get(found.name);
     const digest = known?.version === found.version ? known.sha256 : null;
     if (found.bytes !== bytes || (digest ?? sha256) !== sha256) throw differs;
-    const local = await found.fetch(signal);
+    const local = await found.fetch(signal, onProgress);
     try {
       const isChecked = digest !== null && !local.isCopy;
       if (!isChecked && (await this.#read(found, local, [], signal)).sha256 !== sha256) throw differs;

@@ -22,7 +22,7 @@ export interface FoundFile {
   /** Changes whenever the content does. */
   readonly version: string;
   /** Makes the file available on this machine. */
-  fetch(signal: AbortSignal): Promise<LocalFile>;
+  fetch(signal: AbortSignal, onProgress?: () => void): Promise<LocalFile>;
 }
 
 export interface LocalFile {
@@ -75,8 +75,10 @@ export function bucketPlace(plan: ObjectAddress, downloads: string, timing: Retr
       if (stored === null) return null;
       const { bytes, generation } = stored;
       const name = `gs://${address.bucket}/${address.object}`;
-      const fetch = (until: AbortSignal): Promise<LocalFile> =>
-        saveCopy({ name, bytes }, downloads, (write) => downloadObject(address, generation, write, until));
+      const fetch = (until: AbortSignal, onProgress?: () => void): Promise<LocalFile> =>
+        saveCopy({ name, bytes }, downloads, (write) =>
+          downloadObject(address, generation, (piece) => write(piece).then(onProgress), until),
+        );
       return { name, bytes, version: generation, fetch };
     },
   };

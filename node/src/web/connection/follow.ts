@@ -65,7 +65,7 @@ export function follow(
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function liveView(token: string | null): Promise<LiveView | 'unauthorized'> {
-  const response = await request('/live', token, { cache: 'no-store', signal: AbortSignal.timeout(responseTimeoutMs) });
+  const response = await request('/live', token, { cache: 'no-store' }, responseTimeoutMs);
   if (response.status === 401) return 'unauthorized';
   if (!response.ok) throw new Error(`it responds with status ${response.status}`);
   return mapTexts((await response.json()) as LiveView, visibleText);

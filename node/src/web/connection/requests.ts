@@ -84,12 +84,37 @@ export async function download(path: string): Promise<Blob | string> {
   }
 }
 
-/** Sends one request to the page's node. Rejects as `fetch` does. */
-export function request(path: string, token: string | null, options: RequestInit = {}): Promise<Response> {
+/** Sends one request to the page's node. Rejects as `fetch` does, also if the node is silent for `silenceMs`. */
+export async function request(
+  path: string,
+  token: string | null,
+  options: RequestInit = {},
+  silenceMs = responseTimeoutMs,
+): Promise<Response> {
   const headers = new Headers(options.headers);
   // A header cannot hold other characters. A token that has them is wrong anyway, so the request goes without it.
   if (token !== null && /^[ -\u00ff]+$/.test(token)) headers.set('authorization', `Bearer ${token}`);
-  return fetch(path, { signal: AbortSignal.timeout(responseTimeoutMs), ...options, headers });
+  const stalled = new AbortController();
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const refresh = (): void => {
+    clearTimeout(timer);
+    timer = setTimeout(() => stalled.abort(), silenceMs);
+  };
+  // `fetch` does not show how an upload of files advances, but the node ends one that stalls.
+  if (!(options.body instanceof FormData)) refresh();
+  try {
+    const response = await fetch(path, { ...options, headers, signal: stalled.signal });
+    const watch = new TransformStream<Uint8Array, Uint8Array>({
+      start: refresh,
+      transform(chunk, output) {
+        refresh();
+        output.enqueue(chunk);
+      },
+    });
+    return new Response(await new Response(response.body?.pipeThrough(watch)).arrayBuffer(), response);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
 async function errorOf(response: Response): Promise<ApiError> {

@@ -254,6 +254,7 @@ it.each([
     const context = {
       checkPlan: checkPlanHere,
       state: () => ({ run: null, submissions: [], sources: [] }),
+      timingsAdvice: () => null,
       waitForMembers: () => [],
       members: () => [],
       unixMs: () => 0,

@@ -23,9 +23,11 @@ describe('timings', () => {
     expect(timingsForRung(rungOf(4.9))).toEqual(timingProfiles.lan);
   });
 
-  it('by measurement give an election ten round trips, up to a limit', () => {
+  it('by measurement give an election ten round trips, or five long ones, up to a limit', () => {
     for (const roundTripMs of [1, 7, 33, 90, 250, 640]) {
-      expect(timingsForRung(rungOf(roundTripMs)).electionTimeoutMinMs).toBeGreaterThanOrEqual(10 * roundTripMs);
+      expect(timingsForRung(rungOf(roundTripMs)).electionTimeoutMinMs).toBeGreaterThanOrEqual(
+        (roundTripMs > 160 ? 5 : 10) * roundTripMs,
+      );
     }
     expect(rungOf(1e9)).toBe(640);
     expect(rungOf(Infinity)).toBe(640);

@@ -12,6 +12,7 @@ export function newLeader(): { readonly context: LeaderContext; readonly propose
     state: () => state,
     checkPlan: () => Promise.resolve(aPlan({})),
     exclusively: (step: () => unknown) => step(),
+    timingsAdvice: () => null,
     waitForMembers: () => Promise.resolve([]),
     members: () => [],
     unixMs: () => 0,

@@ -3,7 +3,7 @@ import { stoppedGraceMs, timeToFinishMs } from '../../../load/plan/graceful-stop
 import { countsByLoad, loadTimes, schedulesOf } from '../../../load/plan/schedules.ts';
 import { describeThreshold } from '../../../load/plan/thresholds.ts';
 import { mayEndEarly } from '../../../load/schedule/pools.ts';
-import { assignedNow, byAgent, everAssigned } from '../../state/by-agent.ts';
+import { agentOfKey, assignedNow, byAgent, everAssigned } from '../../state/by-agent.ts';
 import { busyHolders, loadEndMs } from '../../state/reducer/pools.ts';
 import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';
 import { shortensDrain } from '../../state/reducer/transitions.ts';
@@ -23,6 +23,8 @@ export class FinishController implements Controller {
   /** The run and phase in which this leader is waiting for agents, and since when. */
   #waitingIn = '';
   #sinceMs = 0;
+  /** How many intervals from before the deadline are counted, and since when. */
+  #counted = { intervals: 0, sinceMs: -Infinity };
 
   constructor(
     context: LeaderContext,
@@ -78,12 +80,13 @@ export class FinishController implements Controller {
     const progress = byAgent(run.agents);
     const firing = new Set([...progress.keys(), ...everAssigned(run)]);
     const open = [...firing].filter((key) => progress.get(key)?.final !== true);
+    const countedAtMs = this.#lastCountedAtMs(run, stop);
     // If the cluster had no majority for a long time, the deadline may have passed long before the run drains. Agents
     // still get time to send the intervals that they have kept.
     const isOverdue =
       runMs !== null &&
       runMs > stop.deadlineMs + finishAfterDeadlineMs &&
-      clock.nowMs() > this.#sinceMs + finishAfterDeadlineMs;
+      clock.nowMs() > Math.max(this.#sinceMs, countedAtMs) + finishAfterDeadlineMs;
     const awaited = isOverdue
       ? []
       : [...open, ...schedulesOf(run.plan).flatMap((each) => busyHolders(run, each))].filter(
@@ -102,13 +105,21 @@ export class FinishController implements Controller {
     else await propose({ kind: 'abortRun', runId: run.id, reason: stop.abortReason });
   }
 
+  /** Returns when the counting last advanced. Over slow paths, it may be far behind the run. */
+  #lastCountedAtMs({ agents }: Run, { deadlineMs }: DrainOrder): number {
+    const intervals = agents.reduce((sum, { lastInterval }) => sum + Math.min(lastInterval + 1, deadlineMs / 1_000), 0);
+    if (intervals !== this.#counted.intervals) this.#counted = { intervals, sinceMs: this.#context.clock.nowMs() };
+    return this.#counted.sinceMs;
+  }
+
   /** Returns whether the agent has been gone too long, or has sent nothing for `limitMs` while it was awaited. */
   #isSilent(key: string, limitMs: number): boolean {
-    const { clock, presence } = this.#context;
+    const { clock, presence, state, transfers } = this.#context;
     // An agent that was never connected to this leader may still connect.
     const goneMs = Math.min(presence.downForMs(key), clock.nowMs() - this.#leadingSinceMs);
     if (goneMs >= silentAfterMs) return true;
-    const sinceMs = Math.max(this.#sinceMs, this.#lastHeardMs(key) ?? -Infinity);
+    const noticedAtMs = transfers.noticedAtMs(agentOfKey(state().run!, key).node);
+    const sinceMs = Math.max(this.#sinceMs, this.#lastHeardMs(key) ?? -Infinity, noticedAtMs);
     return clock.nowMs() - sinceMs >= limitMs;
   }
 }

@@ -20,7 +20,7 @@ interface Collected {
   isEnding: boolean;
   untilMs?: number;
   heardAtMs: number;
-  /** The size of the agent's last message, as an estimate of the size of `intervals`. */
+  /** The average size of the intervals that the agent sent last. */
   bytes: number;
 }
 
@@ -39,7 +39,7 @@ export class IntervalCollector {
    */
   async read(bytes: number, decode: () => Promise<IntervalMessage>): Promise<IntervalMessage> {
     let heldBytes = this.#readingBytes;
-    for (const each of this.#agents.values()) if (each.intervals.size > 0) heldBytes += each.bytes;
+    for (const each of this.#agents.values()) heldBytes += each.intervals.size * each.bytes;
     if (heldBytes + bytes > maxCollectedBytes)
       throw new TuttiError('BUSY', `${heldBytes} bytes of measurements are waiting to be counted`);
     this.#readingBytes += bytes;
@@ -72,7 +72,7 @@ export class IntervalCollector {
     known.isEnding = message.isEnding;
     if (message.untilMs !== undefined) known.untilMs = message.untilMs;
     known.heardAtMs = nowMs;
-    known.bytes = bytes;
+    if (message.cuts.length > 0) known.bytes = Math.ceil(bytes / message.cuts.length);
     for (const interval of message.cuts) {
       if (known.intervals.size >= maxCollectedPerAgent && !known.intervals.has(interval.number)) return false;
       known.intervals.set(interval.number, interval);

@@ -1,12 +1,14 @@
+import { sleep } from '../../../lib/clock.ts';
+import { agentOfKey, byAgent } from '../../state/by-agent.ts';
 import type { CommandResult } from '../../state/commands.ts';
-import type { Run } from '../../state/state.ts';
+import { agentKey, type Run } from '../../state/state.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { withoutNewerFields } from '../../state/newer-fields.ts';
-import type { Controller, LeaderContext } from '../context.ts';
+import { assignedAgents, type Controller, type LeaderContext } from '../context.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval, IntervalCollector } from './interval-collector.ts';
 import { mergeBatch, type MergedBatch } from './merge-batch.ts';
-import { batchIntervalMs, maxIntervalsPerBatch, maxSteps, widenAgainAfterMs } from '../timings.ts';
+import { batchIntervalMs, commandGapMs, maxIntervalsPerBatch, maxSteps, widenAgainAfterMs } from '../timings.ts';
 
 /**
  * Proposes the intervals of all agents in batches, one at a time, with the measurements merged by second and region.
@@ -49,11 +51,7 @@ export class IntervalController implements Controller {
       );
     }
     try {
-      for (const command of commands) {
-        const result = await this.#proposeReadable(command);
-        if (!result.ok)
-          log.warn({ run: run.id, why: result.message }, 'a batch of intervals was refused; retrying with a new one');
-      }
+      await this.#proposeInOrder(run, commands);
       this.#limit = Infinity;
     } catch (thrown) {
       const error = TuttiError.from(thrown);
@@ -65,6 +63,34 @@ export class IntervalController implements Controller {
       }
       this.#limit = Math.max(1, Math.floor(batch.length / 2));
     }
+  }
+
+  /**
+   * Proposes the commands as fast as the paths to the nodes carry them. Waiting for each commit would fall behind over
+   * long distances, and a queue of commands would delay the horizon, which travels in the same log.
+   */
+  async #proposeInOrder(run: Run, commands: MergedBatch['commands']): Promise<void> {
+    const { clock, log, transfers } = this.#context;
+    const nodes = assignedAgents(run).map((key) => agentOfKey(run, key).node);
+    const proposals: Promise<unknown>[] = [];
+    const failures: unknown[] = [];
+    for (const command of commands) {
+      while (nodes.some((node) => transfers.isBacklogged(node))) await sleep(clock, commandGapMs);
+      if (failures.length > 0) break;
+      const proposal = this.#proposeReadable(command).then(
+        (result) => {
+          if (result.ok) return;
+          log.warn({ run: run.id, why: result.message }, 'a batch of intervals was refused; retrying with a new one');
+        },
+        (thrown: unknown) => failures.push(thrown),
+      );
+      proposals.push(proposal);
+      // If an agent's first interval failed, the reducer would take its second for the first.
+      const hasFirst = command.intervals.some(({ agent }) => byAgent(run.agents).get(agentKey(agent)) === undefined);
+      await (hasFirst || command === commands.at(-1) ? proposal : Promise.race([proposal, sleep(clock, commandGapMs)]));
+    }
+    await Promise.all(proposals);
+    if (failures.length > 0) throw failures[0];
   }
 
   /** Proposes the batch. If an older member cannot read its newer fields, drops them rather than delay the rest. */

@@ -27,7 +27,7 @@ export class PrepareController implements Controller {
 
   async reconcile(run: Run): Promise<void> {
     if (run.phase.name !== 'preparing' || run.abortReason !== undefined) return;
-    const { clock, configTimeoutMs } = this.#context;
+    const { clock, configTimeoutMs, transfers } = this.#context;
     const attempt = `${run.id} ${run.attempt}`;
     if (attempt !== this.#attempt) {
       this.#attempt = attempt;
@@ -47,9 +47,12 @@ export class PrepareController implements Controller {
       return this.#retryOrAbort(run, unprepared, remedy);
     }
     const attemptMs = (configTimeoutMs + readingTimeMs(run.plan)) / maxPrepareAttempts;
-    if (waiting.length > 0 && clock.nowMs() - this.#sinceMs >= attemptMs) {
+    const idleSinceMs = ({ node }: AgentRef): number =>
+      Math.max(this.#sinceMs, transfers.logMovedAtMs(node), transfers.noticedAtMs(node));
+    const silent = waiting.filter((agent) => clock.nowMs() - idleSinceMs(agent) >= attemptMs);
+    if (silent.length > 0) {
       const reason = `step 'acknowledge': no answer within ${Math.round(attemptMs)} ms`;
-      const unprepared = waiting.map((agent) => ({ agent, reason }));
+      const unprepared = silent.map((agent) => ({ agent, reason }));
       const remedy = 'check the log of that node and restart it if it hangs, or raise CLUSTER_CONFIG_TIMEOUT_SECS';
       await this.#retryOrAbort(run, unprepared, remedy);
     }

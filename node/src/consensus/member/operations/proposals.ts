@@ -3,7 +3,8 @@ import { copyBytes } from '../../../lib/copy-bytes.ts';
 import type { ErrorReason } from '../../../lib/error-reasons.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { ProposalOutcome, RaftInput, RaftLimits } from '../../raft/core.ts';
-import type { Entry, NodeId } from '../../raft/types.ts';
+import type { Entry, Membership, NodeId } from '../../raft/types.ts';
+import type { Transport } from '../../transport/transport.ts';
 import { bytesProblem } from './check-bytes.ts';
 
 /**
@@ -18,6 +19,10 @@ export const maxPendingProposals = 10_000;
  * leading as long as no other member could do better.
  */
 export const commitTimeoutMs = 30_000;
+
+/** Returns when large entries last advanced towards any voter. */
+export const logMovedAtMs = (transport: Transport, membership: Membership | null): number =>
+  Math.max(...(membership?.voters ?? []).map(({ id }) => transport.logTransfer?.(id)?.movedAtMs ?? -Infinity));
 
 export interface Proposed<Result> {
   readonly index: number;
@@ -40,6 +45,8 @@ export interface ProposalsOptions {
   readonly committedIndex: () => number;
   /** Whether this node leads and its state machine has fallen behind the commits. */
   readonly isBehind: () => boolean;
+  /** See `logMovedAtMs`. No proposal times out while entries are still on their way. */
+  readonly movedAtMs: () => number;
   readonly clock: Clock;
   readonly onEnd: (end: ProposalEnd, sinceMs: number) => void;
 }
@@ -181,8 +188,14 @@ export class Proposals<Result> {
   }
 
   #giveUpLate(): void {
+    const { clock, movedAtMs } = this.#options;
+    const stalledAtMs = movedAtMs() + commitTimeoutMs;
+    if (stalledAtMs > clock.nowMs()) {
+      this.#cancelTimer = clock.at(stalledAtMs, () => this.#giveUpLate());
+      return;
+    }
     const committedIndex = this.#options.committedIndex();
-    const lateMs = this.#options.clock.nowMs() - commitTimeoutMs;
+    const lateMs = clock.nowMs() - commitTimeoutMs;
     const isLate = ({ index, proposal }: AppendedProposal<Result>): boolean =>
       index > committedIndex && proposal.sinceMs <= lateMs;
     const late = this.#appended.filter(isLate);

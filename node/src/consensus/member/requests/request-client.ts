@@ -1,3 +1,4 @@
+import { IdleTimeout } from '../../../lib/async/idle-timeout.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { TuttiError, errorCodes, type ErrorCode } from '../../../lib/errors.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -10,16 +11,19 @@ export const maxOutstandingRequests = 1_024;
 /** Half of the largest transport message (16 MiB), so that framing never matters. */
 export const maxRequestBytes = 8 * 1024 * 1024;
 
+/** A request whose body is the id of a request that its sender is still working on. Its own id is 0, which none has. */
+export const keepWaitingMethod = 'consensus.keepWaiting';
+
 interface PendingRequest {
   readonly to: NodeId;
   readonly method: string;
-  readonly cancelTimer: () => void;
+  readonly timeout: IdleTimeout;
   readonly resolve: (body: Uint8Array) => void;
   readonly reject: (error: TuttiError) => void;
 }
 
 /**
- * Sends this node's requests. Matches answers by number and peer, gives each request a deadline, and fails it at once
+ * Sends this node's requests. Matches answers by number and peer, gives each request a timeout, and fails it at once
  * if the peer is lost.
  */
 export class RequestClient {
@@ -43,12 +47,12 @@ export class RequestClient {
         return;
       }
       const requestId = ++this.#lastId;
-      const cancelTimer = this.#clock.at(this.#clock.nowMs() + timeoutMs, () => {
+      const timeout = new IdleTimeout(this.#clock, timeoutMs, () => {
         this.#take(requestId, to)?.reject(timedOut(to, method, timeoutMs));
       });
       // Registered before sending, because a transport within one process may deliver the answer from within `send`.
-      this.#outstanding.set(requestId, { to, method, cancelTimer, resolve, reject });
-      if (this.#transport.send(to, { kind: 'request', requestId, method, body })) return;
+      this.#outstanding.set(requestId, { to, method, timeout, resolve, reject });
+      if (this.#transport.send(to, { kind: 'request', requestId, method, body }, () => timeout.refresh())) return;
       this.#take(requestId, to)?.reject(
         new TuttiError(
           'PEER_UNREACHABLE',
@@ -64,6 +68,16 @@ export class RequestClient {
     if (outstanding === null) return;
     if (frame.kind === 'response') outstanding.resolve(frame.body);
     else outstanding.reject(remoteError(from, outstanding.method, frame.code, frame.message));
+  }
+
+  /** Call this while a long frame is arriving, which may be an answer or hold one up. */
+  onArriving(from: NodeId): void {
+    for (const { to, timeout } of this.#outstanding.values()) if (to === from) timeout.refresh();
+  }
+
+  keepWaiting(from: NodeId, body: Uint8Array): void {
+    const outstanding = this.#outstanding.get(Number(new TextDecoder().decode(body)));
+    if (outstanding?.to === from) outstanding.timeout.refresh();
   }
 
   peerLost(id: NodeId, reason: string): void {
@@ -99,7 +113,7 @@ export class RequestClient {
     if (outstanding?.to !== peer) return null;
     this.#outstanding.delete(requestId);
     this.#places.free(outstanding.method);
-    outstanding.cancelTimer();
+    outstanding.timeout.cancel();
     return outstanding;
   }
 }

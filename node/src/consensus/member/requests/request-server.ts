@@ -5,7 +5,7 @@ import type { PeerFrame, PeerIdentity, Transport } from '../../transport/transpo
 import type { RequestHandler } from '../consensus.ts';
 import { bytesProblem } from '../operations/check-bytes.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
-import { maxRequestBytes, remoteError } from './request-client.ts';
+import { keepWaitingMethod, maxRequestBytes, remoteError } from './request-client.ts';
 
 /**
  * Limit on requests per method that are being answered; each peer has at most `maxOutstandingRequests`. A request
@@ -49,12 +49,12 @@ export class RequestServer {
     }
   }
 
-  async #call(method: string, body: Uint8Array, from: NodeId): Promise<Uint8Array> {
+  async #call(method: string, body: Uint8Array, from: NodeId, keepWaiting?: () => void): Promise<Uint8Array> {
     const handler = this.#handlers.get(method);
     if (handler === undefined) {
       throw new TuttiError('NOT_SET_UP', `"${this.#options.self}" has no handler for "${method}"`);
     }
-    const answer = await handler(body, from);
+    const answer = await handler(body, from, keepWaiting);
     const what = `the answer to "${method}"`;
     // The handler has done its work, so a code that means "nothing happened" would be wrong: this is a failure of the
     // handler.
@@ -75,7 +75,14 @@ export class RequestServer {
       });
       return;
     }
-    void this.#call(method, frame.body, from.nodeId)
+    const keepWaiting = (): void =>
+      this.#answer(from, {
+        kind: 'request',
+        requestId: 0,
+        method: keepWaitingMethod,
+        body: Buffer.from(`${requestId}`),
+      });
+    void this.#call(method, frame.body, from.nodeId, keepWaiting)
       .then<PeerFrame, PeerFrame>(
         (body) => ({ kind: 'response', requestId, body }),
         (thrown: unknown) => ({ kind: 'failure', requestId, ...this.#failure(method, thrown) }),

@@ -3,9 +3,9 @@ import type { Log } from '../../../lib/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { SnapshotStore, StoredSnapshot } from '../../storage/snapshot-store.ts';
 import type { SnapshotAck, Transport } from '../../transport/transport.ts';
-import { chunkBytes } from './policy.ts';
+import { chunkBytes, maxWindowBytes } from './policy.ts';
 import type { SnapshotRecipients } from './recipients.ts';
-import { SendWindow } from './send-window.ts';
+import { SendWindow } from '../../transport/stream/send-window.ts';
 
 /** A peer that is silent for this long is asked how much it has received. The interval doubles each time. */
 const retryMs = 1_000;
@@ -71,7 +71,7 @@ export class SnapshotSender {
       isOpen: false,
       isRefused: false,
       isPumping: false,
-      window: new SendWindow(),
+      window: new SendWindow(chunkBytes, maxWindowBytes),
       retryMs: retryMs,
       cancelRetry: () => undefined,
     };

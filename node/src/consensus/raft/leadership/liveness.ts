@@ -57,7 +57,7 @@ export function leaderContact({ lastLeader, nowMs, options, term }: RaftState, i
 /**
  * Whether the leader may have sent the current message so long ago that it no longer waits for the outcome. After a
  * pause of this process or of the connection, old messages keep arriving for a few round trips; the shortest election
- * timeout spans ten.
+ * timeout spans at least five.
  */
 export function mayBeStale({ lastLeader, nowMs, options }: RaftState): boolean {
   if (lastLeader === null) return false;

@@ -58,7 +58,16 @@ export interface Pong {
   readonly repliedMs: number;
   /** The pause that the answering node agrees to. Earlier releases agree to none. */
   readonly pauseMs?: number | null;
+  readonly readsParts?: boolean;
+}
+
+/** A compressed piece of a large frame (stream/parts.ts). */
+export interface Part {
+  readonly kind: 'part';
+  readonly lane: number;
+  readonly data: Uint8Array;
+  readonly isLast: boolean;
 }
 
 /** All frames that can occur on the wire. */
-export type WireFrame = PeerFrame | HandshakeFrame | Ping | Pong;
+export type WireFrame = PeerFrame | HandshakeFrame | Ping | Pong | Part | { readonly kind: 'partAck' };

@@ -15,7 +15,15 @@ import type { OutboundLink } from '../stream/outbound-link.ts';
 import { StreamPairs } from '../stream/stream-pairs.ts';
 import type { Wire } from '../stream/wire.ts';
 import { lastGoodKeys } from '../tls/last-good-keys.ts';
-import type { ClockOffset, PeerFrame, PeerIdentity, PeerStatus, Transport, TransportHandlers } from '../transport.ts';
+import type {
+  ClockOffset,
+  LogTransfer,
+  PeerFrame,
+  PeerIdentity,
+  PeerStatus,
+  Transport,
+  TransportHandlers,
+} from '../transport.ts';
 import { ConnectionLog } from './connection-log.ts';
 import { DiallerSet } from './dialler-set.ts';
 import { decideAdmission, findAddressTakeover, findIdConflict } from './id-conflicts.ts';
@@ -90,9 +98,13 @@ export class PeerTransport implements Transport {
     this.#diallers.start();
   }
 
-  send(to: NodeId, frame: PeerFrame): boolean {
+  send(to: NodeId, frame: PeerFrame, onProgress?: () => void): boolean {
     if (this.#pairs?.isUp(to) !== true) return false;
-    return this.#upAt.get(to)?.outbound?.send(frame) ?? false;
+    return this.#upAt.get(to)?.outbound?.send(frame, onProgress) ?? false;
+  }
+
+  logTransfer(to: NodeId): LogTransfer | null {
+    return this.#upAt.get(to)?.outbound?.logTransfer ?? null;
   }
 
   addPeer(id: NodeId, address: string): void {

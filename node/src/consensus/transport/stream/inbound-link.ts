@@ -98,6 +98,8 @@ export class InboundLink implements PeerLink {
       case 'welcome':
       case 'proof':
       case 'admitted':
+      case 'part':
+      case 'partAck':
       case 'pong':
         this.#ended(`reset: the peer sent a ${frame.kind} frame out of order`);
     }
@@ -133,7 +135,7 @@ export class InboundLink implements PeerLink {
   #sendPong(): void {
     this.#lastPongMs = this.#clock.nowMs();
     if (this.#lastPing === null) return;
-    this.#stream.send({ kind: 'pong', ...this.#lastPing, repliedMs: this.#clock.nowMs() });
+    this.#stream.send({ kind: 'pong', ...this.#lastPing, repliedMs: this.#clock.nowMs(), readsParts: true });
   }
 
   #ended(reason: string): void {

@@ -2,7 +2,8 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { WireFrame, Pong } from '../codec/frames.ts';
 import type { ProvenPeer } from '../handshake/handshake.ts';
-import type { PeerIdentity, ClockOffset } from '../transport.ts';
+import type { PeerIdentity, ClockOffset, LogTransfer } from '../transport.ts';
+import { BulkSender } from './bulk-sender.ts';
 import { watchLiveness } from './liveness.ts';
 import type { PeerStream } from './peer-stream.ts';
 import type { PeerLink } from './stream-pairs.ts';
@@ -35,6 +36,7 @@ export class OutboundLink implements PeerLink {
   readonly notice: string | null;
   readonly clockOffset = new ClockOffsetEstimator();
   readonly #stream: PeerStream;
+  readonly #bulk: BulkSender;
   readonly #clock: Clock;
   readonly #handlers: OutboundHandlers;
   #stopWatching: () => void;
@@ -53,6 +55,7 @@ export class OutboundLink implements PeerLink {
     this.identity = peer;
     this.notice = notice;
     this.#stream = stream;
+    this.#bulk = new BulkSender(stream, clock);
     this.#clock = clock;
     this.#handlers = handlers;
     this.#stopWatching = this.#watch();
@@ -68,10 +71,13 @@ export class OutboundLink implements PeerLink {
     return this.#stream.queuedBytes;
   }
 
-  send(frame: WireFrame): boolean {
-    this.#hasSentSincePing = true;
-    if (this.#state !== 'pinging' && this.#stream.isOpen) this.#resume();
-    return this.#stream.send(frame);
+  get logTransfer(): LogTransfer {
+    return this.#bulk.logTransfer;
+  }
+
+  send(frame: WireFrame, onProgress?: () => void): boolean {
+    this.#keepPinging();
+    return this.#bulk.send(frame, onProgress);
   }
 
   /** If the pings pause, pings now, and ends the stream unless the peer answers. */
@@ -167,6 +173,12 @@ export class OutboundLink implements PeerLink {
     this.#stream.send({ kind: 'ping', sequence: this.#sequence, sentMs, pauseMs, lost });
   }
 
+  /** A stream that carries frames does not pause its pings. */
+  #keepPinging(): void {
+    this.#hasSentSincePing = true;
+    if (this.#state !== 'pinging' && this.#stream.isOpen) this.#resume();
+  }
+
   #receive(frame: WireFrame): void {
     if (frame.kind === 'refused') {
       this.#unwatch();
@@ -179,6 +191,11 @@ export class OutboundLink implements PeerLink {
       if (untilMs !== null) this.#pauseUntil(untilMs);
       else if (this.#pongs < firstExchanges) this.#ping();
       this.#pongWaiters.get(frame.sequence)?.(true);
+      const isMeasuring = untilMs === null && this.#pongs < firstExchanges;
+      this.#bulk.onPong(frame, isMeasuring ? 0 : (this.clockOffset.best()?.roundTripMs ?? 0));
+    } else if (frame.kind === 'partAck') {
+      this.#keepPinging();
+      this.#bulk.parts.acknowledged();
     } else {
       this.#ended(`reset: the peer sent a ${frame.kind} frame on a stream that this node has dialled`);
     }

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../lib/clock.ts';
 import { decodeFrame, encodeFrame, InvalidFrameError, type StreamEnds } from '../codec/codec.ts';
-import type { WireFrame } from '../codec/frames.ts';
+import type { Part, WireFrame } from '../codec/frames.ts';
+import { lanes, PartReceiver } from './parts.ts';
 import { type EndCause, type FrameConnection, maxFrameBytes } from './wire.ts';
 
 /**
@@ -52,6 +53,8 @@ export class PeerStream {
    */
   readonly #chunks: Uint8Array[] = [];
   #chunkBytes = 0;
+  /** Null until the peer has proven its identity. */
+  #parts: PartReceiver | null = null;
   #isOpen = true;
   #hasReceived = false;
 
@@ -82,6 +85,7 @@ export class PeerStream {
   /** Sets the proven ends of the stream. Call this after the handshake, before any Raft message is accepted. */
   trust(ends: StreamEnds): void {
     this.#ends = ends;
+    this.#parts = new PartReceiver();
     this.#connection.trust();
   }
 
@@ -96,7 +100,7 @@ export class PeerStream {
     if (this.#queuedBytes >= queueLimitBytes) return false;
     const encoded = encodeFrame(frame);
     if (encoded.length > maxFrameBytes) return false;
-    this.#write(encoded);
+    this.write(encoded);
     return true;
   }
 
@@ -112,10 +116,11 @@ export class PeerStream {
     const next = this.#queuedBytes === 0 && this.#isOpen ? this.#chunks.shift() : undefined;
     if (next === undefined) return;
     this.#chunkBytes -= next.length;
-    this.#write(next);
+    this.write(next);
   }
 
-  #write(encoded: Uint8Array): void {
+  /** Queues an encoded frame, however much is queued. */
+  write(encoded: Uint8Array): void {
     this.#queuedBytes += encoded.length;
     this.#connection.write(encoded, () => this.#written(encoded.length));
   }
@@ -150,15 +155,25 @@ export class PeerStream {
     if (!this.#isOpen) return;
     this.#hasReceived = true;
     this.lastHeardMs = this.#lastReportMs = this.#clock.nowMs();
-    let frame: WireFrame;
+    let frame: WireFrame | null;
     try {
       frame = decodeFrame(bytes, this.#ends);
+      if (frame.kind === 'part') frame = this.#join(frame);
     } catch (error) {
       if (!(error instanceof InvalidFrameError)) throw error;
       this.#ended(`reset: the peer sent ${error.message}`, 'lost');
       return;
     }
-    this.handlers.onFrame(frame);
+    if (frame !== null) this.handlers.onFrame(frame);
+  }
+
+  #join(part: Part): WireFrame | null {
+    if (this.#parts === null) throw new InvalidFrameError('a part before the end of the handshake');
+    const whole = this.#parts.add(part);
+    this.send({ kind: 'partAck' });
+    if (whole !== null) return decodeFrame(whole, this.#ends);
+    if (part.lane === lanes.response) this.handlers.onArriving?.();
+    return null;
   }
 
   #ended(reason: string, cause: EndCause): void {

@@ -24,7 +24,10 @@ export interface StorageRequest extends GoogleRequest {
 /** Google's library for Cloud Storage, with what it lacks: time limits, cancellation, and messages with a remedy. */
 export interface StorageClient {
   /** Makes one attempt, without retries. Rejects with a GoogleFailure. */
-  request<Result>(request: StorageRequest, send: (storage: Storage) => Promise<Result>): Promise<Result>;
+  request<Result>(
+    request: StorageRequest,
+    send: (storage: Storage, onProgress: () => void) => Promise<Result>,
+  ): Promise<Result>;
 }
 
 /**
@@ -44,7 +47,7 @@ export async function loadStorageClient(
   const { host, origin } = endpoint ?? publicEndpoint;
   return {
     request(request, send) {
-      return attempt(credentials, host, request, async (headers, signal) => {
+      return attempt(credentials, host, request, async (headers, signal, onProgress) => {
         const authClient = new PassThroughClient({
           transporterOptions: {
             headers,
@@ -77,7 +80,7 @@ export async function loadStorageClient(
           projectId: 'not-asked-for',
         });
         try {
-          return await send(storage);
+          return await send(storage, onProgress);
         } catch (thrown) {
           const { status, message, response } = thrown as GaxiosError<unknown>;
           if (thrown instanceof GoogleFailure || status === undefined) throw thrown;

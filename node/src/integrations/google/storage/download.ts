@@ -7,8 +7,7 @@ import type { RetryContext } from '../request.ts';
 
 type Address = Omit<ObjectAddress, 'maxBytes'>;
 
-/** A download may take up to an hour, but fails after `silenceMs` without data. */
-const downloadTimeoutMs = 3_600_000;
+/** A download may take any time, but fails after this long without data. */
 const silenceMs = 20_000;
 
 /** Returns the size and generation of an object, or null if there is none. Rejects with GCS_FAILED. */
@@ -38,7 +37,7 @@ export async function downloadObject(
   const silence = setTimeout(() => ended.abort(), silenceMs);
   const either = AbortSignal.any([signal, ended.signal]);
   try {
-    await client.request(requestFor(address, downloadTimeoutMs, either), async (storage) => {
+    await client.request(requestFor(address, Infinity, either), async (storage) => {
       const content = storage.bucket(bucket).file(object, { generation }).createReadStream({ validation: false });
       for await (const piece of addAbortSignal(either, content)) {
         await write(piece as Buffer);

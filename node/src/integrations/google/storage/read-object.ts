@@ -3,7 +3,7 @@ import { GoogleFailure } from '../failure.ts';
 import { readUpTo } from '../../../lib/read-up-to.ts';
 import { allowOn, type StorageClient, type StorageRequest } from './client.ts';
 
-/** The time limit of one attempt. Cloud Storage usually responds within a tenth of a second. */
+/** How long an attempt may go without data. Cloud Storage usually responds within a tenth of a second. */
 export const readTimeoutMs = 4_000;
 
 /** An object, and the client that reaches it. */
@@ -68,10 +68,10 @@ export async function readObjectBytes(
   let generation = '';
   let bytes: Buffer;
   try {
-    bytes = await client.request(request, (storage) => {
+    bytes = await client.request(request, (storage, onProgress) => {
       const content = storage.bucket(bucket).file(object).createReadStream({ validation: false });
       content.on('response', ({ headers }: Response) => (generation = headers.get('x-goog-generation') ?? ''));
-      return readUpTo(content, maxBytes);
+      return readUpTo(content, maxBytes, onProgress);
     });
   } catch (thrown) {
     if (known !== null && thrown instanceof GoogleFailure && thrown.status === 304) return null;

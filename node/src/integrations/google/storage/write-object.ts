@@ -1,8 +1,9 @@
 import { GoogleFailure } from '../failure.ts';
 import { allowOn, type StorageClient, type StorageRequest } from './client.ts';
 
-/** Enough for some megabytes over a slow connection. */
 const requestTimeoutMs = 30_000;
+/** The library does not show how much has arrived, so an upload gets the time that it takes at 100 kbit/s. */
+const slowestBytesPerSecond = 12_500;
 
 export interface NewObject {
   readonly bucket: string;
@@ -26,7 +27,7 @@ export async function writeNewObject(
   const about = `gs://${bucket}/${object}`;
   const request: StorageRequest = {
     about,
-    timeoutMs: requestTimeoutMs,
+    timeoutMs: requestTimeoutMs + 1_000 * Math.floor(Buffer.byteLength(content) / slowestBytesPerSecond),
     signal,
     missingCode: 'SOURCE_FAILED',
     missing: `there is no bucket gs://${bucket}; create it with: gcloud storage buckets create gs://${bucket}`,

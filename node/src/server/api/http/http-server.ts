@@ -11,6 +11,7 @@ import { answerBrokenRequest, answerUnknownExpectation, errorBody, errorHandler,
 import { checkHost, checkOrigin } from './access.ts';
 import { type ApiCertificate, httpOrHttps, httpsHost, serveSecurely } from './https.ts';
 import { refuseUnknownParameters } from './parameters.ts';
+import { limitStalledBodies } from './slow-transfers.ts';
 
 /** The largest plan that the parser accepts. */
 const maxBodyBytes = 1024 * 1024;
@@ -37,7 +38,7 @@ export interface HttpServerOptions {
   readonly certificate?: ApiCertificate | null;
   readonly log: Log;
   readonly limits?: {
-    /** The time limit for receiving a whole request, so that a slow client cannot hold a connection forever. */
+    /** The time limit for a request's headers and for a stalled body, so that no client holds a connection forever. */
     readonly requestTimeoutMs: number;
     /** How often node:http looks for requests that take too long. Its default is longer than the time limit. */
     readonly timeoutCheckMs: number;
@@ -68,14 +69,11 @@ export async function startHttpServer(
     ...httpOrHttps(options.certificate ?? null, {
       connectionsCheckingInterval: timeoutCheckMs,
       handshakeTimeout: requestTimeoutMs,
-      // Node.js swaps the two limits if the one for the headers (60 s by default) is longer than the one for the whole
-      // request.
       headersTimeout: requestTimeoutMs,
       // `checkHost` refuses a request without a Host, just like a request with a wrong Host.
       requireHostHeader: false,
     }),
     bodyLimit: maxBodyBytes,
-    requestTimeout: requestTimeoutMs,
     clientErrorHandler: answerBrokenRequest,
     frameworkErrors: (error, request, reply) => void answerError(error, request, reply),
     connectionTimeout: 60_000,
@@ -83,6 +81,7 @@ export async function startHttpServer(
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
   });
   const answering = limitConnections(server.server, connectionLimits);
+  limitStalledBodies(server.server, requestTimeoutMs);
   server.server.on('checkExpectation', answerUnknownExpectation);
   server.addHook('onRequest', async (request, reply) => {
     if (answering() > maxRequests && !alwaysAnswered.has(request.routeOptions.url ?? '')) {

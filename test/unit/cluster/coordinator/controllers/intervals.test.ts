@@ -32,6 +32,7 @@ describe('the interval controller', () => {
     warnings = [];
     collector = new IntervalCollector();
     context = {
+      transfers: { isBacklogged: () => false, noticedAtMs: () => 0, logMovedAtMs: () => 0 },
       propose: (body) => Promise.resolve(script.do(body)),
       clock: { nowMs: () => nowMs, at: () => () => undefined },
       log: { ...silentLog, warn: (fields) => void warnings.push(fields) },

@@ -153,6 +153,7 @@ async function reportOf(nodeCount: number, takesMs: () => number, samples: Sampl
   const collector = new IntervalCollector();
   let nowMs = 0;
   const context: Partial<LeaderContext> = {
+    transfers: { isBacklogged: () => false, noticedAtMs: () => 0, logMovedAtMs: () => 0 },
     propose: (body) => Promise.resolve(script.do(body)),
     clock: { nowMs: () => (nowMs += 1_000), at: () => () => undefined },
     log: silentLog,

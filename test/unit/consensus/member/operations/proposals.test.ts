@@ -3,6 +3,7 @@ import type { StateMachine } from '../../../../../node/src/consensus/member/cons
 import { defaultRaftLimits } from '../../../../../node/src/consensus/member/options.ts';
 import { commitTimeoutMs, maxPendingProposals } from '../../../../../node/src/consensus/member/operations/proposals.ts';
 import type { RaftInput } from '../../../../../node/src/consensus/raft/core.ts';
+import { initialMembership } from '../../../../../node/src/consensus/raft/state/membership.ts';
 import { bytes, openLeader, outcomeOf } from '../leading-rig.ts';
 import type { Rig } from '../scripted-rig.ts';
 import { openRig } from '../scripted-rig.ts';
@@ -13,6 +14,20 @@ const proposed = (inputs: readonly RaftInput[]): string[][] =>
   inputs.flatMap((input) => (input.kind === 'propose' ? [input.data.map((data) => Buffer.from(data).toString())] : []));
 
 describe('a proposal', () => {
+  it('times out only once its bytes have stopped advancing towards the voters', async () => {
+    const { consensus, core, time, transport } = await openLeader();
+    const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'b', incarnation: '1' }], unmet: 0 });
+    core.state = { ...core.state, membership };
+    const movedAtMs = time.clock.nowMs() + commitTimeoutMs - 1;
+    Object.assign(transport, { logTransfer: () => ({ movedAtMs }) });
+    const late = outcomeOf(consensus.propose(bytes('x')));
+    time.runDeferred();
+    time.advance(commitTimeoutMs);
+    expect(consensus.stats().proposals.unknown).toBe(0);
+    time.advance(commitTimeoutMs);
+    expect(await time.settled(late)).toMatchObject({ code: 'OUTCOME_UNKNOWN' });
+  });
+
   it('is copied at once, so that the caller can reuse its memory', async () => {
     const { consensus, time, core } = await openLeader();
     const scratch = bytes('x');

@@ -39,7 +39,15 @@ let got: WireFrame[];
 let ended: string[];
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-const pong: WireFrame = { kind: 'pong', sequence: 1, sentMs: 0, receivedMs: 0, repliedMs: 0, pauseMs: null };
+const pong: WireFrame = {
+  kind: 'pong',
+  sequence: 1,
+  sentMs: 0,
+  receivedMs: 0,
+  repliedMs: 0,
+  pauseMs: null,
+  readsParts: true,
+};
 const bulk = (bytes: number): WireFrame => ({ kind: 'response', requestId: 1, body: new Uint8Array(bytes) });
 const framed = (frame: WireFrame): Buffer => {
   const bytes = encodeFrame(frame);

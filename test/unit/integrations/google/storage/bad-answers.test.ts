@@ -5,17 +5,18 @@ import { GoogleFailure } from '../../../../../node/src/integrations/google/failu
 import { loadStorageClient } from '../../../../../node/src/integrations/google/storage/client.ts';
 import { readObject } from '../../../../../node/src/integrations/google/storage/read-object.ts';
 import { writeNewObject } from '../../../../../node/src/integrations/google/storage/write-object.ts';
+import { systemClock } from '../../../../../node/src/lib/clock.ts';
 import { FakeGoogle, type ReceivedRequest } from './fake-google.ts';
 
 let google: FakeGoogle;
-/** Ends the time limit of the next request. */
-let late: AbortController;
-let limitsMs: readonly (readonly [number])[];
+/** Ends the time limit of the first request. */
+let expire: () => void;
 
 beforeEach(async () => {
   google = await FakeGoogle.start();
-  late = new AbortController();
-  limitsMs = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(late.signal).mock.calls;
+  vi.spyOn(systemClock, 'nowMs').mockReturnValue(0);
+  const timers = vi.spyOn(systemClock, 'at').mockReturnValue(() => undefined).mock.calls;
+  expire = () => timers[0]![1]();
 });
 afterEach(async () => {
   vi.restoreAllMocks();
@@ -53,13 +54,12 @@ describe.each([
     const request = await received;
     act(request);
     const closed = once(request.socket, 'close');
-    late.abort(new DOMException('late', 'TimeoutError'));
+    expire();
     const { kind, message } = await asked;
     expect([kind, message]).toEqual([
       'transient',
       expect.stringMatching(`^gs://.*: no response within ${limitMs / 1000} s`),
     ]);
-    expect(limitsMs).toEqual([[limitMs]]);
     await closed;
   });
 
@@ -100,7 +100,7 @@ it('an object that is too large is refused before its end, and its connection cl
   expect(await asked).toMatchObject({ code: 'SOURCE_FAILED', kind: 'permanent' });
   await closed;
   // The end of the time limit must not meet what is left of the request.
-  late.abort(new DOMException('late', 'TimeoutError'));
+  expire();
   await nextTurn();
 });
 
@@ -108,7 +108,7 @@ it('credentials that take too long are reported with the remedy, and nothing is 
   const credentials = (): Promise<Headers> => new Promise(() => undefined);
   const client = await loadStorageClient({ ...google.access, credentials });
   const asked = failureOf(readObject({ ...google.address, client }, null, signal));
-  late.abort(new DOMException('late', 'TimeoutError'));
+  expire();
   const { kind, message } = await asked;
   expect([kind, message]).toEqual([
     'transient',

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { systemClock } from '../../../../../node/src/lib/clock.ts';
 import type { ObjectAddress, StoredText } from '../../../../../node/src/integrations/google/storage/read-object.ts';
 import { readText } from '../../../../../node/src/integrations/google/storage/read-text.ts';
 import { type ReceivedRequest, FakeGoogle } from './fake-google.ts';
@@ -89,10 +90,12 @@ describe('an object in Cloud Storage', () => {
 
   it('that gets no answer is reported before `tutti reload` stops waiting', async () => {
     const limitsMs: number[] = [];
-    vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
+    vi.spyOn(systemClock, 'nowMs').mockReturnValue(0);
+    vi.spyOn(systemClock, 'at').mockImplementation((ms, expire) => {
       limitsMs.push(ms);
       clock.skip(ms);
-      return AbortSignal.abort(new DOMException('late', 'TimeoutError'));
+      setImmediate(expire);
+      return () => undefined;
     });
     await expect(read()).rejects.toMatchObject(errorWith('GCS_FAILED', 'no response within 4 s'));
     expect(limitsMs[0]).toBe(4_000);
@@ -125,8 +128,7 @@ describe('an object in Cloud Storage', () => {
   });
 
   it('is not waited for forever: a request that hangs is closed', async () => {
-    const late = new AbortController();
-    const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(late.signal);
+    const timers = vi.spyOn(systemClock, 'at').mockReturnValue(() => undefined).mock.calls;
     const hung = Promise.withResolvers<ReceivedRequest>();
     google.onRequest = (request) => {
       if (google.requests.length > 1) return request.give(1, 'plan');
@@ -134,9 +136,9 @@ describe('an object in Cloud Storage', () => {
     };
     const reading = read();
     const closed = once((await hung.promise).socket, 'close');
-    late.abort(new Error('late'));
+    timers[0]![1]();
     expect(await reading).toMatchObject({ text: 'plan' });
-    expect(timeout.mock.calls[0]![0]).toBeLessThanOrEqual(5_000);
+    expect(timers[0]![0] - systemClock.nowMs()).toBeLessThanOrEqual(5_000);
     await closed;
   });
 

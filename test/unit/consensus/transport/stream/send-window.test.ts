@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { chunkBytes, maxWindowBytes } from '../../../../../node/src/consensus/member/snapshots/policy.ts';
-import { SendWindow } from '../../../../../node/src/consensus/member/snapshots/send-window.ts';
+import { SendWindow } from '../../../../../node/src/consensus/transport/stream/send-window.ts';
 
 const fileBytes = 32 * 1024 * 1024;
 
@@ -17,7 +17,7 @@ interface Transfer {
  */
 function transferOver(mbitPerSecond: number, roundTripMs: number): Transfer {
   const bytesPerMs = (mbitPerSecond * 1e6) / 8 / 1000;
-  const window = new SendWindow();
+  const window = new SendWindow(chunkBytes, maxWindowBytes);
   const answers = [{ atMs: roundTripMs, offset: 0 }];
   let [nowMs, sent, freeMs, longestWaitMs, mostUnderWay] = [0, 0, 0, 0, 0];
   window.sent(0, nowMs);
@@ -66,7 +66,7 @@ describe('the send window of a snapshot', () => {
   });
 
   it('adapts to other traffic on the link', () => {
-    const window = new SendWindow();
+    const window = new SendWindow(chunkBytes, maxWindowBytes);
     let [nowMs, end] = [0, 0];
     const send = (tookMs: number): void => {
       window.sent((end += chunkBytes), nowMs);
