@@ -128,14 +128,15 @@ async function runOnStack(context: CloudContext, prepared: PreparedRun, options:
     timeoutMs: allowedMsOf(deployed.plan) + endingMinutes * 60_000,
   };
   let report: RunReport;
+  let isStopped = false;
   try {
     printer.progress('waiting for the run to start ...');
     const started = { what: 'the run to start', timeoutMs: startingMinutes * 60_000 };
     await waitForCluster(context, outputs, outputs.nodes[0]!, { ...started, isTrue: ({ run }) => run !== null });
-    report = await followRun(context, outputs, awaited, progressLine({ json: printer.json }));
+    report = await followRun(context, outputs, awaited, progressLine({ json: printer.json }), () => (isStopped = true));
   } catch (thrown) {
     const timeoutMs = stoppingMs + teardownMsOf(deployed.plan);
-    const partial = signal.aborted ? await stopForResult(context, outputs, { ...awaited, timeoutMs }) : null;
+    const partial = signal.aborted ? await stopForResult(context, outputs, { ...awaited, timeoutMs }, isStopped) : null;
     if (partial === null) throw thrown;
     report = partial;
   }
@@ -155,12 +156,13 @@ async function stopForResult(
   interrupted: CloudContext,
   outputs: StackOutputs,
   awaited: AwaitedResult,
+  isStopped: boolean,
 ): Promise<RunReport | null> {
   const context = interrupted.boundTo(interrupted.secondSignal);
   const { printer } = context;
   printer.progress('stopping the run; to skip its result: Ctrl-C again');
   try {
-    if (await stopRun(context, outputs)) return (await awaitResult(context, awaited)).report;
+    if (isStopped || (await stopRun(context, outputs))) return (await awaitResult(context, awaited)).report;
     printer.progress('the run has not started yet; it will if the cluster stays up');
   } catch (thrown) {
     if (!context.signal.aborted) printer.progress(`no result of the stopped run: ${(thrown as Error).message}`);

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import type { Engine } from '../../../../infra/src/cloud/engine/engine.ts';
@@ -212,6 +213,24 @@ describe('run', () => {
     });
     expect(await code).toBe(exitCodeOf(report));
     expect([tokens, aborted]).toEqual([['Bearer the-token'], [false]]);
+  });
+
+  it('stops the run through the tunnel that shows it', async () => {
+    const interrupt = new AbortController();
+    const { run } = nodes;
+    let reads = 0;
+    // Only the display reads the run twice through one tunnel.
+    nodes.run = { toJSON: () => (++reads === 2 && interrupt.abort(), run) };
+    nodes.onStop = () => putResult();
+    const { signal } = interrupt;
+    const open: typeof nodes.tunnels.open = (...given) =>
+      signal.aborted ? failed('too late')() : ((reads = 0), nodes.tunnels.open(...given));
+    const { code } = start({
+      signal,
+      tunnels: { ...nodes.tunnels, open },
+      pause: () => delay(60_000, undefined, { signal }),
+    });
+    expect(await code).toBe(exitCodeOf(report));
   });
 
   it('deletes the stack if the stopped run has no result, but keeps results that the user has not got', async () => {
