@@ -66,7 +66,7 @@ export class MessageHandler {
       case 'tables':
         return engine.setTables(message.tables);
       case 'drain':
-        return engine.drain(message.atMs, message.deadlineMs);
+        return engine.drain(message.atMs, message.deadlineMs, message.isStop);
       case 'blocks':
         return engine.receiveBlocks(message.pool, message.blocks, message.supply);
       case 'visits':
