@@ -54,7 +54,8 @@ export class Dial {
     this.#socket = this.#watch(network.connect(address, onread, via === null ? tls : via.tls));
     // Creating the socket is this machine's time, and a handshake with a proxy says nothing of the target.
     const sentAtMs = clock.nowMs();
-    this.#socket.on('connect', () => {
+    // The listener goes first, because that of TLS takes its time to write the ClientHello.
+    this.#socket.prependListener('connect', () => {
       if (via === null) route.origin.roundTripMs = Math.min(route.origin.roundTripMs, clock.nowMs() - sentAtMs);
       this.#connected();
     });
