@@ -1,24 +1,26 @@
 // Measures whole nodes in distant regions, with CLUSTER_TIMINGS=auto, while they form a cluster, run a plan, lose their
 // leader and a region, and restart together:
-//   scripts/with-node test/bench/large-cluster.ts [nodes, 100] [regions, 20] [grpc | tcp] [seconds per sample, 20]
+//   scripts/with-node test/bench/large-cluster.ts [nodes, 100] [regions, 20] [grpc | tcp] [seconds per sample, 10]
 // A cluster of ten nodes gives the cost of an idle learner to compare with. The shares of a core leave out the generators.
+// On a small machine the nodes' time runs slower, and a share is the processor time per second of their time.
 // The durations mostly show how fast this machine is, since it does the work of all nodes. Needs Linux, root, Go, and
-// 12 GB of memory. Prints one line of JSON, and each stage on standard error as soon as it is reached.
+// 16 GB of memory. Prints one line of JSON, and each stage on standard error as soon as it is reached.
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { exitOnSignals } from '../support/end-with-us.ts';
-import { LargeCluster, type PlacedNode } from '../support/large-cluster/large-cluster.ts';
+import { LargeCluster, type PlacedNode, slowdownFor } from '../support/large-cluster/large-cluster.ts';
 import { runLifeCycle, type Stage } from '../support/large-cluster/life-cycle.ts';
 import { cpuMs } from './cpu-time.ts';
 import { directoryOnDisk } from './directory-on-disk.ts';
 import { missedTargets } from './targets.ts';
 
 const [nodes, regions] = [Number(process.argv[2] ?? 100), Number(process.argv[3] ?? 20)];
-const [transport, seconds] = [process.argv[4] ?? 'grpc', Number(process.argv[5] ?? 20)];
+const [transport, seconds] = [process.argv[4] ?? 'grpc', Number(process.argv[5] ?? 10)];
 if (!(regions >= 5 && nodes > regions && seconds > 0))
   throw new Error('usage: large-cluster.ts [nodes, more than regions] [regions, at least 5] [transport] [seconds]');
+const slowdown = slowdownFor(nodes);
 
 interface Cost {
   readonly cpuPercent: number;
@@ -28,21 +30,17 @@ interface Cost {
 async function costOf({ processes }: LargeCluster, { host }: PlacedNode): Promise<Cost> {
   const pid = processes.pidOf(host);
   const [beforeMs, fromMs] = [cpuMs(pid), performance.now()];
-  await delay(seconds * 1_000);
+  await delay(slowdown * seconds * 1_000);
   const residentKb = Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))![1]);
   return {
-    cpuPercent: Math.round((10_000 * (cpuMs(pid) - beforeMs)) / (performance.now() - fromMs)) / 100,
+    cpuPercent: Math.round((10_000 * slowdown * (cpuMs(pid) - beforeMs)) / (performance.now() - fromMs)) / 100,
     residentMb: Math.round(residentKb / 1024),
   };
 }
 
 exitOnSignals();
 const directory = directoryOnDisk('large-cluster-');
-const small = await LargeCluster.prepare({ nodes: 10, regions: 5, transport }, join(directory, 'small'));
-const large = await LargeCluster.prepare({ nodes, regions, transport }, join(directory, 'large'));
-// Both clusters run side by side, so that their learners have the same age and an equally busy machine.
-small.start();
-await small.connected();
+const large = await LargeCluster.prepare({ nodes, regions, transport, slowdown }, join(directory, 'large'));
 
 const stages: Partial<Record<Stage, { seconds: number; term: number }>> = {};
 const costs: Partial<Record<'idleLeader' | 'idleLearner' | 'idleLearnerOfTen' | 'leaderInRun', Cost>> = {};
@@ -53,23 +51,31 @@ const { books } = await runLifeCycle(large, async (stage, leader) => {
     term: (await large.health(leader)).term,
   };
   if (stage === 'formed') {
-    [costs.idleLeader, costs.idleLearner, costs.idleLearnerOfTen] = await Promise.all([
+    [costs.idleLeader, costs.idleLearner] = await Promise.all([
       costOf(large, leader),
       costOf(large, large.loneLearner),
-      costOf(small, small.loneLearner),
     ]);
-    await small.stop();
   } else if (stage === 'running') costs.leaderInRun = await costOf(large, leader);
   process.stderr.write(`${stage}: ${JSON.stringify({ ...stages[stage], ...costs })}\n`);
   sinceMs = performance.now();
 });
 await large.stop();
 
-const growth = costs.idleLearner!.cpuPercent / costs.idleLearnerOfTen!.cpuPercent;
+const small = await LargeCluster.prepare({ nodes: 10, regions: 5, transport, slowdown }, join(directory, 'small'));
+small.start();
+await small.connected();
+// The learner of the large cluster also had time to compile its code.
+await delay(slowdown * seconds * 1_000);
+costs.idleLearnerOfTen = await costOf(small, small.loneLearner);
+await small.stop();
+
+const growth = costs.idleLearner!.cpuPercent / costs.idleLearnerOfTen.cpuPercent;
 const missed = missedTargets([
   { what: 'CPU of the leader during a run, in percent', is: costs.leaderInRun!.cpuPercent, atMost: 33 },
   // The margin is for the noise of so small a share.
   { what: 'CPU of an idle learner, as a multiple of that among ten nodes', is: growth, atMost: 1.25 },
 ]);
 const cores = availableParallelism();
-console.log(JSON.stringify({ nodes, regions, transport, cores, stages, ...costs, books, missedTargets: missed }));
+console.log(
+  JSON.stringify({ nodes, regions, transport, cores, slowdown, stages, ...costs, books, missedTargets: missed }),
+);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { availableOrSkip } from '../support/available.ts';
-import { LargeCluster } from '../support/large-cluster/large-cluster.ts';
+import { LargeCluster, slowdownFor } from '../support/large-cluster/large-cluster.ts';
 import { runLifeCycle } from '../support/large-cluster/life-cycle.ts';
 
 it(
@@ -12,7 +12,7 @@ it(
   async (context) => {
     const directory = mkdtempSync(join(tmpdir(), 'tutti-large-'));
     context.onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-    const layout = { nodes: 100, regions: 20, transport: 'grpc' };
+    const layout = { nodes: 100, regions: 20, transport: 'grpc', slowdown: slowdownFor(100) };
     const cluster = await availableOrSkip(context, () => LargeCluster.prepare(layout, directory));
     context.onTestFinished(({ task }) => {
       if (task.result?.state === 'fail') process.stderr.write(`${cluster.processes.lastWords()}\n`);

@@ -75,6 +75,8 @@ export interface ClusterBootstrap {
   readonly readmits: boolean;
   /** host:port by id, for nodes that are not in `listed`. */
   readonly contacts: Readonly<Record<string, string>>;
+  /** Returns how many other nodes the list or discovery names. */
+  readonly expectedPeers: () => number;
   /** Where the addresses come from, for messages. */
   readonly origin: string;
   /** host:port of the HTTP API, for people and redirects. */

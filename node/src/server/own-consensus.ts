@@ -18,7 +18,7 @@ import { timingProfiles, type Timings } from '../consensus/raft/types.ts';
 /** Opens this node's consensus member as the settings specify. */
 export function openOwnConsensus(
   { settings, security, token, hooks, directory, self, isLearner }: NodeContext,
-  { listed, selfIndex, apiAddress, listedSize, listedIds, joins, readmits, contacts }: ClusterBootstrap,
+  { listed, selfIndex, apiAddress, listedSize, listedIds, joins, readmits, contacts, expectedPeers }: ClusterBootstrap,
   replicated: ReplicatedState,
 ): Promise<Consensus<CommandResult>> {
   const { region, electionPriority, removeDeadAfterSecs } = settings;
@@ -27,7 +27,7 @@ export function openOwnConsensus(
     self: { session: self.session, region, apiAddress, electionPriority, isLearner },
     protocol: settings.transport,
     apiToken: token,
-    network: { bind: settings.bindAddress, listed, selfIndex, security, passiveLearners: true },
+    network: { bind: settings.bindAddress, listed, selfIndex, security, expectedPeers, passiveLearners: true },
     isPassive: isLearner,
     listedSize,
     listedIds,

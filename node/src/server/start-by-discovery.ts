@@ -69,6 +69,7 @@ export async function startByDiscovery(
       joins,
       readmits: true,
       contacts,
+      expectedPeers: () => method.addresses().length - 1,
       apiAddress,
       listedSize: founding.founders.length,
       listedIds: method.namesFounders ? founding.founders.map(({ id }) => id) : [],

@@ -42,6 +42,7 @@ export async function startFromList(node: NodeContext, list: ClusterNodes): Prom
     joins: false,
     readmits: hasLearners,
     contacts: {},
+    expectedPeers: () => list.listed.length - 1,
     listedSize: voters.length,
     listedIds: voters.flatMap(({ id }) => id ?? []),
     origin: 'CLUSTER_NODES',

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
+import { availableParallelism, homedir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -32,7 +32,12 @@ export interface Layout {
   /** At least five, because each voter has a region of its own. */
   readonly regions: number;
   readonly transport: string;
+  /** A whole number that stretches the nodes' clocks and timers, and the round trips. */
+  readonly slowdown: number;
 }
+
+/** Returns the slowdown at which this machine can do the work of all nodes. A hundred need eight cores in real time. */
+export const slowdownFor = (nodes: number): number => Math.ceil(nodes / 12.5 / availableParallelism());
 
 export interface PlacedNode {
   readonly id: string;
@@ -44,21 +49,25 @@ export interface PlacedNode {
   readonly apiPort: number;
 }
 
+const slowTime = (slowdown: number): Record<string, string> => ({
+  NODE_OPTIONS: `--import=${import.meta.resolve('./slow-time.ts')}?${slowdown}`,
+});
+
 /** Loads the code of a host and of a generator once, since otherwise each of them would compile it. */
-async function fillCompileCache(): Promise<void> {
+async function fillCompileCache(slowdown: number): Promise<void> {
   const [, ...generator] = generatorCommand('node/src/load/generator/message-handler.ts');
   for (const args of [hostArguments, generator])
-    await promisify(execFile)(process.execPath, args, { env: compileCache });
+    await promisify(execFile)(process.execPath, args, { env: { ...compileCache, ...slowTime(slowdown) } });
 }
 
 /** Places the regions on a ring, with round trips from 10 ms up to 250 ms between opposite ones. */
-function ring(count: number): RoundTrips {
+function ring({ regions: count, slowdown }: Layout): RoundTrips {
   const indexes = Array.from({ length: count }, (_, index) => index);
   const roundTripMs = (steps: number): number => 10 + (240 * Math.min(steps, count - steps)) / Math.floor(count / 2);
   return Object.fromEntries(
     indexes.map((from) => [
       `r${from}`,
-      Object.fromEntries(indexes.slice(from + 1).map((to) => [`r${to}`, roundTripMs(to - from)])),
+      Object.fromEntries(indexes.slice(from + 1).map((to) => [`r${to}`, slowdown * roundTripMs(to - from)])),
     ]),
   );
 }
@@ -72,14 +81,20 @@ export class LargeCluster {
   readonly network: WideNetwork;
   readonly target: CountingTarget;
   readonly processes: Processes;
+  readonly slowdown: number;
   readonly #directory: string;
   readonly #variables: Record<string, string>;
 
-  private constructor(parts: Pick<LargeCluster, 'nodes' | 'network' | 'target'>, directory: string, transport: string) {
+  private constructor(
+    parts: Pick<LargeCluster, 'nodes' | 'network' | 'target'>,
+    directory: string,
+    { transport, slowdown }: Layout,
+  ) {
     this.nodes = parts.nodes;
     this.network = parts.network;
     this.target = parts.target;
     this.processes = new Processes(directory);
+    this.slowdown = slowdown;
     this.#directory = directory;
     const authority = join(directory, 'authority.pem');
     mkdirSync(directory, { recursive: true });
@@ -96,13 +111,14 @@ export class LargeCluster {
       GENERATORS: '1',
       NODE_EXTRA_CA_CERTS: authority,
       ...compileCache,
+      ...slowTime(slowdown),
     };
   }
 
   /** Sets up the regions and the target. No node runs yet. @throws Unavailable */
   static async prepare(layout: Layout, directory: string): Promise<LargeCluster> {
-    const network = await WideNetwork.open(ring(layout.regions));
-    await fillCompileCache();
+    const network = await WideNetwork.open(ring(layout));
+    await fillCompileCache(layout.slowdown);
     const voters = Array.from({ length: voterCount }, (_, index) => Math.floor((index * layout.regions) / voterCount));
     const nodes = (await freePorts(layout.nodes)).map((apiPort, index) => {
       const [id, region, isVoter] = [`n${index}`, `r${index % layout.regions}`, voters.includes(index)];
@@ -111,8 +127,8 @@ export class LargeCluster {
       return { id, region, isVoter, host, address, apiPort };
     });
     for (const { region, apiPort } of nodes) await network.expose(region, apiPort);
-    const target = await startTarget(network, 'r0', 50);
-    return new LargeCluster({ nodes, network, target }, directory, layout.transport);
+    const target = await startTarget(network, 'r0', 50 * layout.slowdown);
+    return new LargeCluster({ nodes, network, target }, directory, layout);
   }
 
   /** The learner that has a process of its own. */

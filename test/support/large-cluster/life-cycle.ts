@@ -9,7 +9,7 @@ export type Stage = 'formed' | 'running' | 'recovered' | 'finished' | 'restarted
 
 const requestsPerNodeAndSecond = 2;
 /** Longer than the horizon, beyond which the survivors take over the lost load. */
-const takeOverMs = 25_000;
+const takeOverMs = 21_000;
 
 /**
  * Forms the cluster, runs a plan, takes away the leader and another voter's whole region during the run, and restarts
@@ -37,7 +37,7 @@ export async function runLifeCycle(
   await untilFiring(cluster, survivors);
   await onStage('recovered', successor);
 
-  await delay(takeOverMs);
+  await delay(takeOverMs * cluster.slowdown);
   const client = cluster.clientOf(successor);
   await client.post('/stop', {}, null);
   await cluster.until('the end of the run', async () => (await client.get<RunProgress>('/run')).state === 'finished');
@@ -66,12 +66,15 @@ export async function runLifeCycle(
 
 /** Waits until exactly these nodes share the load. */
 async function untilFiring(cluster: LargeCluster, nodes: readonly PlacedNode[]): Promise<void> {
-  await cluster.until(`${nodes.length} nodes to share the load`, async () => {
+  const { state, reason } = await cluster.until(`${nodes.length} nodes to share the load`, async () => {
     const run = await cluster.clientOf(nodes[0]!).get<RunProgress>('/run');
-    if (run.state === 'aborted') throw new Error(`the run was aborted: ${run.reason}`);
+    if (run.state === 'aborted') return run;
     const firing = run.nodes.filter(({ inStripes }) => inStripes).map(({ node }) => node);
-    return run.elapsedMs > 3_000 && firing.length === nodes.length && nodes.every(({ id }) => firing.includes(id));
+    return (
+      run.elapsedMs > 3_000 && firing.length === nodes.length && nodes.every(({ id }) => firing.includes(id)) && run
+    );
   });
+  assert.equal(state, 'running', `the run is ${state}: ${reason}`);
 }
 
 /** A lost node takes its last counts with it, so only the `intact` regions must agree exactly. */

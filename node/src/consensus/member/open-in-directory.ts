@@ -32,7 +32,10 @@ export interface DirectoryMemberOptions<Result> extends Omit<ConsensusOptions<Re
   readonly directory: DataDirectory;
   readonly self: Omit<SelfDescription, 'nodeId' | 'incarnation'>;
   readonly protocol: 'grpc' | 'tcp';
-  readonly network: Pick<PeerTransportOptions, 'bind' | 'listed' | 'selfIndex' | 'security' | 'passiveLearners'>;
+  readonly network: Pick<
+    PeerTransportOptions,
+    'bind' | 'listed' | 'selfIndex' | 'security' | 'passiveLearners' | 'expectedPeers'
+  >;
   /** The token with which programs on this machine may use RaftApi; null if there is none. */
   readonly apiToken: () => string | null;
   /** Missing values come from `defaultSnapshotPolicy`. */

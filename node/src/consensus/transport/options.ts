@@ -38,6 +38,8 @@ export interface PeerTransportOptions {
    * learner at either end, so their loss is noticed a few seconds later. Default: false.
    */
   readonly passiveLearners?: boolean;
+  /** Returns how many peers discovery knows of. A node that joins has to expect them before its log names them. */
+  readonly expectedPeers?: () => number;
   readonly clock: Clock;
   /** Services for programs outside the cluster, on the same port. Default: none. */
   readonly services?: AddServices;

@@ -38,6 +38,7 @@ export async function findCluster(options: FindClusterOptions): Promise<KnownClu
     self,
     apiAddress,
     founderCount: () => method.founderCount(),
+    expectedPeers: () => method.addresses().length - 1,
     onMember: admitted.resolve,
   });
   const { identify } = listener;

@@ -11,6 +11,7 @@ export interface OwnPreJoinListenerOptions {
   /** host:port of the HTTP API, as others reach it. */
   readonly apiAddress: string;
   readonly founderCount: () => number;
+  readonly expectedPeers?: () => number;
   /** Called when a member of a founded cluster connects to this node. */
   readonly onMember: (peer: PeerIdentity) => void;
 }
@@ -18,7 +19,7 @@ export interface OwnPreJoinListenerOptions {
 /** Tells other nodes this node's identity, and asks for theirs, while it does not know its cluster yet. */
 export function createPreJoinListener(
   { settings, security, token, hooks }: Pick<NodeContext, 'settings' | 'security' | 'token' | 'hooks'>,
-  { self, apiAddress, founderCount, onMember }: OwnPreJoinListenerOptions,
+  { self, apiAddress, founderCount, expectedPeers = () => 0, onMember }: OwnPreJoinListenerOptions,
 ): PreJoinListener {
   const { nodeId, incarnation, session, address, isLearner } = self;
   return new PreJoinListener({
@@ -42,6 +43,7 @@ export function createPreJoinListener(
     security,
     clock: systemClock,
     log: hooks.log,
+    expectedPeers,
     onMember,
   });
 }

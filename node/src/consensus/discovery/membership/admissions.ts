@@ -111,6 +111,8 @@ export interface AdmissionsOptions {
   readonly isLearner: boolean;
   /** Returns the changes in the order in which to try them, until one succeeds. */
   readonly decide: (situation: Situation) => readonly MemberChange[];
+  /** Whether to add all new learners in one entry, instead of committing an entry for each. */
+  readonly admitsTogether?: () => boolean;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -168,8 +170,10 @@ export class Admissions {
 
   /** Tries the changes in turn until one succeeds. Never rejects. */
   async #makeOne(changes: readonly MemberChange[]): Promise<boolean> {
-    for (const change of changes) {
-      const code = await this.#make(change);
+    const newcomers = changes.filter(({ kind }) => kind === 'addLearner');
+    const together = newcomers.length > 1 && this.#options.admitsTogether?.() === true ? [newcomers] : [];
+    for (const attempt of [...together, ...changes.map((change) => [change])]) {
+      const code = await this.#make(attempt);
       if (code === null) return true;
       // That attempt may have taken half a minute, so the remaining changes may be out of date.
       if (code === 'OUTCOME_UNKNOWN') return false;
@@ -178,18 +182,21 @@ export class Admissions {
   }
 
   /** Returns why the change failed, or null. Never rejects. */
-  async #make(change: MemberChange): Promise<ErrorCode | null> {
+  async #make(changes: readonly MemberChange[]): Promise<ErrorCode | null> {
     const { clock, consensus, log } = this.#options;
     try {
-      await consensus.changeMembers([change]);
-      log.info({ peer: change.id }, describe(change));
-      this.#logThrottle.forget(describe(change));
+      await consensus.changeMembers(changes);
+      for (const change of changes) {
+        log.info({ peer: change.id }, describe(change));
+        this.#logThrottle.forget(describe(change));
+      }
       return null;
     } catch (thrown) {
       const error = TuttiError.from(thrown);
       const { code, message } = error;
-      if (this.#logThrottle.shouldLog(describe(change), error, clock.nowMs())) {
-        log.warn({ peer: change.id, code }, `could not change the membership (${describe(change)}): ${message}`);
+      const what = changes.map(describe).join(', ');
+      if (this.#logThrottle.shouldLog(what, error, clock.nowMs())) {
+        log.warn({ peer: changes[0]!.id, code }, `could not change the membership (${what}): ${message}`);
       }
       return code;
     }

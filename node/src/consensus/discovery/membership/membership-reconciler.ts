@@ -32,7 +32,7 @@ export interface MembershipReconcilerOptions {
   readonly ownAddress: string;
   readonly isLearner: boolean;
   readonly identify: Identify;
-  /** Among many addresses, asks only a few at a time, unless this node has to admit newcomers or to find a majority. */
+  /** Among many addresses, admits newcomers together, and only a leader or a voter without one asks more than a few. */
   readonly probesSparingly?: boolean;
   readonly createPolicy: (on: PolicyEvents) => MembershipPolicy;
   readonly clock: Clock;
@@ -57,7 +57,11 @@ export class MembershipReconciler {
       onAddresses: () => this.#prober.probe(),
       onDecision: () => this.#admissions.act(),
     });
-    this.#admissions = new Admissions({ ...options, decide: (situation) => this.#policy.decide(situation) });
+    this.#admissions = new Admissions({
+      ...options,
+      admitsTogether: () => this.#isSparing,
+      decide: (situation) => this.#policy.decide(situation),
+    });
     this.#prober = new AddressProber({
       ...options,
       explained: () => this.#explained(),
@@ -94,7 +98,11 @@ export class MembershipReconciler {
   #explained(): ReadonlySet<string> {
     const { consensus, ownAddress } = this.#options;
     const isSparing = this.#isSparing;
-    const known = consensus.peers().filter((peer) => peer.state === 'connected' || (isSparing && isUntried(peer)));
+    const learners = new Set<string | null>(isSparing ? consensus.status().membership?.learners : []);
+    // If another node had taken a learner's address, the transport would have refused it.
+    const isDialled = (peer: PeerStatus): boolean =>
+      isUntried(peer) || (peer.state === 'connecting' && learners.has(peer.expectedId));
+    const known = consensus.peers().filter((peer) => peer.state === 'connected' || (isSparing && isDialled(peer)));
     return new Set([ownAddress, ...known.map(({ address }) => address)]);
   }
 

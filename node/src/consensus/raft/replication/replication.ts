@@ -5,7 +5,7 @@ import type { AppendResponse, HeartbeatResponse } from '../messages.ts';
 import type { Progress } from '../state/progress.ts';
 import { quorumValue } from '../state/quorum.ts';
 import { notePeerContact } from '../leadership/liveness.ts';
-import { isPassive, skipsHeartbeat } from './passive-learners.ts';
+import { holdsEntries, isPassive, skipsHeartbeat } from './passive-learners.ts';
 import { needsSnapshot, startSnapshot } from './snapshots.ts';
 import { requestElectionIfCaughtUp } from '../leadership/transfer.ts';
 import { type LeaderState, type RaftState, commitTo, electorate, send } from '../state/state.ts';
@@ -37,6 +37,7 @@ function sendEntries(state: RaftState, progress: Progress, asks = false): void {
     if (!progress.probing) sendAppend(state, progress, entries);
     return;
   }
+  if (!asks && holdsEntries(state, progress)) return;
   // In mode `assumed`, send at most one append's worth. If the assumption is wrong, the peer must refuse everything in
   // flight before its log can be repaired.
   const roomBytes = progress.mode === 'assumed' ? Math.min(maxAppendBytes, maxInflightBytes) : maxInflightBytes;
@@ -100,6 +101,7 @@ export function sendHeartbeats(state: RaftState, leadership: LeaderState): void 
   // heartbeats (scenario H5).
   leadership.heartbeatDeadlineMs = state.nowMs + state.options.timings.heartbeatMs;
   for (const progress of leadership.progress.values()) {
+    if (isPassive(state, progress)) sendEntries(state, progress);
     if (skipsHeartbeat(state, progress)) continue;
     progress.lastHeartbeatMs = state.nowMs;
     const commitIndex = Math.min(state.commitIndex, progress.matchIndex);

@@ -20,44 +20,51 @@ export function busyHandshakeTimeoutMs(peers: number): number {
  */
 export class DialQueue {
   readonly #limit: () => number;
+  readonly #random: () => number;
   readonly #waiting = new Set<() => void>();
-  readonly #urgent = new Set<() => void>();
+  readonly #answers = new Set<() => void>();
   readonly #active = new Set<() => void>();
 
-  constructor(limit: () => number) {
+  constructor(limit: () => number, random: () => number) {
     this.#limit = limit;
+    this.#random = random;
   }
 
-  /** Calls `dial` as soon as there is room. Urgent attempts go first, and have room that dead peers cannot fill. */
-  add(dial: () => void, isUrgent: boolean): void {
-    this.#waiting.delete(dial);
-    (isUrgent ? this.#urgent : this.#waiting).add(dial);
-    this.#fill();
+  /**
+   * Calls `dial` when there is room. A voter is dialled at once, since everything else depends on it. The answer to a
+   * peer that has dialled this node has room that dead peers cannot fill.
+   */
+  add(dial: () => void, kind: 'voter' | 'answer' | 'other'): void {
+    if (kind === 'voter' || this.#limit() === Infinity) return this.#start(dial, false);
+    (kind === 'answer' ? this.#answers : this.#waiting).add(dial);
+    // Peers are added many at a time, and the choice must be among all of them.
+    queueMicrotask(() => this.#fill());
   }
 
   /** Call this when an attempt has ended, or is no longer wanted. */
   remove(dial: () => void): void {
-    for (const set of [this.#waiting, this.#urgent, this.#active]) set.delete(dial);
+    for (const set of [this.#waiting, this.#answers, this.#active]) set.delete(dial);
     this.#fill();
   }
 
   /** Drops the attempts that have not begun. */
   clear(): void {
     this.#waiting.clear();
-    this.#urgent.clear();
+    this.#answers.clear();
   }
 
   #fill(): void {
-    this.#start(this.#urgent, 2 * this.#limit());
-    this.#start(this.#waiting, this.#limit());
+    const limit = this.#limit();
+    for (const dial of this.#answers) if (this.#active.size < 2 * limit) this.#start(dial);
+    // In a fixed order, all nodes would dial the same peer at the same time.
+    while (this.#waiting.size > 0 && this.#active.size < limit)
+      this.#start([...this.#waiting][Math.floor(this.#random() * this.#waiting.size)]!);
   }
 
-  #start(queue: Set<() => void>, limit: number): void {
-    for (const dial of queue) {
-      if (this.#active.size >= limit) return;
-      queue.delete(dial);
-      this.#active.add(dial);
-      dial();
-    }
+  #start(dial: () => void, takesRoom = true): void {
+    this.#waiting.delete(dial);
+    this.#answers.delete(dial);
+    if (takesRoom) this.#active.add(dial);
+    dial();
   }
 }

@@ -28,7 +28,7 @@ export interface DiallerOptions {
   readonly random: () => number;
   readonly handshake: () => HandshakeSettings;
   readonly queue: DialQueue;
-  readonly isUrgent: () => boolean;
+  readonly isVoter: () => boolean;
   readonly peerCount: () => number;
   /** Returns how long the pings to the peer may pause, or null. */
   readonly pause: (peer: PeerIdentity) => PingPause | null;
@@ -73,7 +73,7 @@ export class Dialler {
 
   start(): void {
     this.#isPausing = true;
-    this.#options.queue.add(this.#dial, this.#options.isUrgent());
+    this.#options.queue.add(this.#dial, this.#options.isVoter() ? 'voter' : 'other');
   }
 
   stop(): void {
@@ -89,7 +89,7 @@ export class Dialler {
   wake(): void {
     if (!this.#isPausing || this.#isStopped) return;
     this.#cancelTimer();
-    this.#options.queue.add(this.#dial, true);
+    this.#options.queue.add(this.#dial, this.#options.isVoter() ? 'voter' : 'answer');
   }
 
   readonly #dial = (): void => {

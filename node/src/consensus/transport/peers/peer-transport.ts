@@ -4,7 +4,7 @@ import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { addressKey, defaultClusterPort, formatAddress } from '../addresses.ts';
 import { Acceptor } from '../connect/acceptor.ts';
-import { DialQueue, maxDials } from '../connect/dial-queue.ts';
+import { DialQueue, fewPeers, maxDials } from '../connect/dial-queue.ts';
 import { Dialler } from '../connect/dialler.ts';
 import { onPortClosed } from '../connect/dial.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';
@@ -78,8 +78,9 @@ export class PeerTransport implements Transport {
     };
     this.#problems = new PeerProblems(this.#entries, sinks, options.clock);
     this.#quietLinks = new QuietLinks(this.#entries, options);
-    this.#dialQueue = new DialQueue(() =>
-      passiveLearners ? maxDials(this.#entries.all.length, self().isLearner) : Infinity,
+    this.#dialQueue = new DialQueue(
+      () => (passiveLearners ? maxDials(this.#peerCount, self().isLearner) : Infinity),
+      options.random ?? Math.random,
     );
     this.#diallers = new DiallerSet((entry) => this.#diallerOf(entry));
     for (const entry of this.#entries.all) this.#diallers.add(entry);
@@ -173,7 +174,7 @@ export class PeerTransport implements Transport {
         clock,
         handshake: () => this.#handshake(),
         services: this.#options.services ?? null,
-        expectedPeers: () => this.#entries.all.length,
+        expectedPeers: () => this.#peerCount,
         list: {
           idAt: (address, claimed) => this.#entries.idAt(address, claimed),
           addressesOf: (id) => this.#entries.candidatesFor(id).map(({ address }) => address),
@@ -214,8 +215,10 @@ export class PeerTransport implements Transport {
         clock,
         random: random ?? Math.random,
         queue: this.#dialQueue,
-        isUrgent: () => entry.isKnownVoter,
-        peerCount: () => this.#entries.all.length,
+        // The founders are the first entries.
+        isVoter: () =>
+          entry.isKnownVoter || this.#entries.all.indexOf(entry) < Math.min(this.#options.self().listedSize, fewPeers),
+        peerCount: () => this.#peerCount,
         pause: (peer) => this.#quietLinks.pause(peer),
         handshake: () => this.#handshake(),
       },
@@ -236,6 +239,10 @@ export class PeerTransport implements Transport {
         },
       },
     );
+  }
+
+  get #peerCount(): number {
+    return Math.max(this.#entries.all.length, this.#options.expectedPeers?.() ?? 0);
   }
 
   /** This node's identity if the list does not contain it. */

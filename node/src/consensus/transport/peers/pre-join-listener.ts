@@ -12,7 +12,7 @@ import { ProblemReporter } from './problem-reporter.ts';
 
 export interface PreJoinListenerOptions extends Pick<
   PeerTransportOptions,
-  'bind' | 'security' | 'services' | 'clock' | 'log'
+  'bind' | 'security' | 'services' | 'expectedPeers' | 'clock' | 'log'
 > {
   readonly protocol: 'grpc' | 'tcp';
   /** The identity of this node, which belongs to no cluster yet. Called for each handshake. */
@@ -52,7 +52,7 @@ export class PreJoinListener {
         tls: security.tls,
         handshake: () => this.#handshake(),
         services: this.#options.services ?? null,
-        expectedPeers: () => options.self().listedSize,
+        expectedPeers: () => Math.max(options.self().listedSize, options.expectedPeers?.() ?? 0),
         list: { idAt: () => null, addressesOf: () => [], idsOnHost: () => [] },
       },
       {

@@ -7,8 +7,8 @@ const learners = ['passive', 'plain'];
 const distant = { kind: 'timings', timings: timingsForRung(320) } as const;
 
 /** Returns a leader whose peers are up to date. The voter n2 also asks to be passive, which must have no effect. */
-function leader(learnerTimings = distant): Rig {
-  const rig = new Rig({ learners });
+function leader(learnerTimings = distant, absent = 0): Rig {
+  const rig = new Rig({ learners: [...learners, ...Array.from({ length: absent }, (_, at) => `absent${at}`)] });
   rig.lead();
   rig.step(distant);
   for (const id of ['n2', ...learners]) {
@@ -41,6 +41,18 @@ describe('a passive learner', () => {
     const appends = sent(rig.acknowledge('n2', 3), 'appendRequest');
     expect(appends).toMatchObject([{ to: 'passive', entries: [{ index: 3 }], commitIndex: 3 }]);
     expect(receivers(rig.tick())).toEqual(['n2', 'plain']);
+  });
+
+  it('gets the commits of a quarter of a second together, if it is one of many', () => {
+    const rig = leader(distant, 20);
+    const steps = Array.from({ length: 10 }).flatMap(() => [
+      rig.propose('a'),
+      rig.persist(),
+      rig.acknowledge('n2', rig.status.lastIndex),
+      rig.beat(),
+    ]);
+    const appends = steps.flatMap((effects) => sent(effects, 'appendRequest')).filter(({ to }) => to === 'passive');
+    expect(appends.map(({ entries }) => entries.length)).toEqual([5, 5]);
   });
 
   it('gets as few heartbeats as its own election timeout allows', () => {
