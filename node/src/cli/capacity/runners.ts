@@ -13,6 +13,7 @@ import type { PassedEnv } from '../cluster/pass-env.ts';
 import { stopRun } from '../cluster/stop-run.ts';
 import { notesOn, sendPlan } from '../cluster/submit.ts';
 import { resultOf, showRun } from '../cluster/watch.ts';
+import { withShownTarget } from '../../load/run/shown-target.ts';
 
 /** Runs a plan to its end, or until `signal` stops it, and returns its report. */
 export type Runner = (plan: LoadedPlan, line: ProgressLine, signal: AbortSignal) => Promise<RunReport>;
@@ -23,9 +24,8 @@ export function localRunner(generators: string | undefined): Runner {
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
   return async ({ plan, text, files }, line, signal) => {
-    await readSecrets(plan);
     return runStandalone({
-      plan,
+      plan: withShownTarget(plan, await readSecrets(plan)),
       planText: text,
       ...(files && { files }),
       readSecrets,

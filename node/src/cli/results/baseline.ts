@@ -16,6 +16,8 @@ import { baselineValue, limitFrom } from '../../load/judge/thresholds/baseline.t
 import type { LoadedPlan } from '../plan/plan-file.ts';
 import { withValue } from '../plan/apply-overrides.ts';
 import { splitByPlan, splitByRegion } from '../../load/judge/thresholds/each.ts';
+import { planLimits } from '../../load/plan/limits.ts';
+import { baselineTag } from '../../load/result/tally.ts';
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see
@@ -39,10 +41,18 @@ export async function applyBaseline(
     .flatMap((part) => splitByRegion(part, baseline.regions))
     .map((part) => ({ ...part, condition: conditionOf(part, baseline, say) }));
   const hasEach = baselineThresholds.some(({ each }) => each !== undefined);
-  const text = (hasEach ? withParts : withConditions)(loaded.text, parts);
+  const limited = (hasEach ? withParts : withConditions)(loaded.text, parts);
+  const tags = [...loaded.plan.metadata.tags, tagOf(baseline)].slice(-planLimits.itemsPerList);
+  const isJudged = parts.some(({ condition }) => condition !== null);
+  const text = isJudged ? withValue(limited, ['metadata', 'tags'], tags) : limited;
   const plan = await checkPlanHere(text, loaded.displayName, loaded.files);
   const located = largeFiles === undefined ? plan : withWarnings({ ...plan, largeFiles });
   return { ...loaded, text, plan: { ...located, ...(fileName !== undefined && { fileName }) } };
+}
+
+function tagOf({ run: { id, startedAt, target } }: RunReport): string {
+  const started = startedAt && `${startedAt.slice(0, 16).replace('T', ' ')} UTC`;
+  return baselineTag + [id, started, target].filter(Boolean).join(', ');
 }
 
 function doubtsAbout(baseline: RunReport, load: string): readonly string[] {

@@ -103,10 +103,11 @@ async function run(file: string, options: RunOptions): Promise<void> {
   const launcher = new GeneratorLauncher({ log, niceCommand: null });
   // Start the generators now, so that they load their code while this process loads the rest of its own.
   launcher.startAhead(settings.generators);
-  const loaded = await withBaseline(await loadPlanOrUrl(file, options), options);
+  const written = await withBaseline(await loadPlanOrUrl(file, options), options);
   const { secretReader } = await import('../../load/run/read-secrets.ts');
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
-  await readSecrets(loaded.plan);
+  const { withShownTarget } = await import('../../load/run/shown-target.ts');
+  const loaded = { ...written, plan: withShownTarget(written.plan, await readSecrets(written.plan)) };
   await checkOutputFiles(options.out);
   const { runStandalone } = await import('../../load/run/standalone.ts');
   const { configuredOutputs } = await import('../../outputs/configured.ts');

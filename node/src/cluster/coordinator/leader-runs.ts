@@ -25,6 +25,7 @@ import { hastenEnd, stopRun } from './controllers/finish.ts';
 import { checkAllKnow, lossBy } from './format-readers.ts';
 import type { PlanSubmission, RunProgress, Submitted } from './run-service.ts';
 import { goneAfterMs } from './timings.ts';
+import type { Plan } from '../../load/plan/plan.ts';
 
 /** A larger plan would delay the horizon of a run in progress, which travels in the same log. */
 const largePlanBytes = 32 * 1024;
@@ -47,7 +48,8 @@ export async function submitAsLeader(
   { planText, files, submissionId, source, fileName, passed }: PlanSubmission,
   runId: string,
 ): Promise<Submitted> {
-  const { warnings, baselineThresholds: _, ...plan } = await context.checkPlan(planText, fileName, files, passed);
+  const checked = await context.checkPlan(planText, fileName, files, passed);
+  const { warnings, shownTarget, baselineThresholds: _, ...plan } = checked;
   const mayStart = mayStartRun(context.state(), { planText, submissionId });
   const missing = mayStart ? await context.waitForMembers() : [];
   const refusal = mayStart ? missingRegions(plan, context.members()) : null;
@@ -72,7 +74,8 @@ export async function submitAsLeader(
   }
   const advice = context.timingsAdvice();
   const allWarnings = advice === null ? warnings : [advice, ...(warnings ?? [])];
-  const result = await proposeRun(context, command, fileName, allWarnings).catch((thrown: unknown) => {
+  const forReports = { ...(allWarnings && { warnings: allWarnings }), ...(shownTarget && { shownTarget }) };
+  const result = await proposeRun(context, command, fileName, forReports).catch((thrown: unknown) => {
     if (warnings === undefined || !(thrown instanceof TuttiError) || thrown.code !== 'UPGRADE_NEEDED') throw thrown;
     // Nodes of version 0.1.0 cannot read the escapes that the parser has added, but run the plan as it was written.
     const asWritten = { ...command, plan: toLiteralFields(plan) };
@@ -113,10 +116,10 @@ function proposeRun(
   { log, propose }: LeaderContext,
   command: Extract<CommandBody, { kind: 'submitRun' }>,
   fileName: string | undefined,
-  warnings: readonly string[] | undefined,
+  forReports: Pick<Plan, 'warnings' | 'shownTarget'>,
 ): Promise<CommandResult> {
   const named = { ...command, plan: withFileName(command.plan, fileName) };
-  let proposal = propose({ ...named, plan: { ...named.plan, ...(warnings && { warnings }) }, rules: 4 });
+  let proposal = propose({ ...named, plan: { ...named.plan, ...forReports }, rules: 4 });
   for (const rules of [3, 2, undefined] as const) {
     proposal = proposal.catch(async (thrown: unknown) => {
       const { code, message: why } = TuttiError.from(thrown);

@@ -73,6 +73,8 @@ const planKeys: KeyFormats<StoredPlan> = {
   gracefulStopMs: 23,
   fileName: 23,
   sets: 24,
+  traceUrl: 24,
+  shownTarget: 24,
   profile: 24,
   warnings: 24,
 };

@@ -314,6 +314,8 @@ export const planShape = z.strictObject({
   /** The name of the file, which stands for a plan without a name (file-name.ts). */
   fileName: z.string().exactOptional(),
   baseUrl: z.string(),
+  /** What reports show for a `baseUrl` that uses values of the machine (run/shown-target.ts). */
+  shownTarget: z.string().exactOptional(),
   /** The maximum time for one request, from connecting to the last byte of the response. */
   timeoutMs: z.number(),
   durationMs: z.number().positive(),
@@ -340,6 +342,8 @@ export const planShape = z.strictObject({
   showBodies: z.literal(true).exactOptional(),
   /** Each request carries a W3C trace id. */
   traceparent: z.literal(true).exactOptional(),
+  /** The address of a trace, with `${traceId}` in place of its id. */
+  traceUrl: z.string().exactOptional(),
   /** At least one scenario runs under this load. If the text gives each scenario a load, this is the first of them. */
   load,
   /** Requests to baseUrl from the end of the run to the next plan, with at most `workers` in flight. */

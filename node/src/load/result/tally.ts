@@ -79,6 +79,9 @@ function reportedLoads(
   });
 }
 
+/** `--baseline` names its run in a tag that begins like this, because nodes of every release accept tags. */
+export const baselineTag = 'judged against: ';
+
 /** Completes the input of a report. `durationMs` becomes `run.durationMs`. */
 export function reportInputOf(
   tally: RunTally,
@@ -89,6 +92,7 @@ export function reportInputOf(
   const loads = reportedLoads(tally, durationMs, outcomes);
   const planned = loads.map((load) => load.planned);
   const iterations = fixedIterations(plan);
+  const baseline = plan.metadata.tags.findLast((tag) => tag.startsWith(baselineTag))?.slice(baselineTag.length);
   return {
     run: {
       id,
@@ -104,7 +108,9 @@ export function reportInputOf(
       plannedDurationMs: plan.durationMs,
       load: describeLoad(plan),
       ...(iterations !== undefined && { plannedIterations: iterations }),
-      target: new PlanValueMask().url(plan.baseUrl),
+      target: plan.shownTarget ?? new PlanValueMask().url(plan.baseUrl),
+      ...(plan.traceUrl !== undefined && { traceUrl: plan.traceUrl }),
+      ...(baseline !== undefined && { baseline }),
       ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
       ended,
     },

@@ -7,6 +7,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { Environment } from '../../settings/fields.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { secretsIn, type SecretValues } from '../plan/secrets.ts';
+import { withShownTarget } from './shown-target.ts';
 
 /**
  * Reads the secrets and environment variables that a plan uses. Rejects with NOT_SET_UP, and a message that names each
@@ -57,8 +58,7 @@ export async function readSecretValues(names: readonly string[], sources: Secret
 export function withSecretCheck(check: CheckPlan, readSecrets: ReadSecrets): CheckSubmission {
   return async (planText, fileName, files, passed) => {
     const checked = await check(planText, fileName, files);
-    if (secretsIn(checked).length > 0) await readSecrets(checked, passed);
-    return checked;
+    return secretsIn(checked).length > 0 ? withShownTarget(checked, await readSecrets(checked, passed)) : checked;
   };
 }
 

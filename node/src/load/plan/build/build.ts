@@ -60,6 +60,7 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
     ...(config.connections !== 'shared' && { connections: config.connections }),
     ...(config.showBodies && { showBodies: true }),
     ...(config.traceparent && { traceparent: true }),
+    ...(config.traceUrl !== undefined && { traceUrl: config.traceUrl }),
     load,
     ...(standby !== undefined &&
       standby.rps > 0 && { standby: { ratePerSecond: standby.rps, workers: standby.workers } }),

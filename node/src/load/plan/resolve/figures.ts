@@ -12,8 +12,9 @@ import { type Container, fieldsOf, isContainer } from './fields.ts';
 import { renameInCel, renameInTemplate } from './parameters.ts';
 
 /** The texts that are fixed before the run, like figures. Each node adds its own secrets to the addresses. */
-const addresses = ['config.baseUrl', 'config.proxy'];
+const addresses = ['config.baseUrl', 'config.proxy', 'config.traceUrl'];
 const fixedTexts = [...addresses, 'config.resolveTargetAddr', 'thresholds.expect', 'thresholds.region'];
+const traceId = '${traceId}';
 
 /** Replaces the variables and expressions in figures, durations, thresholds and addresses by their values. */
 export class FigureFiller {
@@ -61,6 +62,12 @@ export class FigureFiller {
 
   #filled(text: string, field: JsonSchema, path: Path): unknown {
     if (!text.includes('${') && field.mask !== 'expression') return text;
+    // Reports fill in the trace id.
+    if (fieldOf(path) === 'config.traceUrl' && text.includes(traceId))
+      return text
+        .split(traceId)
+        .map((part) => this.#filled(part, field, path))
+        .join(traceId);
     const names = variablesIn(text, field.mask === 'expression', path.at(-1) === 'regex');
     const place = path.filter((key) => typeof key === 'string').join('.');
     const isPause = /\.(?:thinkTime|pacing)$/.test(place);

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { baseUrlProblem, parseResolveTarget, proxyProblem } from '../values/addresses.ts';
+import { baseUrlProblem, parseResolveTarget, proxyProblem, traceUrlProblem } from '../values/addresses.ts';
 import { parseCustomHeaders } from '../values/headers.ts';
 import { defaultGracefulStopMs } from '../graceful-stop.ts';
 import { planLimits } from '../limits.ts';
@@ -129,6 +129,18 @@ export const configSchema = z
         mask: 'prose',
       })
       .default(false),
+    traceUrl: checkedText(
+      {
+        title: 'a URL such as "https://traces.example/${traceId}"',
+        description: 'Reports link the slowest and the failed requests to this address. Needs `traceparent`.',
+        mask: 'url',
+      },
+      traceUrlProblem,
+    ).optional(),
     pool: pool.prefault({}),
+  })
+  .refine(({ traceUrl, traceparent }) => traceUrl === undefined || traceparent, {
+    path: ['traceUrl'],
+    message: 'has no effect without trace ids; add "traceparent: true"',
   })
   .meta({ title: 'a mapping with baseUrl and duration', description: 'Where the load goes, and for how long.' });

@@ -41,6 +41,15 @@ export function baseUrlProblem(text: string): string | null {
   return null;
 }
 
+/** Returns why a text is not a valid address of a trace, or null. */
+export function traceUrlProblem(text: string): string | null {
+  const url = text.replaceAll('${traceId}', '0');
+  if (url.includes('${')) return "can only contain ${traceId} and the plan's variables, because reports show it";
+  if (/^https?:\/\/[^/?#]*@/i.test(url)) return 'contains a user name or password, which reports would show; remove it';
+  const problem = url === text ? 'does not contain ${traceId}' : absoluteUrlProblem(url);
+  return problem && `${problem}; write, for example, "https://traces.example/\${traceId}"`;
+}
+
 const hasOnlySecrets = (parts: Template): boolean =>
   parts.every((part) => typeof part === 'string' || isSecretName(part.variable));
 

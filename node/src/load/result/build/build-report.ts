@@ -1,8 +1,9 @@
 import type { Threshold } from '../../plan/thresholds.ts';
+import { describeStatus } from '../../plan/values/statuses.ts';
 import { heldLoadOf } from '../../judge/capacity/held-load.ts';
 import type { StepMeasurements } from '../../measure/measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from '../../measure/merge.ts';
-import type { RunReport } from '../schema/report.ts';
+import type { RunReport, ThresholdCondition } from '../schema/report.ts';
 import { connectionsOf, nodesOf, roundTripOf } from './build-nodes.ts';
 import { neverRan, tooShortFor, withLoadTimes } from './build-rates.ts';
 import { regionTotals, scenariosOf, subtotalsOf, totalsOf, withExamples } from './build-steps.ts';
@@ -36,9 +37,11 @@ export function buildReport(input: ReportInput): RunReport {
     ...(input.setup && { setup: input.setup }),
     ...(input.teardown && { teardown: input.teardown }),
     ...(samples.length > 0 && {
-      thresholds: thresholds.map(({ threshold, report }) =>
-        judgesFailures(threshold, scenarios) ? { ...report, judgesFailures: true } : report,
-      ),
+      thresholds: thresholds.map(({ threshold, report }) => ({
+        ...report,
+        ...(judgesFailures(threshold, scenarios) && { judgesFailures: true }),
+        condition: conditionOf(threshold),
+      })),
     }),
     ...heldLoadOf(input, timed),
     ...tooShortFor(input, scenarios),
@@ -60,6 +63,10 @@ export function buildReport(input: ReportInput): RunReport {
     ...(stalls.length > 0 && { stalls }),
     ...(outages.length > 0 && { outages }),
   };
+}
+
+function conditionOf({ limit: _, abortOnFail: _abort, each: _each, status, ...rest }: Threshold): ThresholdCondition {
+  return { ...rest, ...(status && { status: describeStatus(status) }) };
 }
 
 function judgesFailures(threshold: Threshold, scenarios: RunReport['scenarios']): boolean {

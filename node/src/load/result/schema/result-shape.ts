@@ -24,6 +24,10 @@ const run = object({
   load: optional(text),
   /** The base URL of the plan, without credentials. Reports of older nodes lack it. */
   target: optional(text),
+  /** `config.traceUrl` of the plan. */
+  traceUrl: optional(text),
+  /** The id, start and target of the run from which `--baseline` took the limits of thresholds. */
+  baseline: optional(text),
   /**
    * The version of the counting rules. A later release may add versions.
    *
@@ -73,7 +77,17 @@ const hook = object({
 /** How the setup or the teardown went. */
 export type HookReport = TypeOf<typeof hook>;
 
+const condition = object({
+  ...each(text, 'metric', 'statistic', 'operator'),
+  ...each(optional(text), 'scenario', 'step', 'region', 'status', 'outcome', 'error'),
+  ...each(optional(runMs), 'fromMs', 'toMs'),
+});
+/** What a threshold judges, in the terms of the plan. */
+export type ThresholdCondition = TypeOf<typeof condition>;
+
 const threshold = object({
+  /** The parts of `text`. Results of release 0.4.0 and earlier lack them. */
+  condition: optional(condition),
   /** The condition in the words of the plan, as in `responseTime p95 < 500ms (step Log in)`. */
   text,
   /** The unit of `limit` and `actual`. A share is a fraction of 1. */
