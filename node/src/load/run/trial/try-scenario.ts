@@ -1,7 +1,7 @@
 import type { Exchange } from '../../generator/http/exchange.ts';
 import type { TranscriptEntry } from '../../generator/protocols/protocols.ts';
 import { iterateOnce, type EndedIteration } from '../../generator/single-iteration.ts';
-import type { Decision } from '../../generator/scenario/flow/observer.ts';
+import type { Decision, FlowObserver } from '../../generator/scenario/flow/observer.ts';
 import type { Variables } from '../../generator/scenario/values/variables.ts';
 import type { StepContext } from '../../generator/scenario/step-protocol.ts';
 import type { RunInputs } from '../../generator/run-context.ts';
@@ -47,7 +47,7 @@ export interface TriedStep {
  * Receives the events of a trial. Only step failures are already masked: mask the rest with the `mask` of the inputs,
  * which knows all secrets seen so far.
  */
-export interface TrialListener {
+export interface TrialListener extends Pick<FlowObserver, 'skips'> {
   onStep(step: TriedStep): void;
   onDecision(decision: Decision, variables: Variables): void;
   /** Called for a reply or a heartbeat. */
@@ -100,6 +100,7 @@ export async function tryScenario(
         byVariables.get(variables)!.get(step)!.extracted.push(found),
       ),
     observer: {
+      skips: (row) => listener.skips?.(row) === true,
       attemptBegins(context, row) {
         newest = { exchanges: [], transcript: [], extracted: [] };
         attempts.set(context, newest);

@@ -38,6 +38,8 @@ interface Until {
 
 /** Follows an iteration for `tutti try`. */
 export interface FlowObserver {
+  /** Returns whether to go on without sending a step. It must not skip a step that opens a conversation. */
+  skips?(row: number): boolean;
   /** Each retry and each round of a step is an attempt of its own. */
   attemptBegins(context: StepContext, row: number): void;
   attemptEnded(context: StepContext, row: number): void;

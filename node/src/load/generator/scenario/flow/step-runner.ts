@@ -199,7 +199,8 @@ export abstract class StepRunner implements StepContext {
   }
 
   protected beginStep(step: CompiledStep, nowMs: number): void {
-    if (step.cache !== null && this.state.recall(step.cache, this.variables, nowMs)) {
+    const isCached = step.cache !== null && this.state.recall(step.cache, this.variables, nowMs);
+    if (isCached || this.iteration.host.observer?.skips?.(step.row) === true) {
       this.plannedMs = nowMs;
       return this.stepEnded(step, null, null, nowMs);
     }
