@@ -3,7 +3,7 @@ import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import type { StepWords } from '../measure/kinds/kind.ts';
 import { wordsOf } from '../measure/kinds/kinds.ts';
 
-interface Named {
+interface Named extends Pick<ScenarioReport, 'measured'> {
   readonly scenario: string;
   /** The name, prefixed with the scenario's name if the plan has several scenarios. */
   readonly title: string;
@@ -14,6 +14,10 @@ type Scenarios = Pick<RunReport, 'scenarios'>;
 
 /** Lists the steps of all scenarios, in the order of the plan. */
 export const stepsOf = (report: Scenarios): readonly NamedStep[] => partsOf(report, ({ steps }) => steps);
+
+/** Lists the steps that count in the totals. */
+export const measuredSteps = (report: Scenarios): readonly NamedStep[] =>
+  stepsOf(report).filter(({ measured }) => measured !== false);
 
 export const groupsOf = (report: Scenarios): readonly (GroupReport & Named)[] =>
   partsOf(report, ({ groups = [] }) => groups);
@@ -26,6 +30,7 @@ function partsOf<Part extends { readonly name: string }>(
     listOf(each).map((part) => ({
       ...part,
       scenario: each.name,
+      ...(each.measured === false && { measured: false as const }),
       title: scenarios.length > 1 ? `${each.name} / ${part.name}` : part.name,
     })),
   );
@@ -58,7 +63,7 @@ export function countsByKind(
   restOf: (words: StepWords) => string = () => '',
 ): readonly string[] {
   const sums = new Map<StepWords, number>();
-  for (const step of scenarios.flatMap(({ steps }) => steps)) {
+  for (const step of measuredSteps({ scenarios })) {
     const [words, count] = [wordsOf(step), countOf(step)];
     if (count > 0) sums.set(words, count + (sums.get(words) ?? 0));
   }

@@ -1,6 +1,6 @@
 import { hasLoadRates } from './rates.ts';
 import type { Breakdown, Percentiles, Rank, RunReport, StepReport, Features } from './schema/report.ts';
-import { countsByKind } from './steps.ts';
+import { countsByKind, measuredSteps } from './steps.ts';
 import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
 
 // Formats response times and failure rates, and marks the values that would make the target look better than it is.
@@ -52,7 +52,7 @@ export function failedByClose({ conversations, notBuilt = 0, errors }: StepRepor
 
 /** Splits the `notBuilt` of a run into the conversations that the target closed, and the rest. */
 export function splitNotBuilt({ totals, scenarios }: RunReport): Readonly<Record<'notBuilt' | 'closed', number>> {
-  const closed = scenarios.flatMap(({ steps }) => steps).reduce((sum, step) => sum + failedByClose(step), 0);
+  const closed = measuredSteps({ scenarios }).reduce((sum, step) => sum + failedByClose(step), 0);
   return { notBuilt: (totals.notBuilt ?? 0) - closed, closed };
 }
 

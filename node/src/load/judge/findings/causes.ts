@@ -69,7 +69,7 @@ const maxDetailLength = 100;
 export function mainCause(report: RunReport): { readonly text: string; readonly isOnly: boolean } | null {
   // A cause that is spread over many steps can outweigh the most frequent cause of a single step.
   const groups = new Map<string, Cause[]>();
-  for (const cause of causesOf(report)) {
+  for (const cause of causesOf(report).filter(({ step }) => step.measured !== false)) {
     const key = cause.name + (cause.category === 'assertion_failed' ? cause.detail : '');
     groups.set(key, [...(groups.get(key) ?? []), cause]);
   }
