@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
+import { maxSecretBytes, readFiles, readVariables } from '../../node/src/cli/temporary/node-values.ts';
 import { loadPlanOrUrl } from '../../node/src/cli/plan/plan-file.ts';
 import type { PlanOverrides } from '../../node/src/cli/plan/plan-overrides.ts';
 import { type BaselineOptions, withBaseline } from '../../node/src/cli/results/baseline-option.ts';
@@ -12,7 +13,7 @@ import { StackConfigError } from './config/parse.ts';
 import { identityProblems, regionProblems } from './plan-limits.ts';
 import { type Egress, egressOf } from './plan/egress.ts';
 import type { GivenSettings } from './plan/node-settings.ts';
-import { maxSecretBytes, readFiles, readNodeSettings, readVariables } from './read-values.ts';
+import { readNodeSettings } from './read-values.ts';
 
 /** A checked plan, with everything that goes into the config bucket for it. */
 export interface DeployedPlan {

@@ -3,8 +3,10 @@ import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { packageFiles } from './files.ts';
-import { tarOf } from './tar.ts';
+import { packageFiles } from '../../../node/src/cli/temporary/package-files.ts';
+import { tarOf } from '../../../node/src/cli/temporary/tar.ts';
+import { TuttiError } from '../../../node/src/lib/errors.ts';
+import { StackConfigError } from '../config/parse.ts';
 
 /** An archive with everything that a node needs besides Node.js. */
 export interface Bundle {
@@ -23,7 +25,7 @@ export interface Bundle {
 export function makeBundle(repository: string, folder = join(homedir(), '.cache', 'tutti', 'bundles')): Bundle {
   const packed = readdirSync(repository).find((name) => /^bundle-[0-9a-f]{64}\.tar\.gz$/.test(name));
   if (packed !== undefined) return { name: packed, file: join(repository, packed) };
-  const archive = tarOf(packageFiles(repository));
+  const archive = archiveOf(repository);
   const name = `bundle-${createHash('sha256').update(archive).digest('hex')}.tar.gz`;
   const file = join(folder, name);
   const compressed = gzipSync(archive);
@@ -33,4 +35,12 @@ export function makeBundle(repository: string, folder = join(homedir(), '.cache'
   writeFileSync(`${file}.${process.pid}`, compressed);
   renameSync(`${file}.${process.pid}`, file);
   return { name, file };
+}
+
+function archiveOf(repository: string): Buffer {
+  try {
+    return tarOf(packageFiles(repository));
+  } catch (thrown) {
+    throw thrown instanceof TuttiError ? new StackConfigError([`tutti:deploy: ${thrown.message}`]) : thrown;
+  }
 }

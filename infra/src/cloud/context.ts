@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import type { Interrupts } from '../../../node/src/cli/temporary/cluster.ts';
 import { type CloudContext, type CommandOptions, textOf } from './command.ts';
 import { automationEngine } from './engine/automation.ts';
 import { rememberProject } from './engine/engine.ts';
@@ -17,12 +18,6 @@ import { createPrinter } from './printer.ts';
 import { chooseStack } from './stacks/choose.ts';
 import { leftoverWarnings, OwnStack, ownStacksIn, stacksFolder } from './stacks/own-stacks.ts';
 import { gcloudTunnels } from './tunnel/gcloud.ts';
-
-/** Aborted by the user's first and second request to stop. */
-export interface Interrupts {
-  readonly first: AbortSignal;
-  readonly second: AbortSignal;
-}
 
 const infra = fileURLToPath(new URL('../..', import.meta.url));
 

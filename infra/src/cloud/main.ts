@@ -1,10 +1,10 @@
 import { Command, CommanderError } from 'commander';
+import { CommandFailure, type Interrupts, listenForInterrupts } from '../../../node/src/cli/temporary/cluster.ts';
 import { addSummaryOptions, fail } from '../../../node/src/cli/output.ts';
 import { addPlanOptions } from '../../../node/src/cli/plan/plan-overrides.ts';
 import { addBaselineOption } from '../../../node/src/cli/results/baseline-option.ts';
 import { visibleLines } from '../../../node/src/lib/escape/terminal.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { onStopRequest } from '../../../node/src/lib/process/stop-requests.ts';
 import type { CloudCommand, CommandOptions } from './command.ts';
 import { destroy } from './commands/destroy.ts';
 import { doctor } from './commands/doctor.ts';
@@ -17,8 +17,7 @@ import { status } from './commands/status.ts';
 import { tunnel } from './commands/tunnel.ts';
 import { up } from './commands/up.ts';
 import { upload } from './commands/upload.ts';
-import { contextOf, type Interrupts } from './context.ts';
-import { CloudFailure } from './failure.ts';
+import { contextOf } from './context.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 
 /** The commands, in the order in which users need them. */
@@ -54,9 +53,9 @@ export async function main(argv: readonly string[]): Promise<never> {
   } catch (thrown) {
     if (thrown instanceof CommanderError) process.exit(thrown.exitCode === 0 ? exitCodes.ok : exitCodes.invalidInput);
     if (interrupts.first.aborted) process.exit(exitCodes.interrupted);
-    if (!(thrown instanceof CloudFailure || thrown instanceof GoogleFailure)) fail(thrown);
+    if (!(thrown instanceof CommandFailure || thrown instanceof GoogleFailure)) fail(thrown);
     process.stderr.write(`tutti cloud: ${visibleLines(thrown.message)}\n`);
-    process.exit(thrown instanceof CloudFailure ? thrown.exitCode : exitCodes.unexpected);
+    process.exit(thrown instanceof CommandFailure ? thrown.exitCode : exitCodes.unexpected);
   }
   process.exit();
 }
@@ -97,22 +96,4 @@ function add(program: Command, given: CloudCommand, interrupts: Interrupts): voi
       const args = parsed.slice(0, -2).filter((arg) => typeof arg === 'string');
       process.exitCode = await given.run(contextOf(chosen, interrupts), args, chosen);
     });
-}
-
-/** No interrupt ends the process at once, since Pulumi must record what it has created, and `run` must delete it. */
-function listenForInterrupts(): Interrupts {
-  const [first, second] = [new AbortController(), new AbortController()];
-  // A closed terminal or a broken pipe must not end the process either.
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
-  onStopRequest({
-    stop: () => first.abort(new Error('interrupted')),
-    giveUp() {
-      second.abort(new Error('interrupted'));
-      const kill = process.platform === 'win32' ? 'taskkill /f /pid' : 'kill -9';
-      process.stderr.write(
-        `\nplease wait: ending now could leave things that cost money; to end anyway: ${kill} ${process.pid}\n`,
-      );
-    },
-  });
-  return { first: first.signal, second: second.signal };
 }

@@ -1,4 +1,3 @@
-import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { CloudContext } from './command.ts';
@@ -8,16 +7,6 @@ import type { Storage } from './google/storage.ts';
 
 const pollMs = 3_000;
 const reportEveryMs = 30_000;
-
-/** The time limit of a teardown. A setup has no limit, so the same time is allowed for it. */
-const hookMs = 600_000;
-
-/** Returns the time that the teardown of a plan may take, also after a stop. */
-export const teardownMsOf = ({ teardown }: Plan): number => (teardown === undefined ? 0 : hookMs);
-
-/** Returns the time to allow for a run, including its setup, its `gracefulStop` and its teardown. */
-export const allowedMsOf = (plan: Plan): number =>
-  (plan.setup === undefined ? 0 : hookMs) + plan.durationMs + (plan.gracefulStopMs ?? 0) + teardownMsOf(plan);
 
 /** A result in the results bucket. */
 export interface StoredResult {

@@ -1,55 +1,12 @@
+import { isFileSetting, mayBeSecret, settingKinds } from '../../../node/src/cli/temporary/setting-kinds.ts';
+
+export { isFileSetting, mayBeSecret, settingKinds };
+
 /** The settings that the user gives the nodes of a stack (../config/schema.ts). */
 export interface GivenSettings {
   readonly settings: Readonly<Record<string, string>>;
   readonly secretSettings: readonly string[];
 }
-
-/**
- * How a setting reaches the nodes. Anyone who can see a machine can read a `plain` value. A `secret` value and the
- * content of a `file` travel by Secret Manager. A `url` may go either way, since it may contain credentials.
- */
-export type SettingKind = 'plain' | 'file' | 'secret' | 'url';
-
-const ofExporter = (...names: readonly string[]): readonly string[] =>
-  names.flatMap((name) => [`OTEL_EXPORTER_OTLP_${name}`, `OTEL_EXPORTER_OTLP_METRICS_${name}`]);
-
-const namesByKind: Readonly<Record<SettingKind, readonly string[]>> = {
-  plain: [
-    'PLAN_GOOGLE_AUDIENCES',
-    'GENERATORS',
-    'ALLOW_METADATA_ADDRESSES',
-    'LOG_LEVEL',
-    'HISTORY_MAX_RUNS',
-    'HISTORY_MAX_MIB',
-    'CLUSTER_CONFIG_TIMEOUT_SECS',
-    'CLUSTER_SNAPSHOT_INTERVAL_SECS',
-    'CLUSTER_SNAPSHOT_THRESHOLD',
-    'CLUSTER_SNAPSHOT_LOG_MIB',
-    'OTLP_ENABLED',
-    'OTEL_SERVICE_NAME',
-    'OTEL_RESOURCE_ATTRIBUTES',
-    'OTEL_METRIC_EXPORT_INTERVAL',
-    'OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION',
-    ...ofExporter('PROTOCOL', 'COMPRESSION', 'TIMEOUT'),
-  ],
-  file: [
-    'CLIENT_CERT_PATH',
-    'CLIENT_KEY_PATH',
-    'NODE_EXTRA_CA_CERTS',
-    'SSL_CERT_FILE',
-    ...ofExporter('CERTIFICATE', 'CLIENT_CERTIFICATE', 'CLIENT_KEY'),
-  ],
-  secret: ofExporter('HEADERS'),
-  url: ofExporter('ENDPOINT'),
-};
-
-/** The settings that a stack accepts. It sets the others itself, or they cannot work on its nodes. */
-export const settingKinds: ReadonlyMap<string, SettingKind> = new Map(
-  Object.entries(namesByKind).flatMap(([kind, names]) => names.map((name) => [name, kind as SettingKind] as const)),
-);
-
-export const isFileSetting = (name: string): boolean => settingKinds.get(name) === 'file';
-export const mayBeSecret = (name: string): boolean => ['secret', 'url'].includes(settingKinds.get(name) ?? '');
 
 const refusals: readonly (readonly [names: RegExp, why: string])[] = [
   [/^PLAN_ENV/, 'give plans a variable with --env NAME (tutti:env)'],

@@ -1,3 +1,4 @@
+import { allowedMsOf } from '../../../../node/src/cli/temporary/cluster.ts';
 import { checkOutputFiles, printReport } from '../../../../node/src/cli/output.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
@@ -9,7 +10,7 @@ import { hostWarnings } from '../plan-hosts.ts';
 import { natWarnings } from '../../plan-limits.ts';
 import { type CloudCommand, numberOf, textsOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
-import { allowedMsOf, awaitResult } from '../results.ts';
+import { awaitResult } from '../results.ts';
 import { uploadPlan } from '../upload-plan.ts';
 
 /**

@@ -1,8 +1,5 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { visibleLines, visibleText } from '../../../../node/src/lib/escape/terminal.ts';
-import { RunSecrets } from '../../../../node/src/load/secrets/run-secrets.ts';
-import type { TrafficMask } from '../../../../node/src/load/secrets/traffic-mask.ts';
+import { maskOf, writeMasked } from '../../../../node/src/cli/temporary/node-values.ts';
+import { visibleText } from '../../../../node/src/lib/escape/terminal.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { planCluster, type PlannedNode } from '../../plan/cluster-plan.ts';
 import { poolNameOf } from '../../plan/pool-network.ts';
@@ -11,7 +8,6 @@ import type { Machine } from '../google/compute.ts';
 import type { LogEntry } from '../google/logging.ts';
 import { askCluster, type ClusterReport } from '../tunnel/cluster-report.ts';
 import type { PreparedRun } from './prepare.ts';
-import { valuesByName } from './refusals.ts';
 import { type NodeEvidence, whatStandsOut } from './stands-out.ts';
 
 /** The stack costs money meanwhile. */
@@ -40,7 +36,7 @@ export async function saveEvidence(interruptible: CloudContext, failed: FailedRu
   const { config } = prepared.definition;
   try {
     printer.progress('collecting the state and the logs of the nodes ...');
-    const mask = maskOf(prepared);
+    const mask = maskOf(prepared.deployed.plan, prepared.values);
     const { nodes, gaps } = await collect(context, config, failed.since);
     if (nodes.length === 0) {
       printer.progress('  no node was created');
@@ -50,27 +46,13 @@ export async function saveEvidence(interruptible: CloudContext, failed: FailedRu
       for (const [at, part] of line.split(/\r?\n/).entries())
         printer.progress(`${at === 0 ? '  ' : '    '}${visibleText(part)}`);
     const lines = [`stack ${config.stack} in ${config.project}: ${problem}`, ...gaps, ...nodes.flatMap(linesOf)];
-    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    writeFileSync(file, lines.map((line) => `${visibleLines(mask.text(line).replaceAll('\r\n', '\n'))}\n`).join(''), {
-      mode: 0o600,
-    });
+    writeMasked(file, lines, mask);
     printer.progress(`the state and the last log lines of each node are in ${file}`);
     return true;
   } catch (thrown) {
     printer.progress(`could not save the logs of the nodes: ${(thrown as Error).message}`);
     return false;
   }
-}
-
-function maskOf({ deployed, values }: PreparedRun): TrafficMask {
-  const { mask } = new RunSecrets(deployed.plan, valuesByName(values));
-  const keys = Object.entries(values.files ?? {}).filter(([name]) => name.includes('_KEY'));
-  for (const [, text] of keys) mask.learn(text);
-  for (const value of Object.values(values.settings ?? {})) {
-    // A message may quote only one of several headers.
-    for (const part of [value, ...value.split(',').map((pair) => pair.slice(pair.indexOf('=') + 1))]) mask.learn(part);
-  }
-  return mask;
 }
 
 /** Returns no nodes if none has a machine. `gaps` says what could not be read. */

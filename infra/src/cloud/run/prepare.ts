@@ -1,3 +1,5 @@
+import { allowedMsOf } from '../../../../node/src/cli/temporary/cluster.ts';
+import { valuesByName } from '../../../../node/src/cli/temporary/node-values.ts';
 import { checkOutputFiles } from '../../../../node/src/cli/output.ts';
 import type { PlanPayload } from '../../../../node/src/integrations/google/secrets/plan-payload.ts';
 import { planLimits } from '../../../../node/src/load/plan/limits.ts';
@@ -12,12 +14,11 @@ import { googleAudiencesIn, natWarnings, timeLimitWarnings } from '../../plan-li
 import { type CloudContext, type CommandOptions, textsOf } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';
 import { CloudFailure, orInputFailure } from '../failure.ts';
-import { allowedMsOf } from '../results.ts';
 import { definitionOf } from '../stacks/flags.ts';
 import type { OwnStack, StackDefinition } from '../stacks/own-stacks.ts';
 import { forgottenSettings } from './forgotten-settings.ts';
 import { grantingMinutes, nodeAccounts } from './invokers.ts';
-import { planRefusals, valuesByName } from './refusals.ts';
+import { planRefusals } from './refusals.ts';
 
 /** How long the nodes may take to form a cluster, and the cluster to start the plan. */
 export const formingMinutes = 10;

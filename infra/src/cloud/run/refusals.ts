@@ -1,17 +1,10 @@
+import { valuesByName } from '../../../../node/src/cli/temporary/node-values.ts';
 import type { PlanPayload } from '../../../../node/src/integrations/google/secrets/plan-payload.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import { type SecretValues, withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
+import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { unreachableHosts } from '../plan-hosts.ts';
 import { identityProblems } from '../../plan-limits.ts';
-
-/** Returns the values by the names that plans use for them. */
-export function valuesByName({ secrets, env }: PlanPayload): SecretValues {
-  const named = (kind: string, values: Readonly<Record<string, string>>): (readonly [string, string])[] =>
-    // A node drops the line break at the end of each file.
-    Object.entries(values).map(([name, value]) => [`${kind}.${name}`, value.replace(/\r?\n$/, '')]);
-  return Object.fromEntries([...named('secret', secrets), ...named('env', env)]);
-}
 
 /** Returns the reasons why a plan that runs on this machine would fail on a new stack. Shows none of the values. */
 export function planRefusals(written: Plan, config: StackConfig, values: PlanPayload): readonly string[] {

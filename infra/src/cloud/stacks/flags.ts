@@ -18,6 +18,7 @@ export const stackFlags: CloudCommand['options'] = [
     'a setting of the nodes, such as CLIENT_CERT_PATH=client.pem; without a value, from the environment; may be repeated',
     [],
   ],
+  ['--allow-code', 'let plans run their own code on the nodes (PLAN_ALLOW_CODE)'],
   ['--set <key=value>', 'any other key of the stack, such as runtime.machineType=e2-standard-8; may be repeated', []],
 ];
 
@@ -42,6 +43,7 @@ export function definesStack(options: CommandOptions): boolean {
   const given = ['project', 'regions', 'zones', 'runtime', 'secret', 'env', 'setting', 'set', 'plan'].filter(
     (name) => textsOf(options, name).length > 0,
   );
+  if (options.allowCode === true) given.push('allow-code');
   const lacking = ['project', 'regions'].filter((name) => !given.includes(name));
   if (given.length === 0 || lacking.length === 0) return given.length > 0;
   throw CloudFailure.input(`--${given[0]!} needs ${lacking.map((name) => `--${name}`).join(' and ')}`);
@@ -70,7 +72,7 @@ export function definitionOf(options: CommandOptions, stack: string, runtime: Va
     ...(zones && { zones: zones.map((zone) => zone.trim()) }),
     ...(secrets.length > 0 && { secrets: Object.fromEntries(secrets) as Values }),
     ...(env.length > 0 && { env }),
-    ...settingsOf(textsOf(options, 'setting')),
+    ...settingsOf([...textsOf(options, 'setting'), ...(options.allowCode === true ? ['PLAN_ALLOW_CODE=true'] : [])]),
   };
   for (const [key, text] of pairsOf(options, 'set', 'KEY=VALUE'))
     setAt(values, key.replace(/^tutti:/, '').split('.'), /^(\d+|true|false)$/.test(text) ? JSON.parse(text) : text);

@@ -116,7 +116,13 @@ export async function followRun(
     return await resultOf(client, runId);
   } catch (thrown) {
     const error = TuttiError.from(thrown);
-    if (error.code === 'NO_LEADER') line.say(`lost contact with the cluster; ${runId} may still be running`);
+    line.end();
+    // Even with progress turned off, users need to know that the target may still be under load.
+    if (error.code === 'NO_LEADER')
+      printNote(
+        `lost contact with the cluster; ${runId} may still be running, because it does not need this command; ` +
+          'to follow it through any node: tutti watch --node URL[,URL...]',
+      );
     throw error;
   } finally {
     line.end();

@@ -1,4 +1,3 @@
-import { spawn } from 'node:child_process';
 import { systemClock } from '../../lib/clock.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
@@ -9,6 +8,7 @@ import { PlanChecker } from '../../load/plan/check/plan-checker.ts';
 import { withSecretCheck, type ReadSecrets } from '../../load/run/read-secrets.ts';
 import { LocalRuns, type LocalPlan, type LocalRunsOptions } from '../../server/standalone/local-runs.ts';
 import { startPageServer } from '../../server/standalone/page-server.ts';
+import { openInBrowser } from '../open-in-browser.ts';
 import { printNote } from '../output.ts';
 import { ownHistory } from '../results/own-history.ts';
 
@@ -42,7 +42,7 @@ export async function runWithPage(
   const page = await startPageServer(runs, ownHistory(), log, options.protectsReading);
   try {
     printNote(`live page: ${page.url}`);
-    openInBrowser(page.url, log);
+    openInBrowser(page.url, (problem) => log.warn({}, problem));
     const firstRun = runs.run(first);
     const closed = deferred<undefined>();
     const close = (): void => void runs.close().then(() => closed.resolve(undefined));
@@ -52,21 +52,4 @@ export async function runWithPage(
   } finally {
     await Promise.all([page.close(), checker.close()]);
   }
-}
-
-const openers: Partial<Record<NodeJS.Platform, readonly [string, ...string[]]>> = {
-  darwin: ['open'],
-  // Unlike cmd's `start`, this needs no shell that would interpret the URL.
-  win32: ['rundll32', 'url.dll,FileProtocolHandler'],
-};
-
-/** Uses the program that BROWSER names, as other tools do; `none` opens nothing. */
-function openInBrowser(url: string, log: Log): void {
-  const { BROWSER: chosen } = process.env;
-  if (chosen === 'none') return;
-  const [program, ...args] = chosen ? [chosen] : (openers[process.platform] ?? ['xdg-open']);
-  // In a process group of its own, the browser survives the Ctrl-C that ends this command.
-  spawn(program, [...args, url], { stdio: 'ignore', detached: true })
-    .on('error', () => log.warn({}, `cannot start ${program}; open the page yourself, or set BROWSER`))
-    .unref();
 }

@@ -1,0 +1,40 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { TuttiError } from '../../lib/errors.ts';
+import type { ArchivedFile } from './tar.ts';
+
+const dist = 'node/dist';
+
+/**
+ * Returns the files that a node needs from the package tutti in `root`. A clone is bundled anew, since its source may
+ * have changed after npm did so. Throws NOT_SET_UP if that fails, as it does if node_modules does not match
+ * package-lock.json.
+ */
+export function packageFiles(root: string): readonly ArchivedFile[] {
+  const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { readonly files: string[] };
+  const others = (): readonly ArchivedFile[] =>
+    ['package.json', 'LICENSE', ...files].flatMap((path) => (path === dist ? [] : filesAt(root, path)));
+  const bundler = join(root, 'scripts/bundle.mjs');
+  if (!existsSync(bundler)) {
+    if (existsSync(join(root, dist))) return [...others(), ...filesAt(root, dist)];
+    throw new TuttiError('NOT_SET_UP', 'this copy of tutti has no bundle for the nodes; use the npm package or a clone');
+  }
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-package-'));
+  try {
+    const { status, stderr, error } = spawnSync(process.execPath, [bundler, join(folder, dist)], { encoding: 'utf8' });
+    if (status !== 0)
+      throw new TuttiError('NOT_SET_UP', `${error?.message ?? stderr.trim()}; run \`npm ci\` in the repository`);
+    return [...others(), ...filesAt(folder, dist)];
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+function filesAt(root: string, path: string): readonly ArchivedFile[] {
+  const location = join(root, path);
+  if (statSync(location).isDirectory()) return readdirSync(location).flatMap((name) => filesAt(root, `${path}/${name}`));
+  if (path.endsWith('.d.ts')) return [];
+  return [{ path, isExecutable: path.startsWith('node/bin/'), content: readFileSync(location) }];
+}
