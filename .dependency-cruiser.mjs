@@ -113,7 +113,11 @@ export default {
     except(pureOfPlatform('load/plan'), 'load/plan/(check|expression)/'),
     except(pureOfPlatform('load/result'), 'load/result/saved/'),
     except(pureOfPlatform('report'), 'report/thread/'),
-    onlyInfra('plan', `${ours}load/plan/(plan|estimates|flow|schedules|kinds/kinds).ts`, `${ours}cli/temporary/setting-kinds.ts`),
+    onlyInfra(
+      'plan',
+      `${ours}load/plan/(plan|estimates|flow|schedules|kinds/kinds).ts`,
+      `${ours}cli/temporary/setting-kinds.ts`,
+    ),
     onlyInfra('config', 'plan/'),
     onlyInfra('boot', 'plan/'),
     onlyInfra('bundle', 'config/', 'plan/', `${ours}(cli/temporary|lib)/`),

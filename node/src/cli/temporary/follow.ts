@@ -36,7 +36,8 @@ export async function followToResult(
     if (!first.aborted) throw interruption;
     host.say('stopping the run; to skip its result: Ctrl-C again');
     try {
-      if (stop.isDone || (await stopThroughAnyNode(host, run))) return await run.awaitResult(second, host.say, stoppingMs);
+      if (stop.isDone || (await stopThroughAnyNode(host, run)))
+        return await run.awaitResult(second, host.say, stoppingMs);
       host.say('the run has not started yet; it will if the cluster stays up');
     } catch (thrown) {
       if (!second.aborted) host.say(`no result of the stopped run: ${(thrown as Error).message}`);
@@ -46,7 +47,12 @@ export async function followToResult(
 }
 
 /** An interrupt stops the run through the tunnel that shows it, because a new tunnel takes seconds. */
-async function follow(host: CommandHost, run: RemoteRun, line: ProgressLine, onStopped: () => void): Promise<RunReport> {
+async function follow(
+  host: CommandHost,
+  run: RemoteRun,
+  line: ProgressLine,
+  onStopped: () => void,
+): Promise<RunReport> {
   const { first } = host.interrupts;
   const ended = new AbortController();
   const stop: StopIfInterrupted = async (client, runId) => {

@@ -97,8 +97,8 @@ export function maskOf(plan: Plan, values: PlanPayload): TrafficMask {
 
 /** Writes the logs of nodes to a file that only the user can read. Throws as the file system does. */
 export function writeMasked(file: string, lines: readonly string[], mask: TrafficMask): void {
-    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    writeFileSync(file, lines.map((line) => `${visibleLines(mask.text(line).replaceAll('\r\n', '\n'))}\n`).join(''), {
-      mode: 0o600,
-    });
+  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  writeFileSync(file, lines.map((line) => `${visibleLines(mask.text(line).replaceAll('\r\n', '\n'))}\n`).join(''), {
+    mode: 0o600,
+  });
 }

@@ -19,7 +19,10 @@ export function packageFiles(root: string): readonly ArchivedFile[] {
   const bundler = join(root, 'scripts/bundle.mjs');
   if (!existsSync(bundler)) {
     if (existsSync(join(root, dist))) return [...others(), ...filesAt(root, dist)];
-    throw new TuttiError('NOT_SET_UP', 'this copy of tutti has no bundle for the nodes; use the npm package or a clone');
+    throw new TuttiError(
+      'NOT_SET_UP',
+      'this copy of tutti has no bundle for the nodes; use the npm package or a clone',
+    );
   }
   const folder = mkdtempSync(join(tmpdir(), 'tutti-package-'));
   try {
@@ -34,7 +37,8 @@ export function packageFiles(root: string): readonly ArchivedFile[] {
 
 function filesAt(root: string, path: string): readonly ArchivedFile[] {
   const location = join(root, path);
-  if (statSync(location).isDirectory()) return readdirSync(location).flatMap((name) => filesAt(root, `${path}/${name}`));
+  if (statSync(location).isDirectory())
+    return readdirSync(location).flatMap((name) => filesAt(root, `${path}/${name}`));
   if (path.endsWith('.d.ts')) return [];
   return [{ path, isExecutable: path.startsWith('node/bin/'), content: readFileSync(location) }];
 }
