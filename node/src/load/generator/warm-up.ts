@@ -24,8 +24,8 @@ const quickIterations = 300;
  */
 const busyFromPerSecond = 5_000;
 const maxIterations = 5_000;
-/** Users wait for their responses, so slow code delays only their first requests. */
-const maxRateOfUsers = 1_000;
+/** Users wait for their responses, so they need less. But thousands of them start in one burst, which cold code delays. */
+const maxRateOfUsers = 7_000;
 const assumedPerUserPerSecond = 10;
 
 const ratePerSecond = 5_000;

@@ -73,7 +73,7 @@ describe('the warm-up of a generator', () => {
     const atRate = (ratePerSecond: number): Plan => aPlan({ load: { model: 'rps', ratePerSecond } });
     const ofUsers = (workers: number): Plan => aPlan({ load: { model: 'concurrent' }, workers });
     const plans = [atRate(20), atRate(4_000), atRate(100_000), ofUsers(10), ofUsers(10_000)];
-    expect(plans.map((plan) => warmUpIterations(plan, 2, 1))).toEqual([0, 200, 5_000, 0, 100]);
+    expect(plans.map((plan) => warmUpIterations(plan, 2, 1))).toEqual([0, 200, 5_000, 0, 2_300]);
     expect(warmUpIterations(atRate(20), 2, 3)).toBeGreaterThan(0);
     expect(await warmUp(atRate(20), 0, opened)).toBe(0);
   });
