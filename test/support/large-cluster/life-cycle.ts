@@ -42,8 +42,7 @@ export async function runLifeCycle(
   await client.post('/stop', {}, null);
   await cluster.until('the end of the run', async () => (await client.get<RunProgress>('/run')).state === 'finished');
   const report = await client.get<RunReport>('/result');
-  const intact = network.regions.filter((other) => other !== region && other !== leader.region);
-  checkCounts(report, await target.hits(), intact);
+  checkCounts(report, await target.hits());
   await onStage('finished', successor);
 
   const { cluster_id } = await cluster.health(successor);
@@ -77,18 +76,21 @@ async function untilFiring(cluster: LargeCluster, nodes: readonly PlacedNode[]):
   assert.equal(state, 'running', `the run is ${state}: ${reason}`);
 }
 
-/** A lost node takes its last counts with it, so only the `intact` regions must agree exactly. */
-function checkCounts({ books, regions }: RunReport, hits: readonly Hit[], intact: readonly string[]): void {
+/** A lost node takes its last counts with it, so a region may differ by what the report calls lost there, and no more. */
+function checkCounts({ books, regions, nodes }: RunReport, hits: readonly Hit[]): void {
   const counts = `the target got ${hits.length} requests, and the report has ${JSON.stringify(books)}`;
   assert.equal(new Set(hits.map(({ path }) => path)).size, hits.length, 'an arrival was sent twice');
   assert(books.balanced && books.answered <= hits.length && hits.length <= books.fired + books.lost, counts);
-  for (const name of intact) {
-    const received = hits.filter(({ region }) => region === name).length;
-    assert(received > 0, `${name} sent nothing`);
-    assert.equal(
-      regions.find(({ region }) => region === name)?.totals?.requests,
-      received,
-      `the requests of ${name} differ`,
+  const complete = regions.filter(({ region, totals }) => {
+    const received = hits.filter((hit) => hit.region === region).length;
+    const lost = nodes.filter((node) => node.region === region && node.lost !== null);
+    const uncounted = lost.reduce(
+      (sum, node) => sum + node.lost!.arrivals! + node.books.fired - node.books.answered,
+      0,
     );
-  }
+    const text = `${region} sent ${received} requests, and the report has ${totals!.requests} and ${uncounted} lost`;
+    assert(received > 0 && Math.abs(received - totals!.requests) <= uncounted, text);
+    return lost.length === 0;
+  });
+  assert.equal(complete.length, regions.length - 2, 'the cluster lost nodes in regions that were left alone');
 }
