@@ -1,6 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { systemClock } from '../lib/clock.ts';
+import { TuttiError } from '../lib/errors.ts';
+import { ownContainer } from '../lib/process/container.ts';
+import { memoryProblem } from '../load/run/container-fit.ts';
 import { PlanChecker } from '../load/plan/check/plan-checker.ts';
 import { secretReader, withSecretCheck } from '../load/run/read-secrets.ts';
 import { History } from '../load/result/saved/history.ts';
@@ -39,6 +42,8 @@ export async function startNode(settings: Settings, hooks: NodeHooks): Promise<R
   // Everything that may refuse the settings comes first, so that a refused start leaves nothing behind.
   checkBindAddresses(settings);
   timingsOf(settings);
+  const lackOfMemory = memoryProblem(ownContainer().memoryBytes, settings.generators);
+  if (lackOfMemory !== null) throw new TuttiError('SETTINGS_INVALID', lackOfMemory);
   const security = peerSecurity(settings);
   const apiCertificate = apiSecurity(settings);
   const outputs = await configuredOutputs(settings, process.env, { node: () => directory.nodeId }, hooks.log);

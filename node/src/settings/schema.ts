@@ -22,6 +22,7 @@ import {
   toggle,
 } from './fields.ts';
 import { isPostgresUrl } from '../lib/net/postgres-url.ts';
+import { defaultGenerators, ownContainer } from '../lib/process/container.ts';
 import { credentialsSettings } from './credentials.ts';
 import { gcsSettings } from './gcs.ts';
 import { outputSettings } from './outputs.ts';
@@ -87,7 +88,7 @@ export const settings = {
     'CLUSTER_SELF_ADDR',
     text.nullable().default(null),
     'found in CLUSTER_NODES; with DISCOVERY_MODE=consul, the local address of the connection to Consul; with gce, CLUSTER_BIND_ADDR',
-    'This node’s entry in CLUSTER_NODES, exactly as written there; needed only if neither its id nor its address identifies it. With DISCOVERY_MODE=consul or gce: the address where the other nodes reach this one.',
+    'This node’s entry in CLUSTER_NODES, exactly as written there; needed only if neither its id nor its address identifies it. With DISCOVERY_MODE=consul or gce, or with CLUSTER_ELASTIC: the address where the other nodes reach this one.',
   ),
   nodes: setting(
     'CLUSTER_NODES',
@@ -230,9 +231,9 @@ export const settings = {
   ...apiServerSettings,
   generators: setting(
     'GENERATORS',
-    wholeNumber(1, 256).default(availableParallelism()),
+    wholeNumber(1, 256).default(() => defaultGenerators(availableParallelism(), ownContainer())),
     'one per core',
-    'The number of generator processes on this machine.',
+    'The number of generator processes on this machine. In a container, the default follows its CPU and memory limits.',
   ),
   sourceAddresses: setting(
     'SOURCE_ADDRESSES',

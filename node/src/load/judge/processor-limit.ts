@@ -6,6 +6,8 @@ const maxSaturatedShare = 0.1;
 const minSaturatedMs = 1_500;
 /** Above this share of a core, a generator's own queue begins to show in the response times. */
 const comfortableShare = 0.75;
+/** Throttling pauses all processes of a container for up to 100 ms. Above this share of the time, p99 can show that. */
+const maxThrottledShare = 0.02;
 /** The verdict names only this many nodes. The JSON result has the usage of all nodes. */
 const maxNodesNamed = 3;
 
@@ -21,15 +23,43 @@ export interface ProcessorInput {
 /** Names the nodes whose processor limited the load, and how many cores they needed. Empty if there are none. */
 export function processorReasons({ nodes, fellBehind, isUnpaced }: ProcessorInput): readonly string[] {
   const limited = nodes
-    .filter(({ usage }) => isOftenSaturated(usage) || (fellBehind && usage.saturatedMs > 0))
+    .filter(({ usage }) => isOftenSaturated(usage) || (fellBehind && (usage.saturatedMs > 0 || isThrottled(usage))))
     .sort((one, other) => other.usage.saturatedMs - one.usage.saturatedMs);
   const named = limited.slice(0, maxNodesNamed).map(({ name, usage }) => {
+    if (isThrottled(usage)) {
+      const cores = Math.max(neededCores(usage), Math.floor(limitCores(usage)) + 1);
+      const remedy = isUnpaced ? unpacedRemedy : `raise the limit to ${formatCounted(cores, 'core')}, or remove it`;
+      return `${throttlingText(name, usage)}: ${remedy}`;
+    }
     const share = formatShare(Math.min(usage.saturatedMs, usage.elapsedMs), usage.elapsedMs);
     const remedy = isUnpaced ? unpacedRemedy : remedyFor(usage);
     return `the processor was the limit on ${name}, whose generators were saturated for ${share} of the time: ${remedy}`;
   });
   const more = limited.length - named.length;
   return more > 0 ? [...named, `the processor was also the limit on ${formatCounted(more, 'more node')}`] : named;
+}
+
+/** Names the most throttled node of a run that kept up nevertheless. Empty if none was throttled. */
+export function throttlingNotes(nodes: ProcessorInput['nodes']): readonly string[] {
+  const [worst, ...others] = nodes
+    .filter(({ usage }) => isThrottled(usage))
+    .sort((one, other) => throttledShare(other.usage) - throttledShare(one.usage));
+  if (worst === undefined) return [];
+  const more = others.length === 0 ? '' : ` (${formatCounted(others.length, 'other node')} too)`;
+  return [
+    `${throttlingText(worst.name, worst.usage)}${more}, which can add to response times: raise the limit, or remove it`,
+  ];
+}
+
+const throttledShare = ({ throttledMs = 0, elapsedMs, generators }: NodeUsage): number =>
+  Math.min(1, (throttledMs * generators) / Math.max(1, elapsedMs));
+const isThrottled = (usage: NodeUsage): boolean => throttledShare(usage) > maxThrottledShare;
+const limitCores = ({ cpuLimitMillicores = 0 }: NodeUsage): number => cpuLimitMillicores / 1_000;
+const neededCores = ({ peakDemandMs }: NodeUsage): number => Math.ceil(peakDemandMs / 1_000 / comfortableShare);
+
+function throttlingText(name: string, usage: NodeUsage): string {
+  const limit = `${limitCores(usage)} ${limitCores(usage) === 1 ? 'core' : 'cores'}`;
+  return `${name} was throttled by its container's CPU limit of ${limit} for ${formatShare(throttledShare(usage), 1)} of the time`;
 }
 
 export function isOftenSaturated({ saturatedMs, elapsedMs }: NodeUsage): boolean {
@@ -40,9 +70,10 @@ const unpacedRemedy =
   'users without think time send as fast as they can, so more cores and generators (GENERATORS) would send more ' +
   'load; for a fixed load, add think time or set a rate';
 
-function remedyFor({ peakDemandMs, cpuMs, elapsedMs, generators }: NodeUsage): string {
+function remedyFor(usage: NodeUsage): string {
+  const { cpuMs, elapsedMs, generators } = usage;
   const usedCores = (cpuMs / Math.max(1, elapsedMs)) * generators;
-  const cores = Math.max(Math.ceil(peakDemandMs / 1_000 / comfortableShare), Math.floor(usedCores) + 1);
+  const cores = Math.max(neededCores(usage), Math.floor(usedCores) + 1);
   const enough = `${formatCounted(cores, 'core')} would have been enough`;
   return cores > generators
     ? `${enough}; add cores or machines, and run a generator on each core (GENERATORS was ${formatCount(generators)})`

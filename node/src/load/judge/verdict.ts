@@ -6,7 +6,7 @@ import type { RunReport, Verdict } from '../result/schema/report.ts';
 import { judgeDelays, regionsBehindStall, type JudgedDelays } from './delays.ts';
 import { dropReasons, regionsBehindDrops } from './drops.ts';
 import { unansweredText } from './findings/outages.ts';
-import { isOftenSaturated, processorReasons } from './processor-limit.ts';
+import { isOftenSaturated, processorReasons, throttlingNotes } from './processor-limit.ts';
 import {
   afterStall,
   inOutages,
@@ -32,9 +32,9 @@ export function verdictOf(judged: VerdictInput, loads: readonly JudgedLoad[] = [
   if (judged.neverBegan) return { kind: 'aborted', reasons: [abortReason(judged.run)] };
   const missing = [...missingNodeReasons(judged), ...reasonsOf(loads, missingIterationReasons)];
   const delays = judgeDelays(judged, loads);
-  const { reasons: own, isOnlyInFlight } = limitedReasons(judged, loads, delays);
+  const { reasons: own, notes: throttling, isOnlyInFlight } = limitedReasons(judged, loads, delays);
   const limited = [...own, ...delays.stallReasons];
-  const texts = [...delays.notes, ...overlapNotes(judged), ...lateStopNotes(judged)];
+  const texts = [...delays.notes, ...throttling, ...overlapNotes(judged), ...lateStopNotes(judged)];
   const notes = texts.length > 0 && { notes: texts };
   if (missing.length > 0) return { kind: 'degraded', reasons: [...missing, ...limited], ...notes };
   if (limited.length === 0) return { kind: judged.run.ended === null ? 'running' : 'valid', reasons: [], ...notes };
@@ -70,7 +70,7 @@ function limitedReasons(
   judged: VerdictInput,
   loads: readonly JudgedLoad[],
   { isLate, isReadLate, reasons }: JudgedDelays,
-): { readonly reasons: readonly string[]; readonly isOnlyInFlight: boolean } {
+): { readonly reasons: readonly string[]; readonly notes: readonly string[]; readonly isOnlyInFlight: boolean } {
   const { books, allSteps, isUnpaced } = judged;
   const localErrors = allSteps.errors.get('local_error') ?? 0;
   const nodes = usagesOf(judged).map(({ name, usage }) => {
@@ -106,7 +106,8 @@ function limitedReasons(
     ...processor,
     ...(wasSlow && processor.length === 0 && !lacksSockets && weighsDelays(judged) ? briefCauses(judged) : []),
   ].filter((reason) => reason !== false);
-  return { reasons: all, isOnlyInFlight: overLimit.length > 0 && all.length === overLimit.length };
+  const notes = processor.length === 0 ? throttlingNotes(nodes) : [];
+  return { reasons: all, notes, isOnlyInFlight: overLimit.length > 0 && all.length === overLimit.length };
 }
 
 /** Says which machines ran out of what, with the remedy for each resource. Null if no node has reported a shortage. */

@@ -43,7 +43,13 @@ const kinds = {
 
 export const usageFields = Object.keys(kinds) as readonly UsageField[];
 export const stallFields = ['lateAfterStall', 'shedAfterStall', 'saturatedAfterStallMs'] as const;
-export const optionalFields = [...stallFields, ...shortageNames, 'roundTripUs'] as const;
+export const optionalFields = [
+  ...stallFields,
+  ...shortageNames,
+  'roundTripUs',
+  'throttledMs',
+  'cpuLimitMillicores',
+] as const;
 
 /** Returns an object with a value for each field that the usage of a node always has. */
 export function byUsageField<Value>(
@@ -77,7 +83,7 @@ function combine(one: NodeUsage, other: NodeUsage, levels: 'sum' | 'maximum'): N
   );
   const optional = optionalUsage((field) => {
     const [a = 0, b = 0] = [one[field], other[field]];
-    return field === 'roundTripUs' ? Math.min(a || b, b || a) : a + b;
+    return field === 'roundTripUs' || field === 'cpuLimitMillicores' ? Math.min(a || b, b || a) : a + b;
   });
   return { ...always, ...optional };
 }
@@ -98,12 +104,13 @@ export function withUsage(before: UsageSoFar | undefined, next: Usage | undefine
 
 export function usageReport(usage: NodeUsage): UsageReport {
   const { generators, elapsedMs, cpuMs, saturatedMs, loopDelayUs, loopSamples, maxLoopDelayUs } = usage;
-  const { readLate, shed, usersNotStarted, waitedForSocket } = usage;
+  const { readLate, shed, usersNotStarted, waitedForSocket, throttledMs, cpuLimitMillicores = 0 } = usage;
   return {
     generators,
     elapsedMs,
     cpuMs,
     saturatedMs,
+    ...(throttledMs !== undefined && { throttling: { limitCores: cpuLimitMillicores / 1_000, throttledMs } }),
     peakDemandCores: usage.peakDemandMs / 1_000,
     loopDelay: { mean: Math.round(loopDelayUs / Math.max(1, loopSamples)) / 1_000, max: maxLoopDelayUs / 1_000 },
     readLate,

@@ -37,6 +37,9 @@ export interface Usage extends StallUsage, ShortageUsage {
   readonly mostConnections: number;
   /** The fastest TCP handshake with the target. An interval has it only if it is faster than all earlier ones. */
   readonly roundTripUs?: number;
+  /** The time in which the node's container reached its CPU limit, and that limit. The node adds both, not a generator. */
+  readonly throttledMs?: number;
+  readonly cpuLimitMillicores?: number;
 }
 
 /**

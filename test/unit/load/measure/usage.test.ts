@@ -96,6 +96,23 @@ describe('the verdict', () => {
     );
   });
 
+  it('names the CPU limit of a throttled container: as the cause of overload, or else in a note', () => {
+    const throttled = { throttledMs: 1_000, cpuLimitMillicores: 300 };
+    const starved = { ...throttled, cpuMs: 300, saturatedMs: 1_000, demandMs: 600 };
+    const { verdict, nodes } = reportOf(used([starved, starved, starved]));
+    expect(verdict).toEqual({
+      kind: 'generator-limited',
+      reasons: [expect.stringMatching(/^node a was throttled.* 0.3 cores for 15.0 % .*raise the limit to 1 core/)],
+    });
+    expect(nodes[0]!.usage!.throttling).toEqual({ limitCores: 0.3, throttledMs: 3_000 });
+    expect(reasonsOf(used([{ ...throttled, shed: 100 }]), { dropped: 100 })).toContain('was throttled');
+    expect(reportOf(used([throttled])).verdict).toMatchObject({
+      kind: 'valid',
+      notes: [expect.stringContaining('throttled')],
+    });
+    expect(reportOf(used([{ ...throttled, throttledMs: 100 }])).verdict).toEqual({ kind: 'valid', reasons: [] });
+  });
+
   it('names no number of cores for users without think time', () => {
     const closed = { planned: null, users: 10 };
     expect(reasonsOf(used([busy, busy, busy]), {}, closed)).toMatch(/users without think time send as fast as/);

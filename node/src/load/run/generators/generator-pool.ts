@@ -1,4 +1,5 @@
 import type { Clock } from '../../../lib/clock.ts';
+import { ownContainer } from '../../../lib/process/container.ts';
 import { sourceStack } from '../../../lib/process/source-stack.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
 import type { FromGenerator, ToGenerator } from '../../generator/messages.ts';
@@ -9,6 +10,7 @@ import type { EncodedInterval } from '../../measure/measurements.ts';
 import { secretsIn } from '../../plan/secrets.ts';
 import type { Hook } from '../../result/build/setup-teardown.ts';
 import type { StripeTable } from '../../schedule/types.ts';
+import { memoryProblem, throttlingMeter } from '../container-fit.ts';
 import { NodeTokens, type TokenSettings } from '../node-tokens.ts';
 import type { ReadSecrets } from '../read-secrets.ts';
 import { GeneratorLauncher, type GeneratorLauncherOptions } from './generator-launcher.ts';
@@ -23,6 +25,8 @@ import { StripeAccounting } from './stripe-accounting.ts';
 
 export interface GeneratorPoolOptions extends GeneratorLauncherOptions, TokenSettings {
   readonly count: number;
+  /** A plan that would pass this limit is not prepared, because the kernel would kill the node with its generators. */
+  readonly memoryLimitBytes?: number;
   /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
   readonly sourceAddresses?: readonly string[];
   readonly allowMetadataAddresses?: boolean;
@@ -52,6 +56,7 @@ class GeneratorPool implements Generators {
   readonly #listener: GeneratorsListener;
   readonly #accounting: StripeAccounting;
   readonly #merger: IntervalMerger;
+  readonly #withThrottling = throttlingMeter(ownContainer());
   readonly #processes: GeneratorProcess[] = [];
   readonly #prepared = new Set<number>();
   #settlePrepare: ((outcome: PrepareOutcome) => void) | null = null;
@@ -92,13 +97,15 @@ class GeneratorPool implements Generators {
   }
 
   async prepare(): Promise<PrepareOutcome> {
+    const { clock, count, memoryLimitBytes = Infinity } = this.#options;
+    const lackOfMemory = memoryProblem(memoryLimitBytes, count, this.#job.plan, this.#job.nodes);
+    if (lackOfMemory !== null) return { ok: false, step: 'check memory', message: lackOfMemory };
     if (secretsIn(this.#job.plan).length > 0) {
       const resolved = await resolvePlan(this.#job.plan, this.#options.readSecrets, this.#job.passed);
       if (typeof resolved === 'string') return { ok: false, step: 'read secrets', message: resolved };
       this.#resolved = resolved;
       if (this.#closed) return endedEarly;
     }
-    const { clock, count } = this.#options;
     const { prepareTimeoutMs } = this.#job;
     const outcome = await new Promise<PrepareOutcome>((resolve) => {
       const cancel = clock.at(clock.nowMs() + prepareTimeoutMs, () => {
@@ -310,7 +317,7 @@ class GeneratorPool implements Generators {
   }
 
   #emit(intervals: readonly EncodedInterval[]): void {
-    for (const interval of intervals) this.#listener.onInterval(interval);
+    for (const interval of intervals) this.#listener.onInterval(this.#withThrottling(interval));
   }
 
   #broadcast(message: ToGenerator): void {
