@@ -37,7 +37,7 @@ export interface NodeRuntime {
 
 export interface NodeRuntimeOptions
   extends
-    Pick<AgentContext, 'createGenerators' | 'provideFiles' | 'warmUp' | 'writeUnsent'>,
+    Pick<AgentContext, 'createGenerators' | 'provideFiles' | 'warmUp' | 'writeUnsent' | 'resumeWithinMs'>,
     Pick<CoordinatorOptions, 'state' | 'checkPlan' | 'rememberedFormat' | 'clock' | 'unixMs' | 'log' | 'onBug'> {
   /** Must have been opened with the state machine of `createReplicatedState`. */
   readonly consensus: Consensus<CommandResult>;

@@ -8,6 +8,7 @@ import type { ClusterBootstrap, NodeContext } from './node-context.ts';
 import { maxRequestBytes } from '../consensus/member/requests/request-client.ts';
 import { TuttiError } from '../lib/errors.ts';
 import { nodeIdProblem } from '../lib/text/names.ts';
+import { isElastic } from '../settings/idle.ts';
 import type { Settings } from '../settings/schema.ts';
 import type { DataDirectory } from '../consensus/storage/data-dir/data-dir.ts';
 import { openStorage } from '../consensus/storage/open-stores.ts';
@@ -33,6 +34,7 @@ export function openOwnConsensus(
     listedIds,
     joins,
     readmits,
+    acceptsLearners: isElastic(settings),
     contacts,
     stateMachine: replicated.stateMachine,
     formats: () => replicated.formats(),

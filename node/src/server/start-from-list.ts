@@ -18,7 +18,7 @@ import { type Situation, wantedAdmissions } from '../consensus/discovery/members
 
 /**
  * Starts a node that is listed in CLUSTER_NODES, and resolves with host:port of its API. The voters found the cluster
- * at once; a learner waits until they admit it.
+ * at once; a learner waits until they admit it. In an elastic cluster, voters also look for a cluster first.
  */
 export async function startFromList(node: NodeContext, list: ClusterNodes): Promise<string> {
   const { settings, hooks, directory, opened } = node;
@@ -30,8 +30,8 @@ export async function startFromList(node: NodeContext, list: ClusterNodes): Prom
 
   const voters = list.listed.filter(({ isLearner }) => isLearner !== true);
   const hasLearners = voters.length < list.listed.length;
-  const members = hasLearners ? membersOf(list.listed, 'CLUSTER_NODES') : [];
-  if (node.isLearner && hasLearners) {
+  const members = hasLearners || settings.elastic ? membersOf(list.listed, 'CLUSTER_NODES') : [];
+  if (node.isLearner || settings.elastic) {
     const address = { host: own.host, port: own.port };
     return startByDiscovery(node, address, () => new ListDiscovery(node, () => staticList(members)));
   }

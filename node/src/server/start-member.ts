@@ -6,6 +6,7 @@ import { isOver } from '../cluster/state/reducer/transitions.ts';
 import { warmUpIntervals } from '../cluster/warm-up.ts';
 import { unsentIntervalWriter } from '../cluster/agent/unsent-interval-saver.ts';
 import { systemClock } from '../lib/clock.ts';
+import { ownContainer } from '../lib/process/container.ts';
 import { createGeneratorPool } from '../load/run/generators/generator-pool.ts';
 import type { ApiBackend } from './api/backend.ts';
 import { createBackend, createAdminBackend } from './api/member-backend.ts';
@@ -61,9 +62,11 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     log,
     clock: systemClock,
     unixMs: Date.now,
+    resumeWithinMs: settings.resumeWithinSecs * 1000,
     onBug: onFatal,
     createGenerators: createGeneratorPool({
       count: settings.generators,
+      memoryLimitBytes: ownContainer().memoryBytes,
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
       googleAudiences: settings.googleAudiences,

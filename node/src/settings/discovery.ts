@@ -18,6 +18,10 @@ export const discoverySettings = {
     'the role in CLUSTER_NODES, else voter',
     'A learner generates load but never votes. If a list of nodes names a role for this node, the two must agree.',
   ),
+  elastic: toggle(
+    'CLUSTER_ELASTIC',
+    'Whether CLUSTER_NODES needs to list only the voters. Any other node with CLUSTER_NODE_ID and CLUSTER_SELF_ADDR joins as a learner, and leaves when it is stopped. The leader replaces a voter that has lost its disk. Set it on all nodes. For DISCOVERY_MODE=static.',
+  ),
   founders: setting(
     'CLUSTER_FOUNDERS',
     text
@@ -84,5 +88,11 @@ export const discoverySettings = {
   leaveOnStop: toggle(
     'CLUSTER_LEAVE_ON_STOP',
     'Whether a node leaves the cluster for good when SIGINT or SIGTERM stops it. It rejoins as a new member when it starts again. The last member does not leave, except with DISCOVERY_MODE=consul or gcs, where its leaving ends the cluster. No effect with DISCOVERY_MODE=static, because most members of a fixed list could not rejoin.',
+  ),
+  resumeWithinSecs: setting(
+    'CLUSTER_RESUME_WITHIN_SECS',
+    wholeNumber(0, 86_400).default(0),
+    '0',
+    'If all nodes stop during a run and are back within this time, the run goes on. Otherwise it is aborted.',
   ),
 } satisfies Record<string, Setting>;

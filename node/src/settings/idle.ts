@@ -41,6 +41,8 @@ export const idleCredentialsSettings = (
 export const usesCloudStorage = ({ configSource, gcsResultsBucket, discoveryMode }: Settings): boolean =>
   configSource === 'gcs' || gcsResultsBucket !== null || discoveryMode === 'gce' || discoveryMode === 'gcs';
 
+export const isElastic = ({ discoveryMode, elastic }: Settings): boolean => elastic && discoveryMode === 'static';
+
 export const usesConsul = ({ configSource, discoveryMode }: Settings): boolean =>
   configSource === 'consul-kv' || discoveryMode === 'consul';
 
@@ -59,7 +61,7 @@ function usesOf(read: Settings): readonly Use<SettingName>[] {
   const { configSource, discoveryMode, gcsApiEndpoint, timings } = read;
   return [
     { when: 'CLUSTER_STORAGE is postgres', isMet: read.storage === 'postgres', names: ['postgresUrl'] },
-    { when: 'DISCOVERY_MODE is static', isMet: discoveryMode === 'static', names: ['nodes'] },
+    { when: 'DISCOVERY_MODE is static', isMet: discoveryMode === 'static', names: ['nodes', 'elastic'] },
     {
       when: 'DISCOVERY_MODE is consul or gcs',
       isMet: discoveryMode === 'consul' || discoveryMode === 'gcs',

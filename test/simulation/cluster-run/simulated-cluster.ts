@@ -53,11 +53,14 @@ export class SimulatedCluster {
   readonly slowStartMs = new Map<string, number>();
   /** Nodes that never become warm. */
   readonly cold = new Set<string>();
+  wallClockErrorMs = 0;
   provideFiles: ProvideFiles = () => Promise.reject(new Error('these plans have no large files'));
   #sessions = 0;
+  readonly #resumeWithinMs: number;
   readonly #electionTimeoutMaxMs: number;
 
-  constructor(seed: number, size: number, electionTimeoutMaxMs = 300) {
+  constructor(seed: number, size: number, electionTimeoutMaxMs = 300, resumeWithinMs = 0) {
+    this.#resumeWithinMs = resumeWithinMs;
     this.#electionTimeoutMaxMs = electionTimeoutMaxMs;
     this.world = new World(seed);
     this.cluster = new FakeCluster(this.world, size);
@@ -96,7 +99,8 @@ export class SimulatedCluster {
       warmUp: () => (this.cold.has(id) ? new Promise(() => undefined) : Promise.resolve()),
       settings: { configTimeoutMs: 6_000, electionTimeoutMaxMs: () => this.#electionTimeoutMaxMs },
       clock,
-      unixMs: () => this.world.nowMs,
+      unixMs: () => this.world.nowMs + this.wallClockErrorMs,
+      resumeWithinMs: this.#resumeWithinMs,
       newRunId: () => (this.lastRunId = `run-${random.next()}`),
       writeUnsent: (_runId, text) => {
         this.unsent.push({ node: id, text });

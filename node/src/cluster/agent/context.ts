@@ -54,7 +54,10 @@ export interface AgentContext {
   readonly prepareTimeoutMs: number;
   /** How long the leader waits for an acknowledgement before it starts another attempt. */
   readonly prepareAttemptMs: number;
+  /** How long all nodes may be away from a run that then goes on. Default: 0. */
+  readonly resumeWithinMs?: number;
   readonly clock: Clock;
+  readonly unixMs: () => number;
   readonly log: Log;
   /** Saves the intervals that the cluster never counted, and resolves with the path of the file. */
   readonly writeUnsent: (runId: string, text: string) => Promise<string>;

@@ -1,4 +1,5 @@
 import { agentMethods, decodeRunTimeAnswer, encodeRunQuestion } from '../state/agent-messages.ts';
+import { mayResume } from '../state/reducer/horizon.ts';
 import type { StartInstant } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { type AgentContext, connectedNodes } from './context.ts';
@@ -8,6 +9,8 @@ import { nodeSlew, SlewingClock, type StartMeasurement } from '../../load/schedu
 const requestTimeoutMs = 1_000;
 /** A clock that drifts by 50 ppm is off by 0.25 ms after this time, less than the uncertainty of a round trip. */
 const syncIntervalMs = 5_000;
+/** How long a leader asks the other nodes for the run time before it may use its wall clock. */
+const wallClockAfterMs = 3_000;
 
 /**
  * Determines the run time on this node. If the leader that scheduled the start still leads, this node converts the
@@ -21,6 +24,7 @@ export class RunTimeSync {
   #isRequesting = false;
   #turn = 0;
   #requestedAtMs = -Infinity;
+  #leadingSinceMs: number | null = null;
 
   constructor(context: AgentContext, runId: string) {
     this.#context = context;
@@ -35,7 +39,7 @@ export class RunTimeSync {
   reconcile(start: StartInstant): void {
     const { clock, scheduleReconcile } = this.#context;
     if (this.#clock === null) {
-      const converted = this.#convert(start);
+      const converted = this.#convert(start) ?? this.#fromWallClock();
       if (converted !== null) {
         this.#clock = new SlewingClock(converted, clock.nowMs(), nodeSlew);
         scheduleReconcile();
@@ -57,6 +61,21 @@ export class RunTimeSync {
     if (leaderId !== start.leader || term !== start.term) return null;
     const offset = this.#context.consensus.clockOffset(start.leader);
     return offset === null ? null : { startMs: start.leaderMs - offset.offsetMs, errorMs: offset.errorMs };
+  }
+
+  /**
+   * Returns the start by the leader's wall clock if all nodes have restarted and the run may go on. A wrong clock only
+   * shifts the rest of the run: new stripes begin at the horizon, so nothing is sent twice.
+   */
+  #fromWallClock(): StartMeasurement | null {
+    const { clock, consensus, log, resumeWithinMs, state, unixMs } = this.#context;
+    const [nowMs, { run }] = [clock.nowMs(), state()];
+    this.#leadingSinceMs = consensus.status().leading ? (this.#leadingSinceMs ?? nowMs) : null;
+    if (nowMs - (this.#leadingSinceMs ?? nowMs) < wallClockAfterMs || run?.startedAtUnixMs == null) return null;
+    const runMs = unixMs() - run.startedAtUnixMs;
+    if (!mayResume(run, runMs, resumeWithinMs)) return null;
+    log.warn({ run: run.id, runMs }, 'no node knows the run time; resuming the run by the wall clock');
+    return { startMs: nowMs - runMs, errorMs: 0 };
   }
 
   async #request(): Promise<void> {

@@ -55,6 +55,8 @@ export interface LeaderContext {
   readonly unixMs: () => number;
   readonly log: Log;
   readonly configTimeoutMs: number;
+  /** How long all nodes may be away from a run that then goes on. Default: 0. */
+  readonly resumeWithinMs?: number;
   readonly horizonLengthMs: number;
 }
 

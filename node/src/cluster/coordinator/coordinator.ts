@@ -24,7 +24,10 @@ import { Presence } from './presence.ts';
 import { timingsAdvice } from './timings-advice.ts';
 import { horizonLengthMs, memberWaitMs } from './timings.ts';
 
-export interface CoordinatorOptions extends Pick<LeaderContext, 'checkPlan' | 'shareValues' | 'brake' | 'brakeOf'> {
+export interface CoordinatorOptions extends Pick<
+  LeaderContext,
+  'checkPlan' | 'shareValues' | 'brake' | 'brakeOf' | 'resumeWithinMs'
+> {
   readonly consensus: Consensus<CommandResult>;
   readonly self: AgentRef;
   readonly state: () => ClusterState;
@@ -142,6 +145,7 @@ export class Coordinator {
       unixMs,
       log,
       configTimeoutMs,
+      resumeWithinMs: this.#options.resumeWithinMs ?? 0,
       // With `auto`, the timings may change during a term.
       get horizonLengthMs() {
         return horizonLengthMs(electionTimeoutMaxMs());

@@ -172,7 +172,7 @@ export class MemberComponents<Result> {
 
   start(): void {
     const { core, options, transport } = this.#context;
-    const { clock, contacts, joins = false, readmits = false } = options;
+    const { clock, contacts, joins = false, readmits = false, acceptsLearners = false } = options;
     const peerReconciler = new PeerReconciler(
       options.self.nodeId,
       transport,
@@ -181,7 +181,15 @@ export class MemberComponents<Result> {
       contacts,
     );
     const { request } = this.#callbacks;
-    const unknownPeers = new UnknownPeers({ core, transport, peerReconciler, request, joins, readmits });
+    const unknownPeers = new UnknownPeers({
+      core,
+      transport,
+      peerReconciler,
+      request,
+      joins,
+      readmits,
+      acceptsLearners,
+    });
     this.requestServer.handle(reportPeerMethod, unknownPeers.serve);
     this.monitor.observers.subscribe((event) => {
       peerReconciler.observe(event);

@@ -57,6 +57,8 @@ export interface ConsensusOptions<Result> {
    * ends.
    */
   readonly readmits?: boolean;
+  /** Whether learners that are no members may connect, so that the owner of this member can add them. */
+  readonly acceptsLearners?: boolean;
   /** While this node is a learner, it gets only committed entries and fewer heartbeats, which relieves the leader. */
   readonly isPassive?: boolean;
   readonly store: LogStore;

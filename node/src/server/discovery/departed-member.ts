@@ -14,12 +14,12 @@ import { isLeaving, leave } from './leave-cluster.ts';
  * cluster whose nodes are all stopped starts again with its state.
  */
 export class DepartedMember implements Departure {
-  readonly #node: Pick<NodeContext, 'settings' | 'hooks' | 'directory'>;
+  readonly #node: Pick<NodeContext, 'settings' | 'hooks' | 'directory' | 'isLearner'>;
   readonly #founding: Founding;
   /** The id of the cluster that this node no longer belongs to, or null. */
   #clusterId: string | null = null;
 
-  constructor(node: Pick<NodeContext, 'settings' | 'hooks' | 'directory'>, founding: Founding) {
+  constructor(node: Pick<NodeContext, 'settings' | 'hooks' | 'directory' | 'isLearner'>, founding: Founding) {
     this.#node = node;
     this.#founding = founding;
   }

@@ -14,11 +14,15 @@ const emptyBody = new Uint8Array();
 
 /**
  * Whether this node must leave its cluster now: CLUSTER_LEAVE_ON_STOP is set, and the node is stopping rather than
- * restarting. With a static list no node leaves, because most members could not be admitted again.
+ * restarting. With a static list, only the learners of an elastic cluster leave, and they always do.
  */
-export function isLeaving({ settings, hooks }: Pick<NodeContext, 'settings' | 'hooks'>): boolean {
-  if (!settings.leaveOnStop || settings.discoveryMode === 'static') return false;
-  return hooks.stopped.aborted && !hooks.isRestarting();
+export function isLeaving({
+  settings,
+  hooks,
+  isLearner,
+}: Pick<NodeContext, 'settings' | 'hooks' | 'isLearner'>): boolean {
+  const leavesOnStop = settings.discoveryMode === 'static' ? settings.elastic && isLearner : settings.leaveOnStop;
+  return leavesOnStop && hooks.stopped.aborted && !hooks.isRestarting();
 }
 
 /** Every node serves this request, because any of them may be the leader when another one leaves. */

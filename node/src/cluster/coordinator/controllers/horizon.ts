@@ -1,5 +1,6 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { byAgent, store } from '../../state/by-agent.ts';
+import { mayResume } from '../../state/reducer/horizon.ts';
 import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';
 import type { Run } from '../../state/state.ts';
 import { assignedAgents, maxAgents, readyAgents, type Controller, type LeaderContext } from '../context.ts';
@@ -48,7 +49,7 @@ export class HorizonController implements Controller {
       // Nodes that the brake does not reach send up to the horizon.
       if (this.#context.brakeOf(run.id) !== null) return;
       const assignment = this.#nextAssignment(latest, runMs);
-      if (assignment === null) return this.#abortWithoutAgents(latest);
+      if (assignment === null) return this.#awaitsRestart(latest) ? undefined : this.#abortWithoutAgents(latest);
       if (assignment.reason !== null) {
         this.#context.log.warn(
           { run: run.id, reason: assignment.reason, nodes: assignment.next.length },
@@ -64,12 +65,22 @@ export class HorizonController implements Controller {
     });
   }
 
+  /** Returns whether to hold the horizon until nodes are back. One that has lost its generators will not restart. */
+  #awaitsRestart(run: Run): boolean {
+    const { resumeWithinMs, runMs } = this.#context;
+    return !this.#hasNodeWithoutGenerators(run) && mayResume(run, runMs(run.id) ?? Infinity, resumeWithinMs);
+  }
+
+  #hasNodeWithoutGenerators(run: Run): boolean {
+    return readyAgents(run).some((key) => this.#whyNotFiring(key) === 'noGenerator');
+  }
+
   /** Aborts the run. A node that has lost its generators can start one for the teardown, so the run drains first. */
   async #abortWithoutAgents(run: Run): Promise<void> {
     const { log, propose } = this.#context;
     const { horizonMs: atMs, id: runId } = run;
     const reason = 'no node is left that can send load';
-    if (awaitsTeardown(run) && readyAgents(run).some((key) => this.#whyNotFiring(key) === 'noGenerator')) {
+    if (awaitsTeardown(run) && this.#hasNodeWithoutGenerators(run)) {
       const stop = { reason: 'stopped', atMs, deadlineMs: atMs, abortReason: reason } as const;
       try {
         await propose({ kind: 'beginDraining', runId, stop });

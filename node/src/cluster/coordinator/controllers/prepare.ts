@@ -77,7 +77,8 @@ export class PrepareController implements Controller {
     const expected = run.expected.filter((agent) => !gone.has(agentKey(agent)));
     const nodes = dead.map((agent) => agent.node);
     if (expected.length === 0) {
-      await this.#abort(run, `no node is left to run the plan (${nodes.join(', ')} died before the start)`);
+      const remedy = 'check their logs, and in containers their memory limits';
+      await this.#abort(run, `no node is left to run the plan (${nodes.join(', ')} died before the start): ${remedy}`);
       return;
     }
     this.#context.log.warn({ run: run.id, nodes }, 'starting without nodes that died before the start');

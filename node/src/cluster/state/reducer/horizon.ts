@@ -64,6 +64,16 @@ export function tableOf(run: Run, fromMs: number, slots: readonly string[]): Str
   return { fromMs, slots, ...(regions.length > 0 && { regions }) };
 }
 
+/**
+ * Returns whether a run that has lost all its nodes may go on at this run time. The values of a setup and of
+ * `--pass-env` are only in the memory of nodes, so they are lost with the last one.
+ */
+export function mayResume(run: Run, runMs: number, withinMs = 0): boolean {
+  if (!mayChangeLoad(run) || run.plan.setup !== undefined || run.hasPassedValues === true) return false;
+  const awayMs = runMs - run.horizonMovedAtMs;
+  return awayMs >= 0 && awayMs < withinMs && runMs < run.plan.durationMs;
+}
+
 /** Returns whether the horizon and the stripes may still change. They are final once the run is draining. */
 export function mayChangeLoad(run: Run): boolean {
   return run.phase.name === 'scheduled' || run.phase.name === 'running';

@@ -14,7 +14,7 @@ export function connectionProblem(peer: PeerStatus): string | null {
   if (peer.state === 'connected') return null;
   if (peer.problem !== null) return peer.problem;
   if (!isAnswering(peer)) return 'no answer yet';
-  return 'it answers but has not connected to this node: is the address of this node correct in its CLUSTER_NODES?';
+  return 'it answers but has not connected to this node: is the address of this node correct in its CLUSTER_NODES? If so, check DNS and firewalls';
 }
 
 /** Why this node refused the node with this id, or was refused by it; null if neither is known to have happened. */

@@ -25,6 +25,7 @@ export interface UnknownPeersOptions {
    * its removal.
    */
   readonly readmits: boolean;
+  readonly acceptsLearners?: boolean;
 }
 
 /** What a node knows about its own cluster. */
@@ -62,9 +63,10 @@ export class UnknownPeers {
    * Call this when a peer has connected to this node and proven its identity. It says that it can be reached at
    * `address`.
    */
-  onConnected({ nodeId, clusterId }: PeerIdentity, address: string): void {
-    const { core, readmits } = this.#options;
+  onConnected({ nodeId, clusterId, isLearner }: PeerIdentity, address: string): void {
+    const { core, readmits, acceptsLearners = false } = this.#options;
     const { leaderId, membership } = core.status();
+    if (acceptsLearners && isLearner === true && membership !== null) return this.#dial(nodeId, address);
     // The log names no addresses of the founders, so a node that joined while one was away learns its address only
     // here.
     const isMember = membership !== null && memberIds(membership).includes(nodeId);

@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import type { Clock } from '../../../lib/clock.ts';
 import { formatAddress } from '../addresses.ts';
 import type { WireFrame } from '../codec/frames.ts';
@@ -30,6 +31,8 @@ export interface DiallerOptions {
   readonly queue: DialQueue;
   readonly isVoter: () => boolean;
   readonly peerCount: () => number;
+  /** Returns the IP address from which the peer has an admitted stream to this node, or null. */
+  readonly callerHost: () => string | null;
   /** Returns how long the pings to the peer may pause, or null. */
   readonly pause: (peer: PeerIdentity) => PingPause | null;
 }
@@ -53,13 +56,20 @@ export interface DiallerHandlers {
   onFailed(reason: string, isAbsent: boolean): void;
 }
 
-/** Keeps one admitted stream open to one listed address. */
+/**
+ * Keeps one admitted stream open to one listed address. Name servers cache the old address of a peer that has moved,
+ * so after a failure at a host name, the next attempt goes to the address from which the peer has called.
+ */
 export class Dialler {
   readonly #options: DiallerOptions;
   readonly #handlers: DiallerHandlers;
   readonly address: string;
   #failures = 0;
   #isStopped = false;
+  /** Whether the latest attempt went to a host name, and has not succeeded. */
+  #hasFailedAtName = false;
+  /** Whether this attempt goes to the caller's address. That may be a gateway's, so a failure there means nothing. */
+  #isCallingBack = false;
   /** Whether the last attempt has failed and the next one is scheduled, or an attempt waits in the queue. */
   #isPausing = false;
   #cancelTimer: () => void = () => undefined;
@@ -96,7 +106,10 @@ export class Dialler {
     this.#isPausing = false;
     const { wire, clock, peer } = this.#options;
     const tls = this.#options.tls === null ? null : new TlsClient(this.#options.tls(), peer.host);
-    const connection = dial(wire, { host: peer.host, port: peer.port, tls, clock });
+    const callerHost = this.#hasFailedAtName ? this.#options.callerHost() : null;
+    this.#isCallingBack = callerHost !== null;
+    this.#hasFailedAtName = !this.#isCallingBack && isIP(peer.host) === 0;
+    const connection = dial(wire, { host: callerHost ?? peer.host, port: peer.port, tls, clock });
     const stream = new PeerStream(connection, clock, { onFrame: () => undefined, onEnd: () => undefined });
     this.#stream = stream;
     const certificateNames = (): CertificateNames | null => tls?.peerNames ?? null;
@@ -158,7 +171,7 @@ export class Dialler {
     if (takeover !== null) {
       cancelDeadline();
       stream.close();
-      this.#handlers.onFailed(takeover, false);
+      if (!this.#isCallingBack) this.#handlers.onFailed(takeover, false);
       this.#redialAfter(refusedDelayMs);
       return;
     }
@@ -189,6 +202,7 @@ export class Dialler {
   #opened(stream: PeerStream, proven: ProvenPeer): void {
     const { clock, pause, queue } = this.#options;
     queue.remove(this.#dial);
+    this.#hasFailedAtName = this.#isCallingBack = false;
     const openedMs = clock.nowMs();
     this.#cancelTimer = () => undefined;
     const resetFailuresIfStable = (): void => {
@@ -216,13 +230,13 @@ export class Dialler {
   }
 
   #failed(reason: string, isAbsent: boolean): void {
-    this.#handlers.onFailed(reason, isAbsent);
+    if (!this.#isCallingBack) this.#handlers.onFailed(reason, isAbsent);
     this.#redialSoon();
     this.#isPausing = true;
   }
 
   #refused(reason: string): void {
-    this.#handlers.onRefused(reason);
+    if (!this.#isCallingBack) this.#handlers.onRefused(reason);
     this.#redialAfter(refusedDelayMs);
     this.#isPausing = true;
   }

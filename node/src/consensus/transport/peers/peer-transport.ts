@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { invariant } from '../../../lib/invariant.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { addressKey, defaultClusterPort, formatAddress } from '../addresses.ts';
+import { addressKey, canonicalHost, defaultClusterPort, formatAddress } from '../addresses.ts';
 import { Acceptor } from '../connect/acceptor.ts';
 import { DialQueue, fewPeers, maxDials } from '../connect/dial-queue.ts';
 import { Dialler } from '../connect/dialler.ts';
@@ -12,6 +12,7 @@ import { nonceBytes } from '../handshake/proof.ts';
 import type { PeerTransportOptions } from '../options.ts';
 import type { InboundLink } from '../stream/inbound-link.ts';
 import type { OutboundLink } from '../stream/outbound-link.ts';
+import { remoteHost } from '../stream/remote-address.ts';
 import { StreamPairs } from '../stream/stream-pairs.ts';
 import type { Wire } from '../stream/wire.ts';
 import { lastGoodKeys } from '../tls/last-good-keys.ts';
@@ -219,6 +220,10 @@ export class PeerTransport implements Transport {
         isVoter: () =>
           entry.isKnownVoter || this.#entries.all.indexOf(entry) < Math.min(this.#options.self().listedSize, fewPeers),
         peerCount: () => this.#peerCount,
+        callerHost: () => {
+          const link = entry.listed.id === null ? null : (this.#pairs?.inbound(entry.listed.id) as InboundLink | null);
+          return link ? canonicalHost(remoteHost(link.remote)) : null;
+        },
         pause: (peer) => this.#quietLinks.pause(peer),
         handshake: () => this.#handshake(),
       },

@@ -8,7 +8,7 @@ import { advertisedAddress } from '../own-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import { membersOf } from './member-list.ts';
 import { canonicalHost, formatAddress, parseClusterNodes } from '../../../consensus/transport/addresses.ts';
-import { findSelf, type OwnAddresses } from '../../../consensus/transport/find-self.ts';
+import { findSelf, isWildcard, type OwnAddresses } from '../../../consensus/transport/find-self.ts';
 import type { ListedPeer } from '../../../consensus/transport/transport.ts';
 
 /** The longest that an unresponsive name server may delay the start. */
@@ -32,9 +32,10 @@ export interface ClusterNodes {
 
 /** Reads CLUSTER_NODES and resolves the host names in it. Rejects with SETTINGS_INVALID. */
 export async function readClusterNodes(settings: Settings): Promise<ClusterNodes> {
-  const listed = parseClusterNodes(settings.nodes ?? '');
+  const given = parseClusterNodes(settings.nodes ?? '');
+  const listed = settings.elastic ? withSelf(given, settings) : given;
   // A list with learners is checked here, before anything is opened.
-  if (listed.some(({ isLearner }) => isLearner === true)) membersOf(listed, 'CLUSTER_NODES');
+  if (settings.elastic || listed.some(({ isLearner }) => isLearner === true)) membersOf(listed, 'CLUSTER_NODES');
   const resolved = await resolveHosts(listed);
   const own = {
     bind: settings.bindAddress,
@@ -65,6 +66,16 @@ export async function readClusterNodes(settings: Settings): Promise<ClusterNodes
     },
     portProblem: (selfIndex) => portProblem(listed[selfIndex]!, own),
   };
+}
+
+/** Adds this node as a learner, unless the list names it. */
+function withSelf(listed: readonly ListedPeer[], settings: Settings): readonly ListedPeer[] {
+  const { nodeId } = settings;
+  if (nodeId === null || listed.some(({ id }) => id === nodeId)) return listed;
+  const address = advertisedAddress(settings) ?? settings.bindAddress;
+  if (!isWildcard(address.host)) return [...listed, { id: nodeId, ...address, isLearner: true }];
+  const message = `CLUSTER_SELF_ADDR: required, because CLUSTER_NODES does not say where the others reach "${nodeId}"`;
+  throw new TuttiError('SETTINGS_INVALID', message);
 }
 
 function roleProblem(role: Settings['role'], isLearner: boolean): string | null {

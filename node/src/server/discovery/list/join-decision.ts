@@ -15,6 +15,8 @@ export interface JoinView {
   readonly list: readonly ListedMember[];
   /** The nodes that answer at the addresses of the list. */
   readonly located: readonly LocatedNode[];
+  /** Whether a silent founder delays the founding too, because it may have the only disk that is left of a cluster. */
+  readonly awaitsAll?: boolean;
 }
 
 /**
@@ -24,7 +26,7 @@ export interface JoinView {
  * example, two founders with new disks must not found a second cluster while other nodes still have the first (ADR
  * 114).
  */
-export function decideJoin({ self, founders, list, located }: JoinView): JoinDecision {
+export function decideJoin({ self, founders, list, located, awaitsAll = false }: JoinView): JoinDecision {
   const wait = (reason: string): JoinDecision => ({ kind: 'wait', reason });
   const own = list.find(({ id }) => id === self.nodeId);
   if (own === undefined) return wait(`the list does not name "${self.nodeId}": ${list.map(({ id }) => id).join(', ')}`);
@@ -49,9 +51,10 @@ export function decideJoin({ self, founders, list, located }: JoinView): JoinDec
       `the cluster was founded by ${names}, but the list no longer has ${missing} as a voter, so it is not founded again`,
     );
   }
+  const isAwaited = (id: string): boolean =>
+    awaitsAll ? id !== self.nodeId : !founders.some((founder) => founder.id === id);
   const silent = list.filter(
-    ({ id, isLearner }) =>
-      !isLearner && !founders.some((founder) => founder.id === id) && !known.some(({ nodeId }) => nodeId === id),
+    ({ id, isLearner }) => !isLearner && isAwaited(id) && !known.some(({ nodeId }) => nodeId === id),
   );
   if (silent.length > 0) {
     const missing = silent.map(({ id }) => id).join(', ');

@@ -1,6 +1,7 @@
 import type { MembershipPolicy, PolicyEvents } from '../../../consensus/discovery/membership/membership-reconciler.ts';
 import type { Consensus } from '../../../consensus/member/consensus.ts';
 import { systemClock } from '../../../lib/clock.ts';
+import { isElastic } from '../../../settings/idle.ts';
 import type { NodeContext } from '../../node-context.ts';
 import { locateNodes } from '../../../consensus/discovery/membership/address-prober.ts';
 import { DepartedMember } from '../departed-member.ts';
@@ -8,6 +9,7 @@ import type { ClusterSearch, Departure, DiscoveryMethod, FoundCluster } from '..
 import type { Founder, Founding } from '../founding.ts';
 import { unlessStopped } from '../../waiting.ts';
 import { addressesToAsk, type JoinDecision, decideJoin } from './join-decision.ts';
+import { ElasticPolicy } from './elastic-policy.ts';
 import { ListPolicy } from './list-policy.ts';
 import { foundersOf } from './founders-object.ts';
 import { fixedList, type ListedMember, type MemberList } from './member-list.ts';
@@ -46,13 +48,16 @@ export class ListDiscovery implements DiscoveryMethod {
   readonly origin: string;
   readonly namesFounders = true;
   readonly isRegistered = false;
-  readonly #node: Pick<NodeContext, 'settings' | 'hooks' | 'directory'>;
+  readonly #node: Pick<NodeContext, 'settings' | 'hooks' | 'directory' | 'isLearner'>;
   readonly #list: KnownList;
   #onChange: () => void = () => undefined;
   #founding: Founding | null = null;
 
   /** `open` receives the function to call when the list has changed or the founders are known. */
-  constructor(node: Pick<NodeContext, 'settings' | 'hooks' | 'directory'>, open: (onChange: () => void) => KnownList) {
+  constructor(
+    node: Pick<NodeContext, 'settings' | 'hooks' | 'directory' | 'isLearner'>,
+    open: (onChange: () => void) => KnownList,
+  ) {
     this.#node = node;
     this.#list = open(() => this.#onChange());
     this.origin = this.#list.origin;
@@ -76,7 +81,8 @@ export class ListDiscovery implements DiscoveryMethod {
     // A founding on disk has a cluster id only if this node was removed. Otherwise the log shows its place in the
     // cluster.
     const needsAdmission = joining?.kind === 'join' || (known !== null && known.clusterId !== null);
-    if (needsAdmission) {
+    // The leader of an elastic cluster hears of a learner only when that learner connects.
+    if (needsAdmission && !(self.isLearner && isElastic(this.#node.settings))) {
       onWaiting('found a cluster; waiting for its leader to admit this node');
       await unlessStopped(admitted, signal);
     }
@@ -85,6 +91,7 @@ export class ListDiscovery implements DiscoveryMethod {
   }
 
   createPolicy(consensus: Consensus<unknown>, _founding: Founding, on: PolicyEvents): MembershipPolicy {
+    if (isElastic(this.#node.settings)) return new ElasticPolicy(this.#list.members.members() ?? [], systemClock);
     this.#onChange = on.onAddresses;
     return new ListPolicy({ consensus, list: this.#list.members, clock: systemClock, onAnswer: on.onDecision });
   }
@@ -119,7 +126,8 @@ export class ListDiscovery implements DiscoveryMethod {
     if (list === null) return { kind: 'wait', reason: members.problem() ?? 'reading the list of nodes' };
     const known = founders();
     const others = addressesToAsk(self, list, round);
-    const decision = decideJoin({ self, founders: known, list, located: await locateNodes(others, identify) });
+    const located = await locateNodes(others, identify);
+    const decision = decideJoin({ self, founders: known, list, located, awaitsAll: isElastic(this.#node.settings) });
     const problem = foundersProblem();
     if (decision.kind !== 'wait' || known !== null || problem === null) return decision;
     return { kind: 'wait', reason: `${decision.reason}: ${problem}` };

@@ -10,7 +10,7 @@ import { deleteFounding, markFounded } from './founding-record.ts';
 import type { KeyStore } from './registry.ts';
 
 export interface LeaveOnStopOptions {
-  readonly node: Pick<NodeContext, 'settings' | 'hooks' | 'directory'>;
+  readonly node: Pick<NodeContext, 'settings' | 'hooks' | 'directory' | 'isLearner'>;
   readonly store: KeyStore;
   readonly foundingKey: string;
   readonly founding: Founding;
