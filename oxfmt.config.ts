@@ -4,5 +4,10 @@ export default defineConfig({
   printWidth: 120,
   singleQuote: true,
   sortPackageJson: false,
-  ignorePatterns: ['package-lock.json', 'coverage'],
+  ignorePatterns: [
+    'package-lock.json',
+    'coverage',
+    'examples/deploy/helm/templates',
+    'examples/deploy/kubernetes.yaml',
+  ],
 });

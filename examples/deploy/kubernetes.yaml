@@ -1,14 +1,18 @@
-# Three nodes that find each other by the names of their pods. Before the first `kubectl apply -f kubernetes.yaml`,
-# create the secrets:
+# Generated from the Helm chart beside this file, by `scripts/kubernetes manifest`. The cluster needs a default storage
+# class. Build and push an image, and put its name below. Then:
 #   kubectl create secret generic tutti --from-literal=cluster-secret=$(openssl rand -hex 16) --from-literal=api-token=$(openssl rand -hex 16)
-# and replace registry.example/tutti:0.4.0 below by an image that the cluster can pull. To run a plan, from a clone of
-# tutti:
-#   kubectl port-forward service/tutti 8080
-#   API_AUTH_TOKEN=$(kubectl get secret tutti -o jsonpath='{.data.api-token}' | base64 -d) npx tutti submit plan.yaml --wait
-# These secrets keep strangers out, but encrypt nothing. If others can read the traffic between pods, also set up mutual
-# TLS and HTTPS as in docs/reference/security.md.
-# For more than three nodes, change `replicas` and add their names to CLUSTER_NODES before the first start, since that
-# list is fixed.
+#   kubectl apply -f kubernetes.yaml
+# "A standing cluster on Kubernetes" in docs/reference/operation.md says how to use, scale, repair and delete it.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: tutti
+spec:
+  # The voters must keep their majority.
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: tutti }
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -24,23 +28,15 @@ spec:
     - { name: raft, port: 7000 }
     - { name: api, port: 8080 }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: tutti
-spec:
-  # Three nodes need a majority of two.
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: tutti }
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: tutti
   labels: { app.kubernetes.io/name: tutti }
+  annotations: { tutti/voters: '3' }
 spec:
   serviceName: tutti
+  # Pods beyond the voters in CLUSTER_NODES join as learners, and leave when they are stopped.
   replicas: 3
   # Start all pods at once, since a single node never becomes ready.
   podManagementPolicy: Parallel
@@ -48,7 +44,8 @@ spec:
     matchLabels: { app.kubernetes.io/name: tutti }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: tutti }
+      labels:
+        app.kubernetes.io/name: tutti
     spec:
       # Otherwise, variables that Kubernetes creates for services could look like settings of tutti.
       enableServiceLinks: false
@@ -74,32 +71,41 @@ spec:
           env:
             - name: CLUSTER_NODE_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: CLUSTER_NODES
               value: tutti-0=tutti-0.tutti:7000,tutti-1=tutti-1.tutti:7000,tutti-2=tutti-2.tutti:7000
+            - { name: CLUSTER_ELASTIC, value: 'true' }
+            - { name: CLUSTER_SELF_ADDR, value: '$(CLUSTER_NODE_ID).tutti:7000' }
             - { name: CLUSTER_BIND_ADDR, value: '0.0.0.0:7000' }
             - { name: CLUSTER_HEALTH_ADDR, value: '0.0.0.0:8080' }
-            - { name: CLUSTER_CONFIG_SOURCE, value: api }
             - { name: CLUSTER_SECRET_FILE, value: /etc/tutti/cluster-secret }
             - { name: API_AUTH_TOKEN_FILE, value: /etc/tutti/api-token }
-            # The host name that other pods use for the API.
-            - { name: API_HOST_NAMES, value: tutti }
-            # Leaves one core of the limit to the node itself.
-            - { name: GENERATORS, value: '2' }
+            # The names by which pods of any namespace reach the API.
+            - name: API_HOST_NAMES
+              value: "tutti,$(CLUSTER_NODE_ID).tutti,tutti.$(POD_NAMESPACE),$(CLUSTER_NODE_ID).tutti.$(POD_NAMESPACE),tutti.$(POD_NAMESPACE).svc,$(CLUSTER_NODE_ID).tutti.$(POD_NAMESPACE).svc,tutti.$(POD_NAMESPACE).svc.cluster.local,$(CLUSTER_NODE_ID).tutti.$(POD_NAMESPACE).svc.cluster.local"
+            - { name: CLUSTER_CONFIG_SOURCE, value: "api" }
+            - { name: CLUSTER_RESUME_WITHIN_SECS, value: "300" }
           ports:
             - { name: raft, containerPort: 7000 }
             - { name: api, containerPort: 8080 }
           # A node without a majority is not ready, but it must keep running to wait for the others.
           readinessProbe:
-            httpGet: { path: /ready, port: api }
+            httpGet: { path: /ready, port: api, scheme: HTTP }
             periodSeconds: 2
+            timeoutSeconds: 3
           livenessProbe:
-            httpGet: { path: /health, port: api }
+            httpGet: { path: /health, port: api, scheme: HTTP }
             initialDelaySeconds: 10
             timeoutSeconds: 3
             failureThreshold: 5
           resources:
-            requests: { cpu: '1', memory: 512Mi }
-            limits: { cpu: '3', memory: 2Gi }
+            limits:
+              cpu: 3
+              memory: 2Gi
+            requests:
+              cpu: 1
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,4 +1,5 @@
 # Three nodes on three clients of a Nomad cluster. They find each other by Consul. To start them:
+#   docker build -t registry.example/tutti:0.4.0 . && docker push registry.example/tutti:0.4.0    # in a clone
 #   nomad var put nomad/jobs/tutti cluster_secret=$(openssl rand -hex 16) api_token=$(openssl rand -hex 16)
 #   nomad job run -var image=registry.example/tutti:0.4.0 tutti.nomad.hcl
 # These secrets keep strangers out, but encrypt nothing. If others can read the traffic between the clients, also set up
@@ -56,6 +57,19 @@ job "tutti" {
       mode = "host"
       port "raft" { static = 7000 }
       port "api" { static = 8080 }
+    }
+
+    # Deployments and drains wait for this check. It restarts nothing, since a node without a majority must keep waiting.
+    service {
+      name     = "tutti"
+      provider = "nomad"
+      port     = "api"
+      check {
+        type     = "http"
+        path     = "/ready"
+        interval = "2s"
+        timeout  = "2s"
+      }
     }
 
     task "node" {

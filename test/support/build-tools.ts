@@ -6,6 +6,7 @@ import { pinnedDockerCompose } from './docker/compose-program.ts';
 import { findFakeGcs } from './gcs/find.ts';
 import { goTool } from './go-tool.ts';
 import { findGrpcurl } from './grpcurl.ts';
+import { findKubernetes } from './kubernetes/tools.ts';
 import { findPulumi } from './pulumi/find.ts';
 import { findRelease } from './releases.ts';
 import { findSocketSite } from './socket-site.ts';
@@ -25,6 +26,7 @@ const finders: readonly (() => Promise<unknown>)[] = [
   findChecker,
   findSocketSite,
   findWan,
+  findKubernetes,
   () => findRelease('first'),
   () => findRelease('second'),
   () => findRelease('third'),

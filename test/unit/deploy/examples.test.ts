@@ -53,7 +53,7 @@ describe('examples/deploy/kubernetes.yaml', () => {
   const set = documents.find(({ kind }) => kind === 'StatefulSet')!;
   const [{ env, ports }] = set.spec.template.spec.containers;
   const environment = (pod: string): Environment =>
-    Object.fromEntries(env.map(({ name, value }) => [name, value ?? pod]));
+    Object.fromEntries(env.map(({ name, value }) => [name, value?.replaceAll(/\$\(\w+\)/g, pod) ?? pod]));
   const pods = Array.from({ length: set.spec.replicas }, (_, index) => `${set.metadata.name}-${index}`);
 
   it('lists exactly its pods, by their DNS names', () => {
@@ -67,7 +67,8 @@ describe('examples/deploy/kubernetes.yaml', () => {
   });
 
   it.each(pods)('gives %s valid settings', (pod) => {
-    expect(problemsOf(settled(environment(pod)))).toEqual([]);
+    const { POD_NAMESPACE: _usedInOtherValues, ...settings } = environment(pod);
+    expect(problemsOf(settled(settings))).toEqual([]);
   });
 });
 
@@ -105,6 +106,10 @@ describe('examples/deploy/tutti.nomad.hcl', () => {
     expect(text).toMatch(/^ *count = 3$/m);
     expect(oneLine('migrate')).toEqual(['max_parallel = 1']);
     expect(oneLine('update')).toEqual([expect.stringContaining('max_parallel = 1')]);
+  });
+
+  it('counts a node as healthy only when it knows a leader', () => {
+    expect(blocks('check')).toEqual([expect.stringMatching(/path += "\/ready"/)]);
   });
 
   it('gives each node valid settings', () => {

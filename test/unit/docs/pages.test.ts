@@ -26,6 +26,7 @@ describe('the documentation', () => {
     ['README.md', /tutti-([\d.]+)\.tgz/],
     ['docs/reference/google-cloud.md', /tutti-cloud-([\d.]+)\.tgz/],
     ['Dockerfile', /^ARG VERSION=(.*)/m],
+    ['examples/deploy/helm/Chart.yaml', /^version: (.*)/m],
     ['examples/deploy/kubernetes.yaml', /image: \S+\/tutti:(.*)/],
     ...['node', 'infra', 'infra/policy'].map((folder) => [`${folder}/package.json`, /"version": "(.*)"/] as const),
   ])('%s has the version of package.json', (file, pattern) => {
