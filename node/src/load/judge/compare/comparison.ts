@@ -1,4 +1,4 @@
-import type { ComparisonBatch, RunReport } from '../../result/schema/report.ts';
+import type { ComparisonBatch, MetricReport, RunReport } from '../../result/schema/report.ts';
 
 /** The changes from one run to another, as `tutti compare --json` prints them. Times are in milliseconds. */
 export interface Comparison {
@@ -17,6 +17,16 @@ export interface Comparison {
   readonly notes: readonly string[];
   /** The steps that both runs have, in the order of the later plan. If there are several, "All steps" comes last. */
   readonly steps: readonly ComparedStep[];
+  /** The metrics that both runs have with the same type. Omitted if there are none. */
+  readonly metrics?: readonly ComparedMetric[];
+}
+
+/**
+ * One figure of a metric. `change` is the difference for a share, and otherwise relative to `before`. If it is not known
+ * which direction is better, the figure may have an `interval`, but has no `judgement`.
+ */
+export interface ComparedMetric extends Change, Pick<MetricReport, 'name' | 'type'> {
+  readonly statistic: 'p50' | 'p95' | 'mean' | 'share' | 'perSecond';
 }
 
 export const comparedTimes = ['p50', 'p95', 'p99'] as const;

@@ -18,6 +18,7 @@ import {
   optional,
   type TypeOf,
 } from './values.ts';
+import { metric, metricPeriod } from './metric-shapes.ts';
 
 // The parts of a result that describe requests: by period, by step, by scenario and by region.
 
@@ -40,6 +41,8 @@ export const period = object({
    * the period, it has waited for more than a second and for longer than the slowest response of the period took.
    */
   response: coarsePercentiles,
+  /** By name, the metrics that have values in this period. Only in the timelines of the run and of steps. */
+  metrics: optional(z.record(text, metricPeriod)),
 });
 /**
  * The requests that ended in a period of run time. In a timeline, the latest periods last one second and older periods
@@ -216,6 +219,8 @@ const step = object({
   examples: optional(list(example)),
   /** The three slowest requests, slowest first. Omitted if there are none, and within a region. */
   slowest: optional(list(example)),
+  /** The metrics that the step recorded. Omitted if there are none, as it is for a scenario and a region. */
+  metrics: optional(list(metric)),
   /** The step over time. Omitted within a region, and if this is the only step: use the timeline of the run then. */
   timeline: optional(list(period)),
 });
@@ -251,6 +256,9 @@ export const subtotals = regionTotals.extend(each(percentiles, 'service', 'laten
 export type Subtotals = TypeOf<typeof subtotals>;
 
 export const scenario = passes.extend({
+  /** Present if the scenario counts in no totals of the run, of a region or of their timelines. */
+  measured: optional(z.literal(false)),
+  metrics: optional(list(metric)),
   /** The users whose `onStop` had not begun or not ended when the run ended. Omitted if there are none. */
   unfinishedStops: optional(amount),
   /** Present from version 4 of the rules on, if there are several scenarios, but not within a region. */
@@ -270,6 +278,7 @@ export const region = object({
   scenarios: list(scenario),
   /** The requests of all steps. Reports of older nodes lack this field. */
   totals: optional(regionTotals),
+  metrics: optional(list(metric)),
   /** The region over time. Omitted if this is the only region: use the timeline of the run then. */
   timeline: optional(list(period)),
 });

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { period, region, requestFigures, scenario, subtotals } from './request-shapes.ts';
 import { amount, bins, each, list, object, openEnum, optional, runMs, span, text, type TypeOf } from './values.ts';
+import { metric } from './metric-shapes.ts';
 
 const run = object({
   ...each(text, 'id', 'planHash'),
@@ -90,7 +91,7 @@ const threshold = object({
   condition: optional(condition),
   /** The condition in the words of the plan, as in `responseTime p95 < 500ms (step Log in)`. */
   text,
-  /** The unit of `limit` and `actual`. A share is a fraction of 1. */
+  /** The unit of `limit` and `actual`. A share is a fraction of 1. A count is any plain number, even -0.5. */
   unit: z.enum(['ms', 'count', 'share', 'perSecond']),
   limit: z.number(),
   /** Null if nothing was measured. */
@@ -325,6 +326,10 @@ export const resultShape = object({
     /** The connections of all nodes that report their `usage`. Omitted if none does. */
     connections: optional(connections),
   }),
+  /** All metrics of the plan in its order, and then the server's timings. Omitted if there are none. */
+  metrics: optional(list(metric)),
+  /** How many of the server's timings were left out, because their step had too many names. Omitted if none was. */
+  serverTimingsLeftOut: optional(amount),
   scenarios: list(scenario),
   /** The same measurements by region. The list has one element if all nodes share a region. */
   regions: list(region),

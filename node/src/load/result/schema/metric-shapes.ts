@@ -1,0 +1,38 @@
+import * as z from 'zod';
+import type { MetricType } from '../../plan/metrics.ts';
+import { amount, each, list, object, openEnum, optional, text, type TypeOf } from './values.ts';
+
+// The parts of a result that describe the plan's own metrics and the server's timings. Times are in milliseconds, and a
+// share records true as 1 and false as 0, so its `mean` is the share.
+
+/** `count` is the number of recorded values. If it is 0, all figures are 0. */
+const figures = { count: amount, ...each(z.number(), 'sum', 'min', 'mean', 'max') };
+
+export const metricPeriod = object({
+  ...figures,
+  /** Accurate to 2.5 %. Only for a time or a value, and only in the timeline of the run. */
+  ...each(optional(z.number()), 'p50', 'p95'),
+});
+/** The values of a metric that were recorded in a period. */
+export type MetricPeriod = TypeOf<typeof metricPeriod>;
+
+export const metric = object({
+  /** As thresholds name it. A timing from the Server-Timing header has a name such as `serverTiming.db`. */
+  name: text,
+  type: openEnum<MetricType>(),
+  ...figures,
+  /** Only for a time or a value that has been recorded. */
+  ...each(optional(z.number()), 'p50', 'p90', 'p95', 'p99', 'p999'),
+  /** Only for a count: the sum while the load was on, divided by that time. */
+  perSecond: optional(z.number()),
+  /** Only for a gauge that has been recorded: its latest value. */
+  last: optional(z.number()),
+  /** How often no value could be recorded, and the first reason. Omitted if that never happened. */
+  notRecorded: optional(object({ count: amount, reason: text })),
+  /** The direction that the plan's thresholds ask for. Only in the metrics of the run, as are the `batches`. */
+  better: optional(z.enum(['lower', 'higher'])),
+  /** The eight equal parts of a run that has ended, for comparisons. */
+  batches: optional(list(metricPeriod.extend({ durationMs: amount })).max(100)),
+});
+/** A metric of the run, or of one of its regions, scenarios or steps. */
+export type MetricReport = TypeOf<typeof metric>;
