@@ -13,6 +13,16 @@ import { freePorts } from '../support/ports.ts';
 import { askPrometheus, findOtlpPrometheus, queriesOf } from './support/prometheus.ts';
 import { tutti } from './support/tutti.ts';
 
+const planFor = (url: string): string => `version: '1.0'
+config: { baseUrl: '${url}', duration: 12s }
+load: { model: rps, target: 20 }
+metrics: { busy: { type: share }, items: { type: count }, level: { type: gauge }, size: { type: value } }
+scenarios:
+  - name: visit
+    steps:
+      - request: { method: GET, path: / }
+        record: { busy: response.status == 503, items: 2, level: -1.5, size: 7 }`;
+
 it.for([
   // The last column is the largest ratio of a bucket's bounds.
   ['', 'histogram_count(tutti_response_time_seconds)', 1.1],
@@ -40,11 +50,13 @@ it.for([
     let served = 0;
     const target = await openServer((_request, response) => {
       const status = ++served % 4 === 0 ? 503 : 200;
-      setTimeout(() => response.writeHead(status).end(), 800);
+      setTimeout(() => response.writeHead(status, { 'server-timing': 'db;dur=12.5' }).end(), 800);
     });
     onTestFinished(target.close);
-    const options = '--rate 20 --duration 12s --generators 1 --metrics-addr none --json --quiet --otlp'.split(' ');
-    const { stdout, stderr } = await tutti(['run', target.url, ...options], {
+    const plan = join(folder, 'plan.yaml');
+    writeFileSync(plan, planFor(target.url));
+    const options = '--generators 1 --metrics-addr none --json --quiet --otlp'.split(' ');
+    const { stdout, stderr } = await tutti(['run', plan, ...options], {
       OTEL_EXPORTER_OTLP_ENDPOINT: `http://${api}/api/v1/otlp`,
       OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION: aggregation,
       OTEL_EXPORTER_OTLP_TIMEOUT: '60000',
@@ -55,6 +67,11 @@ it.for([
     await until(`tutti_requests_total == ${served}`);
     expect(await ask(countOfTimes)).toEqual([served]);
     expect(await ask('tutti_requests_failed_total')).toEqual([Math.floor(served / 4)]);
+    expect(await ask(countOfTimes.replace('response_time', 'server_timing'))).toEqual([served]);
+    expect(await ask('tutti_custom_share_total{value="true"}')).toEqual([Math.floor(served / 4)]);
+    expect(await ask('tutti_custom_counter_total{metric="items"}')).toEqual([2 * served]);
+    expect(await ask('tutti_custom_gauge')).toEqual([-1.5]);
+    expect(await ask('tutti_custom_value_amount / tutti_custom_values_total')).toEqual([7]);
     const [p50] = await ask(queriesOf('Response time,')[0]!);
     expect(p50! * 1_000).toBeGreaterThan(totals.response.p50 / width);
     expect(p50! * 1_000).toBeLessThan(totals.response.p50 * width);

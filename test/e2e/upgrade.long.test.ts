@@ -16,7 +16,8 @@ let recorder: Recorder;
 let cluster: TestCluster;
 
 beforeEach(async () => {
-  recorder = await startRecorder();
+  // Earlier releases refuse measurements that contain server timings.
+  recorder = await startRecorder(['server-timing: db;dur=1']);
   cluster = await TestCluster.prepare(3);
 });
 afterEach(async () => {
@@ -305,6 +306,7 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
     await cluster.runReaches('running', (await cluster.runReaches('running')).elapsedMs + 2_000);
     const report = await cluster.stopRun();
     expect(report.books).toMatchObject({ balanced: true, failed: 0 });
+    expect(report.metrics?.[0]?.count).toBe(report.run.rules === 4 ? report.totals.requests : undefined);
     const rows = (await recorder.hits()).numbers.filter((row) => row >= firstRow && row !== browsed);
     expect(rows.length).toBeGreaterThan(20);
     expect(new Set(rows).size).toBe(rows.length);

@@ -1,8 +1,10 @@
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../../../node/src/load/result/build/build-report.ts';
 import type { Metric } from '../../../node/src/report/metrics/metrics-page.ts';
 import { allMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import { featureInput } from '../../../test/unit/load/result/feature-sample.ts';
 import { table } from './table.ts';
+import { metricOf } from '../../../node/src/load/measure/extras.ts';
+import { metricTypes } from '../../../node/src/load/plan/metrics.ts';
 
 const runLabels = ['run_id', 'tenant'];
 const node = { nodeId: '', region: '', state: '', isLeader: true };
@@ -10,7 +12,7 @@ const cluster = { ...node, term: 0, commitIndex: 0, appliedIndex: 0, members: 0,
 
 /** Returns the page of metrics, made from those of a run that uses every feature. */
 export function metricsPage(): string {
-  const input = featureInput();
+  const input = withOwnMetrics(featureInput());
   const report = buildReport(input);
   const regions = report.regions.map((region) => ({ ...region, roundTripMs: 1 }));
   const metrics = allMetrics(
@@ -30,6 +32,7 @@ rules and a dashboard for Grafana. tutti can also [push them by OTLP](outputs.md
 These are merged across the cluster, so every node has the same values: do not add them up over the nodes. All have the labels
 \`run_id\` and \`tenant\`. Those of groups, retries, versions of HTTP, streams, WebSockets and conversations that ended early
 appear only if the run has them, and so do those of [loads](reports.md#loads) and the label \`profile\`.
+[Your own metrics and server timings](own-metrics.md) have their name in the label \`metric\`.
 
 Gauges with the label \`quantile\` cover the whole run so far, so they hardly move when the target slows down late in a run. Draw
 [percentiles over time](outputs.md#percentiles-over-time) from the histograms.
@@ -40,6 +43,13 @@ ${tableOf(metrics.filter(isOfRun))}
 
 ${tableOf(metrics.filter((metric) => !isOfRun(metric)))}
 `;
+}
+
+function withOwnMetrics(input: ReportInput): ReportInput {
+  const step = input.regions[0]!.measurements.scenarios[0]!.steps[0]!;
+  for (const type of metricTypes) metricOf(step, type).record(type, 1);
+  metricOf(step, 'serverTiming.db').record('time', 1);
+  return { ...input, plan: { ...input.plan, metrics: metricTypes.map((type) => ({ name: type, type })) } };
 }
 
 function tableOf(metrics: readonly Metric[]): string {

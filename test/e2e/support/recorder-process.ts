@@ -9,7 +9,7 @@ import { monotonicNowMs, PauseRecorder } from './pause-recorder.ts';
 const maxHits = 2_000_000;
 const numbers = new Float64Array(maxHits);
 const instants = new Float64Array(maxHits);
-const ok = 'HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok';
+const ok = ['HTTP/1.1 200 OK', ...process.argv.slice(2), 'content-length: 2', '', 'ok'].join('\r\n');
 const notFound = 'HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n';
 let hits = 0;
 let overflowed = false;

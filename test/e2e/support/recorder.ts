@@ -22,9 +22,9 @@ export interface Recorder {
 }
 
 /** Starts a target that records every request for `/hit/<number>`, in a process of its own. */
-export async function startRecorder(): Promise<Recorder> {
+export async function startRecorder(responseHeaders: readonly string[] = []): Promise<Recorder> {
   const script = 'test/e2e/support/recorder-process.ts';
-  const child = fork(script, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  const child = fork(script, responseHeaders, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const { port } = (await messageFrom(child)) as { port: number };
   const baseUrl = `http://127.0.0.1:${port}`;
   return {

@@ -2,7 +2,7 @@ import type { IterationStart } from '../../../node/src/load/generator/engine/run
 import type { SharedValues } from '../../../node/src/load/generator/run-context.ts';
 import type { HookResult } from '../../../node/src/load/generator/single-iteration.ts';
 import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
-import { countExtra, type ExtraCounter } from '../../../node/src/load/measure/extras.ts';
+import { metricOf, countExtra, type ExtraCounter } from '../../../node/src/load/measure/extras.ts';
 import { zeroCounts, type EncodedInterval } from '../../../node/src/load/measure/measurements.ts';
 import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
 import { noUsage } from '../../../node/src/load/measure/usage.ts';
@@ -181,6 +181,10 @@ class FakeGenerator {
     measurements.scenarios[0]!.steps[0]!.requests = ended;
     measurements.scenarios[0]!.steps[0]!.responseUs.record(1_000 + this.#second!, ended);
     for (const name of this.#target.counts ?? []) countExtra(measurements.scenarios[0]!.steps[0]!, name, ended);
+    // Each response records the number of its second in every metric.
+    for (const { name, type } of this.#job.plan.metrics ?? [])
+      for (let n = 0; n < ended; n++)
+        metricOf(measurements.scenarios[0]!.steps[0]!, name).record(type, this.#second!, atMs);
     const { drain } = this;
     const final = drain !== null && atMs >= drain.atMs && (this.#endsAtMs.length === 0 || atMs >= drain.deadlineMs);
     const books = { ...this.#books, answered: ended };

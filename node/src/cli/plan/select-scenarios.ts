@@ -10,6 +10,8 @@ import { scanTemplate, variablesOf } from '../../load/plan/template/template.ts'
 import { type BaselineThreshold, streamMetrics, type Threshold } from '../../load/plan/thresholds.ts';
 import { editable } from '../../load/plan/yaml/edit.ts';
 import { withValue } from './apply-overrides.ts';
+import { choosesScenario } from '../../load/judge/thresholds/each.ts';
+import { isMeasured, mayRecord } from '../../load/plan/metrics.ts';
 
 /**
  * Returns the text of a valid plan with only the named scenarios, and without all that only the others use. Throws
@@ -37,7 +39,13 @@ export function selectScenarios(original: string, plan: Plan, names: readonly st
     rest,
     lostSets.map(({ name }) => name),
   );
+  const lostMetrics = (plan.metrics ?? []).filter(
+    ({ name }) => !sequencesOf(rest).some((each) => mayRecord(plan, name, each)),
+  );
   const selected = without(text, [
+    // A run needs something to measure.
+    ...(rest.scenarios.some(isMeasured) ? [] : plan.scenarios.map((_, index) => ['scenarios', index, 'measured'])),
+    ...lostMetrics.map(({ name }) => ['metrics', name]),
     ...others.map((index) => ['scenarios', index]),
     ...(isShared ? [] : [['load'], ['config', 'workers']]),
     ...lostSets.map(({ name }) => ['data', name]),
@@ -70,7 +78,9 @@ function idleThresholds(plan: Plan, isKept: (scenario: number) => boolean, keeps
     .filter(({ scenarios }) => scenarios.some(isKept))
     .map((each) => (keepsTimes ? each : { ...each, startMs: 0, endMs: Infinity }));
   const runEndMs = Math.max(...schedules.map(({ endMs }) => endMs));
-  return written.flatMap(({ metric, scenario, step, region, fromMs = 0, toMs }, position) => {
+  return written.flatMap((threshold, position) => {
+    const { metric, step, region, fromMs = 0, toMs } = threshold;
+    const isDeclared = plan.metrics?.some(({ name }) => name === metric) === true;
     const isOfStreams = streamMetrics.some((each) => each === metric);
     const hasSubject = schedules
       .filter(({ startMs, endMs }) => fromMs < endMs && (toMs ?? Infinity) > startMs)
@@ -79,7 +89,7 @@ function idleThresholds(plan: Plan, isKept: (scenario: number) => boolean, keeps
           region === undefined || region === 'local' || (load.regions?.some(({ name }) => name === region) ?? true),
       )
       .flatMap(({ scenarios }) => scenarios.filter(isKept).map((index) => plan.scenarios[index]!))
-      .filter(({ name }) => name === (scenario ?? name))
+      .filter((each) => choosesScenario(threshold, each) && (!isDeclared || mayRecord(plan, metric, each)))
       .flatMap(({ steps, groups = [] }) => [...steps, ...groups])
       .some((row) => row.name === (step ?? row.name) && !(isOfStreams && row.kind === 'request' && !row.stream));
     if (!hasSubject) return [['thresholds', position]];

@@ -128,6 +128,7 @@ function describeExtras(plan: Plan): readonly Line[] {
       'data',
       `${name}: ${formatCounted(tables[table]!.rowCount, 'row')}, ${strategy}, one for each ${per ?? 'iteration'}`,
     ]),
+    plan.metrics && ['metrics', plan.metrics.map(({ name, type }) => `${name} (${type})`).join(', ')],
     setup && ['setup', `${describeRequests(setup)} before the load, not counted in the results`],
     ...scenarios.flatMap((each): readonly (Line | undefined)[] => [
       each.flow && ['flow', `${describeRequests(each)} in an iteration of "${each.name}"`],
@@ -135,6 +136,7 @@ function describeExtras(plan: Plan): readonly Line[] {
         (key): Line | undefined =>
           each[key] && [key, `${describeRequests(withFlow(each, each[key]))} more for each user of "${each.name}"`],
       ),
+      each.measured === false ? ['totals', `leave out "${each.name}"`] : undefined,
       each.retry && [
         'retries',
         `up to ${each.retry.count} for each request of "${each.name}", which add to these numbers`,

@@ -2,12 +2,7 @@ import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap }
 import { checkPlanHere } from '../../load/plan/check/check-plan.ts';
 import { withWarnings } from '../../load/plan/check/warnings/plan-warnings.ts';
 import { describeLoad } from '../../load/plan/describe-load.ts';
-import {
-  type BaselineThreshold,
-  describeLimit,
-  describeThreshold,
-  isCountStatistic,
-} from '../../load/plan/thresholds.ts';
+import { type BaselineThreshold, describeLimit, describeThreshold, unitOf } from '../../load/plan/thresholds.ts';
 import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
 import { doubtAbout } from '../../load/judge/compare/obstacles.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
@@ -71,7 +66,7 @@ function conditionOf(threshold: BaselineThreshold, baseline: RunReport, say: (li
     return null;
   }
   const resolved = { ...threshold, limit: limitFrom(threshold, found.value) };
-  const unit = isCountStatistic(statistic) ? statistic : 'ms';
+  const unit = unitOf(threshold);
   const atLeast = found.isLowerBound && { atLeast: true as const };
   const earlier = describeActual({ actual: found.value, unit, passed: true, ...atLeast });
   say(

@@ -15,6 +15,7 @@ const mainDecisions = new Set<Decision['type']>([
   'flow',
   'row',
   'thinkTime',
+  'recorded',
   'if',
   'forEach',
   'retry',

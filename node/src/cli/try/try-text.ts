@@ -18,6 +18,7 @@ import { phaseNames } from '../../report/content/phases.ts';
 import type { ReceivedResponse, SentRequest } from '../../load/run/trial/recording-client.ts';
 import type { ExtractedValue, TriedStep } from '../../load/run/trial/try-scenario.ts';
 import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
+import type { RecordedValue } from '../../load/generator/scenario/metrics/metric-sink.ts';
 
 const shownCharacters = 1_000;
 /** More text is masked than shown, because a secret may cross the end of the shown part. */
@@ -45,6 +46,7 @@ export const describeStep = (
   ...describeTraffic(step, mask),
   ...indented(describePhases(step)),
   ...indented(step.extracted.map((each) => extractedText(each, mask, maxValueLength.verbose))),
+  ...describeMetrics(step, colors),
   ...indented(describeFailure(step, scenario, mask)).map(colors.red),
   '',
 ];
@@ -81,8 +83,13 @@ export function summarizeStep(
     }),
   ];
   const line = parts.join('  ').trimEnd();
-  if (failure === null) return [line];
-  return [line, ...describeTraffic(step, mask), ...indented(describeFailure(step, scenario, mask)).map(colors.red)];
+  if (failure === null) return [line, ...describeMetrics(step, colors)];
+  return [
+    line,
+    ...describeMetrics(step, colors),
+    ...describeTraffic(step, mask),
+    ...indented(describeFailure(step, scenario, mask)).map(colors.red),
+  ];
 }
 
 /** Describes what a step sent and received. */
@@ -96,6 +103,19 @@ export function describeTraffic(step: TriedStep, mask: TrafficMask): readonly st
     ...(response === null ? [] : describeResponse(response, mask)),
   ]);
   return indented([...(step.exchanges.length === 0 ? entries('sent') : exchanges), ...entries('received')]);
+}
+
+function recordedText({ name, type, value }: RecordedValue): string {
+  if (typeof value === 'string') return `${name} not recorded: ${value}`;
+  const isFlag = type === 'share' && Number.isInteger(value);
+  return `${name}: ${type === 'time' ? formatMs(value) : isFlag ? value === 1 : value}`;
+}
+
+/** Returns one line with the recorded values, and one for each value that could not be recorded. */
+function describeMetrics({ recorded = [] }: TriedStep, colors: Colors): readonly string[] {
+  const texts = (kind: string): string[] => recorded.filter(({ value }) => typeof value === kind).map(recordedText);
+  const values = texts('number').join(', ');
+  return [...indented(values === '' ? [] : [values]), ...indented(texts('string')).map(colors.yellow)];
 }
 
 function extractedText(extracted: ExtractedValue, mask: TrafficMask, length: number): string {
@@ -150,6 +170,8 @@ function wordsOf(decision: Decision, scenario: Scenario, valueOf: (name: string)
       return `think for ${formatMs(decision.ms)}`;
     case 'set':
       return `set ${decision.names.map(valueOf).join(', ')}`;
+    case 'recorded':
+      return recordedText(decision.recorded);
     case 'if':
       return `if ${mask.text(decision.source)}: ${decision.holds}`;
     case 'forEach': {

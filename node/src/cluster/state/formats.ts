@@ -169,7 +169,9 @@ const extraFormats: Readonly<Record<string, number>> = {
   eventsDropped: 23,
   endedEarly: 23,
   failedByClose: 23,
-} satisfies Record<ExtraCounter | ExtraTime, number>;
+  metrics: 24,
+  timingsLeftOut: 24,
+} satisfies Record<ExtraCounter | ExtraTime | 'metrics', number>;
 
 /**
  * Returns the measurements without the extras of format 23. A plan of an older format can produce them too, but an

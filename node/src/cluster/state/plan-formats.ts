@@ -73,6 +73,7 @@ const planKeys: KeyFormats<StoredPlan> = {
   gracefulStopMs: 23,
   fileName: 23,
   sets: 24,
+  metrics: 24,
   traceUrl: 24,
   shownTarget: 24,
   profile: 24,
@@ -92,6 +93,7 @@ const scenarioKeys: KeyFormats<Scenario> = {
   onStart: 24,
   finally: 24,
   onStop: 24,
+  measured: 24,
 };
 
 const stepKeys: KeyFormats<StoredStep> = {
@@ -114,6 +116,8 @@ const stepKeys: KeyFormats<StoredStep> = {
   replies: 23,
   heartbeat: 23,
   onClose: 23,
+  record: 24,
+  onMessage: 24,
 };
 
 const hasNestedScopes = ({ flow = [] }: Scenario): boolean =>
@@ -146,8 +150,8 @@ function formatOfAssertion(assertion: Assertion): number {
   return assertion.type === 'statusCode' && typeof assertion.expected !== 'number' ? 10 : 0;
 }
 
-function formatOfThreshold({ metric, status, outcome, error, each }: Threshold): number {
-  if (each !== undefined) return 24;
+function formatOfThreshold({ metric, status, outcome, error, each, type }: Threshold): number {
+  if ((each ?? type) !== undefined) return 24;
   if (streamMetrics.some((name) => name === metric)) return 22;
   if (error === 'auth_error') return 20;
   // Older nodes know `status` and the timing metrics, but not their combination: they would ignore the status and judge

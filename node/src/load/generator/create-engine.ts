@@ -63,7 +63,7 @@ export function createEngine(
     runnerFor(host, measurements) {
       const clocks = { nowMs, runMs, unixMs: sources.unixMs, cpuMs: () => loop.cpuMs() };
       if (parts.samples) samples = new SampleRecorder(plan, measurements, { ...parts.samples, ...clocks, node });
-      const recording = { measurements, samples };
+      const recording = { measurements, samples, runMs };
       return new ScenarioRunner({ scenarios, data, protocols, random, sources, nowMs, ...recording }, host);
     },
   });

@@ -1,6 +1,6 @@
-import { isCountStatistic, type TimeStatistic } from '../plan/thresholds.ts';
+import { isBuiltin, isCountStatistic, quantileOf, type TimeStatistic } from '../plan/thresholds.ts';
 import type { Histogram } from '../measure/histogram/histogram.ts';
-import { quantileOf, type JudgedThreshold } from './thresholds/judge.ts';
+import type { JudgedThreshold } from './thresholds/judge.ts';
 
 // Decides whether late requests affect a run's figures. A histogram does not show which times belong to the late
 // requests, so this assumes the worst case: that they are the slowest.
@@ -28,6 +28,7 @@ export function changesPercentiles({ sent, read, longestMs }: Delays, responseUs
 
 /** Returns whether the threshold might have had the other outcome without the delays. */
 export function changesOutcome({ sent, read, longestMs }: Delays, judged: JudgedThreshold): boolean {
+  if (!isBuiltin(judged.threshold)) return false;
   const { metric, statistic, limit } = judged.threshold;
   const { actual, passed } = judged.report;
   if (actual === null) return false;

@@ -1,20 +1,27 @@
 import { encodeHistogram } from './encoding/encode-histogram.ts';
 import { Histogram } from './histogram/histogram.ts';
 import { count, histogram, record, unreadable } from './encoding/unchecked.ts';
-import { gauges, kindCounters, kindTimes, type KindCounter } from './kinds/kinds.ts';
+import { gauges, kindCounters, kindTimes } from './kinds/kinds.ts';
+import { MetricValues, type EncodedMetric } from './metrics/metric-values.ts';
 
-// Extras are the measurements that only some plans have. Each kind of step declares its extras in kinds/.
+// Extras are the measurements that only some plans have. Each kind of step declares its extras in kinds/, and a
+// plan declares its own under `metrics`.
 
 /** The times of groups belong to a scenario. Their key is the position of the group in `groups` of the scenario. */
 const timeNames = ['succeededGroups', 'failedGroups', ...kindTimes] as const;
 
-export type ExtraCounter = KindCounter;
+/** `timingsLeftOut` counts the server's timings that were not kept (metrics/series.ts). */
+const counterNames = [...kindCounters, 'timingsLeftOut'] as const;
+
+export type ExtraCounter = (typeof counterNames)[number];
 export type ExtraTime = (typeof timeNames)[number];
 
 /** Counters and histograms of microseconds, by name and key. Most have only the key 0. */
 export interface Extras {
   readonly counts: Map<ExtraCounter, Map<number, number>>;
   readonly timesUs: Map<ExtraTime, Map<number, Histogram>>;
+  /** The plan's metrics and the server's timings, by name. */
+  readonly metrics: Map<string, MetricValues>;
 }
 
 /** A step or a scenario. `extras` is created with the first value, so plans without extras pay nothing for them. */
@@ -22,7 +29,7 @@ export interface HasExtras {
   extras?: Extras | undefined;
 }
 
-export type EncodedExtras = Readonly<Record<string, Readonly<Record<string, number | string>>>>;
+export type EncodedExtras = Readonly<Record<string, Readonly<Record<string, number | string | EncodedMetric>>>>;
 
 /** Adds to a counter. Only a gauge takes a negative amount. */
 export function countExtra(into: HasExtras, name: ExtraCounter, amount = 1, key = 0): void {
@@ -53,10 +60,23 @@ export function extraTimes({ extras }: HasExtras, name: ExtraTime, key = 0): His
   return extras?.timesUs.get(name)?.get(key) ?? new Histogram();
 }
 
+const noMetrics: ReadonlyMap<string, MetricValues> = new Map();
+
+export const metricsOf = ({ extras }: HasExtras): ReadonlyMap<string, MetricValues> => extras?.metrics ?? noMetrics;
+
+/** Returns the values of a metric, and creates them if there are none yet. */
+export function metricOf(into: HasExtras, name: string): MetricValues {
+  const { metrics } = extrasOf(into);
+  let values = metrics.get(name);
+  if (values === undefined) metrics.set(name, (values = new MetricValues()));
+  return values;
+}
+
 export function addExtras(into: HasExtras, { extras }: HasExtras): void {
   if (extras === undefined) return;
   for (const [name, byKey] of extras.counts) for (const [key, amount] of byKey) countExtra(into, name, amount, key);
   for (const [name, byKey] of extras.timesUs) for (const [key, us] of byKey) histogramOf(into, name, key).add(us);
+  for (const [name, values] of extras.metrics) metricOf(into, name).add(values);
 }
 
 /** Clears everything except the gauges. */
@@ -73,17 +93,21 @@ export function clearExtras(measured: HasExtras): void {
 /** Returns the field `extras`, or nothing if there are none. Equal extras have equal JSON text. */
 export function encodeExtras({ extras }: HasExtras): { readonly extras?: EncodedExtras } {
   if (extras === undefined) return {};
+  const metrics = [...extras.metrics.keys()].sort().map((name) => [name, extras.metrics.get(name)!.encode()] as const);
   const tables = [
-    ...kindCounters.map((name) => [name, [...(extras.counts.get(name) ?? [])]] as const),
+    ...counterNames.map((name) => [name, [...(extras.counts.get(name) ?? [])]] as const),
     ...timeNames.map((name) => {
       const byKey = [...(extras.timesUs.get(name) ?? [])];
       return [name, byKey.map(([key, us]) => [key, encodeHistogram(us)] as const)] as const;
     }),
+    ['metrics', metrics] as const,
   ].filter(([, byKey]) => byKey.length > 0);
   if (tables.length === 0) return {};
   // JavaScript orders integer keys ascending, so the order of insertion does not matter.
   return {
-    extras: Object.fromEntries(tables.map(([name, byKey]) => [name, Object.fromEntries<number | string>(byKey)])),
+    extras: Object.fromEntries(
+      tables.map(([name, byKey]) => [name, Object.fromEntries<EncodedExtras[string][string]>(byKey)]),
+    ),
   };
 }
 
@@ -91,8 +115,11 @@ export function encodeExtras({ extras }: HasExtras): { readonly extras?: Encoded
 export function decodeExtras(encoded: unknown, at: string): Extras | undefined {
   if (encoded === undefined) return undefined;
   const decoded: HasExtras = {};
-  for (const [name, byKey] of Object.entries(record(encoded, at))) {
-    const [counter, time] = [kindCounters.find((each) => each === name), timeNames.find((each) => each === name)];
+  const { metrics = {}, ...tables } = record(encoded, at);
+  for (const [name, values] of Object.entries(record(metrics, at)))
+    extrasOf(decoded).metrics.set(name, MetricValues.decode(values, at));
+  for (const [name, byKey] of Object.entries(tables)) {
+    const [counter, time] = [counterNames.find((each) => each === name), timeNames.find((each) => each === name)];
     if (counter === undefined && time === undefined) throw unreadable(at, 'unknown measurement');
     for (const [text, value] of Object.entries(record(byKey, at))) {
       const key = count(Number(text), at);
@@ -103,7 +130,8 @@ export function decodeExtras(encoded: unknown, at: string): Extras | undefined {
   return decoded.extras;
 }
 
-const extrasOf = (measured: HasExtras): Extras => (measured.extras ??= { counts: new Map(), timesUs: new Map() });
+const extrasOf = (measured: HasExtras): Extras =>
+  (measured.extras ??= { counts: new Map(), timesUs: new Map(), metrics: new Map() });
 
 function tableOf<Name, Value>(tables: Map<Name, Map<number, Value>>, name: Name): Map<number, Value> {
   let byKey = tables.get(name);

@@ -15,6 +15,7 @@ import {
   type StepMeasurements,
 } from './measurements.ts';
 import { stepCounters, stepCounts } from './step-counters.ts';
+import { limitTimings, timingLimitOf } from './metrics/series.ts';
 
 /** The part of a plan that determines the shape of its measurements. A `Plan` has this shape. */
 export interface MeasuredPlan {
@@ -110,6 +111,8 @@ export function sameShape(a: MeasuredPlan, b: MeasuredPlan): boolean {
 export function addMeasurements(into: Measurements, from: Measurements): void {
   invariant(sameShape(into, from), 'cannot add measurements of different plans');
   into.scenarios.forEach((scenario, index) => addScenario(scenario, from.scenarios[index]!));
+  const limit = timingLimitOf(into.scenarios);
+  for (const { steps } of into.scenarios) for (const step of steps) limitTimings(step, limit);
 }
 
 function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): void {

@@ -4,6 +4,8 @@ export type FlowNode<ScopeType = 'scope'> =
   | { readonly type: 'step'; readonly step: number }
   /** Sets variables one after the other. Each value is a template of JSON, like that of a body. */
   | { readonly type: 'set'; readonly values: readonly { readonly name: string; readonly value: string }[] }
+  /** Records metrics between steps. Each value is an expression. */
+  | { readonly type: 'record'; readonly values: readonly { readonly name: string; readonly value: string }[] }
   /** A think time that belongs to no row of the report. */
   | { readonly type: 'pause'; readonly minMs: number; readonly maxMs: number; readonly expression?: string }
   | (Block<'if', ScopeType> & { readonly condition: string; readonly else: readonly FlowNode<ScopeType>[] })

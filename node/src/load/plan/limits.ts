@@ -38,6 +38,14 @@ export const planLimits = {
   stepsPerScenario: 100,
   /** The histograms of a step take up to about 200 KB on every node and in every snapshot. */
   stepsInAll: 500,
+  /** The timeline has each metric in each of its periods. */
+  metrics: 50,
+  /** The values under `record`, each of which may need a histogram. The server's timings get as many again. */
+  metricSeries: 500,
+  /** The names from Server-Timing headers that a step keeps. */
+  serverTimings: 16,
+  /** Whole numbers up to this size are exact. */
+  metricValue: 1e15,
   /** Applies to the headers, extractions and assertions of a step, and to tags. */
   itemsPerList: 100,
   /** Timers store milliseconds in 32 bits, which overflow after 24.8 days. */

@@ -1,6 +1,31 @@
+import { nodesOf, wholeFlowOf } from './flow.ts';
+import type { NameValue, Plan, Scenario, Step } from './plan.ts';
+
 export const metricTypes = ['share', 'count', 'time', 'value', 'gauge'] as const;
 export type MetricType = (typeof metricTypes)[number];
 
 /** The timing `db` of a Server-Timing header is the metric `serverTiming.db`. */
 export const serverTimingPrefix = 'serverTiming.';
 export const isServerTiming = (metric: string): boolean => metric.startsWith(serverTimingPrefix);
+export const isTimingName = (name: string): boolean => /^[\w!#$%&'*+.^`|~-]{1,64}$/.test(name);
+
+/** The part of a scenario that says whether it counts in totals. */
+export type MeasuredScenario = Pick<Scenario, 'name' | 'measured'>;
+export const isMeasured = ({ measured }: MeasuredScenario): boolean => measured !== false;
+
+/** Lists the metrics and expressions of a step, including those for the messages of its conversation. */
+export const recordsOf = ({ record = [], onMessage = [] }: Step): readonly NameValue[] => [
+  ...record,
+  ...onMessage.flatMap((entry) => entry.record ?? []),
+];
+
+/** Lists the metrics that the `record` keys of a scenario name, or those of one of its steps. */
+export function metricsRecordedIn(scenario: Scenario, step?: string): readonly string[] {
+  const ofSteps = scenario.steps.filter(({ name }) => (step ?? name) === name).flatMap(recordsOf);
+  const between = step === undefined ? nodesOf(wholeFlowOf(scenario)).filter((node) => node.type === 'record') : [];
+  return [...ofSteps, ...between.flatMap(({ values }) => values)].map(({ name }) => name);
+}
+
+/** Returns whether a metric of the plan may get values from a scenario or one of its steps. Code can record any. */
+export const mayRecord = (plan: Plan, metric: string, scenario: Scenario, step?: string): boolean =>
+  metricsRecordedIn(scenario, step).includes(metric) || 'code' in plan;

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { errorCategories } from './error-categories.ts';
 import type { FlowNode } from './flow-node.ts';
 import { countMetrics, outcomes, phaseMetrics, streamMetrics, timeMetrics, type Threshold } from './thresholds.ts';
+import { metricTypes } from './metrics.ts';
 
 /**
  * The stored form of a parsed plan, as the log, snapshots and `tutti validate --json` have it. The types in plan.ts
@@ -178,12 +179,24 @@ export const step = z.strictObject({
   replies: z.array(automaticMessage.extend({ when: z.string() })).exactOptional(),
   heartbeat: automaticMessage.extend({ everyMs: z.number() }).exactOptional(),
   onClose: z.enum(['fail', 'allow']).exactOptional(),
+  /** The names of metrics, each with an expression. */
+  record: nameValues.exactOptional(),
+  onMessage: z
+    .array(
+      z.strictObject({
+        when: z.string().exactOptional(),
+        record: nameValues.exactOptional(),
+        fail: z.string().exactOptional(),
+      }),
+    )
+    .exactOptional(),
 });
 
 const flow: z.ZodType<readonly StoredFlowNode[]> = z.lazy(() => z.array(flowNode));
 const flowNode = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('step'), step: z.number() }),
   z.strictObject({ type: z.literal('set'), values: nameValues }),
+  z.strictObject({ type: z.literal('record'), values: nameValues }),
   z.strictObject({ type: z.literal('pause'), ...pause.shape }),
   z.strictObject({ type: z.literal('if'), condition: z.string(), steps: flow, else: flow }),
   z.strictObject({
@@ -253,13 +266,16 @@ const scenario = z.strictObject({
   onStart: flow.exactOptional(),
   finally: flow.exactOptional(),
   onStop: flow.exactOptional(),
+  measured: z.literal(false).exactOptional(),
 });
 
 const threshold = z.strictObject({
-  metric: z.union([z.enum([...timeMetrics, ...countMetrics]), z.enum(phaseMetrics), z.enum(streamMetrics)]),
+  metric: z.union([z.enum([...timeMetrics, ...countMetrics]), z.enum(phaseMetrics), z.enum(streamMetrics), z.string()]),
+  type: z.enum(metricTypes).exactOptional(),
   statistic: z.union([
     z.enum(['min', 'mean', 'max', 'count', 'share', 'perSecond']),
     z.templateLiteral(['p', z.number()]),
+    z.literal('last'),
   ]),
   operator: z.enum(['<', '<=', '>', '>=']),
   limit: z.number(),
@@ -369,6 +385,7 @@ export const planShape = z.strictObject({
   sets: z
     .array(z.strictObject({ name: z.string(), table: z.number(), strategy, per: z.literal('user').exactOptional() }))
     .exactOptional(),
+  metrics: z.array(z.strictObject({ name: z.string(), type: z.enum(metricTypes) })).exactOptional(),
   /** The name of the profile that chose the variables. */
   profile: z.string().exactOptional(),
   /** What will probably not work as intended (check/warnings). Reports show these texts, so they quote no values. */

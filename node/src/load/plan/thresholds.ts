@@ -1,6 +1,7 @@
 import type { ErrorCategory } from './error-categories.ts';
 import { describeStatus, type ExpectedStatus } from './values/statuses.ts';
-import { clip, formatDurationMs, parseDurationMs, type ParseResult } from './values/units.ts';
+import { clip, formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from './values/units.ts';
+import type { MetricType } from './metrics.ts';
 
 export const timeMetrics = ['responseTime', 'serviceTime', 'lateness', 'iterationDuration'] as const;
 /** The parts of a request's time, in the order in which they occur. */
@@ -8,12 +9,7 @@ export const phaseMetrics = ['blocked', 'lookup', 'connect', 'tls', 'send', 'fir
 /** The time until the first event of a stream, and between its events. */
 export const streamMetrics = ['firstEvent', 'eventGap'] as const;
 export const countMetrics = ['requests', 'failedRequests', 'iterations', 'failedIterations'] as const;
-export type ThresholdMetric = (
-  | typeof timeMetrics
-  | typeof phaseMetrics
-  | typeof streamMetrics
-  | typeof countMetrics
-)[number];
+export const builtinMetrics: readonly string[] = [...timeMetrics, ...phaseMetrics, ...streamMetrics, ...countMetrics];
 export const outcomes = ['succeeded', 'failed'] as const;
 export const thresholdParts = ['step', 'scenario', 'region'] as const;
 /** A threshold with `each` counts once for every step or scenario, because each of them needs its own histograms. */
@@ -21,7 +17,7 @@ export const maxThresholds = 1_000;
 
 /** A condition on the merged measurements of a run. It decides whether the target passes the test. */
 export interface Threshold extends Condition {
-  readonly metric: ThresholdMetric;
+  readonly metric: string;
   /** These limit the threshold to a part of the measurements. */
   readonly scenario?: string;
   readonly step?: string;
@@ -53,6 +49,8 @@ export interface Baseline {
 type WrittenCondition = Condition | (Omit<Condition, 'limit'> & { readonly baseline: Baseline });
 
 export interface Condition {
+  /** The type of one of the plan's metrics, or `time` for a server timing. Absent for a built-in metric. */
+  readonly type?: MetricType;
   readonly statistic: Statistic;
   readonly operator: '<' | '<=' | '>' | '>=';
   /** Milliseconds for times, a fraction of 1 for a share, and a number for the others. */
@@ -63,7 +61,24 @@ const countStatistics = ['count', 'share', 'perSecond'] as const;
 export type CountStatistic = (typeof countStatistics)[number];
 /** A percentile is written as in `p99.9`. */
 export type TimeStatistic = 'min' | 'mean' | 'max' | `p${number}`;
-export type Statistic = CountStatistic | TimeStatistic;
+export type Statistic = CountStatistic | TimeStatistic | 'last';
+
+export function quantileOf(statistic: Exclude<TimeStatistic, 'mean'>): number {
+  return statistic === 'min' ? 0 : statistic === 'max' ? 1 : Number(statistic.slice(1)) / 100;
+}
+
+type Figure = Pick<Condition, 'statistic' | 'type'>;
+
+/** Returns the unit of a limit. `count` stands for any plain number. */
+export function unitOf({ statistic, type = 'time' }: Figure): CountStatistic | 'ms' {
+  if (isCountStatistic(statistic)) return statistic;
+  return type === 'time' ? 'ms' : 'count';
+}
+
+export const isBuiltin = <Of extends Figure>(figure: Of): figure is Of & { statistic: Exclude<Statistic, 'last'> } =>
+  figure.type === undefined;
+
+export const mayBeNegative = ({ type }: Figure): boolean => type === 'value' || type === 'gauge';
 
 export const isCountStatistic = (statistic: Statistic): statistic is CountStatistic =>
   (countStatistics as readonly string[]).includes(statistic);
@@ -72,22 +87,35 @@ export const isCountMetric = (metric: unknown): boolean => (countMetrics as read
 
 export const conditionSyntax = 'a condition such as "p95 < 500ms", "share < 1%" or "perSecond >= 100"';
 
-/** Parses a condition. It also accepts the percentiles of k6, as in `p(95)<500ms`. */
-export function parseCondition(text: string): ParseResult<WrittenCondition> {
+const ofDistribution = { pattern: /^(?:min|mean|max|p\d.*)$/, inWords: 'mean, min, max or a percentile such as p95' };
+const statisticsOf = {
+  share: { pattern: /^share$/, inWords: 'share' },
+  count: { pattern: /^(?:count|perSecond)$/, inWords: 'count or perSecond' },
+  time: ofDistribution,
+  value: ofDistribution,
+  gauge: { pattern: /^(?:min|mean|max|last)$/, inWords: 'last, mean, min or max' },
+};
+
+/** Parses a condition on a metric of this type, or on a built-in one. It also accepts the percentiles of k6, as in `p(95)<500ms`. */
+export function parseCondition(text: string, type?: MetricType): ParseResult<WrittenCondition> {
   const [, name, operator, written] = /^\s*([^\s<>=!]+)\s*(<=|>=|<|>)\s*([^\s<>=][^<>=]*)$/.exec(text) ?? [];
   if (name === undefined || written === undefined)
     return { ok: false, message: `"${clip(text)}" is not a condition; write ${conditionSyntax}, with <, <=, > or >=` };
-  const statistic = statisticOf(name);
+  const statistic = statisticOf(name, type);
   if (statistic === null) {
-    const known = 'p50, p95, p99.9 or another percentile, mean, min, max, count, share or perSecond';
+    const known = type
+      ? statisticsOf[type].inWords
+      : 'p50, p95, p99.9 or another percentile, mean, min, max, count, share or perSecond';
     return { ok: false, message: `"${clip(name)}" is not known; write ${known}` };
   }
-  const comparison = { statistic, operator: operator as Condition['operator'] };
+  if (type !== undefined && !statisticsOf[type].pattern.test(statistic))
+    return { ok: false, message: `a ${type} has no ${statistic}; use ${statisticsOf[type].inWords}` };
+  const comparison = { ...(type && { type }), statistic, operator: operator as Condition['operator'] };
   if (written.includes('baseline')) {
-    const baseline = baselineOf(statistic, written.trim());
+    const baseline = baselineOf(comparison, written.trim());
     return baseline.ok ? { ok: true, value: { ...comparison, baseline: baseline.value } } : baseline;
   }
-  const limit = limitOf(statistic, written.trim());
+  const limit = limitOf(comparison, written.trim());
   return limit.ok ? { ok: true, value: { ...comparison, limit: limit.value } } : limit;
 }
 
@@ -95,20 +123,22 @@ export function parseCondition(text: string): ParseResult<WrittenCondition> {
  * Parses a limit such as `baseline + 10%`. The percentage is relative to the baseline. For a share it means percentage
  * points, because the baseline is often 0.
  */
-function baselineOf(statistic: Statistic, written: string): ParseResult<Baseline> {
+function baselineOf(figure: Figure, written: string): ParseResult<Baseline> {
   const [all, sign, margin] = /^baseline(?:\s*([+-])\s*(\S.*))?$/s.exec(written) ?? [];
   if (all === undefined)
     return { ok: false, message: `"${clip(written)}" is not a limit; write, for example, baseline + 10%` };
   if (margin === undefined) return { ok: true, value: { factor: 1, offset: 0 } };
   const direction = sign === '-' ? -1 : 1;
   const [, percent] = /^(\d+(?:\.\d+)?)\s*%$/.exec(margin) ?? [];
-  if (percent !== undefined && statistic !== 'share')
+  if (percent !== undefined && figure.statistic !== 'share')
     return { ok: true, value: { factor: 1 + (direction * Number(percent)) / 100, offset: 0 } };
-  const offset = limitOf(statistic, margin);
+  const offset = limitOf(figure, margin);
   return offset.ok ? { ok: true, value: { factor: 1, offset: direction * offset.value } } : offset;
 }
 
-function statisticOf(name: string): Statistic | null {
+function statisticOf(name: string, type: MetricType | undefined): Statistic | null {
+  if (name === 'last' && type !== undefined) return name;
+  if (name === 'sum' && type === 'count') return 'count';
   if (name === 'min' || name === 'mean' || name === 'max') return name;
   if (name === 'count' || name === 'share' || name === 'perSecond') return name;
   const [, plain, inBrackets] = /^p(?:(\d+(?:\.\d+)?)|\((\d+(?:\.\d+)?)\))$/.exec(name) ?? [];
@@ -116,8 +146,11 @@ function statisticOf(name: string): Statistic | null {
   return percentile > 0 && percentile < 100 ? `p${percentile}` : null;
 }
 
-function limitOf(statistic: Statistic, written: string): ParseResult<number> {
-  if (!isCountStatistic(statistic)) return parseDurationMs(written, ['ms', 's']);
+function limitOf(figure: Figure, written: string): ParseResult<number> {
+  const { statistic, type } = figure;
+  // A server's timings are often shorter than a millisecond.
+  if (unitOf(figure) === 'ms') return (type === undefined ? parseDurationMs : parseExactMs)(written, ['ms', 's']);
+  if (mayBeNegative(figure) && /^-\d+(?:\.\d+)?$/.test(written)) return { ok: true, value: Number(written) };
   const [, amount, percent] = /^(\d+(?:\.\d+)?)\s*(%?)$/.exec(written) ?? [];
   if (statistic === 'share') {
     const share = Number(amount) / (percent === '%' ? 100 : 1);
@@ -146,8 +179,9 @@ export function describeThreshold(threshold: Threshold): string {
 }
 
 /** Returns the limit as a plan writes it. */
-export function describeLimit({ statistic, limit }: Condition): string {
-  if (!isCountStatistic(statistic)) return formatDurationMs(limit);
+export function describeLimit(condition: Condition): string {
+  const { statistic, limit } = condition;
+  if (unitOf(condition) === 'ms') return formatDurationMs(limit);
   // The product of decimal fractions is rarely exact.
   return statistic === 'share' ? `${Number((limit * 100).toPrecision(12))}%` : String(limit);
 }

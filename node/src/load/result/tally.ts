@@ -146,7 +146,9 @@ export function progressOf(
   for (const { books } of counts) addCounts(total, books);
   const { fired, answered, failed, dropped } = total;
   const inFlight = counts.reduce((sum, node) => sum + node.inFlight, 0);
-  const steps = tally.regions.flatMap(({ measurements }) => measurements.scenarios.flatMap((each) => each.steps));
+  const steps = tally.regions.flatMap(({ measurements }) =>
+    measurements.scenarios.flatMap((each, at) => (tally.plan.scenarios[at]!.measured === false ? [] : each.steps)),
+  );
   const elapsedMs = Math.min(durationMs, Math.max(0, runTimeMs));
   const iterations = fixedIterations(plan);
   // A run with a fixed number of iterations ends with its last iteration or its duration, whichever comes first.

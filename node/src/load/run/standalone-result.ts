@@ -128,6 +128,7 @@ export class StandaloneResult {
       region: 'local',
       measurements,
       iterations,
+      scenarios: this.#plan.scenarios,
       ...(loads && { loads }),
     });
     this.#usage = withUsage(this.#usage, interval.usage);

@@ -13,6 +13,7 @@ import type { KindGauge, StepCounter } from '../kinds/kind.ts';
 import { kindsIn } from '../kinds/kinds.ts';
 import type { Labels, Metric, NumberMetric, Sample, TimeSample } from './metrics-page.ts';
 import { type Measured, measuredMetrics } from './measured-metrics.ts';
+import { customMetrics } from './custom-metrics.ts';
 
 /** Plans limit the tenant and the run id to this length, but a cluster may still hold a run from before that limit. */
 const maxLabelLength = 200;
@@ -50,9 +51,14 @@ export function runMetrics(report: RunReport, measured?: Measured): readonly Met
     ...kinds.flatMap(({ gauges = [] }) => gauges).map((each) => gaugeOf(report, each)),
     ...loadMetrics(report),
     ...roundTripMetrics(report),
-    ...(measured === undefined ? [] : measuredMetrics(measured)),
+    ...(measured === undefined
+      ? []
+      : histogramsLast([...measuredMetrics(measured), ...customMetrics(report, measured)])),
   ].map(ofRun);
 }
+
+const histogramsLast = (metrics: readonly Metric[]): readonly Metric[] =>
+  metrics.toSorted((one, other) => Number(one.type === 'histogram') - Number(other.type === 'histogram'));
 
 /** The samples of a metric, or its only value. */
 type Values = Samples | number;

@@ -35,7 +35,7 @@ export function countIntervals(run: Run, command: CountIntervals): RunOrRefusal 
   const added = decodeRegions(run, command.regions);
   if (typeof added === 'string') return added;
   // Update the timeline first, because merging changes the decoded measurements.
-  const timeline = countSeconds(run.timeline, command.intervals, added);
+  const timeline = countSeconds(run.timeline, command.intervals, added, run.plan.scenarios);
   const connections = countConnections(run.connections, command.intervals);
   return {
     ...run,

@@ -1,6 +1,6 @@
 import type { Measurements } from '../../../load/measure/measurements.ts';
 import { sumOfLoads } from '../../../load/measure/merge.ts';
-import { withSecond, type Timeline } from '../../../load/measure/timeline/timeline.ts';
+import { withSecond, type MeasuredSecond, type Timeline } from '../../../load/measure/timeline/timeline.ts';
 import type { CountedInterval } from '../commands.ts';
 import type { OpenConnections } from '../state.ts';
 
@@ -28,6 +28,7 @@ export function countSeconds(
   timeline: Timeline,
   intervals: readonly CountedInterval[],
   measured: readonly { readonly region: string; readonly measurements: Measurements }[],
+  scenarios?: MeasuredSecond['scenarios'],
 ): Timeline {
   const groups = bySecondAndRegion(intervals, ({ number, agent }) => [number, agent.region]);
   const isBySecond =
@@ -43,7 +44,7 @@ export function countSeconds(
       inFlight: own.reduce((sum, { number, inFlight }) => sum + (number === second ? inFlight : 0), 0),
     };
     const loads = own[0]!.loads?.map((_, at) => sumOfLoads(own.flatMap((each) => each.loads?.[at] ?? [])));
-    return withSecond(before, { second, region, measurements, iterations, loads });
+    return withSecond(before, { second, region, measurements, iterations, loads, scenarios });
   }, timeline);
 }
 

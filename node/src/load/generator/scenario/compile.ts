@@ -15,6 +15,9 @@ import type { StepCache } from './users/session.ts';
 import type { UserRules } from './users/user-state.ts';
 import { compileCondition, compileList, compileSet, prepareExpressions } from './values/expressions.ts';
 import { compilePause, type Pause } from './values/pause.ts';
+import type { MetricType } from '../../plan/metrics.ts';
+import { compileOnMessage, compileRecords, Records } from './metrics/records.ts';
+import { ServerTimings } from './metrics/server-timings.ts';
 
 export interface CompiledScenario extends UserRules, Readonly<Record<FlowKey, readonly Action[]>> {
   /** Whether virtual users run the scenario, rather than a rate. */
@@ -22,6 +25,7 @@ export interface CompiledScenario extends UserRules, Readonly<Record<FlowKey, re
   readonly pacing: Pause | null;
   readonly hasConnectionsPerIteration: boolean;
   readonly secrets: RunSecrets;
+  readonly metricTypes: ReadonlyMap<string, MetricType>;
 }
 
 export interface CompileOptions {
@@ -68,6 +72,7 @@ export function compileScenarios(
       userVariables: isLasting ? [...columnVariables(plan, userSets), ...variablesSetBy(scenario, onStart)] : null,
       accountOf: login ? compileAccount(plan, scenario, login) : null,
       secrets,
+      metricTypes: new Map(plan.metrics?.map(({ name, type }) => [name, type])),
     };
   });
 }
@@ -98,6 +103,7 @@ class FlowCompiler {
   readonly #protocols: Protocols;
   readonly #options: CompileOptions;
   readonly #cacheOf: (row: number) => StepCache | null;
+  readonly #timings: ServerTimings | null;
   #nextRow = 0;
   #lastRow = 0;
 
@@ -110,6 +116,7 @@ class FlowCompiler {
   ) {
     this.#cacheOf = cacheOf;
     this.#plan = plan;
+    this.#timings = plan.hasEarlierRules ? null : new ServerTimings(plan);
     this.#scenario = scenario;
     this.#protocols = protocols;
     this.#options = options;
@@ -136,6 +143,8 @@ class FlowCompiler {
         return { type: 'pause', row, thinkTime: compilePause(node) };
       case 'set':
         return { type: 'set', row, names: node.values.map(({ name }) => name), assign: compileSet(node.values) };
+      case 'record':
+        return { type: 'record', records: new Records(node.values) };
       case 'if': {
         const inner = this.#actions(node.steps);
         return { type: 'if', row, condition: conditionOf(node.condition), inner, otherwise: this.#actions(node.else) };
@@ -182,7 +191,11 @@ class FlowCompiler {
     // A message is not retried, because a second attempt would not bring its socket back.
     const retry = statuses === null ? undefined : this.#scenario.retry;
     const cache = this.#cacheOf(row);
-    const readers = [checker, extractor, repeat?.until, cache?.forOthers].filter((each) => each != null);
+    const records = compileRecords(step);
+    const timings = statuses && this.#timings;
+    const readers = [checker, extractor, records, timings, repeat?.until, cache?.forOthers].filter(
+      (each) => each != null,
+    );
     const needs = {
       timeoutMs,
       body: readers.some(({ needsBody }) => needsBody),
@@ -194,6 +207,9 @@ class FlowCompiler {
       start: protocol.compile(step, checker, extractor, needs),
       checker,
       extractor,
+      records,
+      onMessage: compileOnMessage(step),
+      timings,
       statuses,
       thinkTime: step.thinkTime && compilePause(step.thinkTime),
       cache,

@@ -25,6 +25,8 @@ export interface ScenarioRunnerParts {
   readonly random: Random;
   readonly sources: VariableSources;
   readonly nowMs: () => number;
+  /** Converts to run time. Without it, the monotonic clock stands for the run time. */
+  readonly runMs?: (atMs: number) => number;
   /** Where the results are recorded. Must come from the same plan as `scenarios`. */
   readonly measurements: Measurements;
   readonly observer?: FlowObserver | null;
@@ -40,6 +42,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
   readonly observer: FlowObserver | null;
   readonly samples: SampleWriter | null;
   readonly nowMs: () => number;
+  readonly runMs: () => number;
   readonly #onFinished: ScenarioRunnerParts['onFinished'];
   readonly #scenarios: readonly RunnableScenario[];
   readonly #protocols: readonly Protocol[];
@@ -58,6 +61,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
     this.observer = parts.observer ?? null;
     this.samples = parts.samples ?? null;
     this.nowMs = parts.nowMs;
+    this.runMs = () => parts.runMs?.(parts.nowMs()) ?? parts.nowMs();
     this.#onFinished = parts.onFinished;
     this.#scenarios = parts.scenarios.map((scenario, index) => ({
       ...scenario,

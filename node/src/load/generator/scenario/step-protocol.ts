@@ -9,6 +9,8 @@ import type { ResponseChecker } from './response/response-checker.ts';
 import type { RequestChain } from './response/response-view.ts';
 import type { UserState } from './users/user-state.ts';
 import type { Variables } from './values/variables.ts';
+import type { Subject } from '../../plan/expression/subject.ts';
+import type { MetricSink } from './metrics/metric-sink.ts';
 
 /** When a step was meant to begin, and when it did, on the monotonic clock. */
 export interface StepStart {
@@ -89,6 +91,10 @@ export interface StepContext {
   deferSample(): (status: number | undefined) => void;
   /** Returns the latest start of a step that a `since` names, or undefined if it has not run in this iteration. */
   startOf(row: number): StepStart | undefined;
+  /** Returns what records metrics for the current step, or for the scenario between steps. It stays valid afterwards. */
+  metricSink(): MetricSink;
+  /** Returns the step's `onMessage`, or null. That function returns a reason if a message fails the conversation. */
+  messageWatcher(): ((message: Subject) => string | null) | null;
   /** Gives the inner steps their scope. Call it before `end`. */
   open(scope: Scope): void;
   /**

@@ -3,7 +3,7 @@ import type { HeldLoad, Overload, Period, RunReport } from '../../result/schema/
 import type { ReportInput } from '../../result/build/report-input.ts';
 import { loadPeriodOf, periodOf } from '../../result/build/periods.ts';
 import { mergeSpans, type Series } from '../../measure/timeline/timeline.ts';
-import { splitByPlan } from '../thresholds/each.ts';
+import { choosesScenario, splitByPlan } from '../thresholds/each.ts';
 import { type Activity, type GrowingLoad, growingLoadOf } from './growing-load.ts';
 import {
   allowedFailedShare,
@@ -131,11 +131,11 @@ const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
  * and on the share of failed requests, so other thresholds never fail here.
  */
 function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: Window): boolean {
-  const { metric, statistic, limit, scenario, step, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
+  const { metric, statistic, limit, step, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
   if (!isUpperLimit(threshold) || (region ?? status ?? outcome) !== undefined) return false;
   if (window.fromMs < fromMs || window.toMs > toMs) return false;
-  const isChosen = plan.scenarios.flatMap(({ name, steps }) =>
-    steps.map((each) => (scenario ?? name) === name && (step ?? each.name) === each.name),
+  const isChosen = plan.scenarios.flatMap((scenario) =>
+    scenario.steps.map((each) => choosesScenario(threshold, scenario) && (step ?? each.name) === each.name),
   );
   const period = merged(
     isChosen.includes(false) ? timeline.steps.filter((_, at) => isChosen[at]) : [timeline.run],

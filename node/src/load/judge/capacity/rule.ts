@@ -2,6 +2,7 @@ import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
 import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
 import { formatShare } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../../result/times.ts';
+import { isMeasured } from '../../plan/metrics.ts';
 
 // Decides whether the target sustains ("holds") a rate, as described in docs/reference/capacity.md. The capacity search
 // and runs with a growing load share this rule.
@@ -77,6 +78,7 @@ export function growthIn(
   const timed = (periods?: readonly Period[]): readonly Period[] =>
     within(periods, window).filter(({ response }) => response.count > 0);
   const steps = scenarios
+    .filter(isMeasured)
     .flatMap((scenario) => scenario.steps.map((step) => timed(step.timeline)))
     .filter(({ length }) => length >= minPeriods);
   return (steps.length > 0 ? steps : [timed(timeline)]).some(keepsGrowing) ? growth : null;

@@ -3,10 +3,19 @@ import type { RunReport } from '../../result/schema/report.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { type NamedStep, stepsOf } from '../../result/steps.ts';
 import { attemptsOf } from '../../result/times.ts';
-import { type Both, type ComparedFigure, comparedFigures, type ComparedStep, type Comparison } from './comparison.ts';
+import {
+  type Both,
+  type Change,
+  type ComparedFigure,
+  comparedFigures,
+  type ComparedStep,
+  type Comparison,
+} from './comparison.ts';
 import { type Estimate, estimate, type Measured } from './judge-change.ts';
 import { areRatesComparable, circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';
 import { mergeBuckets } from '../../measure/histogram/log-histogram.ts';
+import { isMeasured } from '../../plan/metrics.ts';
+import { estimateMetrics } from './compare-metrics.ts';
 
 /** The accepted probability of a false positive anywhere in a comparison. It is split equally among all tests. */
 const risk = 0.05;
@@ -22,21 +31,22 @@ export function compareRuns(before: RunReport, after: RunReport): Comparison {
   const { rows, unmatched } = matchSteps(runs);
   const obstacles = [...obstaclesOf(runs), ...(rows.length === 0 ? ['the runs have no step in common'] : [])];
   const estimates = rows.map((row) => byFigure((figure): Estimate => estimate(row, figure)));
-  const tests =
-    obstacles.length > 0 ? 0 : estimates.flatMap((each) => Object.values(each)).filter(({ judge }) => judge).length;
+  const ofMetrics = estimateMetrics(runs);
+  const deciding = [...estimates.flatMap((each) => Object.values(each)), ...ofMetrics.filter(({ decides }) => decides)];
+  const tests = obstacles.length > 0 ? 0 : deciding.filter(({ judge }) => judge).length;
+  const changeOf = ({ unjudged, judge }: Estimate): Change =>
+    judge === null || tests === 0 ? unjudged : judge(risk / tests);
+  const metrics = ofMetrics.map((each) => ({ ...each.figure, ...changeOf(each) }));
   const steps = rows.map((row, at): ComparedStep => ({
     title: row.title,
     requestsPerSecond: both((side) => requestRateOf(row[side], row[side])),
     ...(!areRatesComparable(runs) && { ratesNotComparable: true }),
-    ...byFigure((figure) => {
-      const { unjudged, judge } = estimates[at]![figure];
-      return judge === null || tests === 0 ? unjudged : judge(risk / tests);
-    }),
+    ...byFigure((figure) => changeOf(estimates[at]![figure])),
     ...(row.before.batches && row.after.batches && { times: both((side) => mergeBuckets(row[side].batches!)) }),
   }));
   return {
     schema: 'tutti.comparison/1',
-    outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps),
+    outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps, metrics),
     before: before.run,
     after: after.run,
     obstacles,
@@ -46,6 +56,7 @@ export function compareRuns(before: RunReport, after: RunReport): Comparison {
       ...unmatched,
     ],
     steps,
+    ...(metrics.length > 0 && { metrics }),
   };
 }
 
@@ -57,8 +68,9 @@ const both = <Value>(of: (side: keyof Both<Value>) => Value): Both<Value> => ({
 const byFigure = <Value>(of: (figure: ComparedFigure) => Value): Record<ComparedFigure, Value> =>
   Object.fromEntries(comparedFigures.map((figure) => [figure, of(figure)])) as Record<ComparedFigure, Value>;
 
-function outcomeOf(steps: readonly ComparedStep[]): Comparison['outcome'] {
-  const judgements = new Set(steps.flatMap((step) => comparedFigures.map((figure) => step[figure].judgement)));
+function outcomeOf(steps: readonly ComparedStep[], metrics: readonly Change[]): Comparison['outcome'] {
+  const changes = [...steps.flatMap((step) => comparedFigures.map((figure) => step[figure])), ...metrics];
+  const judgements = new Set(changes.map(({ judgement }) => judgement));
   return (['worse', 'better', 'unclear'] as const).find((each) => judgements.has(each)) ?? 'notJudged';
 }
 
@@ -71,7 +83,7 @@ function whyNotJudged(runs: Both<RunReport>): string {
 /** Pairs the steps of both runs by name. `unmatched` has notes about the steps that only one run has. */
 function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; readonly unmatched: readonly string[] } {
   // If both plans have only one scenario, its name is ignored, so renaming it keeps the runs comparable.
-  const isByScenario = sides.some((side) => runs[side].scenarios.length > 1);
+  const isByScenario = sides.some((side) => runs[side].scenarios.filter(isMeasured).length > 1);
   const steps = both((side) => byName(runs[side], isByScenario));
   const measured = (side: keyof Both<unknown>, step: NamedStep): Measured => ({
     ...step,
@@ -102,7 +114,7 @@ function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; rea
 function byName(report: RunReport, isByScenario: boolean): ReadonlyMap<string, NamedStep> {
   const seen = new Map<string, number>();
   return new Map(
-    stepsOf(report).map((step) => {
+    stepsOf({ scenarios: report.scenarios.filter(isMeasured) }).map((step) => {
       const name = JSON.stringify([isByScenario && step.scenario, step.name]);
       seen.set(name, (seen.get(name) ?? 0) + 1);
       return [name + String(seen.get(name)), step];

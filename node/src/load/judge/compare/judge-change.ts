@@ -4,14 +4,14 @@ import type { Both, Change, ComparedFigure } from './comparison.ts';
 import { type BatchPair, criticalT, logQuantile, standardError, sum } from './statistics.ts';
 
 /** The noise cannot be estimated from fewer pairs of non-empty batches than this. */
-const minPairs = 5;
+export const minPairs = 5;
 /** A percentile is judged only if at least this many requests of each run lie above it. */
-const minBeyond = 10;
+export const minBeyond = 10;
 /** Widens the standard error, because neighbouring batches share some drift and so are not independent. */
-const driftAllowance = 1.2;
+export const driftAllowance = 1.2;
 /** Smaller changes are irrelevant, even if they are statistically significant. */
-const minChangeMs = 0.5;
-const minChangeInShare = 0.001;
+export const minChangeMs = 0.5;
+export const minChangeInShare = 0.001;
 
 const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99 } as const;
 
@@ -72,7 +72,7 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
  * Returns the minimum half-width of a confidence interval, because drift that is slower than a run does not show in its
  * batches. It is 10 % for runs of up to a minute, and falls to 5 % at four minutes.
  */
-function minHalfWidth({ before, after }: Both<Measured>): number {
+export function minHalfWidth({ before, after }: Both<Pick<Measured, 'durationMs'>>): number {
   const minutes = Math.min(before.durationMs, after.durationMs) / 60_000;
   return 0.1 / Math.sqrt(Math.min(4, Math.max(1, minutes)));
 }
@@ -103,5 +103,5 @@ function estimateFailures(runs: Both<Measured>): Estimate {
   return { unjudged, judge };
 }
 
-const judgementOf = ([low, high]: readonly [number, number]): Change['judgement'] =>
+export const judgementOf = ([low, high]: readonly [number, number]): Change['judgement'] =>
   low > 0 ? 'worse' : high < 0 ? 'better' : 'unclear';

@@ -10,9 +10,9 @@ export type BatchPair = readonly [before: ComparisonBatch, after: ComparisonBatc
  * Estimates the standard error of a figure's difference with the block jackknife: it leaves out one pair of batches at
  * a time, and measures how far the difference moves. Batches stay whole, so their requests need not be independent.
  */
-export function standardError(
-  pairs: readonly BatchPair[],
-  figureOf: (batches: readonly ComparisonBatch[]) => number,
+export function standardError<Batch>(
+  pairs: readonly (readonly [before: Batch, after: Batch])[],
+  figureOf: (batches: readonly Batch[]) => number,
 ): number {
   const differences = pairs.map((left) => {
     const rest = pairs.filter((pair) => pair !== left);

@@ -1,9 +1,18 @@
 import type { Plan } from '../../plan/plan.ts';
 import { acceptsStatus, type ExpectedStatus } from '../../plan/values/statuses.ts';
-import { type BaselineThreshold, isCountStatistic, isUpperLimit, type TimeStatistic } from '../../plan/thresholds.ts';
+import {
+  type BaselineThreshold,
+  isBuiltin,
+  isCountStatistic,
+  isUpperLimit,
+  mayBeNegative,
+  unitOf,
+  type TimeStatistic,
+} from '../../plan/thresholds.ts';
 import { activeMs, hasLoadRates, perSecondOf, timeOfScenario } from '../../result/rates.ts';
 import type {
   DuringLoad,
+  MetricReport,
   Percentiles,
   Rank,
   RunReport,
@@ -13,7 +22,7 @@ import type {
 import { statusCode } from '../../measure/statuses.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../../result/times.ts';
-import { covers } from './each.ts';
+import { choosesScenario, covers } from './each.ts';
 
 /** The value that a threshold would have measured in an earlier run, in the unit of its limit. */
 export interface BaselineValue {
@@ -33,21 +42,32 @@ export function skippedBaselines({ baselineThresholds = [] }: Pick<Plan, 'baseli
 /** Computes a limit from its baseline value. Rounds in favour of the run, because plans have whole milliseconds. */
 export function limitFrom(threshold: BaselineThreshold, value: number): number {
   const { statistic, baseline } = threshold;
-  const scale = isCountStatistic(statistic) ? 1e6 : 1;
+  const scale = unitOf(threshold) === 'ms' ? (isBuiltin(threshold) ? 1 : 1e3) : 1e6;
+  // A margin of +10 % raises a negative value too.
+  const factor = value < 0 ? 2 - baseline.factor : baseline.factor;
   // Decimal fractions are rarely exact, and 100 ms + 10 % must not become 111 ms.
-  const scaled = Number(((value * baseline.factor + baseline.offset) * scale).toPrecision(12));
-  const limit = Math.max(0, isUpperLimit(threshold) ? Math.ceil(scaled) : Math.floor(scaled)) / scale;
+  const scaled = Number(((value * factor + baseline.offset) * scale).toPrecision(12));
+  const limit =
+    Math.max(
+      mayBeNegative(threshold) ? -Infinity : 0,
+      isUpperLimit(threshold) ? Math.ceil(scaled) : Math.floor(scaled),
+    ) / scale;
   return statistic === 'share' ? Math.min(1, limit) : limit;
 }
 
 /** Looks up a threshold's figure in a saved result. If the result lacks the figure, returns the reason as text. */
 export function baselineValue(threshold: BaselineThreshold, report: RunReport): BaselineValue | string {
-  const { statistic, region, scenario } = threshold;
+  const { region } = threshold;
   const inRegion = region === undefined ? report : report.regions.find((each) => each.region === region);
   if (inRegion === undefined) return 'the baseline has no such region';
-  const scenarios = inRegion.scenarios.filter(({ name }) => (scenario ?? name) === name);
+  const scenarios = inRegion.scenarios.filter((each) => choosesScenario(threshold, each));
+  if (!isBuiltin(threshold)) return metricIn(threshold, inRegion, scenarios);
+  const { statistic } = threshold;
   if (!isCountStatistic(statistic)) {
-    const { totals } = scenarios.length === inRegion.scenarios.length ? inRegion : (scenarios[0] ?? {});
+    const { totals } =
+      threshold.scenario === undefined || scenarios.length === inRegion.scenarios.length
+        ? inRegion
+        : (scenarios[0] ?? {});
     return timeIn(chosenTimes(threshold, scenarios, threshold.step === undefined ? totals : undefined), statistic);
   }
   if (statistic === 'perSecond' && !hasLoadRates(report.run))
@@ -67,6 +87,23 @@ export function baselineValue(threshold: BaselineThreshold, report: RunReport): 
 }
 
 const nothing = 'the baseline has not measured this';
+
+function metricIn(
+  threshold: BaselineThreshold,
+  whole: Pick<RunReport, 'metrics'>,
+  scenarios: readonly ScenarioReport[],
+): BaselineValue | string {
+  const { metric, type, statistic, scenario, step } = threshold;
+  const withoutStep = scenario === undefined ? [whole] : scenarios;
+  const parts = step === undefined ? withoutStep : scenarios.flatMap((each) => namedSteps(threshold, each));
+  const [found, other] = parts.flatMap(({ metrics = [] }) =>
+    metrics.filter((each) => each.name === metric && each.type === type && each.count > 0),
+  );
+  if (other !== undefined) return 'several scenarios have this step; name one of them';
+  const field = statistic === 'share' ? 'mean' : statistic === 'count' ? 'sum' : statistic.replace('.', '');
+  const value = found?.[field as keyof MetricReport];
+  return typeof value === 'number' ? { value, isLowerBound: false } : nothing;
+}
 
 type Times = Omit<Percentiles, 'p999'> & { readonly p999?: number };
 /** A step, or the totals of a run, a region or a scenario. */

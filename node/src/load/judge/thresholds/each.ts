@@ -1,17 +1,27 @@
 import type { Threshold } from '../../plan/thresholds.ts';
 import type { JudgedPlan } from './sample.ts';
+import { isMeasured, isServerTiming, type MeasuredScenario } from '../../plan/metrics.ts';
 
 // A threshold with `each` stands for several ordinary thresholds. The plan names its steps and scenarios, but the
 // regions are known only once they have reported.
 
-type Scope = Pick<Threshold, 'each' | 'scenario' | 'step' | 'region'>;
+type Scope = Pick<Threshold, 'each' | 'scenario' | 'step' | 'region' | 'metric' | 'type'>;
+
+/**
+ * Returns whether a threshold includes a scenario. With `measured: false`, a scenario counts only if the threshold names
+ * it, or judges one of the plan's own metrics, which is what such a scenario is for.
+ */
+export function choosesScenario({ scenario, metric, type }: Scope, planned: MeasuredScenario): boolean {
+  if (scenario !== undefined) return scenario === planned.name;
+  return isMeasured(planned) || (type !== undefined && !isServerTiming(metric));
+}
 
 /** Returns whether a threshold applies to this scenario, or to any of its steps or groups. */
-export const covers = (
-  { scenario, step }: Scope,
-  { name, steps, groups = [] }: JudgedPlan['scenarios'][number],
-): boolean =>
-  (scenario ?? name) === name && (step === undefined || [...steps, ...groups].some((row) => row.name === step));
+export function covers(threshold: Scope, scenario: JudgedPlan['scenarios'][number]): boolean {
+  const [{ step }, { steps, groups = [] }] = [threshold, scenario];
+  const hasStep = step === undefined || [...steps, ...groups].some(({ name }) => name === step);
+  return hasStep && choosesScenario(threshold, scenario);
+}
 
 /** Returns a threshold for each step or scenario if `each` asks for that, and otherwise the threshold itself. */
 export function splitByPlan<Of extends Scope>(

@@ -1,9 +1,12 @@
 import { canBothAccept } from '../../plan/values/statuses.ts';
 import {
   describeThreshold,
+  isBuiltin,
   isCountStatistic,
   isKnownOnlyAtEnd,
   isUpperLimit,
+  quantileOf,
+  unitOf,
   type Threshold,
   type TimeStatistic,
 } from '../../plan/thresholds.ts';
@@ -16,6 +19,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { schedulesOf, type Schedule } from '../../plan/schedules.ts';
 import { activeMs, type TimeSpan } from '../../result/rates.ts';
 import { covers } from './each.ts';
+import { metricValueOf } from './measure-metric.ts';
 
 /** A threshold cannot stop a run sooner, because the first seconds mostly show the cost of opening connections. */
 const minMeasuredMs = 5_000;
@@ -73,11 +77,10 @@ function judged(
   actual: number | null,
   passed: boolean | null,
 ): JudgedThreshold {
-  const { statistic, limit } = threshold;
   const report: ThresholdReport = {
     text: describeThreshold(threshold),
-    unit: isCountStatistic(statistic) ? statistic : 'ms',
-    limit,
+    unit: unitOf(threshold),
+    limit: threshold.limit,
     actual,
     ...(actual !== null && isAtLeast(threshold, sample) && { atLeast: true }),
     passed,
@@ -118,10 +121,9 @@ function valuesOf(
   { durationMs, settled, loads }: JudgedRun,
 ): readonly Value[] {
   const window = { fromMs: written.fromMs ?? 0, toMs: Math.min(written.toMs ?? Infinity, durationMs) };
-  const values = parts.map(({ threshold, sample: ended }) => {
-    const own = loads?.filter(({ schedule }) => schedule.scenarios.some((at) => covers(threshold, scenarios[at]!))) ?? [
-      window,
-    ];
+  const values = parts.map(({ threshold, sample: ended, recordedBy }) => {
+    const counts = (at: number): boolean => covers(threshold, scenarios[at]!) && (recordedBy?.includes(at) ?? true);
+    const own = loads?.filter(({ schedule }) => schedule.scenarios.some(counts)) ?? [window];
     const sinceMs = Math.max(window.fromMs, Math.min(...own.map(({ fromMs }) => fromMs)));
     const lengthMs = activeMs(own, window);
     const sample = settled ? ended : withWaiting(threshold, ended);
@@ -134,7 +136,7 @@ function valuesOf(
   const mayBeEmpty = !demandsAll && values.some(({ actual }) => actual !== null);
   return values.map((value) => ({
     ...value,
-    isExcused: value.actual === null && (value.lengthMs === 0 || mayBeEmpty),
+    isExcused: value.actual === null && (value.lengthMs === 0 || (mayBeEmpty && value.sample.values === undefined)),
   }));
 }
 
@@ -191,9 +193,13 @@ function withWaiting({ limit }: Threshold, sample: Sample): Sample {
 }
 
 /** Returns whether a rate depends on the outcomes of requests or iterations that are still in flight. */
-function isUndecided(threshold: Threshold, { matching, pending }: Sample, lengthMs: number): boolean {
+function isUndecided(threshold: Threshold, { matching, pending, values }: Sample, lengthMs: number): boolean {
   const holdsWith = (count: number): boolean => holds(threshold, count / (lengthMs / 1_000));
-  return pending > 0 && holdsWith(matching) !== holdsWith(matching + pending);
+  // A step may add any amount to one of the plan's metrics.
+  const [least, most] = threshold.type
+    ? [values?.sumDuringLoad(threshold) ?? 0, Infinity]
+    : [matching, matching + pending];
+  return pending > 0 && holdsWith(least) !== holdsWith(most);
 }
 
 function isDue(threshold: Threshold, measuredMs: number): boolean {
@@ -203,7 +209,9 @@ function isDue(threshold: Threshold, measuredMs: number): boolean {
 }
 
 /** Returns the value in the unit of the limit, or null if nothing was measured. */
-function valueOf({ statistic }: Threshold, sample: Sample, lengthMs: number): number | null {
+function valueOf(threshold: Threshold, sample: Sample, lengthMs: number): number | null {
+  if (!isBuiltin(threshold)) return metricValueOf(threshold, sample, lengthMs);
+  const { statistic } = threshold;
   const { matching, all, timesUs, brokenUs } = sample;
   if (!isCountStatistic(statistic)) return timeOf(statistic, timesUs, brokenUs);
   if (all === 0) return null;
@@ -217,12 +225,10 @@ function timeOf(statistic: TimeStatistic, timesUs: Histogram, brokenUs?: Histogr
   return quantilesWith(timesUs, brokenUs, [quantileOf(statistic)])[0]! / 1_000;
 }
 
-export function quantileOf(statistic: Exclude<TimeStatistic, 'mean'>): number {
-  return statistic === 'min' ? 0 : statistic === 'max' ? 1 : Number(statistic.slice(1)) / 100;
-}
-
 /** Returns whether the value is a lower bound. A mean tolerates unanswered requests up to `toleratedShare`. */
-function isAtLeast({ statistic, outcome }: Threshold, { timesUs, unanswered }: Sample, toleratedShare = 0): boolean {
+function isAtLeast(threshold: Threshold, { timesUs, unanswered }: Sample, toleratedShare = 0): boolean {
+  if (!isBuiltin(threshold)) return false;
+  const { statistic, outcome } = threshold;
   if (isCountStatistic(statistic)) return false;
   // There are no times if all connections broke. The time of a response is then unknown.
   if (timesUs.count === 0) return outcome !== 'failed';
@@ -243,6 +249,7 @@ function mayHaveNoTimes({ metric, status, outcome }: Threshold): boolean {
 
 /** Returns the field `withoutFailed` if a threshold that passed would fail for the successful requests alone. */
 function withoutFailed(threshold: Threshold, { timesUs, failedUs }: Sample): Pick<ThresholdReport, 'withoutFailed'> {
+  if (!isBuiltin(threshold)) return {};
   const { statistic } = threshold;
   if (failedUs.count === 0 || isCountStatistic(statistic) || !isUpperLimit(threshold)) return {};
   const value = timeOf(statistic, timesUs.without(failedUs));

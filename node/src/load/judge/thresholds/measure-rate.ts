@@ -3,6 +3,7 @@ import type { Threshold } from '../../plan/thresholds.ts';
 import { type Progress, type Tally, talliedIn } from '../../measure/during-load.ts';
 import type { Measurements } from '../../measure/measurements.ts';
 import type { JudgedPlan, Sample } from './sample.ts';
+import { choosesScenario } from './each.ts';
 
 /**
  * Returns whether the threshold counts requests or iterations by when they began, instead of when they ended. Rates do
@@ -19,8 +20,8 @@ export function measureRate(
   measurements: Measurements,
 ): void {
   measurements.scenarios.forEach((scenario, index) => {
-    const { name, steps, groups = [] } = scenarios[index]!;
-    if (threshold.scenario !== undefined && threshold.scenario !== name) return;
+    const { steps, groups = [] } = scenarios[index]!;
+    if (!choosesScenario(threshold, scenarios[index]!)) return;
     const counts = talliedIn(scenario, threshold);
     if (threshold.metric === 'iterations' || threshold.metric === 'failedIterations')
       return add(into, threshold, counts);

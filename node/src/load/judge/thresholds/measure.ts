@@ -10,6 +10,7 @@ import { addStep, createStep } from '../../measure/merge.ts';
 import { phases } from '../../measure/phases.ts';
 import { statusCode } from '../../measure/statuses.ts';
 import type { JudgedPlan, Sample } from './sample.ts';
+import { choosesScenario } from './each.ts';
 
 /** Adds the measurements that the threshold selects to a sample. The caller filters by region and time window. */
 export function measure(
@@ -19,8 +20,8 @@ export function measure(
   measurements: Measurements,
 ): void {
   measurements.scenarios.forEach((scenario, index) => {
-    const { name, steps, groups = [] } = scenarios[index]!;
-    if (threshold.scenario !== undefined && threshold.scenario !== name) return;
+    const { steps, groups = [] } = scenarios[index]!;
+    if (!choosesScenario(threshold, scenarios[index]!)) return;
     if (addIterations(into, threshold, scenario)) return;
     scenario.steps.forEach((step, position) => {
       if (threshold.step === undefined || threshold.step === steps[position]!.name) addRequests(into, threshold, step);
@@ -129,9 +130,7 @@ function addRequests(into: Sample, threshold: Threshold, step: StepMeasurements)
     case 'requests':
       into.matching += matchingRequests(threshold, step);
       return countClosedOnce(into, threshold, step);
-    case 'iterations':
-    case 'failedIterations':
-    case 'iterationDuration':
+    default:
       invariant(false, `${threshold.metric} does not count requests`);
   }
 }

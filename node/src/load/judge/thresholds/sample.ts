@@ -2,6 +2,7 @@ import type { Threshold } from '../../plan/thresholds.ts';
 import { encodeHistogram } from '../../measure/encoding/encode-histogram.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
 import { count, histogram, list, unreadable } from '../../measure/encoding/unchecked.ts';
+import { MetricValues, type EncodedMetric } from '../../measure/metrics/metric-values.ts';
 
 /**
  * The data by which a threshold is judged. Like measurements, samples can be added up, so the result of a cluster does
@@ -30,6 +31,8 @@ export interface Sample {
    * match the filter. In the sample of a single second, this can be negative.
    */
   pending: number;
+  /** For a threshold on one of the plan's metrics or on a server timing. Absent until that has been recorded. */
+  values?: MetricValues;
 }
 
 /**
@@ -45,12 +48,14 @@ export type EncodedSample = readonly [
   brokenUs?: string,
   overdue?: number,
   pending?: number,
+  values?: EncodedMetric,
 ];
 
 /** The parts of a plan that thresholds refer to. A `Plan` has this shape. */
 export interface JudgedPlan {
   readonly scenarios: readonly {
     readonly name: string;
+    readonly measured?: false;
     readonly steps: readonly { readonly name: string }[];
     readonly groups?: readonly { readonly name: string }[];
   }[];
@@ -78,13 +83,15 @@ export function addSample(into: Sample, from: Sample): void {
   into.brokenUs.add(from.brokenUs);
   into.overdue += from.overdue;
   into.pending += from.pending;
+  if (from.values !== undefined) (into.values ??= new MetricValues()).add(from.values);
 }
 
 export function encodeSample(sample: Sample): EncodedSample {
-  const { matching, all, timesUs, unanswered, failedUs, brokenUs, overdue, pending } = sample;
+  const { matching, all, timesUs, unanswered, failedUs, brokenUs, overdue, pending, values } = sample;
   const common = [matching, all, encodeHistogram(timesUs)] as const;
-  if (unanswered + failedUs.count + brokenUs.count + overdue === 0 && pending === 0) return common;
+  if (unanswered + failedUs.count + brokenUs.count + overdue === 0 && pending === 0 && !values) return common;
   const longer = [...common, unanswered, encodeHistogram(failedUs), encodeHistogram(brokenUs), overdue] as const;
+  if (values !== undefined) return [...longer, pending, values.encode()];
   return pending === 0 ? longer : [...longer, pending];
 }
 
@@ -92,7 +99,8 @@ export function encodeSample(sample: Sample): EncodedSample {
 export function decodeSample(encoded: unknown): Sample {
   const at = 'the sample of a threshold';
   const parts = list(encoded, at);
-  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0, pending = 0] = parts;
+  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0, pending = 0, values] =
+    parts;
   if (!Number.isSafeInteger(pending)) throw unreadable(at, '`pending` is not an integer');
   return {
     matching: count(matching, at),
@@ -103,5 +111,6 @@ export function decodeSample(encoded: unknown): Sample {
     brokenUs: histogram(brokenUs, at),
     overdue: count(overdue, at),
     pending: Number(pending),
+    ...(values !== undefined && { values: MetricValues.decode(values, at) }),
   };
 }

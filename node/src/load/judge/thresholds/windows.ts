@@ -4,6 +4,8 @@ import { splitByPlan, splitByRegion } from './each.ts';
 import { countsBeginnings, measureRate } from './measure-rate.ts';
 import { measure, measureStragglers } from './measure.ts';
 import { addSample, createSample, type JudgedPlan, type Sample } from './sample.ts';
+import { measureMetric } from './measure-metric.ts';
+import { scenariosWith } from '../../measure/metrics/series.ts';
 
 /** The measurements of a region, for the whole run or for one interval batch. */
 export interface MeasuredRegion {
@@ -40,16 +42,24 @@ export function addToWindows(
   if (windows === undefined) return;
   windowedIn(plan).forEach((threshold, index) => {
     const { fromMs = 0, toMs = Infinity } = threshold;
-    if (countsBeginnings(threshold, measurements)) measureRate(windows[index]!, threshold, plan, measurements);
-    else if (second * 1_000 >= toMs) measureStragglers(windows[index]!, threshold, plan, measurements);
-    else if (second * 1_000 >= fromMs) measure(windows[index]!, threshold, plan, measurements);
+    const isInside = second * 1_000 >= fromMs && second * 1_000 < toMs;
+    if (isInside || countsBeginnings(threshold, measurements)) addTo(windows[index]!, threshold, plan, measurements);
+    else if (second * 1_000 >= toMs && threshold.type === undefined)
+      measureStragglers(windows[index]!, threshold, plan, measurements);
   });
+}
+
+function addTo(sample: Sample, threshold: Threshold, plan: JudgedPlan, measurements: Measurements): void {
+  if (threshold.type !== undefined) measureMetric(sample, threshold, plan, measurements);
+  else (countsBeginnings(threshold, measurements) ? measureRate : measure)(sample, threshold, plan, measurements);
 }
 
 /** A threshold, or one part of a threshold with `each`, and the sample by which it is judged. */
 export interface SampledThreshold {
   readonly threshold: Threshold;
   readonly sample: Sample;
+  /** For the rate of one of the plan's metrics, the positions of the scenarios that have recorded it. */
+  readonly recordedBy?: readonly number[];
 }
 
 /** Returns the parts of each threshold of the plan. A threshold without `each` is its own only part. */
@@ -61,17 +71,21 @@ export function samplesOf(
     const sample = createSample();
     for (const { region, measurements, windows } of regions) {
       if (threshold.region !== undefined && threshold.region !== region) continue;
-      if (index === null)
-        (countsBeginnings(threshold, measurements) ? measureRate : measure)(sample, threshold, plan, measurements);
+      if (index === null) addTo(sample, threshold, plan, measurements);
       else if (windows !== undefined) addSample(sample, windows[index]!);
     }
-    return { threshold, sample };
+    if (sample.values === undefined || threshold.statistic !== 'perSecond') return { threshold, sample };
+    const recordedBy = regions.flatMap(({ measurements }) => scenariosWith(threshold.metric, measurements));
+    return { threshold, sample, recordedBy };
   };
   let window = 0;
-  return (plan.thresholds ?? []).map((written) =>
-    splitByPlan(written, plan).flatMap((threshold) => {
+  return (plan.thresholds ?? []).map((written) => {
+    const parts = splitByPlan(written, plan).flatMap((threshold) => {
       const index = hasWindow(threshold) ? window++ : null;
       return splitByRegion(threshold, regions).map((part) => sampled(part, index));
-    }),
-  );
+    });
+    // With `each`, most steps have nothing to do with a given metric.
+    const recorded = parts.filter(({ sample }) => sample.values !== undefined);
+    return recorded.length > 0 ? recorded : parts;
+  });
 }

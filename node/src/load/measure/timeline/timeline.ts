@@ -1,4 +1,4 @@
-import { extraCount } from '../extras.ts';
+import { extraCount, metricsOf } from '../extras.ts';
 import {
   errorCategories,
   type LoadCounts,
@@ -9,6 +9,9 @@ import {
 import { coarsen, mergeHistograms } from '../histogram/log-histogram.ts';
 import { joinStalls, stallIn, type Waits } from './stalls.ts';
 import { gauges, timelineCounters, type TimelineCounter } from '../kinds/kinds.ts';
+import { sumOfMetrics } from '../metrics/series.ts';
+import type { MeasuredScenario } from '../../plan/metrics.ts';
+import { mergeMetrics, metricSpansOf, type HasMetrics } from './metric-spans.ts';
 
 /** The most spans in a series. A run of up to ten minutes keeps every second. */
 const maxSpans = 600;
@@ -23,8 +26,8 @@ const kindCounts = [...timelineCounters, ...gauges];
 /** The counts that kinds of step add to a timeline. A count of 0 is omitted. Gauges are summed like `waiting`. */
 type KindCounts = Partial<Record<TimelineCounter, number>>;
 
-/** The measurements from the seconds [from, to) of a run. */
-export interface Span extends Waits, Readonly<KindCounts> {
+/** The measurements from the seconds [from, to) of a run. Only the run and its steps have `metrics`. */
+export interface Span extends Waits, HasMetrics, Readonly<KindCounts> {
   readonly requests: number;
   /** Omitted if it is 0. */
   readonly notBuilt?: number;
@@ -72,16 +75,21 @@ export interface MeasuredSecond {
   readonly region: string;
   readonly measurements: Measurements;
   readonly iterations: SpanIterations;
+  /** The scenarios of the plan. Without them, all count as measured. */
+  readonly scenarios?: readonly MeasuredScenario[] | undefined;
   /** The part of each load, if the plan `countsByLoad`. */
   readonly loads?: readonly LoadCounts[] | undefined;
 }
 
 /** Returns a new timeline that includes these measurements. Keeps no reference to them. */
 export function withSecond(timeline: Timeline, measured: MeasuredSecond): Timeline {
-  const { second, region, measurements, iterations, loads = [] } = measured;
+  const { second, region, measurements, iterations, loads = [], scenarios = [] } = measured;
   const byScenario = measurements.scenarios.map(({ steps }) => steps.map((step) => spanOf(step, second)));
-  const ofSteps = byScenario.flat();
-  const whole = mergeSpans(ofSteps);
+  const ofSteps = measurements.scenarios.flatMap(({ steps }, at) =>
+    steps.map((step, row): Span => ({ ...byScenario[at]![row]!, ...metricSpansOf(metricsOf(step), false) })),
+  );
+  const whole = mergeSpans(byScenario.filter((_, at) => scenarios[at]?.measured !== false).flat());
+  const ofRun = { ...whole, iterations, ...metricSpansOf(sumOfMetrics(measurements, scenarios), true) };
   const seconds = Math.max(second + 1, timeline.run.at(-1)?.to ?? 0);
   const regions = timeline.regions.some((each) => each.region === region)
     ? timeline.regions
@@ -97,7 +105,7 @@ export function withSecond(timeline: Timeline, measured: MeasuredSecond): Timeli
   const ofLoads = loads.map((counts) => loadSpanOf(counts, second));
   return {
     ...timeline,
-    run: compact(insert(timeline.run, { ...whole, iterations }), seconds, maxSpans, mergeSpans),
+    run: compact(insert(timeline.run, ofRun), seconds, maxSpans, mergeSpans),
     steps: ofSteps.length === 1 ? [] : extend(timeline.steps, ofSteps, sharedSpans, mergeSpans),
     regions: regions.map((each) => ({
       region: each.region,
@@ -159,6 +167,7 @@ export function mergeSpans(spans: readonly Span[]): Span {
         inFlight: sum(({ iterations }) => iterations?.inFlight),
       },
     }),
+    ...mergeMetrics(spans),
   };
 }
 

@@ -16,6 +16,7 @@ import {
 import type { PlanInput } from '../schema/schema.ts';
 import type { StepInput } from '../schema/step.ts';
 import type { PlanDocument } from '../yaml/document.ts';
+import { buildRecord } from '../schema/metrics.ts';
 
 type Built = Pick<Scenario, 'steps' | 'groups' | FlowKey>;
 
@@ -82,6 +83,8 @@ class FlowBuilder {
     const isGroup = name !== undefined && input.steps !== undefined && !isRow(input);
     const group = isGroup ? this.groups.push({ name, kind: 'group' }) - 1 : null;
     let steps = this.#action(input, path);
+    const { record } = buildRecord(input.record);
+    if (record !== undefined && !isRow(input)) steps = [...steps, { type: 'record', values: record }];
     if (forEach !== undefined) {
       const { parallel, ...loop } = forEach;
       steps = [{ type: 'forEach', ...loop, ...(parallel > 1 && { parallel }), steps }];

@@ -8,6 +8,7 @@ import { isIdentifier } from '../template/expression-text.ts';
 import { isExpression } from '../template/template.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { jsonOf, textOf } from './values.ts';
+import { buildOnMessage, buildRecord } from '../schema/metrics.ts';
 
 /** Builds a step that sends or receives something. `defaults` apply if it has no name or no timeout of its own. */
 export function buildStep(
@@ -29,6 +30,8 @@ export function buildStep(
     ...(input.cache === undefined ? {} : { cacheMs: input.cache.ttl }),
     ...(timeoutMs !== undefined && { timeoutMs }),
     ...(input.onFailure === 'continue' && { onFailure: 'continue' }),
+    ...buildRecord(input.record),
+    ...buildOnMessage((input.websocket ?? input.stream ?? input.grpc)?.onMessage),
   };
 }
 

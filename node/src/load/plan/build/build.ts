@@ -12,6 +12,8 @@ import type { PlanDocument } from '../yaml/document.ts';
 import { buildScenarioSteps, buildSteps } from './build-flow.ts';
 import { buildLoads } from './build-load.ts';
 import { formFields, jsonOf, pairs, textOf } from './values.ts';
+import { metricTypeIn } from '../rules/metric-rules.ts';
+import { buildMetrics } from '../schema/metrics.ts';
 
 type ScenarioInput = PlanInput['scenarios'][number];
 
@@ -74,7 +76,8 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
     ...(tables.tables.length > 0 && { tables: tables.tables }),
     ...(bodies.files.length > 0 && { files: bodies.files }),
     ...(largeFiles.length > 0 && { largeFiles }),
-    ...buildThresholds(thresholds),
+    ...buildThresholds(thresholds, (name) => metricTypeIn(input, name)),
+    ...buildMetrics(input.metrics),
     ...(config.auth !== undefined && { auth: buildAuth(config.auth, ['config', 'auth'], document) }),
     ...buildVariables(input.variables ?? {}, document),
     ...(setup !== undefined && {
@@ -100,6 +103,7 @@ function buildScenario(input: ScenarioInput, path: Path, document: PlanDocument,
   return {
     name,
     weight,
+    ...(!input.measured && { measured: false }),
     ...buildScenarioSteps(input, path, document, data),
     ...(config !== undefined &&
       config.retryCount > 0 && { retry: { count: config.retryCount, delayMs: config.retryDelay } }),

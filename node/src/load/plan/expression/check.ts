@@ -23,6 +23,8 @@ export interface Place {
   readonly typeOf: (name: string) => 'string' | 'int' | 'map<string, string>' | null;
 }
 
+const numeric = { types: /^(?:u?int|double|string|null)/, example: 'response.json.total', remedy: 'must be a number' };
+
 /** The types that each kind of place accepts, and the words for its problems. */
 const results = {
   bool: {
@@ -41,6 +43,19 @@ const results = {
     example: '${wait}ms',
     remedy: 'must be a number, because a unit follows it',
   },
+  share: {
+    types: /^(?:bool|null)/,
+    example: 'response.status == 200',
+    remedy: 'must be true or false for a share; write a comparison',
+  },
+  count: { ...numeric, types: /^(?:u?int|double|string|bool|null)/ },
+  time: {
+    ...numeric,
+    types: /^(?:u?int|double|string|null|google.protobuf.Duration)/,
+    remedy: 'must be milliseconds or a duration',
+  },
+  value: numeric,
+  gauge: numeric,
 } as const;
 
 export interface ExpressionProblem {

@@ -9,6 +9,7 @@ import { parseCustomHeaders } from '../values/headers.ts';
 import { branchOf, merge, type Scope, type Sets } from './scope.ts';
 import { TemplateChecker } from './step-templates.ts';
 import { checkSteps, settersIn, type Setter } from './step-variables.ts';
+import { metricTypeIn } from './metric-rules.ts';
 
 export interface PlanVariables {
   readonly findings: readonly Finding[];
@@ -23,7 +24,7 @@ export interface PlanVariables {
  * variables that are set where it stands.
  */
 export function followVariables(root: unknown, data: PlanTables): PlanVariables {
-  const checker = new TemplateChecker(setColumns(data));
+  const checker = new TemplateChecker(setColumns(data), (name) => metricTypeIn(root, name));
   const constants: readonly Setter[] = [
     ...builtinVariables.map((name): Setter => ({
       name,

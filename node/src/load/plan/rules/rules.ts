@@ -22,6 +22,7 @@ import { dataFindings } from './data-rules.ts';
 import { customHeaders, followVariables } from './plan-variables.ts';
 import { clip, parseDurationMs } from '../values/units.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
+import { ownMetricFindings } from './metric-rules.ts';
 
 /**
  * Checks the rules that involve several fields. It finds repeated names, mutually exclusive keys, and variables that no
@@ -48,6 +49,7 @@ export function ruleFindings(root: unknown, data: PlanTables): readonly Finding[
     ...authFindings(config, ['config'], generalHeaders),
     ...scenarios.flatMap((scenario, index) => authFindings(scenario, ['scenarios', index], generalHeaders)),
     ...constantFindings(root),
+    ...ownMetricFindings(root),
     ...dataFindings(root, data, variables),
     ...variables.findings,
   ];

@@ -61,7 +61,8 @@ const missing = ({ path }: RawStep, keys: string | readonly string[], message: s
 
 function actionFindings(raw: RawStep): readonly Finding[] {
   const has = (key: string): boolean => at(raw.step, key) !== undefined;
-  const [action, ...others] = actions.filter(has);
+  // `record` goes with every action, and is the action of a step that has no other.
+  const [action = has('record') ? 'record' : undefined, ...others] = actions.filter(has);
   if (action === undefined) {
     if (has('thinkTime') && Object.keys(raw.step as object).length === 1) return [];
     const isBlock = has('if') || has('forEach');
@@ -71,7 +72,7 @@ function actionFindings(raw: RawStep): readonly Finding[] {
         : missing(raw, 'request', 'add "request", a mapping with method and path'),
     ];
   }
-  const allowed = keysOfAction[action]!;
+  const allowed = keysOfAction[action] ?? [];
   const findings = [
     ...others
       .filter((key) => !allowed.includes(key))
@@ -83,9 +84,9 @@ function actionFindings(raw: RawStep): readonly Finding[] {
         return atKey(raw, key, `has no effect beside "${action}"; move it to a step with ${anyOf(fitting)}`);
       }),
   ];
-  if (action !== 'set') return findings;
+  if (action !== 'set' && action !== 'record') return findings;
   if (has('name'))
-    findings.push(atKey(raw, 'name', 'has no effect beside "set", which reports do not show; remove it'));
+    findings.push(atKey(raw, 'name', `has no effect beside "${action}", which reports do not show; remove it`));
   for (const [name] of entriesAt(raw.step, 'set')) {
     const problem = variableNameProblem(name);
     if (problem !== null) findings.push(atKey(raw, ['set', name], problem));

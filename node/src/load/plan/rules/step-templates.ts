@@ -15,15 +15,18 @@ import {
 import type { PlacedTemplate } from '../raw-values.ts';
 import { clip } from '../values/units.ts';
 import { columnProblem, unsetMessage, type Scope, type SetColumns, type Sets } from './scope.ts';
+import type { MetricType } from '../metrics.ts';
 
 /** Checks the templates and expressions of one plan. */
 export class TemplateChecker {
   readonly findings: Finding[] = [];
+  readonly metricTypeOf: (name: unknown) => MetricType | undefined;
   readonly #checked = new Map<string, CheckedExpression>();
   readonly #sets: Sets;
   readonly #usedSets = new Set<string>();
 
-  constructor(sets: Sets) {
+  constructor(sets: Sets, metricTypeOf: TemplateChecker['metricTypeOf']) {
+    this.metricTypeOf = metricTypeOf;
     this.#sets = sets;
   }
 
@@ -162,7 +165,7 @@ export class TemplateChecker {
 
 const subjectPlaces: Readonly<Record<string, string>> = {
   response:
-    'the "expect" of an assertion and the "until" of a repeated request; extract the value, and use its variable',
-  event: 'the "until" and "where" of "stream", and in a "receive" inside a stream',
-  message: 'the "until" of "grpc", the "when" of "reply", and in a "receive" outside a stream',
+    'the "expect" of an assertion, the "record" of a request and the "until" of a repeated request; extract the value, and use its variable',
+  event: 'the "until", "where" and "onMessage" of "stream", and in a "receive" inside a stream',
+  message: 'the "until" of "grpc", the "when" of "reply", "onMessage", and in a "receive" outside a stream',
 };

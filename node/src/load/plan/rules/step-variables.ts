@@ -11,11 +11,13 @@ import {
   kindsIn,
   opensScope,
 } from '../raw-steps.ts';
-import { at, entriesAt, listAt, textsIn, type PlacedTemplate } from '../raw-values.ts';
+import { at, entriesAt, listAt, textsIn, type PlacedTemplate, type PlacedValue } from '../raw-values.ts';
 import { branchOf, merge, type Scope } from './scope.ts';
 import type { TemplateChecker } from './step-templates.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
 import { bindingIn } from '../kinds/syntax.ts';
+import type { Binding } from '../kinds/kind.ts';
+import { messageEntries, recordsAt } from './metric-rules.ts';
 
 /** A place that gives a variable a value. */
 export interface Setter {
@@ -122,6 +124,13 @@ function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void
       binding,
     }),
   );
+  for (const entry of messageEntries(raw)) {
+    const place = { result: 'bool', binding: incoming } as const;
+    const tested = checkBare(at(entry.value, 'when'), [...entry.path, 'when'], scope, checker, place);
+    checkRecords(entry, tested, scope, checker, incoming);
+  }
+  const own = { value: step, path };
+  if (isRow(step)) checkRecords(own, extractedBy(step), scope, checker, at(step, 'send') ? undefined : binding);
   const extracted = at(step, 'onFailure') === 'continue' ? scope.possible : scope.known;
   // The response to a gRPC call arrives after its inner steps.
   const isAnsweredLast = at(step, 'grpc') !== undefined;
@@ -132,6 +141,23 @@ function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void
   checkSteps(stepsAt(step, 'steps', path), scope, checker);
   scope.opener = opener;
   if (isAnsweredLast) for (const name of extractedBy(step)) extracted.add(name);
+  if (!isRow(step)) checkRecords(own, [], scope, checker, undefined);
+}
+
+/** Checks the `record` of a step or of an entry of `onMessage`. It sees the variables in `alsoSet` too. */
+function checkRecords(
+  parent: PlacedValue,
+  alsoSet: readonly string[],
+  scope: Scope,
+  checker: TemplateChecker,
+  binding: Binding | undefined,
+): void {
+  for (const { value, path } of recordsAt(parent)) {
+    const result = checker.metricTypeOf(path.at(-1));
+    if (result === undefined) continue;
+    const source = typeof value === 'number' || typeof value === 'boolean' ? String(value) : value;
+    checkBare(source, path, { ...scope, known: new Set([...scope.known, ...alsoSet]) }, checker, { result, binding });
+  }
 }
 
 function checkParallel(branches: readonly RawStep[], scope: Scope, checker: TemplateChecker): void {

@@ -4,6 +4,7 @@ import { reportedNames, scenarioSteps } from '../raw-steps.ts';
 import { at, listAt } from '../raw-values.ts';
 import { durationAt } from './rules.ts';
 import {
+  builtinMetrics,
   isCountMetric,
   isCountStatistic,
   isKnownOnlyAtEnd,
@@ -12,6 +13,7 @@ import {
   type Statistic,
 } from '../thresholds.ts';
 import { clip, formatDurationMs } from '../values/units.ts';
+import { metricTypeIn, unknownMetric } from './metric-rules.ts';
 
 /**
  * Checks the rules for thresholds that involve several fields. Like `ruleFindings`, it works on the raw document, so
@@ -21,7 +23,9 @@ export function thresholdFindings(root: unknown): readonly Finding[] {
   const findings = listAt(root, 'thresholds').flatMap((threshold, index): readonly Finding[] => {
     const path = ['thresholds', index];
     return [
-      ...metricFindings(threshold, path),
+      ...filterFindings(threshold, path, root),
+      ...conditionFindings(threshold, path, root),
+      ...unmeasuredFindings(threshold, path, root),
       ...nameFindings(threshold, path, listAt(root, 'scenarios')),
       ...windowFindings(threshold, path, plannedMs(root)),
       ...missedLoadFindings(threshold, path, root),
@@ -64,13 +68,18 @@ function filterProblem(key: string, metric: unknown, first: string): string | nu
   return `applies only to ${metrics.join(', ')}; ${remedy}`;
 }
 
-/** Finds combinations that have no meaning, or that could never fail. */
-function metricFindings(threshold: unknown, path: Path): readonly Finding[] {
+const filtersOf = (threshold: unknown): readonly string[] =>
+  Object.keys(metricsOfFilter).filter((key) => at(threshold, key) !== undefined);
+
+/** Finds filters that have no meaning for the metric. */
+function filterFindings(threshold: unknown, path: Path, root: unknown): readonly Finding[] {
   const metric = at(threshold, 'metric');
   const findings: Finding[] = [];
-  const filters = Object.keys(metricsOfFilter).filter((key) => at(threshold, key) !== undefined);
+  const filters = filtersOf(threshold);
   for (const key of filters) {
-    const problem = filterProblem(key, metric, filters[0]!);
+    const problem = isDeclared(root, metric)
+      ? 'applies only to built-in metrics; let "record" choose the responses, as in "response.status == 200 ? 1 : null"'
+      : filterProblem(key, metric, filters[0]!);
     if (problem !== null) findings.push({ path: [...path, key], at: 'key', message: problem });
   }
   const isIterations = metric === 'iterations' || metric === 'failedIterations' || metric === 'iterationDuration';
@@ -81,12 +90,40 @@ function metricFindings(threshold: unknown, path: Path): readonly Finding[] {
     findings.push({ path: [...path, 'each'], message: 'has no effect on iterations; write "each: scenario" instead' });
   else if (typeof each === 'string' && at(threshold, each) !== undefined)
     findings.push({ path: [...path, 'each'], message: `cannot be combined with ${each}; remove one of them` });
-  const expect = at(threshold, 'expect');
-  const parsed = typeof expect === 'string' && typeof metric === 'string' ? parseCondition(expect) : null;
-  if (parsed?.ok !== true) return findings;
+  return findings;
+}
+
+const isDeclared = (root: unknown, metric: unknown): boolean =>
+  typeof metric === 'string' && at(at(root, 'metrics'), metric) !== undefined;
+
+/** Finds a step that the threshold would not reach, because its scenario has `measured: false`. */
+function unmeasuredFindings(threshold: unknown, path: Path, root: unknown): readonly Finding[] {
+  const step = at(threshold, 'step');
+  if (step === undefined || at(threshold, 'scenario') !== undefined || isDeclared(root, at(threshold, 'metric')))
+    return [];
+  const hasStep = (isMeasured: boolean): boolean =>
+    listAt(root, 'scenarios').some(
+      (each) => (at(each, 'measured') !== false) === isMeasured && namesIn(each).some(({ name }) => name === step),
+    );
+  const message = 'belongs to a scenario with "measured: false"; name that scenario too, with "scenario"';
+  return hasStep(false) && !hasStep(true) ? [{ path: [...path, 'step'], message }] : [];
+}
+
+/** Finds conditions that have no meaning, or that could never fail. */
+function conditionFindings(threshold: unknown, path: Path, root: unknown): readonly Finding[] {
+  const [metric, expect] = [at(threshold, 'metric'), at(threshold, 'expect')];
+  if (typeof metric !== 'string') return [];
+  const unknown = unknownMetric(root, metric);
+  if (unknown !== null) return [{ path: [...path, 'metric'], message: unknown }];
+  const type = metricTypeIn(root, metric);
+  // The schema reports an empty condition, and a metric without a valid type.
+  if (typeof expect !== 'string' || expect.trim() === '' || !(type || builtinMetrics.includes(metric))) return [];
+  const parsed = parseCondition(expect, type);
+  if (!parsed.ok) return [{ path: [...path, 'expect'], message: parsed.message }];
+  const findings: Finding[] = [];
   if ('baseline' in parsed.value) findings.push(...baselineFindings(threshold, path, parsed.value.statistic));
-  const isAll = metric === 'iterations' || (metric === 'requests' && filters.length === 0);
-  const message = mismatch(String(metric), parsed.value.statistic, isAll);
+  const isAll = metric === 'iterations' || (metric === 'requests' && filtersOf(threshold).length === 0);
+  const message = type ? null : mismatch(metric, parsed.value.statistic, isAll);
   if (message !== null) findings.push({ path: [...path, 'expect'], message });
   if (at(threshold, 'abortOnFail') === true && isKnownOnlyAtEnd(parsed.value) && at(threshold, 'to') === undefined) {
     const why = `cannot stop the run, because this is known only at the end; add "to", the end of a time window`;

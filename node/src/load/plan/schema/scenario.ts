@@ -40,6 +40,15 @@ export const scenarioSchema = z
       })
       .default(1),
     load: loadSchema.optional(),
+    measured: z
+      .boolean()
+      .meta({
+        title: 'true or false',
+        description:
+          'With `false`, its requests count in no total, and in no threshold that does not name the scenario.',
+        mask: 'prose',
+      })
+      .default(true),
     dataFile: dataFileSchema.optional(),
     config: config.optional(),
     auth: authSchema.optional(),

@@ -7,6 +7,7 @@ import { loadSchema } from './load.ts';
 import { scenarioSchema } from './scenario.ts';
 import { stepList } from './step.ts';
 import { thresholdsSchema } from './thresholds.ts';
+import { metricsSchema } from './metrics.ts';
 
 const metadata = z
   .strictObject({
@@ -85,6 +86,7 @@ export const planSchema = z
       .optional(),
     profile: plainText('the name of a profile', 'The profile that applies. `--profile` sets it.', 'prose').optional(),
     data: dataSetsSchema.optional(),
+    metrics: metricsSchema.optional(),
     setup: stepList(
       'Run once for the whole cluster, before the load. Their variables reach every iteration.',
     ).optional(),

@@ -12,6 +12,7 @@ import {
 import { kindKeys } from '../kinds/syntaxes.ts';
 import { isComputedPause, parseComputedPause } from '../template/computed-pause.ts';
 import { assertionSchema, extractionSchema, variableNameProblem } from './response.ts';
+import { recordSchema } from './metrics.ts';
 
 const thinkTimeBounds = { minMs: 0, maxMs: planLimits.thinkTimeMs };
 
@@ -140,6 +141,7 @@ const ownKeys = z.strictObject({
       mask: 'prose',
     })
     .prefault([]),
+  record: recordSchema.optional(),
   thinkTime: thinkTime.optional(),
   followRedirects: z
     .boolean()

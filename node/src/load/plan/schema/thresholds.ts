@@ -5,32 +5,37 @@ import type { Plan } from '../plan.ts';
 import { parseExpectedStatus, statusSyntax } from '../values/statuses.ts';
 import {
   conditionSyntax,
-  countMetrics,
+  builtinMetrics,
   maxThresholds,
   outcomes,
   parseCondition,
-  phaseMetrics,
-  streamMetrics,
   thresholdParts,
-  timeMetrics,
   type BaselineThreshold,
   type Threshold,
 } from '../thresholds.ts';
-import { duration, parsedText, plainText, valueOrIssue } from './fields.ts';
+import { checkedText, duration, plainText, valueOrIssue } from './fields.ts';
+import { invariant } from '../../../lib/invariant.ts';
+import type { MetricType } from '../metrics.ts';
 
-const metrics = [...timeMetrics, ...phaseMetrics, ...streamMetrics, ...countMetrics] as const;
 const windowBounds = { minMs: 0, maxMs: planLimits.durationMs };
 
 const threshold = z
   .strictObject({
-    metric: z.enum(metrics).meta({ title: `one of ${metrics.join(', ')}`, description: 'What is judged.' }),
-    expect: parsedText(
+    metric: z
+      .string()
+      .meta({
+        title: `one of ${builtinMetrics.join(', ')}, a name under metrics, or serverTiming.NAME`,
+        description: 'What is judged.',
+        examples: [...builtinMetrics],
+      }),
+    // The syntax of the limit depends on the metric, so rules/threshold-rules.ts checks it.
+    expect: checkedText(
       {
         title: conditionSyntax,
         description:
-          'What must hold. For times: `min`, `mean`, `max` or a percentile such as `p99.9`, and a duration. For the others: `count`, `share` or `perSecond`. With `--baseline`, the limit may refer to an earlier run, as in `p95 < baseline + 10%`.',
+          'What must hold. For times: `min`, `mean`, `max` or a percentile such as `p99.9`, and a duration. For a value or a gauge: the same with a number, but a gauge has `last` instead of percentiles. For the others: `count`, `share` or `perSecond`. With `--baseline`, the limit may refer to an earlier run, as in `p95 < baseline + 10%`.',
       },
-      parseCondition,
+      () => null,
     ),
     scenario: plainText('text', 'Only this scenario.').optional(),
     step: plainText('text', 'Only steps of this name, or the total time of a group.').optional(),
@@ -82,24 +87,25 @@ export const thresholdsSchema = z.array(threshold).max(maxThresholds).meta({
 type ThresholdInput = z.output<typeof threshold>;
 
 /** Leaves out everything that the plan does not use. */
-export function buildThresholds(inputs: readonly ThresholdInput[]): Pick<Plan, 'thresholds' | 'baselineThresholds'> {
-  const built = inputs.map(buildThreshold);
+export function buildThresholds(
+  inputs: readonly ThresholdInput[],
+  typeOf: (metric: string) => MetricType | undefined,
+): Pick<Plan, 'thresholds' | 'baselineThresholds'> {
+  const built = inputs.map((input) => buildThreshold(input, typeOf(input.metric)));
   const thresholds = built.filter((each) => 'limit' in each);
   const baselineThresholds = built.flatMap((each, position) => ('limit' in each ? [] : [{ ...each, position }]));
   return { ...(thresholds.length > 0 && { thresholds }), ...(baselineThresholds.length > 0 && { baselineThresholds }) };
 }
 
-function buildThreshold({
-  metric,
-  expect,
-  from,
-  to,
-  abortOnFail,
-  ...rest
-}: ThresholdInput): Threshold | Omit<BaselineThreshold, 'position'> {
+function buildThreshold(
+  { metric, expect, from, to, abortOnFail, ...rest }: ThresholdInput,
+  type: MetricType | undefined,
+): Threshold | Omit<BaselineThreshold, 'position'> {
+  const condition = parseCondition(expect, type);
+  invariant(condition.ok, 'the rules have accepted an invalid condition');
   return {
     metric,
-    ...expect,
+    ...condition.value,
     ...(Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== undefined)) as Partial<
       Omit<Threshold, 'limit'>
     >),

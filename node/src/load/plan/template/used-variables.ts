@@ -21,6 +21,7 @@ import {
   type Template,
 } from './template.ts';
 import { kindOf, requestOf, bindingOf, bodiesOf } from '../kinds/kinds.ts';
+import { recordsOf } from '../metrics.ts';
 
 /** Lists the variables that the plan uses anywhere, each once. */
 export function variablesIn(plan: Plan): ReadonlySet<string> {
@@ -32,7 +33,7 @@ export function variablesIn(plan: Plan): ReadonlySet<string> {
 /** Lists the conditions of one node of a flow and the content of each `${...}` in it, without those of its inner nodes. */
 export function placeholdersAt({ steps }: Scenario, node: FlowNode): readonly string[] {
   const step = 'step' in node ? steps[node.step]! : null;
-  const bare = step ? stepExpressions(step) : [expressionOf(node)];
+  const bare = step ? stepExpressions(step) : nodeExpressions(node);
   const templates = step ? stepTemplates(step) : setTemplates(node);
   return [...new Set([...bare.filter((text) => text !== ''), ...templates.flatMap(placeholdersOf)])];
 }
@@ -80,7 +81,7 @@ function bareExpressions(plan: Plan): readonly string[] {
   return wholeSequencesOf(plan).flatMap(({ steps, flow, load = plan.load }) => [
     (load.model === 'concurrent' ? load.pacing?.expression : undefined) ?? '',
     ...steps.flatMap(stepExpressions),
-    ...nodesOf(flow).map(expressionOf),
+    ...nodesOf(flow).flatMap(nodeExpressions),
   ]);
 }
 
@@ -88,9 +89,14 @@ const stepExpressions = (step: Step): readonly string[] => [
   ...kindOf(step)
     .ownTextsOf(step)
     .conditions.map((each) => each ?? ''),
+  ...(step.onMessage ?? []).map(({ when = '' }) => when),
+  ...recordsOf(step).map(({ value }) => value),
   ...expectationsOf(step),
   step.thinkTime?.expression ?? '',
 ];
+
+const nodeExpressions = (node: FlowNode): readonly string[] =>
+  node.type === 'record' ? node.values.map(({ value }) => value) : [expressionOf(node)];
 
 function expressionOf(node: FlowNode): string {
   if (node.type === 'if') return node.condition;

@@ -20,10 +20,16 @@ export const sizeSyntax = `a size such as ${sizeExamples}`;
  * m, s and ms, the largest first and each at most once. The Rust tool accepts only whole numbers of a single unit.
  */
 export function parseDurationMs(value: number | string, likelyUnits = ['s', 'ms', 'm']): ParseResult<number> {
+  const parsed = parseExactMs(value, likelyUnits);
+  return parsed.ok ? { ok: true, value: Math.round(parsed.value) } : parsed;
+}
+
+/** Like `parseDurationMs`, but keeps fractions of a millisecond. */
+export function parseExactMs(value: number | string, likelyUnits = ['ms', 's']): ParseResult<number> {
   if (typeof value === 'number') {
     if (!Number.isFinite(value) || value < 0)
       return refused(`${value} is not a duration; write, for example, ${durationExamples}`);
-    return { ok: true, value: Math.round(value * 1000) };
+    return { ok: true, value: value * 1000 };
   }
   const text = value.trim();
   if (/^\d+(\.\d+)?$/.test(text)) {
@@ -44,7 +50,7 @@ export function parseDurationMs(value: number | string, likelyUnits = ['s', 'ms'
     previousUnitMs = unitMs;
     sumMs += Number(amount) * unitMs;
   }
-  return { ok: true, value: Math.round(sumMs) };
+  return { ok: true, value: Number(sumMs.toFixed(6)) };
 }
 
 /**

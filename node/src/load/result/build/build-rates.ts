@@ -4,6 +4,7 @@ import type { DuringLoad, RunReport, ScenarioReport } from '../schema/report.ts'
 import { statusName } from '../../measure/statuses.ts';
 import { iterationSteps, loadOf, type ReportInput } from './report-input.ts';
 import { activeMs, requestRateOf } from '../rates.ts';
+import { isMeasured } from '../../plan/metrics.ts';
 
 /** Returns the field `duringLoad` of a step, a scenario, or one of the scenario's groups, if the run counts it. */
 export function duringLoadOf(measured: HasTallies, group?: number): { readonly duringLoad?: DuringLoad } {
@@ -49,14 +50,17 @@ export function withLoadTimes(parts: Rated, input: ReportInput): Rated {
       ...(scenario.totals && { totals: during(scenario.totals, ms) }),
     };
   };
-  const totals = during(parts.totals, activeMs(loads));
+  const measuredMs = activeMs(
+    loads.filter(({ schedule }) => schedule.scenarios.some((at) => isMeasured(parts.scenarios[at]!))),
+  );
+  const totals = during(parts.totals, measuredMs);
   return {
     totals: { ...totals, requestsPerSecond: requestRateOf(totals, input.run) },
     scenarios: parts.scenarios.map(timed),
     regions: parts.regions.map((region) => ({
       ...region,
       scenarios: region.scenarios.map(timed),
-      totals: during(region.totals!, activeMs(loads)),
+      totals: during(region.totals!, measuredMs),
     })),
   };
 }

@@ -1,7 +1,7 @@
 import type { Threshold } from '../../plan/thresholds.ts';
 import { describeStatus } from '../../plan/values/statuses.ts';
 import { heldLoadOf } from '../../judge/capacity/held-load.ts';
-import type { StepMeasurements } from '../../measure/measurements.ts';
+import type { Measurements, StepMeasurements } from '../../measure/measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from '../../measure/merge.ts';
 import type { RunReport, ThresholdCondition } from '../schema/report.ts';
 import { connectionsOf, nodesOf, roundTripOf } from './build-nodes.ts';
@@ -13,16 +13,21 @@ import { samplesOf } from '../../judge/thresholds/windows.ts';
 import { withBatches, withTimelines } from './periods.ts';
 import { stallsAndOutages } from './build-stalls.ts';
 import { verdictsOf } from './build-verdicts.ts';
+import { isMeasured } from '../../plan/metrics.ts';
+import { withMetrics } from './build-metrics.ts';
+import { choosesScenario } from '../../judge/thresholds/each.ts';
+import { slowdownsOf } from '../../judge/slowdowns.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
 /** Builds the report. Throws an InvariantViolation if the measurements do not have the shape of the plan. */
 export function buildReport(input: ReportInput): RunReport {
   const summary = summaryOf(input);
-  const { allSteps, usualMs, samples, scenarios } = summary;
+  const { allSteps, usualMs, samples } = summary;
+  const { scenarios, regions, ...metrics } = withMetrics(summary, summary.whole, input);
   const seconds = shownSeconds(input);
-  const totals = { ...totalsOf(scenarios, allSteps, input.run.durationMs), ...connectionsOf(input) };
-  const rated = withLoadTimes({ totals, scenarios, regions: summary.regions }, input);
+  const totals = { ...totalsOf(scenarios.filter(isMeasured), allSteps, input.run.durationMs), ...connectionsOf(input) };
+  const rated = withLoadTimes({ totals, scenarios, regions }, input);
   const timed = withTimelines(rated, input.timeline, seconds);
   const figures = { totals: rated.totals, scenarios: timed.scenarios };
   const { stalls, outages } = stallsAndOutages(input, usualMs, seconds);
@@ -44,9 +49,11 @@ export function buildReport(input: ReportInput): RunReport {
       })),
     }),
     ...heldLoadOf(input, timed),
+    ...(input.settled && slowdownsOf({ ...timed, ...accounts })),
     ...tooShortFor(input, scenarios),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
+    ...metrics,
     regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each, input) })),
     ...accounts,
     ...(possibleOverlaps.length > 0 && { possibleOverlaps }),
@@ -70,14 +77,14 @@ function conditionOf({ limit: _, abortOnFail: _abort, each: _each, status, ...re
 }
 
 function judgesFailures(threshold: Threshold, scenarios: RunReport['scenarios']): boolean {
-  const { metric, status, outcome, error, scenario, step } = threshold;
+  const { metric, status, outcome, error, step } = threshold;
   const chooses = metric === 'requests' && (status ?? outcome ?? error) !== undefined;
   if (!chooses && metric !== 'failedRequests' && metric !== 'failedIterations') return false;
-  return scenarios.some(
-    ({ name, steps, groups = [] }) =>
-      (scenario ?? name) === name &&
+  return scenarios
+    .filter((each) => choosesScenario(threshold, each))
+    .some(({ steps, groups = [] }) =>
       [...steps, ...groups].some((each) => each.failed > 0 && (step ?? each.name) === each.name),
-  );
+    );
 }
 
 /** Returns how many seconds the timeline shows. It omits the empty seconds after the end of the load. */
@@ -93,6 +100,8 @@ function shownSeconds({ reportedSeconds, run, settled, timeline }: ReportInput):
 interface Summary extends Pick<RunReport, 'scenarios' | 'regions'> {
   readonly plan: ReportInput['plan'];
   readonly hasBodies: boolean;
+  readonly whole: Measurements;
+  /** Leaves out the scenarios with `measured: false`. */
   readonly allSteps: StepMeasurements;
   readonly stepsOfLoads: readonly StepMeasurements[];
   /** The p25 response time of each step. */
@@ -109,14 +118,18 @@ function summaryOf({ plan, regions, run, loads = [] }: ReportInput): Summary {
   if (known?.plan === plan && known.hasBodies === hasBodies) return known;
   const whole = createMeasurements(plan);
   for (const { measurements } of regions) addMeasurements(whole, measurements);
-  const allSteps = sumOfSteps(whole);
-  const sumOf = (positions: readonly number[]): StepMeasurements =>
-    sumOfSteps({ scenarios: positions.map((at) => whole.scenarios[at]!) });
+  // A scenario with `measured: false` counts only in a sum that has no other scenarios.
+  const sumOf = (positions: readonly number[], from = whole): StepMeasurements => {
+    const measured = positions.filter((at) => isMeasured(plan.scenarios[at]!));
+    return sumOfSteps({ scenarios: (measured.length > 0 ? measured : positions).map((at) => from.scenarios[at]!) });
+  };
+  const all = [...plan.scenarios.keys()];
+  const allSteps = sumOf(all);
   const stepsOfLoads = loads.map(({ schedule }) => sumOf(schedule.scenarios));
   const byRegion = regions.map(({ region, measurements }) => ({
     region,
     scenarios: scenariosOf(plan, measurements),
-    totals: regionTotals(regions.length === 1 ? allSteps : sumOfSteps(measurements)),
+    totals: regionTotals(regions.length === 1 ? allSteps : sumOf(all, measurements)),
   }));
   const counted = byRegion.length === 1 ? byRegion[0]!.scenarios : scenariosOf(plan, whole);
   const hasSubtotals = (run.rules ?? 1) >= 4 && counted.length > 1;
@@ -127,7 +140,7 @@ function summaryOf({ plan, regions, run, loads = [] }: ReportInput): Summary {
   const usualMs = whole.scenarios.flatMap(({ steps }) =>
     steps.map(({ responseUs }) => (responseUs.count === 0 ? 0 : responseUs.quantile(0.25) / 1_000)),
   );
-  const summary = { plan, hasBodies, allSteps, stepsOfLoads, usualMs, samples, scenarios, regions: byRegion };
+  const summary = { plan, hasBodies, whole, allSteps, stepsOfLoads, usualMs, samples, scenarios, regions: byRegion };
   summaries.set(regions, summary);
   return summary;
 }

@@ -84,10 +84,11 @@ export const subtotalsOf = (steps: StepMeasurements): Subtotals => ({
 
 export function scenariosOf(plan: ReportInput['plan'], measurements: Measurements): readonly ScenarioReport[] {
   return measurements.scenarios.map((scenario, index) => {
-    const { name, steps, groups = [] } = plan.scenarios[index]!;
+    const { name, measured, steps, groups = [] } = plan.scenarios[index]!;
     const ranges = stepRanges(flowKeys.flatMap((key) => plan.scenarios[index]![key] ?? []));
     return {
       name,
+      ...(measured === false && { measured }),
       succeeded: scenario.succeeded,
       failed: scenario.failed,
       ...(scenario.unfinishedStops !== undefined && { unfinishedStops: scenario.unfinishedStops }),

@@ -8,6 +8,8 @@ import { countsOf } from '../../measure/measurements.ts';
 import { mapSteps } from '../steps.ts';
 import type { TimeSpan } from '../rates.ts';
 import { loadOf, type ReportInput } from './report-input.ts';
+import { metricPeriodOf } from '../../measure/timeline/metric-spans.ts';
+import { isMeasured } from '../../plan/metrics.ts';
 
 /** Long enough for steady percentiles, and short enough to show a change at once. */
 const recentSeconds = 5;
@@ -39,7 +41,7 @@ export function withTimelines(
 export function periodOf(span: Span): Period {
   const known = periods.get(span);
   if (known !== undefined) return known;
-  const { from, to, requests, errors, waiting, responseUs, notBuilt } = span;
+  const { from, to, requests, errors, waiting, responseUs, notBuilt, metrics } = span;
   const stuckUs = stuckIn(span);
   const period = {
     fromMs: from * 1_000,
@@ -52,6 +54,9 @@ export function periodOf(span: Span): Period {
     ...Object.fromEntries(gauges.flatMap((name) => (span[name] ? [[name, perSecond(span[name], span)] as const] : []))),
     ...countsOf(timelineCounters, (name) => span[name] ?? 0),
     response: percentilesOf(mergeHistograms([responseUs, stuckUs]), countOf(stuckUs)),
+    ...(metrics && {
+      metrics: Object.fromEntries(Object.entries(metrics).map(([name, each]) => [name, metricPeriodOf(each)])),
+    }),
   };
   periods.set(span, period);
   return period;
@@ -133,17 +138,21 @@ export function withBatches({ totals, scenarios }: Figures, input: ReportInput):
   const withOwn = <Part extends object>(part: Part, time: TimeSpan, series: Series = []): Part =>
     series.length === 0 || time.toMs <= time.fromMs ? part : { ...part, batches: batchesOf(series, time) };
   const times = scenarios.flatMap(({ steps }, at) => steps.map(() => loadOf(input, at)));
-  const whole = { fromMs: Math.min(...times.map(({ fromMs }) => fromMs)), toMs: run.durationMs };
+  const measured = scenarios.flatMap((each, at) => (isMeasured(each) ? [loadOf(input, at)] : []));
+  const whole = { fromMs: Math.min(...measured.map(({ fromMs }) => fromMs)), toMs: run.durationMs };
   const withSteps = mapSteps(scenarios, (step, position) => withOwn(step, times[position]!, timeline.steps[position]));
   return { totals: withOwn(totals, whole, timeline.run), scenarios: withSteps };
 }
 
 /** A span belongs to the batch that contains its midpoint. Spans after the end of the load belong to the last batch. */
-function batchesOf(series: Series, { fromMs, toMs }: TimeSpan): readonly ComparisonBatch[] {
+export function splitIntoBatches(series: Series, { fromMs, toMs }: TimeSpan): readonly Series[] {
   const batchOf = ({ from, to }: Span): number =>
     Math.min(batchCount - 1, Math.floor((Math.max(0, (from + to) * 500 - fromMs) * batchCount) / (toMs - fromMs)));
-  return Array.from({ length: batchCount }, (_, batch) => {
-    const spans = series.filter((span) => batchOf(span) === batch);
+  return Array.from({ length: batchCount }, (_, batch) => series.filter((span) => batchOf(span) === batch));
+}
+
+function batchesOf(series: Series, time: TimeSpan): readonly ComparisonBatch[] {
+  return splitIntoBatches(series, time).map((spans) => {
     const { first, counts } = mergeHistograms(
       spans.flatMap((span) => [span.responseUs, span.unansweredUs ?? []].flat()),
     );

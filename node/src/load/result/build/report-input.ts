@@ -16,7 +16,7 @@ type Copied = 'missing' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | '
 export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardown' | Copied> {
   /** The names of scenarios and steps, in the order of the measurements. A `Plan` has this shape. */
   readonly plan: Pick<JudgedPlan, 'thresholds'> &
-    Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings'>> & {
+    Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics'>> & {
       readonly scenarios: readonly ReportedScenario[];
       readonly tables?: readonly DataTable[];
     };
@@ -58,7 +58,7 @@ export const loadOf = (
 ): Partial<ReportedLoad> & Pick<ReportedLoad, 'fromMs' | 'toMs' | 'users'> =>
   loads?.find(({ schedule }) => schedule.scenarios.includes(scenario)) ?? { fromMs: 0, toMs: run.durationMs, users };
 
-export interface ReportedScenario extends Pick<Scenario, 'name' | 'data' | 'sets' | FlowKey> {
+export interface ReportedScenario extends Pick<Scenario, 'name' | 'measured' | 'data' | 'sets' | FlowKey> {
   readonly steps: readonly ReportedStep[];
   readonly groups?: readonly { readonly name: string }[];
 }

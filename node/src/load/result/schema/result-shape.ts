@@ -80,7 +80,7 @@ export type HookReport = TypeOf<typeof hook>;
 
 const condition = object({
   ...each(text, 'metric', 'statistic', 'operator'),
-  ...each(optional(text), 'scenario', 'step', 'region', 'status', 'outcome', 'error'),
+  ...each(optional(text), 'type', 'scenario', 'step', 'region', 'status', 'outcome', 'error'),
   ...each(optional(runMs), 'fromMs', 'toMs'),
 });
 /** What a threshold judges, in the terms of the plan. */
@@ -174,6 +174,8 @@ const usage = object({
   cpuMs: amount,
   /** The time in which a generator had more work than it could do. */
   saturatedMs: amount,
+  /** Present if the node's container reached its CPU limit: that limit, and the time in which it was reached. */
+  throttling: optional(object(each(amount, 'limitCores', 'throttledMs'))),
   /** The cores that the planned load would have kept fully busy in its most demanding second. */
   peakDemandCores: amount,
   /** How long work that was due waited for the event loop of a generator. */
@@ -298,6 +300,19 @@ const outage = object({
 /** A span of run time in which one region failed, while the target served others. */
 export type Outage = TypeOf<typeof outage>;
 
+const rise = each(z.number(), 'usualMs', 'slowMs');
+const slowdown = object({
+  ...each(text, 'scenario', 'step'),
+  ...span,
+  /** The mean response time while the step was not slow, and within the span. */
+  ...rise,
+  /** The same means of the server timing that explains more than half of the difference. */
+  timing: object({ name: text, ...rise }),
+  /** The other loads that were on mainly within the span. */
+  during: list(text),
+});
+export type Slowdown = TypeOf<typeof slowdown>;
+
 export const resultShape = object({
   schema: z.literal('tutti.report/1'),
   run,
@@ -310,6 +325,8 @@ export const resultShape = object({
   thresholds: optional(list(threshold)),
   /** Present only after a run whose load grew. Reports of older nodes lack it. */
   held: optional(held),
+  /** Only after the run. The slowdown that cost the most time comes first. Omitted if there are none. */
+  slowdowns: optional(list(slowdown)),
   /** The scenarios that did not reach a steady load, because the run was too short. Omitted if there are none. */
   tooShortFor: optional(list(text)),
   /** The scenarios that had no iteration when the run ended. Omitted if there are none. */

@@ -16,6 +16,9 @@ import { noMask } from '../../secrets/traffic-mask.ts';
 import { RecordingClient, type ReceivedResponse, type SentRequest } from './recording-client.ts';
 import { Extractor, whyMissing } from '../../generator/scenario/response/extractor.ts';
 import type { ResponseView } from '../../generator/scenario/response/response-view.ts';
+import type { RecordedValue } from '../../generator/scenario/metrics/metric-sink.ts';
+import { metricsOf } from '../../measure/extras.ts';
+import { meanOf, totalOf } from '../../measure/metrics/metric-values.ts';
 
 /** What happened in one attempt at a step. */
 export interface TriedStep {
@@ -33,6 +36,8 @@ export interface TriedStep {
   /** The milliseconds of each phase that the step had, added up over its redirects. Absent if it has no times. */
   readonly phases?: Readonly<Partial<Record<Phase, number>>>;
   readonly extracted: ExtractedValue[];
+  /** Its metrics and the server's timings. Absent if it has none. */
+  readonly recorded?: readonly RecordedValue[];
   /** Null if the step succeeded. */
   readonly failure: { readonly category: ErrorCategory; readonly reason: string | null } | null;
   readonly failedAssertions: readonly {
@@ -119,7 +124,7 @@ export async function tryScenario(
         // Calling `mask()` also adds the step's secrets to the trial's mask, before the listener prints the step.
         const showsSecrets = context.mask() === noMask;
         const outcome = { ...answerOf(measured), ...phasesOf(measured), ...outcomeOf(measured, step, showsSecrets) };
-        listener.onStep({ row, name: step.name, ...attempt, ...outcome });
+        listener.onStep({ row, name: step.name, ...attempt, ...outcome, ...recordedIn(measured, plan) });
       },
       decided(decision, variables) {
         secrets.maskFor({ variables: variables.export(), secrets: variables.secrets(), headers: [], sent: [] });
@@ -128,6 +133,15 @@ export async function tryScenario(
     },
   });
   return ended!;
+}
+
+function recordedIn(step: StepMeasurements, { metrics = [] }: Plan): Pick<TriedStep, 'recorded'> {
+  const recorded = [...metricsOf(step)].map(([name, values]) => {
+    const type = metrics.find((each) => each.name === name)?.type ?? 'time';
+    const value = type === 'count' ? totalOf(values.sum) : (values.latest?.[1] ?? meanOf(values));
+    return { name, type, value: values.failures?.[2] ?? value };
+  });
+  return recorded.length === 0 ? {} : { recorded };
 }
 
 function answerOf({ statuses, serviceUs }: StepMeasurements): Pick<TriedStep, 'status' | 'ms'> {

@@ -4,7 +4,7 @@ import type { HttpRequest } from '../../http/request.ts';
 import type { Scope, StepContext, StepStart } from '../../scenario/step-protocol.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import { Inbox, type Cause, type ReceivedMessage } from './inbox.ts';
-import type { Payload } from './message-text.ts';
+import { subjectOf, type Payload } from './message-text.ts';
 
 /** Why a conversation carries no more messages. */
 export interface ConversationEnd {
@@ -14,9 +14,9 @@ export interface ConversationEnd {
   /**
    * Present if the target ended the conversation. A `normal` end is no failure by itself, an `abnormal` end always is, and
    * an `unexplained` end is one if the user was meant to stay longer. Only the application knows what a `custom` end
-   * means, so it is no failure either.
+   * means, so it is no failure either. A message that `onMessage` has `rejected` is one even with `onClose: allow`.
    */
-  readonly byTarget?: 'normal' | 'custom' | 'unexplained' | 'abnormal';
+  readonly byTarget?: 'normal' | 'custom' | 'unexplained' | 'abnormal' | 'rejected';
 }
 
 /** A step that waits in a conversation. */
@@ -58,6 +58,7 @@ export abstract class Conversation implements Scope {
   protected readonly measured: StepMeasurements;
   /** Whether a step has sent a message since a step last took one. */
   protected hasUnansweredSend = false;
+  protected readonly watcher: ReturnType<StepContext['messageWatcher']>;
   readonly #outer: Scope | null;
   /** Tells `tutti try` of an early end. */
   readonly #show: ((title: string) => void) | null;
@@ -78,6 +79,7 @@ export abstract class Conversation implements Scope {
     this.inbox = conversations.keepsMessages ? new Inbox(conversations.inboxTotals) : null;
     this.cause = { plannedMs: nowMs, sentAtMs: nowMs, readers: [] };
     this.measured = context.measured;
+    this.watcher = context.messageWatcher();
     this.#outer = context.scope;
     this.#show = transcript && ((title) => transcript(context, { direction: 'received', title, isAutomatic: true }));
     this.#onClose = onClose;
@@ -134,10 +136,18 @@ export abstract class Conversation implements Scope {
     if (end === null || this.#isReported) return null;
     if (end.byTarget === undefined) return end;
     const failsIfEarly = end.byTarget === 'unexplained' || this.#onClose === 'fail';
-    if (this.#onClose === 'allow' || !(end.byTarget === 'abnormal' || (failsIfEarly && this.#isEarly))) return null;
+    const fails = this.#onClose !== 'allow' && (end.byTarget === 'abnormal' || (failsIfEarly && this.#isEarly));
+    if (!fails && end.byTarget !== 'rejected') return null;
     countExtra(this.measured, 'failedByClose');
     this.#isReported = true;
     return end;
+  }
+
+  /** Shows a message to `onMessage`. Returns how the conversation must end because of it, or null. */
+  protected watch(message: ReceivedMessage): ConversationEnd | null {
+    if (this.watcher === null || this.#isLeft || this.end?.byTarget === 'rejected') return null;
+    const reason = this.watcher(subjectOf(message));
+    return reason === null ? null : { category: 'assertion_failed', reason, byTarget: 'rejected' };
   }
 
   /** Hands a message to the step that waits, or keeps it for a later step. Returns how many messages were dropped. */

@@ -84,6 +84,11 @@ export abstract class HttpConversation extends Conversation implements ExchangeH
   }
 
   protected deliverEvent(event: ReceivedMessage): void {
+    const end = this.watch(event);
+    if (end !== null) {
+      this.cancel();
+      return this.setEnd(end, event.atMs);
+    }
     const dropped = this.deliver(event);
     if (dropped > 0) countExtra(this.measured, 'eventsDropped', dropped);
   }

@@ -86,8 +86,9 @@ class GrpcProtocol extends ConversationProtocol {
   compileEnd(step: GrpcStep, { timeoutMs }: StepNeeds): StartStep | null {
     const { requestStream, responseStream } = methodsOf(this.#roots[step.proto]!).get(step.rpc)!;
     if (requestStream !== true) return null;
-    // Assertions and extractions need the end of the call, so a step that has any must not pass without it.
-    const needsEnd = responseStream !== true || step.assertions.length + step.extract.length > 0;
+    // Assertions, extractions and metrics need the end of the call, so a step that has any must not pass without it.
+    const needsEnd =
+      responseStream !== true || step.assertions.length + step.extract.length > 0 || step.record !== undefined;
     return compileCallEnd(this.optionsFor(needsEnd ? timeoutMs : Math.min(timeoutMs, closingMs)), needsEnd, this.parts);
   }
 }

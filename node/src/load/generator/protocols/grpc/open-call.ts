@@ -89,7 +89,10 @@ class OpenCall extends HttpConversation {
     const onMessage = (message: MessageJson): number => this.#messages.push(message);
     // The context moves on to the inner steps, so the reader gets a copy of what it needs.
     const opening = { measured, plannedMs, variables } as StepContext;
-    this.#reader = new CallReader({ ...step, transcript: null, ...(this.inbox && { onMessage }) }, opening);
+    this.#reader = new CallReader(
+      { ...step, transcript: null, ...((this.inbox ?? this.watcher) && { onMessage }) },
+      opening,
+    );
     this.step = step;
     this.segment = segment;
     this.isCounted = !step.takesStream;

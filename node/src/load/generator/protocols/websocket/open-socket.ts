@@ -186,6 +186,12 @@ export class OpenSocket extends Conversation {
     countExtra(this.measured, 'messagesReceived');
     const { atMs, cause } = this.#parsing!;
     const message = { data, isBinary, atMs, cause };
+    const end = this.watch(message);
+    if (end !== null) {
+      // A user that has sent its close frame may still be waiting for the outcome.
+      if (this.#resumeUser !== null) this.end = end;
+      return this.#shut(closeCodes.normal, end, atMs);
+    }
     const reply = this.end === null ? (this.#keepAlive?.replyTo(message) ?? null) : null;
     if (reply !== null) return this.#sendAutomatic(reply);
     const dropped = this.deliver(message);

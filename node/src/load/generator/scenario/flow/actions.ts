@@ -7,6 +7,8 @@ import type { StepCache } from '../users/session.ts';
 import type { Pause } from '../values/pause.ts';
 import type { Variables } from '../values/variables.ts';
 import type { StatusCodes } from '../../../plan/error-categories.ts';
+import type { OnMessage, Records } from '../metrics/records.ts';
+import type { ServerTimings } from '../metrics/server-timings.ts';
 
 /** The value of an Authorization header, or why there is none. */
 export type Credentials = string | { readonly category: ErrorCategory; readonly reason: string };
@@ -40,6 +42,10 @@ export interface CompiledStep {
   readonly start: StartStep;
   readonly checker: ResponseChecker;
   readonly extractor: Extractor;
+  readonly records: Records | null;
+  readonly onMessage: OnMessage | null;
+  /** Null if the responses have no headers, or a member of the cluster would refuse their timings. */
+  readonly timings: ServerTimings | null;
   readonly statuses: StatusCodes | null;
   readonly thinkTime: Pause | null;
   /** Null if the step is always sent. */
@@ -62,6 +68,7 @@ export interface CompiledStep {
  */
 export type Action =
   | CompiledStep
+  | { readonly type: 'record'; readonly records: Records }
   | { readonly type: 'pause'; readonly row: number; readonly thinkTime: Pause }
   | {
       readonly type: 'set';

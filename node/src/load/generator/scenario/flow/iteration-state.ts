@@ -19,6 +19,8 @@ export interface FlowHost {
   readonly observer: FlowObserver | null;
   readonly samples: SampleWriter | null;
   readonly nowMs: () => number;
+  /** Returns the current run time. */
+  readonly runMs: () => number;
   /** Returns the segment of the load in which rates count a step, group or iteration that begins now. */
   segmentOf(plannedMs: number, nowMs: number, scenario: number): Segment;
   /** Calls `resume` at `untilMs`, unless the run has ended by then. */

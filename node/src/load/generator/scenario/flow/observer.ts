@@ -2,6 +2,7 @@ import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { FlowKey } from '../../../plan/plan.ts';
 import type { StepContext } from '../step-protocol.ts';
 import type { Variables } from '../values/variables.ts';
+import type { RecordedValue } from '../metrics/metric-sink.ts';
 
 /** Why a step failed. `reason` is empty if the category says it all, and is not masked yet. */
 export interface Failure {
@@ -20,6 +21,8 @@ export type Decision =
   /** An expression has computed a think time. */
   | { readonly type: 'thinkTime'; readonly ms: number }
   | { readonly type: 'set'; readonly names: readonly string[] }
+  /** A metric was recorded between steps, or by `onMessage`. */
+  | { readonly type: 'recorded'; readonly recorded: RecordedValue }
   | { readonly type: 'if'; readonly source: string; readonly holds: boolean }
   | { readonly type: 'forEach'; readonly source: string; readonly rounds: number; readonly isCut: boolean }
   | { readonly type: 'element'; readonly name: string; readonly round: number; readonly of: number }

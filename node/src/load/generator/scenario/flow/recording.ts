@@ -6,8 +6,9 @@ import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import type { Sent, StepContext } from '../step-protocol.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Failure } from './observer.ts';
+import { MetricSink } from '../metrics/metric-sink.ts';
 
-// Records the groups and the failures of an iteration, and masks the texts that are recorded with them.
+// Records the groups, the metrics and the failures of an iteration, and masks the texts that are recorded with them.
 
 /** Counts the beginning of a pass through a group, and returns its segment. */
 export function beginGroup(iteration: IterationState, group: number | null, plannedMs: number, nowMs: number): Segment {
@@ -47,6 +48,28 @@ export function countFailure(
   measured.errors.set(category, (measured.errors.get(category) ?? 0) + 1);
   if (reason !== '' && !measured.errorReasons.has(category))
     measured.errorReasons.set(category, clip(maskOf(iteration, sent).excerpt(reason), 500));
+}
+
+/**
+ * Returns a sink for the metrics of a step, or of the scenario if `into` is null. With a `segment`, the values belong to
+ * the attempt that began in it, and otherwise to the moment at which they are recorded.
+ */
+export function sinkOf(
+  { host, scenario, variables }: IterationState,
+  context: Pick<StepContext, 'mask'>,
+  into: StepContext['measured'] | null,
+  segment?: Segment,
+): MetricSink {
+  // `tutti try` shows the values of an attempt with its step.
+  const observer = segment === undefined ? host.observer : null;
+  return new MetricSink({
+    types: scenario.metricTypes,
+    into: into ?? scenario.measured,
+    runMs: host.runMs,
+    segment: () => (segment === undefined ? host.segmentOf(host.nowMs(), host.nowMs(), scenario.index) : segment),
+    mask: () => context.mask(),
+    show: observer && ((recorded) => observer.decided({ type: 'recorded', recorded }, variables)),
+  });
 }
 
 /** Returns the mask for the secrets that an iteration holds, and for those of its latest request. */

@@ -12,8 +12,9 @@ import type { UserState } from '../users/user-state.ts';
 import type { Variables } from '../values/variables.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Failure } from './observer.ts';
-import { beginGroup, countFailure, endGroup, maskOf } from './recording.ts';
+import { beginGroup, countFailure, endGroup, maskOf, sinkOf } from './recording.ts';
 import { waitAfterError, waitAfterResponse } from './retry.ts';
+import type { MetricSink } from '../metrics/metric-sink.ts';
 
 /** A virtual user without a token or data pauses before it fails, or it would fail thousands of times a second. */
 export const pauseBeforeGivingUpMs = 1_000;
@@ -103,16 +104,36 @@ export abstract class StepRunner implements StepContext {
     this.#opened = scope;
   }
 
+  metricSink(): MetricSink {
+    return this.step ? sinkOf(this.iteration, this, this.measured, this.segment) : sinkOf(this.iteration, this, null);
+  }
+
+  messageWatcher(): ReturnType<StepContext['messageWatcher']> {
+    return this.step!.onMessage?.bind(null, sinkOf(this.iteration, this, this.measured), this.variables) ?? null;
+  }
+
   judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null {
+    const { records, timings } = this.step!;
+    timings?.record(this, response);
+    const view = records && new ResponseView(response, responseMs, this.variables, chain);
+    const earlier = records?.earlierValues(this.variables);
     try {
-      return withWorkLimit(() => this.#judge(response, responseMs, chain, nowMs));
+      return withWorkLimit(() => this.#judge(response, responseMs, chain, nowMs, view));
     } catch (error) {
       this.#unmet = `the response cannot be checked: ${whyEvaluationFailed(error)}`;
       return this.step!.checker.failureOf(response.status, 1);
+    } finally {
+      records?.run(this.metricSink(), this.variables, view!, earlier);
     }
   }
 
-  #judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null {
+  #judge(
+    response: Response,
+    responseMs: number,
+    chain: RequestChain | null,
+    nowMs: number,
+    shared: ResponseView | null,
+  ): ErrorCategory | null {
     const { authorizer, cache, checker, extractor, repeat, retry, statuses } = this.step!;
     const byStatus = checker.failureOf(response.status, 0);
     if (byStatus !== null && response.status === statuses?.unauthenticated)
@@ -127,7 +148,7 @@ export abstract class StepRunner implements StepContext {
       if (this.#retryAfterMs !== null) return byStatus;
     }
     if (checker.isEmpty && extractor.isEmpty && cache === null && repeat === null) return byStatus;
-    const view = new ResponseView(response, responseMs, this.variables, chain);
+    const view = shared ?? new ResponseView(response, responseMs, this.variables, chain);
     let missing: number | null = null;
     if (repeat !== null && repeat.until !== null) {
       // The condition and the next round may need the values, such as the cursor of a page.
@@ -156,6 +177,7 @@ export abstract class StepRunner implements StepContext {
     const wasSent = category !== 'template_error' && category !== 'auth_error';
     const failure = category === null ? null : { row: step.row, category, reason: reason || this.#unmet };
     if (wasSent) this.#tallyBegun();
+    if (failure === null && step.records?.hasSubject === false) step.records.run(this.metricSink(), this.variables);
     if (step.part === 'opening' && failure === null) this.segment = null;
     else if (wasSent) this.#countRequest(failure);
     if (this.#hasBegun) tally(this.measured, this.segment, 'ended');

@@ -137,6 +137,9 @@ export class Strand extends StepRunner {
         if (evaluateBetweenSteps(action.assign, this.variables) !== true) return this.#failToEvaluate(action, nowMs);
         this.#decided({ type: 'set', names: action.names });
         return this.proceed(nowMs);
+      case 'record':
+        action.records.run(this.metricSink(), this.variables);
+        return this.proceed(nowMs);
       case 'if': {
         const holds = evaluateBetweenSteps((variables) => action.condition.test(variables), this.variables);
         if (holds === null) return this.#failToEvaluate(action, nowMs);

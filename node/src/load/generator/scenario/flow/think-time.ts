@@ -22,6 +22,7 @@ function thinkMsOf(action: Action, inputs: PauseInputs): number {
     case 'pause':
       return estimateMs(action.thinkTime, inputs);
     case 'set':
+    case 'record':
       return 0;
     case 'if':
       return Math.max(skippedThinkMs(action.inner, inputs), skippedThinkMs(action.otherwise, inputs));

@@ -4,13 +4,37 @@ import { schedulesOf } from '../../schedules.ts';
 import { isUpperLimit, type Threshold } from '../../thresholds.ts';
 import { acceptsStatus } from '../../values/statuses.ts';
 import { originsOf } from './config-warnings.ts';
+import { isServerTiming, mayRecord, metricsRecordedIn } from '../../metrics.ts';
 
 /** Warns of thresholds and assertions that pass although the target does what they are meant to catch. */
 export const thresholdWarnings = (plan: Plan): readonly string[] => [
   ...unmeasuredHandshakes(plan),
   ...unjudgedFailures(plan),
+  ...unrecordedMetrics(plan),
   ...sequencesOf(plan).flatMap(({ steps }) => steps.flatMap(unseenRedirects)),
 ];
+
+function unrecordedMetrics(plan: Plan): readonly string[] {
+  const { metrics = [], thresholds = [], scenarios, setup, teardown } = plan;
+  const isRecorded = ({ metric, scenario, step }: Pick<Threshold, 'metric' | 'scenario' | 'step'>): boolean =>
+    scenarios.some((each) => (scenario ?? each.name) === each.name && mayRecord(plan, metric, each, step));
+  const ofHooks = [setup ?? [], teardown ?? []].flat().flatMap((hook) => metricsRecordedIn(hook));
+  return [
+    ...metrics
+      .filter(({ name }) => !isRecorded({ metric: name }))
+      .map(({ name }) => {
+        const why = ofHooks.includes(name) ? ', and the setup and the teardown count in no figures' : '';
+        return `no scenario records the metric ${name}${why}; add "record" to a step, or remove the metric`;
+      }),
+    ...thresholds
+      .filter(({ type, metric }) => type !== undefined && !isServerTiming(metric) && isRecorded({ metric }))
+      .filter((each) => !isRecorded(each))
+      .map(
+        ({ metric, scenario, step }) =>
+          `the threshold on ${metric} will fail, because "${step ?? scenario!}" does not record it; name a step that does`,
+      ),
+  ];
+}
 
 function unmeasuredHandshakes(plan: Plan): readonly string[] {
   const { thresholds = [], connections, pool, scenarios } = plan;

@@ -10,6 +10,7 @@ import { headerFindings } from '../request/rules.ts';
 import { filePath, requestSchema } from '../request/schema.ts';
 import { receivingKeys, type StepSyntax, placed, withStepsFindings } from '../syntax.ts';
 import type { GrpcStep } from './step.ts';
+import { onMessageSchema } from '../../schema/metrics.ts';
 
 const grpcSchema = z
   .strictObject({
@@ -48,6 +49,7 @@ const grpcSchema = z
       })
       .optional(),
     until: expression('Leaves a stream of the server once this holds for a `message`.').optional(),
+    onMessage: onMessageSchema.optional(),
   })
   .meta({
     title: 'a mapping with proto and method',

@@ -12,6 +12,7 @@ import {
   size,
   type FieldTexts,
 } from '../../schema/fields.ts';
+import { onMessageSchema } from '../../schema/metrics.ts';
 
 const methodTexts: FieldTexts = {
   title: methodSyntax,
@@ -122,6 +123,7 @@ export const streamSchema = z
     until: expression(
       'Leaves the stream once this holds for an `event`. Without it, it is read to its end.',
     ).optional(),
+    onMessage: onMessageSchema.optional(),
     where: expression('Only an `event` for which this holds counts for `firstEvent` and `eventGap`.').optional(),
   })
   .meta({ title: 'a mapping with format', description: 'Reads the response to `request` as a stream of events.' });

@@ -12,6 +12,7 @@ import { request } from '../request/syntax.ts';
 import type { StepSyntax } from '../syntax.ts';
 import type { WebSocketStep } from './step.ts';
 import { buildMessage, messageFindings, messageKeys, messageTemplates } from '../message/syntax.ts';
+import { onMessageSchema } from '../../schema/metrics.ts';
 
 const { headers, queryParams } = requestSchema.shape;
 
@@ -63,6 +64,7 @@ const websocketSchema = z
         description: 'Sent for as long as the socket is open.',
       })
       .optional(),
+    onMessage: onMessageSchema.optional(),
     onClose: z
       .enum(['fail', 'allow'])
       .meta({

@@ -1,0 +1,99 @@
+import { isServerTiming, type MetricType } from '../../plan/metrics.ts';
+import type { MetricReport, RunReport } from '../../result/schema/report.ts';
+import type { Both, Change, ComparedMetric } from './comparison.ts';
+import {
+  type Estimate,
+  judgementOf,
+  minHalfWidth,
+  minPairs,
+  minBeyond,
+  driftAllowance,
+  minChangeMs,
+  minChangeInShare,
+} from './judge-change.ts';
+import { criticalT, standardError, sum } from './statistics.ts';
+
+type Statistic = ComparedMetric['statistic'];
+type Batch = NonNullable<MetricReport['batches']>[number];
+
+export interface MetricEstimate extends Estimate {
+  readonly figure: Omit<ComparedMetric, keyof Change>;
+  /** Whether the figure can make the comparison better or worse. */
+  readonly decides: boolean;
+}
+
+const statistics = new Map<MetricType, readonly Statistic[]>([
+  ['share', ['share']],
+  ['count', ['perSecond']],
+  ['time', ['p50', 'p95']],
+  ['value', ['p50', 'p95']],
+  ['gauge', ['mean']],
+]);
+
+/** Estimates the changes of the metrics that both runs have with the same type. */
+export function estimateMetrics(runs: Both<RunReport>): readonly MetricEstimate[] {
+  const drift = minHalfWidth({ before: runs.before.run, after: runs.after.run });
+  return (runs.after.metrics ?? []).flatMap((after) => {
+    const { name, type } = after;
+    const before = runs.before.metrics?.find((each) => each.name === name && each.type === type);
+    if (before === undefined) return [];
+    // Nobody has asked for a server timing without a threshold, so it must not fail a pipeline.
+    const better = after.better ?? (type === 'time' && !isServerTiming(name) ? 'lower' : undefined);
+    return (statistics.get(type) ?? []).map((statistic) => ({
+      figure: { name, type, statistic },
+      decides: better !== undefined,
+      ...estimate({ before, after }, statistic, better, drift),
+    }));
+  });
+}
+
+function estimate(
+  metrics: Both<MetricReport>,
+  statistic: Statistic,
+  better: MetricReport['better'],
+  drift: number,
+): Estimate {
+  const isShare = statistic === 'share';
+  const valueOf = (metric: MetricReport): number | null =>
+    metric.count === 0 ? null : (metric[isShare ? 'mean' : statistic] ?? null);
+  const [before, after] = [valueOf(metrics.before), valueOf(metrics.after)];
+  const unknown = { before, after, change: null, interval: null, judgement: null };
+  if (before === null || after === null) return { unjudged: unknown, judge: null };
+  const [difference, scale] = [after - before, isShare ? 1 : Math.abs(before)];
+  const unjudged = { ...unknown, change: scale === 0 ? null : difference / scale };
+  const pairs = pairsOf(metrics);
+  const beyond = Math.min(metrics.before.count, metrics.after.count) / (statistic === 'p95' ? 20 : 2);
+  if (pairs.length < minPairs || beyond < minBeyond) return { unjudged, judge: null };
+  const judge = (risk: number): Change => {
+    const ofBatches = driftAllowance * standardError(pairs, (batches) => figureOf(batches, statistic));
+    const error = Math.max(ofBatches, isShare ? binomialError(metrics) : 0);
+    const halfWidth = Math.max(criticalT(pairs.length - 1, risk) * error, isShare ? 0 : drift * scale);
+    const [low, high] = [difference - halfWidth, difference + halfWidth];
+    const matters = Math.abs(difference) >= (minChanges[metrics.after.type] ?? 0);
+    const judgement = matters ? judgementOf(better === 'lower' ? [low, high] : [-high, -low]) : 'unclear';
+    return { ...unjudged, interval: scale === 0 ? null : [low / scale, high / scale], ...(better && { judgement }) };
+  };
+  return { unjudged, judge };
+}
+
+const minChanges: Partial<Record<MetricType, number>> = {
+  time: minChangeMs,
+  share: minChangeInShare,
+};
+
+const binomialError = ({ before, after }: Both<MetricReport>): number =>
+  Math.sqrt(sum([before, after].map(({ mean, count }) => (mean * (1 - mean)) / count)));
+
+function pairsOf({ before, after }: Both<MetricReport>): readonly (readonly [Batch, Batch])[] {
+  return (before.batches ?? []).flatMap((batch, at) => {
+    const other = after.batches?.[at];
+    return other !== undefined && batch.count > 0 && other.count > 0 ? [[batch, other] as const] : [];
+  });
+}
+
+/** The mean of the batches' percentiles is no percentile, but it varies about as much, and only its noise is used. */
+function figureOf(batches: readonly Batch[], statistic: Statistic): number {
+  const total = (key: keyof Batch): number => sum(batches.map((batch) => batch[key] ?? 0));
+  if (statistic === 'p50' || statistic === 'p95') return total(statistic) / batches.length;
+  return total('sum') / (statistic === 'perSecond' ? total('durationMs') / 1_000 : total('count'));
+}

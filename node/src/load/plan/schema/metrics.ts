@@ -1,0 +1,69 @@
+import * as z from 'zod';
+import { planLimits } from '../limits.ts';
+import { metricTypes } from '../metrics.ts';
+import type { NameValue, Plan, Step } from '../plan.ts';
+import { checkedText, expression } from './fields.ts';
+
+const metric = z
+  .strictObject({
+    type: z.enum(metricTypes).meta({ title: `one of ${metricTypes.join(', ')}`, description: 'What its values are.' }),
+  })
+  .meta({ title: 'a mapping with type', description: 'One metric.' });
+
+export const metricsSchema = z.record(z.string(), metric).meta({
+  title: 'a mapping of names to metrics',
+  description: `Metrics that steps \`record\`. Each has a \`type\`: ${metricTypes.join(', ')}.`,
+  mask: 'prose',
+});
+
+export const recordSchema = z
+  .record(
+    z.string(),
+    z
+      .union([z.string(), z.number(), z.boolean()])
+      .meta({ title: 'an expression', description: 'The value.', mask: 'expression' }),
+  )
+  .meta({
+    title: 'a mapping of metrics to expressions',
+    description: 'Adds a value to each of these `metrics`. An expression sees the response or the message.',
+    mask: 'expression',
+  });
+
+export const onMessageSchema = z
+  .array(
+    z
+      .strictObject({
+        when: expression('Holds for the `message`, or in a stream for the `event`. Default: always.').optional(),
+        record: recordSchema.optional(),
+        fail: checkedText(
+          { title: 'a reason', description: 'Ends the conversation, and fails it with this reason.', mask: 'prose' },
+          () => null,
+        ).optional(),
+      })
+      .meta({ title: 'a mapping with when, and record or fail', description: 'What to do with some messages.' }),
+  )
+  .max(planLimits.itemsPerList)
+  .meta({
+    title: 'a list of mappings with when, and record or fail',
+    description: 'Looks at every message, whatever the inner `steps` are doing.',
+  });
+
+export function buildMetrics(input: z.output<typeof metricsSchema> = {}): Pick<Plan, 'metrics'> {
+  const metrics = Object.entries(input).map(([name, { type }]) => ({ name, type }));
+  return metrics.length === 0 ? {} : { metrics };
+}
+
+/** Returns the key `record` of a built step, or nothing if it records nothing. */
+export function buildRecord(input: z.output<typeof recordSchema> = {}): { readonly record?: readonly NameValue[] } {
+  const record = Object.entries(input).map(([name, value]) => ({ name, value: String(value) }));
+  return record.length === 0 ? {} : { record };
+}
+
+export function buildOnMessage(input: z.output<typeof onMessageSchema> = []): Pick<Step, 'onMessage'> {
+  const onMessage = input.map(({ when, record, fail }) => ({
+    ...(when !== undefined && { when }),
+    ...buildRecord(record),
+    ...(fail !== undefined && { fail }),
+  }));
+  return onMessage.length === 0 ? {} : { onMessage };
+}
