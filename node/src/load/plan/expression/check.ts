@@ -213,7 +213,9 @@ function typeProblems(
     const type = name === 'env' || name === 'secret' ? 'map<string, string>' : typeOf(name);
     if (type !== null && name !== 'vars' && !checker.hasVariable(name)) checker.registerVariable(name, type);
   }
-  const { type = 'dyn', error } = checker.check(source);
+  // The library refuses `ok ? 1 : null`, so where null is a result, it gets an untyped variable of the same length.
+  const takesNull = result !== undefined && results[result].types.test('null');
+  const { type = 'dyn', error } = checker.check(takesNull ? source.replace(/(?<!\.)\bnull\b/g, '_nil') : source);
   // The library fails on the elements of an empty list, as in `[].all(e, e > 0)`. Those types are checked at run time.
   if (error !== undefined && !Reflect.has(error, 'summary')) return [];
   if (error !== undefined) {

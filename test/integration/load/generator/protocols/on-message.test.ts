@@ -55,7 +55,7 @@ config: { baseUrl: '${http}', duration: 1h, timeout: 10m, workers: 1 }
 load: { model: concurrent }
 metrics: { total: { type: count } }
 scenarios: [{ name: a, steps: [{ ${step.replace('GRPC', grpc)} }] }]`;
-  const { steps, failure } = await iterate(planOf(text, new Map([['feed.proto', Buffer.from(proto)]])));
+  const { steps, failure } = await iterate(planOf(text, { 'feed.proto': btoa(proto) }));
   const totals = steps.map((each) => totalOf(metricsOf(each).get('total')?.sum ?? [0, 0]));
   return {
     failure,

@@ -4,17 +4,18 @@ import { countExtra } from '../../../measure/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import type { Response } from '../../response.ts';
-import type { CompiledStep, Condition, Credentials } from './actions.ts';
+import type { CompiledStep, Credentials } from './actions.ts';
 import type { RequestSample, Scope, Sent, StepContext, StepStart } from '../step-protocol.ts';
 import type { Random } from '../values/random.ts';
-import { ResponseView, type RequestChain } from '../response/response-view.ts';
+import type { RequestChain } from '../response/response-view.ts';
 import type { UserState } from '../users/user-state.ts';
 import type { Variables } from '../values/variables.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Failure } from './observer.ts';
 import { beginGroup, countFailure, endGroup, maskOf, sinkOf } from './recording.ts';
-import { waitAfterError, waitAfterResponse } from './retry.ts';
+import { waitAfterError } from './retry.ts';
 import type { MetricSink } from '../metrics/metric-sink.ts';
+import { ResponseJudge } from './response-judge.ts';
 
 /** A virtual user without a token or data pauses before it fails, or it would fail thousands of times a second. */
 export const pauseBeforeGivingUpMs = 1_000;
@@ -50,10 +51,7 @@ export abstract class StepRunner implements StepContext {
   #fetched: Credentials | null = null;
   #opened: Scope | null = null;
   #endedAttempts = 0;
-  /** What `judge` found: whether `until` holds, why the step failed, and the pause before its retry. */
-  #holds = false;
-  #unmet = '';
-  #retryAfterMs: number | null = null;
+  readonly #judge = new ResponseJudge(this);
 
   constructor(iteration: IterationState) {
     this.iteration = iteration;
@@ -113,61 +111,7 @@ export abstract class StepRunner implements StepContext {
   }
 
   judge(response: Response, responseMs: number, chain: RequestChain | null, nowMs: number): ErrorCategory | null {
-    const { records, timings } = this.step!;
-    timings?.record(this, response);
-    const view = records && new ResponseView(response, responseMs, this.variables, chain);
-    const earlier = records?.earlierValues(this.variables);
-    try {
-      return withWorkLimit(() => this.#judge(response, responseMs, chain, nowMs, view));
-    } catch (error) {
-      this.#unmet = `the response cannot be checked: ${whyEvaluationFailed(error)}`;
-      return this.step!.checker.failureOf(response.status, 1);
-    } finally {
-      records?.run(this.metricSink(), this.variables, view!, earlier);
-    }
-  }
-
-  #judge(
-    response: Response,
-    responseMs: number,
-    chain: RequestChain | null,
-    nowMs: number,
-    shared: ResponseView | null,
-  ): ErrorCategory | null {
-    const { authorizer, cache, checker, extractor, repeat, retry, statuses } = this.step!;
-    const byStatus = checker.failureOf(response.status, 0);
-    if (byStatus !== null && response.status === statuses?.unauthenticated)
-      authorizer?.refused(this.variables, this.authorization!);
-    if (
-      byStatus !== null &&
-      retry !== null &&
-      this.#retries < retry.count &&
-      statuses?.transient.includes(response.status)
-    ) {
-      this.#retryAfterMs = waitAfterResponse(retry, response, this.iteration.host.sources.unixMs);
-      if (this.#retryAfterMs !== null) return byStatus;
-    }
-    if (checker.isEmpty && extractor.isEmpty && cache === null && repeat === null) return byStatus;
-    const view = shared ?? new ResponseView(response, responseMs, this.variables, chain);
-    let missing: number | null = null;
-    if (repeat !== null && repeat.until !== null) {
-      // The condition and the next round may need the values, such as the cursor of a page.
-      if (byStatus === null) missing = extractor.extract(view, this.variables);
-      // An early response often lacks what the condition looks at, so an error fails the step only in the last round.
-      const holds = repeat.until.test(this.variables, view);
-      this.#holds = holds === true;
-      if (!this.#holds && this.#round < repeat.max) return null;
-      if (!this.#holds) {
-        this.#unmet = whyUnmet(repeat.until, this.#round, holds === null ? this.variables.problem : null);
-        return byStatus ?? 'assertion_failed';
-      }
-    }
-    const failure = checker.failureOf(response.status, checker.check(view, this));
-    if (failure !== null) return failure;
-    missing ??= extractor.extract(view, this.variables);
-    this.measured.extractionsFailed += missing;
-    if (cache !== null && missing === 0) this.state.remember(cache, view, chain?.receivedCookies ?? [], nowMs);
-    return null;
+    return this.#judge.judge(response, responseMs, chain, nowMs);
   }
 
   end(category: ErrorCategory | null, reason: string, nowMs: number): void {
@@ -175,7 +119,7 @@ export abstract class StepRunner implements StepContext {
     const step = this.step!;
     const { observer } = this.iteration.host;
     const wasSent = category !== 'template_error' && category !== 'auth_error';
-    const failure = category === null ? null : { row: step.row, category, reason: reason || this.#unmet };
+    const failure = category === null ? null : { row: step.row, category, reason: reason || this.#judge.unmet };
     if (wasSent) this.#tallyBegun();
     if (failure === null && step.records?.hasSubject === false) step.records.run(this.metricSink(), this.variables);
     if (step.part === 'opening' && failure === null) this.segment = null;
@@ -195,9 +139,9 @@ export abstract class StepRunner implements StepContext {
     }
     if (step.repeat !== null) {
       const { until, max, everyMs, group } = step.repeat;
-      const outcome = until && { source: until.source, holds: this.#holds };
+      const outcome = until && { source: until.source, holds: this.#judge.holds };
       if (wasSent) observer?.decided({ type: 'round', round: this.#round, max, until: outcome }, this.variables);
-      if (wasSent && !this.#holds && this.#round < max) {
+      if (wasSent && !this.#judge.holds && this.#round < max) {
         this.#round++;
         this.#retries = 0;
         this.plannedMs += everyMs;
@@ -244,9 +188,7 @@ export abstract class StepRunner implements StepContext {
     if (host.samples !== null) this.sample = {};
     this.#hasBegun = step.part === 'end';
     this.segment = this.#hasBegun ? this.scope!.segment! : host.segmentOf(this.plannedMs, nowMs, scenario.index);
-    this.#holds = false;
-    this.#unmet = '';
-    this.#retryAfterMs = null;
+    this.#judge.beginAttempt(step, this.#round);
     if (this.#retries > 0) this.#countRetry();
     host.observer?.attemptBegins(this, step.row);
     if (credentials !== null && typeof credentials !== 'string')
@@ -289,7 +231,7 @@ export abstract class StepRunner implements StepContext {
   /** Plans another attempt if the step may have one. The wait moves the planned start, so that it is no lateness. */
   #retry({ retry }: CompiledStep, { category }: Failure): boolean {
     if (retry === null || this.#retries === retry.count) return false;
-    const waitMs = this.#retryAfterMs ?? waitAfterError(retry, category);
+    const waitMs = this.#judge.retryAfterMs ?? waitAfterError(retry, category);
     if (waitMs === null) return false;
     this.#retries++;
     this.plannedMs += waitMs;
@@ -314,9 +256,4 @@ export abstract class StepRunner implements StepContext {
     this.iteration.leaveOut(sinceMs, untilMs);
     host.sleep(this, untilMs);
   }
-}
-
-export function whyUnmet({ source }: Condition, rounds: number, problem: string | null): string {
-  const after = `after ${rounds} ${rounds === 1 ? 'round' : 'rounds'}`;
-  return problem === null ? `repeat: ${source} was still false ${after}` : `repeat: ${problem}, ${after}`;
 }

@@ -7,7 +7,8 @@ import { type Fork, runBranches, runRounds } from './branches.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Decision, Failure } from './observer.ts';
 import { beginGroup, countFailure, endGroup } from './recording.ts';
-import { StepRunner, whyUnmet } from './step-runner.ts';
+import { whyUnmet } from './response-judge.ts';
+import { StepRunner } from './step-runner.ts';
 import { laterRoundsMs, skippedThinkMs } from './think-time.ts';
 
 type ActionOf<Type> = Extract<Action, { type: Type }>;
