@@ -13,6 +13,10 @@ export const isTimingName = (name: string): boolean => /^[\w!#$%&'*+.^`|~-]{1,64
 export type MeasuredScenario = Pick<Scenario, 'name' | 'measured'>;
 export const isMeasured = ({ measured }: MeasuredScenario): boolean => measured !== false;
 
+/** Returns whether a scenario adds to the total of a metric. One that is not measured exists for the plan's metrics. */
+export const addsToMetric = (scenario: MeasuredScenario | undefined, metric: string): boolean =>
+  scenario?.measured !== false || !isServerTiming(metric);
+
 /** Lists the metrics and expressions of a step, including those for the messages of its conversation. */
 export const recordsOf = ({ record = [], onMessage = [] }: Step): readonly NameValue[] => [
   ...record,

@@ -23,8 +23,11 @@ it.each([
   ['there is no response here', withStep('record: { visits: response.status }')],
   ['has no effect beside "record"', withStep('record: { visits: 1 }, timeout: 1s')],
   ['add "record" or "fail"', withStep('websocket: { path: /, onMessage: [when: "true"] }')],
-  ['needs a conversation', withStep(`${get}, stream: { onMessage: [fail: gone] }`)],
-  ['looks at the body', withStep(`${get}, stream: {}, steps: [receive: {}], record: { visits: response.json.n }`)],
+  ['needs a conversation', withStep(`${get}, stream: { format: sse, onMessage: [fail: gone] }`)],
+  [
+    'looks at the body',
+    withStep(`${get}, stream: { format: sse }, steps: [receive: {}], record: { visits: response.json.n }`),
+  ],
   ['leaves nothing to measure', metricsText().replace('name: buy', 'name: buy\n    measured: false')],
   ['did you mean "tokens"?', metricsText('tokns, expect: count > 1')],
   ['a gauge has no p95; use last, mean, min or max', metricsText('pool, expect: p95 < 1')],

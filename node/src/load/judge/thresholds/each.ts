@@ -1,6 +1,6 @@
 import type { Threshold } from '../../plan/thresholds.ts';
 import type { JudgedPlan } from './sample.ts';
-import { isMeasured, isServerTiming, type MeasuredScenario } from '../../plan/metrics.ts';
+import { addsToMetric, isMeasured, type MeasuredScenario } from '../../plan/metrics.ts';
 
 // A threshold with `each` stands for several ordinary thresholds. The plan names its steps and scenarios, but the
 // regions are known only once they have reported.
@@ -9,11 +9,11 @@ type Scope = Pick<Threshold, 'each' | 'scenario' | 'step' | 'region' | 'metric' 
 
 /**
  * Returns whether a threshold includes a scenario. With `measured: false`, a scenario counts only if the threshold names
- * it, or judges one of the plan's own metrics, which is what such a scenario is for.
+ * it, or judges one of the plan's own metrics.
  */
 export function choosesScenario({ scenario, metric, type }: Scope, planned: MeasuredScenario): boolean {
   if (scenario !== undefined) return scenario === planned.name;
-  return isMeasured(planned) || (type !== undefined && !isServerTiming(metric));
+  return type === undefined ? isMeasured(planned) : addsToMetric(planned, metric);
 }
 
 /** Returns whether a threshold applies to this scenario, or to any of its steps or groups. */

@@ -1,5 +1,5 @@
 import { planLimits } from '../../plan/limits.ts';
-import { isServerTiming, type MeasuredScenario } from '../../plan/metrics.ts';
+import { addsToMetric, type MeasuredScenario } from '../../plan/metrics.ts';
 import { countExtra, metricOf, metricsOf, type HasExtras } from '../extras.ts';
 import type { Measurements } from '../measurements.ts';
 import type { MetricValues } from './metric-values.ts';
@@ -51,7 +51,7 @@ export function sumOfMetrics(
   for (const [at, scenario] of scenarios.entries())
     for (const part of [scenario, ...scenario.steps])
       for (const [name, values] of metricsOf(part))
-        if (planned[at]?.measured !== false || !isServerTiming(name)) metricOf(sum, name).add(values);
+        if (addsToMetric(planned[at], name)) metricOf(sum, name).add(values);
   return metricsOf(sum);
 }
 

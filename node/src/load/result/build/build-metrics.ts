@@ -3,7 +3,7 @@ import type { Measurements } from '../../measure/measurements.ts';
 import { meanOf, MetricValues, totalOf } from '../../measure/metrics/metric-values.ts';
 import { firstByName, scenariosWith, sumOfMetrics } from '../../measure/metrics/series.ts';
 import { mergeMetric, metricPeriodOf } from '../../measure/timeline/metric-spans.ts';
-import { isServerTiming, type MetricType } from '../../plan/metrics.ts';
+import { addsToMetric, isServerTiming, type MetricType } from '../../plan/metrics.ts';
 import { isUpperLimit } from '../../plan/thresholds.ts';
 import { activeMs, perSecondOf, type TimeSpan } from '../rates.ts';
 import type { MetricReport, RunReport, ScenarioReport } from '../schema/report.ts';
@@ -24,7 +24,10 @@ export function withMetrics({ scenarios, regions }: Parts, whole: Measurements, 
   const parts = { scenarios, regions, ...(leftOut > 0 && { serverTimingsLeftOut: leftOut }) };
   if (plan.metrics === undefined && steps.every((step) => metricsOf(step).size === 0)) return parts;
 
-  const loadsWith = (name: string): readonly TimeSpan[] => scenariosWith(name, whole).map((at) => loadOf(input, at));
+  const loadsWith = (name: string): readonly TimeSpan[] =>
+    scenariosWith(name, whole)
+      .filter((at) => addsToMetric(plan.scenarios[at], name))
+      .map((at) => loadOf(input, at));
   const listed = (recorded: Recorded, load?: TimeSpan): Pick<RunReport, 'metrics'> => {
     const metrics = inOrder(recorded, plan).map(({ name, type }) =>
       reportOf(name, type, recorded.get(name)!, () => activeMs(load ? [load] : loadsWith(name))),
