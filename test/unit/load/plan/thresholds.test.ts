@@ -109,7 +109,7 @@ describe('a threshold', () => {
     ['{ metric: failedRequests, expect: count < 1% }', /^expect: "1%" is not a number/],
     [
       '{ metric: responseTimes, expect: p95 < 1s }',
-      /^metric: expected one of responseTime.*did you mean "responseTime"/,
+      /^metric: no metric is named.*did you mean "responseTime"/,
     ],
     ['{ metric: failedRequests, status: 500, expect: count < 1 }', /^status: applies only to requests/],
     [
