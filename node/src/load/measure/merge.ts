@@ -187,10 +187,11 @@ export function stragglersOf(step: StepMeasurements, second: number): StepMeasur
   return all.get(second)!;
 }
 
-/** Returns the measurements of all steps together. */
+/** Returns the measurements of all steps together. Their metrics are left to `sumOfMetrics`. */
 export function sumOfSteps({ scenarios }: Measurements): StepMeasurements {
   const sum = createStep();
-  for (const scenario of scenarios) for (const step of scenario.steps) addStep(sum, step);
+  for (const step of scenarios.flatMap(({ steps }) => steps))
+    addStep(sum, step.extras?.metrics.size ? { ...step, extras: { ...step.extras, metrics: new Map() } } : step);
   return sum;
 }
 

@@ -32,15 +32,16 @@ export class Distribution {
     for (const [band, units] of other.#bands) this.#band(band).add(units);
   }
 
-  /** Returns the number at a rank, counted from 1, or NaN if there are fewer numbers. */
-  at(rank: number): number {
-    let rest = rank;
-    for (const [band, units] of this.#inOrder()) {
-      const q = (rest - 0.5) / units.count;
-      if (q < 1) return lowestOf(bucketOf(Math.floor(units.quantile(band < 0 ? 1 - q : q)))) * unitOf(band);
-      rest -= units.count;
-    }
-    return NaN;
+  /** Returns the numbers at these ascending ranks, which count from 1. */
+  at(ranks: readonly number[]): readonly number[] {
+    let below = 0;
+    return this.#inOrder().flatMap(([band, units]) => {
+      const inside = ranks.map((rank) => (rank - below - 0.5) / units.count).filter((q) => q > 0 && q < 1);
+      below += units.count;
+      if (inside.length === 0) return [];
+      const middles = band < 0 ? inside.map((q) => units.quantile(1 - q)) : units.quantiles(inside);
+      return middles.map((middle) => lowestOf(bucketOf(Math.floor(middle))) * unitOf(band));
+    });
   }
 
   /** Visits the rounded numbers in no particular order. */
@@ -62,7 +63,8 @@ export class Distribution {
     for (const [band, text] of list(encoded, at).map((each) => list(each, at))) {
       if (!Number.isInteger(band) || Math.abs(Number(band)) > maxBand) throw unreadable(at, 'a band is invalid');
       const units = histogram(text, at);
-      decoded.#band(Number(band)).add(units);
+      if (decoded.#bands.has(Number(band))) throw unreadable(at, 'a band is repeated');
+      decoded.#bands.set(Number(band), units);
       rest -= units.count;
     }
     if (rest !== 0) throw unreadable(at, 'the count of a metric and its histograms disagree');

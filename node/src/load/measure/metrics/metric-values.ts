@@ -78,12 +78,18 @@ export class MetricValues {
     this.failures = [ourCount + theirCount, ...(isBefore(ours, theirs) ? ours : theirs)];
   }
 
-  /** Returns the value at the nearest rank, within 1/512. There must be a distribution, unless `q` is 0 or 1. */
+  /** Returns the value at the nearest rank, within 1/512. Without a distribution, `q` must be 0 or 1. */
   quantile(q: number): number {
-    const rank = Math.ceil(q * this.count);
-    if (rank <= 1) return this.min;
-    if (rank >= this.count) return this.max;
-    return Math.min(this.max, Math.max(this.min, this.distribution!.at(rank)));
+    return this.quantiles([q])[0]!;
+  }
+
+  quantiles(ascending: readonly number[]): readonly number[] {
+    const ranks = ascending.map((q) => Math.max(1, Math.ceil(q * this.count)));
+    const rounded = this.distribution?.at(ranks) ?? [];
+    return ranks.map((rank, at) => {
+      if (rank === 1) return this.min;
+      return rank === this.count ? this.max : Math.min(this.max, Math.max(this.min, rounded[at]!));
+    });
   }
 
   /** Returns the part of a count from the steps that began in a time window, by default during the whole load. */

@@ -30,16 +30,17 @@ export function firstByName<Values extends { readonly isOptional?: boolean }>(
     .filter(([, { isOptional }]) => isOptional !== true || ++optional <= limit);
 }
 
-/** Removes the timings of a step that are beyond the limit, and counts their values. */
-export function limitTimings(step: HasExtras, limit: number): void {
+/** Removes the timings of a step that are beyond the limit, counts their values, and returns their names. */
+export function limitTimings(step: HasExtras, limit: number): readonly string[] {
   const metrics = step.extras?.metrics;
-  if (metrics === undefined || metrics.size <= limit) return;
+  if (metrics === undefined || metrics.size <= limit) return [];
   const kept = new Map(firstByName(metrics, limit));
-  for (const [name, { count }] of metrics) {
-    if (kept.has(name)) continue;
+  const removed = [...metrics.keys()].filter((name) => !kept.has(name));
+  for (const name of removed) {
+    countExtra(step, 'timingsLeftOut', metrics.get(name)!.count);
     metrics.delete(name);
-    countExtra(step, 'timingsLeftOut', count);
   }
+  return removed;
 }
 
 /** Merges the series of several scenarios by name. A scenario with `measured: false` adds no server timings. */

@@ -14,7 +14,6 @@ type Parts = Pick<RunReport, 'scenarios' | 'regions' | 'metrics' | 'serverTiming
 type Recorded = ReadonlyMap<string, MetricValues>;
 
 const noFigures = { count: 0, sum: 0, min: 0, mean: 0, max: 0 };
-const quantiles = { p50: 0.5, p90: 0.9, p95: 0.95, p99: 0.99, p999: 0.999 };
 
 /** Adds the plan's metrics and the server's timings to the run, and to its regions, scenarios and steps. */
 export function withMetrics({ scenarios, regions }: Parts, whole: Measurements, input: ReportInput): Parts {
@@ -34,28 +33,35 @@ export function withMetrics({ scenarios, regions }: Parts, whole: Measurements, 
     );
     return metrics.length === 0 ? {} : { metrics };
   };
+  const total = sumOfMetrics(whole, plan.scenarios);
+  const totalIn = (part: Measurements): Recorded => (part === whole ? total : sumOfMetrics(part, plan.scenarios));
   const inScenarios = (reports: Parts['scenarios'], measurements: Measurements): readonly ScenarioReport[] =>
     measurements.scenarios.map((measured, at) => ({
       ...reports[at]!,
-      ...listed(sumOfMetrics({ scenarios: [measured] }), loadOf(input, at)),
+      ...listed(
+        reports.length === 1 ? totalIn(measurements) : sumOfMetrics({ scenarios: [measured] }),
+        loadOf(input, at),
+      ),
       steps: measured.steps.map((step, row) => ({
         ...reports[at]!.steps[row]!,
         ...listed(metricsOf(step), loadOf(input, at)),
       })),
     }));
   const empty = (plan.metrics ?? []).map(({ name }) => [name, new MetricValues()] as const);
-  const metrics = listed(new Map([...empty, ...sumOfMetrics(whole, plan.scenarios)])).metrics?.map((metric) => ({
+  const metrics = listed(new Map([...empty, ...total])).metrics?.map((metric) => ({
     ...metric,
     ...directionOf(metric.name, plan),
     ...(input.settled && batchesOf(metric.name, loadsWith(metric.name), input)),
   }));
+  // The only region has the figures of the run, which need not be computed again.
+  const ofRegions = regions.length === 1 ? [whole] : input.regions.map(({ measurements }) => measurements);
   return {
     ...parts,
     ...(metrics && { metrics }),
     scenarios: inScenarios(scenarios, whole),
-    regions: input.regions.map(({ measurements }, at) => ({
+    regions: ofRegions.map((measurements, at) => ({
       ...regions[at]!,
-      ...listed(sumOfMetrics(measurements, plan.scenarios)),
+      ...listed(totalIn(measurements)),
       scenarios: inScenarios(regions[at]!.scenarios, measurements),
     })),
   };
@@ -75,7 +81,8 @@ const percentiles = new WeakMap<MetricValues, { readonly count: number; readonly
 function percentilesOf(values: MetricValues): object {
   const known = percentiles.get(values);
   if (known?.count === values.count) return known.figures;
-  const figures = Object.fromEntries(Object.entries(quantiles).map(([rank, q]) => [rank, values.quantile(q)]));
+  const [p50, p90, p95, p99, p999] = values.quantiles([0.5, 0.9, 0.95, 0.99, 0.999]);
+  const figures = { p50, p90, p95, p99, p999 };
   percentiles.set(values, { count: values.count, figures });
   return figures;
 }

@@ -10,7 +10,7 @@ const headerName = 'server-timing';
 
 const quoted = /"((?:[^"\\]|\\.?)*)"?/g;
 const duration = /;\s*dur\s*=([^;]*)/i;
-const maxKnownNames = 2_000;
+const maxKnownNames = 500;
 
 /**
  * Returns the milliseconds of each name in Server-Timing headers. Entries of the same name are added up, and entries
@@ -33,14 +33,22 @@ export function parseServerTimings(headers: readonly string[]): ReadonlyMap<stri
   return timings;
 }
 
+interface KnownName {
+  readonly metric: string;
+  readonly isJudged: boolean;
+  /** Returns whether the name is valid and holds no secret. Only the first call is slow. */
+  readonly mayShow: (context: Pick<StepContext, 'mask'>) => boolean;
+}
+
 /** Records the Server-Timing headers that the steps of a plan receive. */
 export class ServerTimings {
   readonly needsBody = false;
   readonly neededHeaders = [headerName];
   readonly #limit: number;
   readonly #judged: ReadonlySet<string>;
-  /** The metric for each name that is known to be valid and to contain no secret. */
-  readonly #known = new Map<string, string>();
+  readonly #known = new Map<string, KnownName>();
+  /** By step. A name that was beyond the limit once stays beyond it for the whole run, as do all later names. */
+  readonly #firstLeftOut = new WeakMap<object, string | undefined>();
 
   constructor({ scenarios, thresholds = [], baselineThresholds = [] }: Plan) {
     this.#limit = timingLimitOf(scenarios);
@@ -52,30 +60,33 @@ export class ServerTimings {
     if (headers.length === 0) return;
     const { measured } = context;
     for (const [name, ms] of parseServerTimings(headers)) {
-      const metric = this.#known.get(name) ?? serverTimingPrefix + name;
+      const { metric, isJudged, mayShow } = this.#known.get(name) ?? this.#learn(name);
       const values = metricsOf(measured).get(metric);
       if (values !== undefined) values.record('time', ms);
-      else if (this.#judged.has(metric) || (this.#hasRoom(context, metric) && this.#mayShow(context, name))) {
+      else if (isJudged || (this.#hasRoom(measured, metric) && mayShow(context))) {
         const added = metricOf(measured, metric);
-        added.isOptional = !this.#judged.has(metric);
+        added.isOptional = !isJudged;
         added.record('time', ms);
-        limitTimings(measured, this.#limit);
+        this.#firstLeftOut.set(measured, limitTimings(measured, this.#limit)[0] ?? this.#firstLeftOut.get(measured));
       } else countExtra(measured, 'timingsLeftOut');
     }
   }
 
-  /** Saves the cost of a new series that `limitTimings` would remove at once. */
-  #hasRoom({ measured }: Pick<StepContext, 'measured'>, metric: string): boolean {
-    let earlier = 0;
-    for (const [name, { isOptional }] of metricsOf(measured)) if (isOptional && byName(name, metric) < 0) earlier++;
-    return earlier < this.#limit;
+  #hasRoom(step: object, metric: string): boolean {
+    const first = this.#firstLeftOut.get(step);
+    return first === undefined || byName(metric, first) < 0;
   }
 
-  #mayShow(context: Pick<StepContext, 'mask'>, name: string): boolean {
-    if (this.#known.has(name)) return true;
-    if (!isTimingName(name) || context.mask().excerpt(name) !== name) return false;
+  #learn(name: string): KnownName {
+    const metric = serverTimingPrefix + name;
+    let isHarmless: boolean | undefined;
+    const known: KnownName = {
+      metric,
+      isJudged: this.#judged.has(metric),
+      mayShow: (context) => (isHarmless ??= isTimingName(name) && context.mask().excerpt(name) === name),
+    };
     if (this.#known.size === maxKnownNames) this.#known.clear();
-    this.#known.set(name, serverTimingPrefix + name);
-    return true;
+    this.#known.set(name, known);
+    return known;
   }
 }
