@@ -26,8 +26,9 @@ export const listOf = (items: readonly object[]): string => JSON.stringify({ api
 export async function createNamespace(kubernetes: Kubernetes, rules?: readonly Rule[]): Promise<Namespace> {
   const name = `test-${randomBytes(3).toString('hex')}`;
   const metadata = { name: 'user', namespace: name };
-  const rbac = { apiVersion: 'rbac.authorization.k8s.io/v1', metadata };
-  const roleRef = rules ? { kind: 'Role', name: 'user' } : { kind: 'ClusterRole', name: 'edit' };
+  const apiGroup = 'rbac.authorization.k8s.io';
+  const rbac = { apiVersion: `${apiGroup}/v1`, metadata };
+  const roleRef = rules ? { apiGroup, kind: 'Role', name: 'user' } : { apiGroup, kind: 'ClusterRole', name: 'edit' };
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   const objects = [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } },
