@@ -6,7 +6,7 @@ import { formatCount } from '../../node/src/lib/text/format-number.ts';
 import { eventsOf } from '../../node/src/load/judge/findings/stalls.ts';
 import { verdictText } from '../../node/src/load/judge/findings/verdict-text.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
-import { accessibilityProblems, browserTimeoutMs } from '../support/browser.ts';
+import { accessibilityProblems, clippedTexts, browserTimeoutMs } from '../support/browser.ts';
 import { TestCluster } from './support/cluster.ts';
 import {
   alert,
@@ -169,11 +169,7 @@ it(
     expect(await accessibilityProblems(page)).toEqual([]);
     await page.setViewportSize({ width: 390, height: 800 });
     await cluster.until('the page to fit a phone', () => page.evaluate<boolean>('document.body.scrollWidth <= 390'));
-    const p95 = page.getByRole('table', { name: 'Steps' }).getByRole('columnheader', { name: 'p95' });
-    await cluster.until('p95 to need no scrolling', async () => {
-      const { x, width } = (await p95.boundingBox())!;
-      return x + width < 390;
-    });
+    expect(await clippedTexts(page)).toEqual([]);
 
     // Without a majority, and with it again.
     const { id: last } = others.find(({ api }) => !page.url().includes(api))!;

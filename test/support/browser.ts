@@ -34,3 +34,16 @@ export async function accessibilityProblems(page: Page): Promise<readonly string
   }
   return problems;
 }
+
+/** Returns the visible texts that reach beyond the left or the right edge of the window, even in a box that scrolls. */
+export const clippedTexts = (page: Page): Promise<readonly string[]> =>
+  page.evaluate(`(() => {
+    const [walker, range, clipped] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), new Range(), []];
+    while (walker.nextNode()) {
+      const text = walker.currentNode;
+      range.selectNode(text);
+      const { left, right } = range.getBoundingClientRect();
+      if (text.parentElement.checkVisibility() && (left < 0 || right > innerWidth)) clipped.push(text.data);
+    }
+    return clipped;
+  })()`);

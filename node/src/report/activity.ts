@@ -9,7 +9,7 @@ import { counted, level, percentileSeries, type Series, type Span } from './seri
 /** Who was active when, and how each scenario fared meanwhile. The HTML report and the live page draw the same picture. */
 
 /** More lines could not be told apart. Red is left to failures. */
-const palette: readonly Color[] = [
+export const palette: readonly Color[] = [
   'blue',
   'orange',
   'teal',
@@ -44,16 +44,15 @@ export interface Activity {
 export function activityOf({ loads = [], scenarios }: RunReport, axis: Span): Activity | null {
   const periods = scenarios[0]?.timeline ?? [];
   if (periods.length === 0) return null;
-  const busiest = scenarios
-    .toSorted((one, other) => other.duration.count - one.duration.count)
-    .slice(0, palette.length);
+  const measured = scenarios.filter((scenario) => scenario.measured !== false);
+  const busiest = measured.toSorted((one, other) => other.duration.count - one.duration.count).slice(0, palette.length);
   const shown = scenarios.filter((scenario) => busiest.includes(scenario));
   const lines = p95Lines(shown);
   // A load that several scenarios share has the colour of none of them.
-  const lanes = loads.map((load) =>
-    laneOf(load, axis, palette[shown.findIndex(({ name }) => name === load.name)] ?? 'grey'),
-  );
-  const which = shown.length < scenarios.length ? `the ${shown.length} busiest scenarios` : 'each scenario';
+  const lanes = loads
+    .filter((load) => measured.some(({ name }) => load.scenarios.includes(name)))
+    .map((load) => laneOf(load, axis, palette[shown.findIndex(({ name }) => name === load.name)] ?? 'grey'));
+  const which = shown.length < measured.length ? `the ${shown.length} busiest scenarios` : 'each scenario';
   return { title: `p95 of ${which}, and who was active`, periods, lines, lanes };
 }
 

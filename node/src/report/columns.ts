@@ -31,7 +31,7 @@ export function valueOver<Part extends Span>(column: Column<Part>, { unit, measu
   });
   if (values.length === 0) return null;
   // Percentiles cannot be averaged, so the column shows the highest.
-  if (unit === 'time') return values.reduce((most, value) => Math.max(most, value));
+  if (unit === 'time' || unit === 'peak') return values.reduce((most, value) => Math.max(most, value));
   const sum = values.reduce((all, value) => all + value, 0);
-  return perSecond(sum, column);
+  return unit === 'percent' || unit === 'value' ? sum / values.length : perSecond(sum, column);
 }

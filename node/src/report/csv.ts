@@ -2,17 +2,28 @@ import { csvLine } from '../lib/escape/csv.ts';
 import { errorCategories } from '../load/measure/measurements.ts';
 import { phases } from '../load/measure/phases.ts';
 import { requestRateOf, timeOfScenario } from '../load/result/rates.ts';
-import type { Breakdown, Features, Percentiles, RunReport, StepReport, Period } from '../load/result/schema/report.ts';
+import type {
+  Breakdown,
+  Features,
+  MetricReport,
+  Percentiles,
+  RunReport,
+  StepReport,
+  Period,
+} from '../load/result/schema/report.ts';
 import { headlineOf } from '../load/judge/findings/headline.ts';
 import { stalledMs } from '../load/judge/findings/stalls.ts';
-import { groupsOf, stepsOf } from '../load/result/steps.ts';
+import { groupsOf, measuredSteps, stepsOf } from '../load/result/steps.ts';
 import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 import { outageMs } from '../load/judge/findings/outages.ts';
+import { metricIn } from './metric-charts.ts';
 
-interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response'>> {
+interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response' | 'metrics'>> {
   readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
   readonly outcome?: string;
+  readonly measured?: boolean;
+  readonly metrics?: RunReport['metrics'];
   readonly heldPerSecond?: number;
   readonly stalledMs?: number;
   readonly roundTripMs?: number | undefined;
@@ -55,7 +66,7 @@ function rateOf(row: CsvRow, run: RunReport['run']): number | null {
   return durationMs > 0 ? rounded(requestRateOf(row, { durationMs })) : null;
 }
 
-/** Add new columns at the end, so that the columns of earlier releases keep their positions. */
+/** Add new columns after those of the metrics, so that the columns of earlier releases keep their positions. */
 const columns: readonly Column[] = [
   ['run_id', (_row, { id }) => id],
   ['scope', ({ scope }) => scope],
@@ -90,19 +101,54 @@ const columns: readonly Column[] = [
     .toSpliced(profilePosition, 0, ['profile', (_row, { profile }) => profile]),
   ['round_trip_ms', (row) => rounded(row.roundTripMs)],
   ['outage_ms', (row, { rules = 1 }) => (rules >= 4 ? rounded(row.outageMs) : null)],
+  ['measured', ({ measured }) => (measured === false ? 'false' : null)],
+  ['baseline', ({ scope }, { baseline }) => (scope === 'run' ? baseline : null)],
 ];
 
-const header = columns.map(([name]) => name);
+const metricFields = [
+  'name',
+  'type',
+  'count',
+  'sum',
+  'min',
+  'mean',
+  'p50',
+  'p90',
+  'p95',
+  'p99',
+  'p999',
+  'max',
+  'last',
+] as const;
+const metricColumns = [...metricFields, 'per_second', 'not_recorded'].map((field) => `metric_${field}`);
+const header = [...columns.map(([name]) => name), ...metricColumns];
+/** The row of a metric repeats these cells of the row that it belongs to. */
+const placeColumns = ['run_id', 'region', 'scenario', 'step', 'from_ms', 'to_ms', 'target', 'profile'];
+
+type Cells = readonly (string | number | null)[];
+
+function metricCells(metric: MetricReport, row: CsvRow, run: RunReport['run']): Cells {
+  const place = columns.map(([name, cellOf]) =>
+    name === 'scope' ? `${row.scope}_metric` : placeColumns.includes(name) ? cellOf(row, run) : null,
+  );
+  const known: Partial<MetricReport> = metric.count > 0 ? metric : { name: metric.name, type: metric.type, count: 0 };
+  const own = [...metricFields.map((field) => known[field]), known.perSecond, metric.notRecorded?.count];
+  return [...place, ...own].map((cell) => (typeof cell === 'number' ? Number(cell.toPrecision(15)) : (cell ?? null)));
+}
 
 /** Every CSV report starts with this text, after a byte-order mark if it has one. */
 export const csvStart = csvLine(header.slice(0, header.indexOf('failed') + 1));
 
-/** Renders one table with a row for the run and for each step, region, period and group (docs/reference/reports.md). */
+/** Renders one table with a row for the run and for each step, region, period, group and metric (docs/reference/reports.md). */
 export function renderCsv(report: RunReport): string {
-  const rows = rowsOf(report)
-    .map((row) => (row.scenario === undefined ? row : { ...row, ...timeOfScenario(report, row.scenario) }))
-    .map((row) => columns.map(([, cellOf]) => cellOf(row, report.run) ?? null));
-  const lines = [header, ...rows].map(csvLine);
+  const rows = rowsOf(report).map((row) =>
+    row.scenario === undefined ? row : { ...row, ...timeOfScenario(report, row.scenario) },
+  );
+  const lines = [
+    header,
+    ...rows.map((row) => header.map((_, at) => columns[at]?.[1](row, report.run) ?? null)),
+    ...rows.flatMap((row) => (row.metrics ?? []).map((metric) => metricCells(metric, row, report.run))),
+  ].map(csvLine);
   const text = `${lines.join('\n')}\n`;
   // Excel needs a byte-order mark to recognize UTF-8. The mark confuses scripts, so ASCII files do not get it.
   return /[^\n -~]/.test(text) ? `\ufeff${text}` : text;
@@ -119,20 +165,39 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       ...(report.held && { heldPerSecond: report.held.ratePerSecond ?? 0 }),
       ...requestsOfRun(report),
       errors: totals.errors,
+      metrics: report.metrics,
     },
     ...stepsOf(report).map((step) => ({ scope: 'step' as const, ...step })),
     ...(regions.length > 1 ? regions : []).flatMap((each) => {
       const { region } = each;
       const steps = stepsOf(each);
       const errors = Object.fromEntries(
-        errorCategories.map((cause) => [cause, steps.reduce((sum, step) => sum + (step.errors[cause] ?? 0), 0)]),
+        errorCategories.map((cause) => [
+          cause,
+          measuredSteps(each).reduce((sum, step) => sum + (step.errors[cause] ?? 0), 0),
+        ]),
       );
       return [
-        { scope: 'region' as const, region, ...requestsOfRegion(each), errors, outageMs: outageMs(report, region) },
+        {
+          scope: 'region' as const,
+          region,
+          ...requestsOfRegion(each),
+          errors,
+          metrics: each.metrics,
+          outageMs: outageMs(report, region),
+        },
         ...steps.map((step) => ({ scope: 'region_step' as const, region, ...step })),
       ];
     }),
-    ...timeline.map((period) => ({ scope: 'period' as const, ...period, stalledMs: stalledMs(report, period) })),
+    ...timeline.map((period) => ({
+      scope: 'period' as const,
+      ...period,
+      stalledMs: stalledMs(report, period),
+      metrics: report.metrics?.flatMap(({ name, type }) => {
+        const figures = metricIn(period, name);
+        return figures ? [{ name, type, ...figures }] : [];
+      }),
+    })),
     ...groupsOf(report).map(({ scenario, name, failed, duration, duringLoad }) => ({
       scope: 'group' as const,
       scenario,

@@ -5,7 +5,7 @@ import { wordsOf } from '../load/measure/kinds/kinds.ts';
 import { phases } from '../load/measure/phases.ts';
 import type { GroupReport, RunReport, StepReport, ThresholdReport } from '../load/result/schema/report.ts';
 import { formatCount, formatCounted } from '../lib/text/format-number.ts';
-import { bodiesNote } from './content/examples.ts';
+import { bodiesNote, exampleTime, traceLink } from './content/examples.ts';
 import { totalFailure } from '../load/judge/findings/failed-requests.ts';
 import { assertionLines, exampleLines } from './text/failure-sections.ts';
 import { headlineOf, headlineText } from '../load/judge/findings/headline.ts';
@@ -20,6 +20,7 @@ import { phaseText } from './content/phases.ts';
 import { kindsIn } from './kinds/kinds.ts';
 import { problemsOf } from './tables/run.ts';
 import { distanceLines } from './content/distance.ts';
+import { metricLines } from './tables/metrics.ts';
 
 /** Every JUnit report starts with this text. */
 export const junitStart = '<?xml version="1.0" encoding="UTF-8"?>\n<!-- tutti.report/1 -->\n';
@@ -71,6 +72,7 @@ function verdictCase(report: RunReport): TestCase {
     ...warningsOf(report).map((text) => `warning: ${text}`),
     target === undefined ? null : `target: ${target}`,
     ...distanceLines(report),
+    ...metricLines(report),
     ...hookFacts(report).map(([label, text]) => `${label}: ${text}`),
     ...timeNotes(report),
     bodiesNote(report),
@@ -118,9 +120,14 @@ function stepCase(step: StepReport, report: RunReport): TestCase {
       ),
       ...phases.flatMap((phase) => (step.phases?.[phase] ? [phaseText(phase, step.phases[phase], noun)] : [])),
       ...kindsIn(step).flatMap(({ lines }) => lines(step)),
+      ...metricLines(step),
       ...problemsOf(step).map(({ cause, count, meaning }) => `${formatCount(count)} ${cause}: ${meaning}`),
       ...assertionLines(step, maxAssertions),
       ...exampleLines(step),
+      ...(step.slowest ?? []).flatMap((each) => {
+        const link = traceLink(each, report);
+        return link === null ? [] : [`trace of a ${noun} that took ${exampleTime(each)}: ${link}`];
+      }),
     ],
   };
 }

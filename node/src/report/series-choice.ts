@@ -1,7 +1,7 @@
 import type { Bins, Period, RunReport } from '../load/result/schema/report.ts';
 import type { KindReport } from './kinds/kind.ts';
 import { kindsIn } from './kinds/kinds.ts';
-import { series, type Series, type Span, valueIn } from './series.ts';
+import { isSigned, series, type Series, type Span, valueIn } from './series.ts';
 
 /** Decides which charts have something to show, and how to draw them. The HTML report and the live page agree on this. */
 
@@ -14,8 +14,9 @@ const minSamples = 5;
  * Returns whether to draw a series as points, because a line would suggest a course that was not measured: its values
  * are scattered between empty periods, or are mostly the times of single responses. The points leave out zeros.
  */
-export function isSparse<Part extends Span>(periods: readonly Part[], { measure, samples }: Series<Part>): boolean {
-  const hasValue = periods.map((period) => (measure(period) ?? 0) > 0);
+export function isSparse<Part extends Span>(periods: readonly Part[], each: Series<Part>): boolean {
+  const { measure, samples } = each;
+  const hasValue = periods.map(measure).map((value) => value !== null && (value > 0 || isSigned(each)));
   const filled = periods.filter((_, at) => hasValue[at]);
   const stretches = hasValue.filter((has, at) => has && hasValue[at - 1] !== true).length;
   const thin = samples ? filled.filter((period) => samples(period) < minSamples) : [];

@@ -2,6 +2,7 @@ import type { ErrorCategory } from '../load/measure/measurements.ts';
 import type { Period, RunPeriod, Bins } from '../load/result/schema/report.ts';
 import { isLowerBound } from '../load/result/times.ts';
 import { type Color, colorOfCause, seriesColors } from './series-colors.ts';
+import { formatNumber } from '../lib/text/format-number.ts';
 
 export interface Span {
   readonly fromMs: number;
@@ -14,14 +15,21 @@ export interface Series<Part = RunPeriod> {
   /** The name in the HTML report, where the title of the chart already says what is measured. */
   readonly shortName: string;
   readonly color: Color;
-  /** A `count` is drawn per second, a `level` as its average, and a response `time` as it is. */
-  readonly unit: 'count' | 'level' | 'time';
+  /** A `count` is drawn per second, a `level` as its average, and the others as they are. */
+  readonly unit: 'count' | 'level' | 'time' | 'percent' | 'value' | 'peak';
   /** Returns null if the period has no measurement. */
   readonly measure: (period: Part) => number | null;
   readonly isLowerBound?: (period: Part) => boolean;
   /** Returns how many responses a percentile stands for. */
   readonly samples?: (period: Part) => number;
 }
+
+/** Returns whether 0 and negative numbers are measurements like any other, and not a sign that nothing happened. */
+export const isSigned = ({ unit }: Pick<Series, 'unit'>): boolean =>
+  unit === 'percent' || unit === 'value' || unit === 'peak';
+
+export const signedText = ({ unit }: Pick<Series, 'unit'>, value: number): string =>
+  formatNumber(value) + (unit === 'percent' ? ' %' : '');
 
 export const perSecond = (count: number, { fromMs, toMs }: Span): number =>
   toMs > fromMs ? (count * 1_000) / (toMs - fromMs) : 0;

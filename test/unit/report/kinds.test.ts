@@ -91,7 +91,7 @@ describe('a conversation that the target closed', () => {
     for (const scope of ['run', 'period']) {
       const row = rows.find((each) => each['scope'] === scope)!;
       expect(row).toMatchObject({ not_built: '5', reset_error: '4' });
-      expect(Object.entries(row).slice(-3).join()).toBe('ended_early,8,failed_by_close,4,profile,');
+      expect(Object.entries(row).join()).toContain('ended_early,8,failed_by_close,4,profile,');
     }
     const { text } = await renderMetrics(report, null);
     expect(text).toMatch(/^tutti_conversations_ended_early_total\{.*step="live"\} 6$/m);

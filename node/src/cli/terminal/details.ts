@@ -22,6 +22,7 @@ import { alignTable, colorOf, withoutMinorColumns } from '../../report/text/tabl
 import { thresholdLines } from '../../report/text/threshold-section.ts';
 import { compactLoadTable } from '../../report/text/load-table.ts';
 import { compactRegionTable } from '../../report/text/region-section.ts';
+import { metricTable } from '../../report/tables/metrics.ts';
 
 /** A part of the view below the charts. The view shows its full form if there is room, and otherwise its brief form. */
 interface Section {
@@ -252,7 +253,7 @@ function verdict(report: RunReport, width: number): Section {
 /** Shows the groups, and what each kind of step has measured, over the whole run. */
 function features(report: RunReport, width: number): Section {
   const facts = kindFacts(report).map(([name, fact]) => [span(`${name} `, 'bold'), span(fact)]);
-  const tables = featureTables(report).flatMap((each) =>
+  const tables = [...featureTables(report), ...(report.metrics?.length ? [metricTable(report)] : [])].flatMap((each) =>
     rowsOf(withoutMinorColumns(each, width), width, () => undefined),
   );
   return { brief: [], full: [...facts, ...tables] };

@@ -3,6 +3,12 @@ export function formatCount(count: number): string {
   return String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
+/** Formats any number, with two decimals or three significant digits at most: -1,234.5, 19.99, 0.00123. */
+export function formatNumber(value: number): string {
+  const rounded = Number(Math.abs(value) < 1 ? value.toPrecision(3) : value.toFixed(2));
+  return String(rounded).replace(/\d+/, (whole) => formatCount(Number(whole)));
+}
+
 /** Formats a count with its noun: 1 step, 1,234 steps. The plural must end in s. */
 export function formatCounted(count: number, one: string): string {
   return `${formatCount(count)} ${one}${count === 1 ? '' : 's'}`;

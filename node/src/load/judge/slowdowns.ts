@@ -1,12 +1,12 @@
 import { isServerTiming } from '../plan/metrics.ts';
 import type { TimeSpan } from '../result/rates.ts';
 import type { Period, RunReport, Slowdown } from '../result/schema/report.ts';
-import { stepsOf } from '../result/steps.ts';
+import { measuredSteps, stepsOf } from '../result/steps.ts';
 
 // Finds the steps that slowed down for a reason that the server has timed. It compares means, because they add up and
 // percentiles do not.
 
-/** A period is slow if its mean exceeds that of the fastest quarter of the periods by both of these. */
+/** A mean is slow if it exceeds the usual one by both of these. */
 const minRatio = 1.5;
 const minRiseMs = 5;
 /** Both the slow time and the usual time need this much evidence. */
@@ -21,70 +21,90 @@ type Periods = readonly Period[];
 const sum = (periods: Periods, of: (period: Period) => number): number =>
   periods.reduce((all, period) => all + of(period), 0);
 const countIn = (periods: Periods): number => sum(periods, ({ response }) => response.count);
-const meanIn = (periods: Periods): number =>
-  sum(periods, ({ response }) => response.mean * response.count) / countIn(periods);
+/** Returns the total time of a period's responses, or of one timing in them. */
+type TimeOf = (period: Period) => number;
+const responseTime: TimeOf = ({ response }) => response.mean * response.count;
 /** A response without the timing counts as 0, so a timing that only slow responses have can explain them. */
-const timingIn = (periods: Periods, name: string): number =>
-  sum(periods, ({ metrics }) => metrics?.[name]?.sum ?? 0) / countIn(periods);
+const timingTime =
+  (name: string): TimeOf =>
+  ({ metrics }) =>
+    metrics?.[name]?.sum ?? 0;
+const meanIn = (periods: Periods, timeOf: TimeOf): number => sum(periods, timeOf) / countIn(periods);
+const slowFrom = (usualMs: number): number => Math.max(usualMs * minRatio, usualMs + minRiseMs);
 
-/** Returns the worst slowdown of each step, if a server timing explains more than half of it. The costliest is first. */
+type Stretch = Readonly<Record<'slow' | 'usual', Periods>>;
+type Explained = Stretch & Pick<Slowdown, 'usualMs' | 'slowMs' | 'timing'> & { readonly costMs: number };
+
+const costliestFirst = <Each extends { readonly costMs: number }>(all: readonly Each[]): readonly Each[] =>
+  all.toSorted((one, other) => other.costMs - one.costMs);
+
+/** Returns each step's worst slowdown of which a server timing explains more than half. The costliest comes first. */
 export function slowdownsOf(report: Pick<RunReport, 'scenarios' | 'timeline' | 'loads'>): Pick<RunReport, 'slowdowns'> {
-  const steps = stepsOf(report);
-  const found = steps.flatMap(({ scenario, name: step, measured, metrics = [], timeline }) => {
+  const ofOnlyStep = stepsOf(report).length === 1 ? report.timeline : undefined;
+  const found = measuredSteps(report).flatMap(({ scenario, name: step, metrics = [], timeline = ofOnlyStep ?? [] }) => {
     const names = metrics.map(({ name }) => name).filter(isServerTiming);
-    const periods = timeline ?? (steps.length === 1 ? report.timeline : undefined) ?? [];
-    const stretch = measured === false || names.length === 0 ? null : slowStretch(periods);
-    if (stretch === null) return [];
-    const { slow, usual } = stretch;
-    const [usualMs, slowMs] = [meanIn(usual), meanIn(slow)];
-    // Two timings that each explain more than half overlap, as `total` and `db` do. The shorter one says more.
-    const [timing] = names
-      .map((name) => ({ name, usualMs: timingIn(usual, name), slowMs: timingIn(slow, name) }))
-      .filter((each) => each.slowMs - each.usualMs > (slowMs - usualMs) / 2)
-      .sort((one, other) => one.slowMs - other.slowMs);
-    if (timing === undefined) return [];
-    const during = (report.loads ?? [])
-      .filter((load) => !load.scenarios.includes(scenario) && overlap(slow, load) > 0.6 && overlap(usual, load) < 0.3)
-      .map(({ name }) => name);
-    const span = { fromMs: slow[0]!.fromMs, toMs: slow.at(-1)!.toMs };
-    const slowdown: Slowdown = { scenario, step, ...span, usualMs, slowMs, timing, during };
-    return [{ slowdown, costMs: (slowMs - usualMs) * countIn(slow) }];
+    const periods = timeline.filter(({ response }) => response.count > 0);
+    // The search goes by the timings, so that a larger delay in the network or in a generator hides nothing.
+    const stretches = names.flatMap((name) => slowStretch(periods, timingTime(name)) ?? []);
+    const [worst] = costliestFirst(stretches.flatMap((stretch) => explain(stretch, names) ?? []));
+    return worst ? [{ scenario, step, ...worst }] : [];
   });
-  const worst = found.sort((one, other) => other.costMs - one.costMs).slice(0, maxSlowdowns);
-  return worst.length === 0 ? {} : { slowdowns: worst.map(({ slowdown }) => slowdown) };
+  const slowdowns = costliestFirst(found)
+    .slice(0, maxSlowdowns)
+    .map(({ slow, usual, costMs: _, ...figures }): Slowdown => {
+      const others = (report.loads ?? []).filter(({ scenarios }) => !scenarios.includes(figures.scenario));
+      const during = others.filter((load) => overlap(slow, load) > 0.6 && overlap(usual, load) < 0.3);
+      return { ...figures, fromMs: slow[0]!.fromMs, toMs: slow.at(-1)!.toMs, during: during.map(({ name }) => name) };
+    });
+  return slowdowns.length === 0 ? {} : { slowdowns };
+}
+
+function explain({ slow, usual }: Stretch, names: readonly string[]): Explained | null {
+  const meansOf = (timeOf: TimeOf): Pick<Slowdown, 'usualMs' | 'slowMs'> => ({
+    usualMs: meanIn(usual, timeOf),
+    slowMs: meanIn(slow, timeOf),
+  });
+  const { usualMs, slowMs } = meansOf(responseTime);
+  // Two timings that each explain more than half overlap, as `total` and `db` do. The shorter one says more.
+  const [timing] = names
+    .map((name) => ({ name, ...meansOf(timingTime(name)) }))
+    .filter((each) => each.slowMs - each.usualMs > (slowMs - usualMs) / 2)
+    .sort((one, other) => one.slowMs - other.slowMs);
+  if (timing === undefined || slowMs < slowFrom(usualMs)) return null;
+  return { slow, usual, usualMs, slowMs, timing, costMs: (slowMs - usualMs) * countIn(slow) };
 }
 
 /** Returns the stretch of slow periods that cost the most time, and the periods to compare it with. */
-function slowStretch(timeline: Periods): { readonly slow: Periods; readonly usual: Periods } | null {
-  const periods = timeline.filter(({ response }) => response.count > 0);
+function slowStretch(periods: Periods, timeOf: TimeOf): Stretch | null {
   if (periods.length < 2 * minPeriods) return null;
-  const fastestFirst = periods.toSorted((one, other) => one.response.mean - other.response.mean);
-  const fastMs = meanIn(fastestFirst.slice(0, Math.ceil(periods.length / 4)));
-  const leastMs = Math.max(fastMs * minRatio, fastMs + minRiseMs);
-  const rough = costliestStretch(periods, leastMs);
+  const meanOf = (period: Period): number => timeOf(period) / period.response.count;
+  const fastestFirst = periods.toSorted((one, other) => meanOf(one) - meanOf(other));
+  const fastMs = meanIn(fastestFirst.slice(0, Math.ceil(periods.length / 4)), timeOf);
+  const rough = costliestStretch(periods, timeOf, slowFrom(fastMs));
   if (rough.length === 0) return null;
   // Beside a severe slowdown, ordinary jitter must not count as its beginning.
-  const limitMs = Math.max(leastMs, fastMs + (meanIn(rough) - fastMs) / 4);
-  const slow = costliestStretch(periods, limitMs);
-  const others = periods.filter((period) => !slow.includes(period));
-  const usual = others.filter(({ response }) => response.mean <= limitMs);
+  const limitMs = Math.max(slowFrom(fastMs), fastMs + (meanIn(rough, timeOf) - fastMs) / 4);
+  const slow = costliestStretch(periods, timeOf, limitMs);
+  const others = periods.toSpliced(periods.indexOf(slow[0]!), slow.length);
+  const usual = others.filter((period) => meanOf(period) <= limitMs);
   if ([slow, usual].some((each) => each.length < minPeriods || countIn(each) < minResponses)) return null;
-  const othersMs = meanIn(others);
-  const variance = sum(others, ({ response }) => response.count * (response.mean - othersMs) ** 2) / others.length;
-  return meanIn(slow) - othersMs > minStandardErrors * Math.sqrt(variance / countIn(slow)) ? { slow, usual } : null;
+  const othersMs = meanIn(others, timeOf);
+  const variance = sum(others, (period) => period.response.count * (meanOf(period) - othersMs) ** 2) / others.length;
+  const noiseMs = minStandardErrors * Math.sqrt(variance / countIn(slow));
+  return meanIn(slow, timeOf) - othersMs > noiseMs ? { slow, usual } : null;
 }
 
 /** A single period below the limit does not end a stretch. */
-function costliestStretch(periods: Periods, limitMs: number): Periods {
+function costliestStretch(periods: Periods, timeOf: TimeOf, limitMs: number): Periods {
   const stretches: { from: number; to: number; costMs: number }[] = [];
-  for (const [at, { response }] of periods.entries()) {
-    const costMs = (response.mean - limitMs) * response.count;
+  for (const [at, period] of periods.entries()) {
+    const costMs = timeOf(period) - limitMs * period.response.count;
     if (costMs <= 0) continue;
     const last = stretches.at(-1);
     if (last !== undefined && at - last.to <= 1) Object.assign(last, { to: at + 1, costMs: last.costMs + costMs });
     else stretches.push({ from: at, to: at + 1, costMs });
   }
-  const [worst] = stretches.filter(({ from, to }) => to - from >= minPeriods).sort((a, b) => b.costMs - a.costMs);
+  const [worst] = costliestFirst(stretches.filter(({ from, to }) => to - from >= minPeriods));
   return worst ? periods.slice(worst.from, worst.to) : [];
 }
 

@@ -6,6 +6,7 @@ import type { LiveRun, RunProgress } from './progress.ts';
 import type { RunEvent } from './schema/report.ts';
 import { recentPeriod, withTimelines } from './build/periods.ts';
 import type { LoadTerms } from '../schedule/types.ts';
+import { slowdownsOf } from '../judge/slowdowns.ts';
 
 /** Returns what the page and the terminal draw. Standalone runs and clusters both use this. */
 export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: LoadTerms, planned: LoadTerms): LiveRun {
@@ -20,9 +21,10 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: L
   const regions = whole.regions.map(({ timeline: _timeline, ...region }) => ({ ...region, scenarios: [] }));
   const report = { ...whole, regions, firedPerSecond: [], endedPerSecond: [] };
   if (settled) {
-    // The highest sustained rate is computed from the timelines of the steps.
-    const held = heldLoadOf(input, withTimelines(whole, timeline, Infinity));
-    return { progress, report: { ...report, ...held }, load, recentSteps: [], recentRegions: [] };
+    // The highest sustained rate and the slowdowns are computed from the timelines of the steps.
+    const timed = { ...whole, ...withTimelines(whole, timeline, Infinity) };
+    const findings = { ...heldLoadOf(input, timed), ...slowdownsOf(timed) };
+    return { progress, report: { ...report, ...findings }, load, recentSteps: [], recentRegions: [] };
   }
   let position = 0;
   return {

@@ -5,6 +5,7 @@ import { scanTemplate, variablesOf } from '../plan/template/template.ts';
 import { hidden } from '../secrets/known-values.ts';
 import { PlanValueMask } from '../secrets/plan-value-mask.ts';
 import { RunSecrets } from '../secrets/run-secrets.ts';
+import { isCredentialName } from '../secrets/traffic-mask.ts';
 
 /** Enough to tell a few targets apart, and too few to confirm a guess at a secret. */
 const fingerprintDigits = 4;
@@ -20,7 +21,9 @@ export function withShownTarget(plan: Plan, values: SecretValues): Plan {
   if (names.length === 0 || !filled.ok) return plan;
   const { origin, pathname, href } = new URL(filled.value.baseUrl);
   const secrets = new RunSecrets(filled.value, values);
-  const isSecret = names.some((name) => !name.startsWith('env.') || secrets.holdsSecret(name));
+  const isSecret = names.some(
+    (name) => !name.startsWith('env.') || secrets.holdsSecret(name) || name.split(/[._]/).some(isCredentialName),
+  );
   if (!isSecret && pathname === '/') return { ...plan, shownTarget: origin };
   const shown = isSecret ? new PlanValueMask().url(plan.baseUrl) : `${origin}/${hidden}`;
   const fingerprint = createHash('sha256').update(href).digest('hex').slice(0, fingerprintDigits);

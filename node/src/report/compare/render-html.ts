@@ -9,7 +9,16 @@ import type { ComparedStep, Comparison } from '../../load/judge/compare/comparis
 import { distributionsOf } from '../../load/judge/compare/distributions.ts';
 import { sides } from '../../load/judge/compare/obstacles.ts';
 import { whatChanged } from './changes.ts';
-import { headlineOfComparison, methodNote, notableChanges, runText, stepTable, titleOf, valueText } from './words.ts';
+import {
+  comparedMetricTable,
+  headlineOfComparison,
+  methodNote,
+  notableChanges,
+  runText,
+  stepTable,
+  titleOf,
+  valueText,
+} from './words.ts';
 
 /** Every HTML comparison starts with this text. */
 export const comparisonHtmlStart = '<!doctype html>\n<!-- tutti.comparison/1 -->\n';
@@ -26,6 +35,7 @@ export function renderComparisonHtml(comparison: Comparison): string {
     ...sides.map((side) => [capitalized(side), runText(comparison[side])] as const),
     ...(comparison.after.target === undefined ? [] : [['Target', comparison.after.target] as const]),
   ];
+  const metrics = table(comparedMetricTable(comparison));
   const document = documentOf({
     caption: 'Comparison of two load tests',
     title: titleOf(comparison),
@@ -34,6 +44,7 @@ export function renderComparisonHtml(comparison: Comparison): string {
     explanation: markup`<p class="note">${methodNote}</p>`,
     content: [
       markup`<section><h2>${changes.title}</h2>\n${table(changes)}${sentences.map(note)}</section>\n`,
+      metrics && markup`<section><h2>Metrics</h2>\n${metrics}</section>\n`,
       folded(
         'Every figure of the steps that changed',
         steps.filter((step) => changed.has(step)),

@@ -1,7 +1,15 @@
 import { commentOf, folded, headlineBlocks, inLine, markdownTable } from '../markdown/markdown-blocks.ts';
 import { capitalized } from '../../lib/text/format-number.ts';
 import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
-import { headlineOfComparison, methodNote, notableChanges, runText, titleOf, stepTable } from './words.ts';
+import {
+  comparedMetricTable,
+  headlineOfComparison,
+  methodNote,
+  notableChanges,
+  runText,
+  titleOf,
+  stepTable,
+} from './words.ts';
 import { whatChanged } from './changes.ts';
 import { type Table, titleColumn } from '../tables/table.ts';
 
@@ -18,6 +26,7 @@ export function renderComparisonMarkdown(comparison: Comparison): string {
       ...headlineBlocks(titleOf(comparison), { ...headline, reason: capitalized(headline.reason) }),
       ...markdownTable(table),
       ...sentences.map(inLine),
+      ...markdownTable(comparedMetricTable(comparison), count),
       ...folded('Every figure of each step', [...markdownTable(tableOfSteps(steps)), ...leftOut]),
       `- Before: ${inLine(runText(comparison.before))}\n- After: ${inLine(runText(comparison.after))}`,
       `<sub>${methodNote}</sub>`,

@@ -3,7 +3,7 @@ import { type Colors, colorsFor, wrap, headlineLines, joinSections, type TextLin
 import type { TextOptions } from '../text/render-report.ts';
 import { clip, shortenAll } from '../text/width.ts';
 import type { Comparison } from '../../load/judge/compare/comparison.ts';
-import { headlineOfComparison, methodNote, runText, titleOf, stepTable } from './words.ts';
+import { comparedMetricTable, headlineOfComparison, methodNote, runText, titleOf, stepTable } from './words.ts';
 import { whatChanged } from './changes.ts';
 import { titleColumn } from '../tables/table.ts';
 import { tableLines } from '../text/table.ts';
@@ -27,6 +27,7 @@ export function renderComparisonText(given: Comparison, { color, width, verbose 
     ],
     table.rows.length === 0 ? [] : tableLines(table, colors, width),
     sentences.map((sentence) => clip(sentence, width)),
+    comparison.metrics?.length ? tableLines(comparedMetricTable(comparison), colors, width) : [],
     verbose ? allFigures(comparison, colors, width) : [],
     verbose && isJudged ? wrap(methodNote, width, '').map(colors.dim) : [],
     !verbose && comparison.steps.length > 0 ? [colors.dim('--verbose shows every figure of each step.')] : [],

@@ -7,11 +7,14 @@ import {
   type Change,
   type ComparedFigure,
   comparedFigures,
+  type ComparedMetric,
   type ComparedStep,
   type Comparison,
 } from '../../load/judge/compare/comparison.ts';
 import { profileText, titleOf as titleOfRun } from '../title.ts';
 import { type Column, figure as figureColumn, type Table, tableOf, titleColumn, type Tone } from '../tables/table.ts';
+import { metricWords } from '../../load/judge/findings/thresholds.ts';
+import { formatMetric } from '../tables/metrics.ts';
 
 /** The texts and tables of a comparison, which all report formats share. The caller must escape them. */
 
@@ -57,12 +60,23 @@ function sentenceOf(found: Found): string {
   return `the ${figure} of ${where} ${direction} by ${percent(Math.abs(change!)).replace('+', '')}, ${values}`;
 }
 
+const statisticOf = ({ statistic }: ComparedMetric): string => (statistic === 'perSecond' ? 'rate' : statistic);
+
+function metricText(metric: ComparedMetric, side: 'before' | 'after'): string {
+  const value = metric[side];
+  return value === null ? '-' : formatMetric(metric.type, value) + (metric.statistic === 'perSecond' ? '/s' : '');
+}
+
+const metricSentence = (metric: ComparedMetric): string =>
+  `the ${statisticOf(metric)} of ${metricWords(metric.name)} ${metric.after! > metric.before! ? 'rose' : 'fell'} ` +
+  `from ${metricText(metric, 'before')} to ${metricText(metric, 'after')}`;
+
 function warning(outcome: string, reason: string, notes: readonly string[]): Headline {
   return { outcome, tone: 'warning', reason, notes };
 }
 
 export function headlineOfComparison(comparison: Comparison): Headline {
-  const { outcome, obstacles } = comparison;
+  const { outcome, obstacles, metrics = [] } = comparison;
   const changes = changesOf(comparison);
   const [large] = changes.filter(
     ({ judgement, figure, change, before, after }) =>
@@ -85,11 +99,12 @@ export function headlineOfComparison(comparison: Comparison): Headline {
     }
     case 'worse':
     case 'better': {
-      const [first, ...others] = changes.filter(({ judgement }) => judgement === outcome);
+      const isSo = ({ judgement }: Change): boolean => judgement === outcome;
+      const [first, ...others] = [...changes.filter(isSo).map(sentenceOf), ...metrics.filter(isSo).map(metricSentence)];
       const more = `${formatCounted(others.length, 'more figure')} ${others.length === 1 ? 'is' : 'are'} ${outcome}`;
       const [word, tone] =
         outcome === 'worse' ? (['Worse', 'bad'] as const) : (['Better', large ? 'warning' : 'good'] as const);
-      return { outcome: word, tone, reason: sentenceOf(first!), notes: others.length === 0 ? notes : [more, ...notes] };
+      return { outcome: word, tone, reason: first!, notes: others.length === 0 ? notes : [more, ...notes] };
     }
   }
 }
@@ -129,21 +144,25 @@ export type FigureRow = Readonly<
   Record<'title' | 'before' | 'after' | 'change' | 'range' | 'judgement', string> & { tone: Tone }
 >;
 
+function changeCells(found: Change, figure: ComparedFigure): Omit<FigureRow, 'title' | 'before' | 'after'> {
+  const { change, judgement } = found;
+  return {
+    change: change === null ? '-' : percent(change, unitOf(figure)),
+    range: rangeText(found, figure),
+    judgement: judgement === null ? 'not judged' : judgementWords[judgement],
+    tone: judgement === 'worse' ? 'bad' : judgement === 'better' ? 'good' : null,
+  };
+}
+
 /** Returns a row for each figure of a step. The failures are omitted if neither run had any. */
 export function figureRows(step: ComparedStep): readonly FigureRow[] {
   const shown = comparedFigures.filter((figure) => figure !== 'failed' || step.failed.before || step.failed.after);
-  const rows = shown.map((figure): FigureRow => {
-    const { change, judgement } = step[figure];
-    return {
-      title: figure,
-      before: valueText(step[figure], figure, 'before'),
-      after: valueText(step[figure], figure, 'after'),
-      change: change === null ? '-' : percent(change, unitOf(figure)),
-      range: rangeText(step[figure], figure),
-      judgement: judgement === null ? 'not judged' : judgementWords[judgement],
-      tone: judgement === 'worse' ? 'bad' : judgement === 'better' ? 'good' : null,
-    };
-  });
+  const rows = shown.map((figure): FigureRow => ({
+    title: figure,
+    before: valueText(step[figure], figure, 'before'),
+    after: valueText(step[figure], figure, 'after'),
+    ...changeCells(step[figure], figure),
+  }));
   const { before, after } = step.requestsPerSecond;
   const rates = { title: 'per s', before: formatRate(before), after: formatRate(after), range: '', tone: null };
   const change = before > 0 && !step.ratesNotComparable ? percent(after / before - 1) : '-';
@@ -154,12 +173,30 @@ export const figureColumns: readonly Column<FigureRow>[] = [
   titleColumn('Figure'),
   figureColumn('Before', (row) => row.before),
   figureColumn('After', (row) => row.after),
-  figureColumn('Change', (row) => row.change, { isKey: true }),
+  figureColumn('Change', (row) => row.change),
   figureColumn('Range', (row) => row.range),
-  figureColumn('Judgement', (row) => row.judgement, { isKey: true, tone: (row) => row.tone }),
+  figureColumn('Judgement', (row) => row.judgement, { tone: (row) => row.tone }),
 ];
 
 export const stepTable = (step: ComparedStep): Table => tableOf(step.title, figureRows(step), figureColumns);
+
+/** Lists the figures of the plan's own metrics and of the server's timings. Those that changed clearly come first. */
+export function comparedMetricTable({ metrics = [] }: Comparison): Table {
+  const rows = metrics.map((metric): FigureRow => ({
+    title: `${metric.name} ${statisticOf(metric)}`,
+    before: metricText(metric, 'before'),
+    after: metricText(metric, 'after'),
+    // A share changes by points, as failures do, and all other figures by a ratio, as times do.
+    ...changeCells(metric, metric.statistic === 'share' ? 'failed' : 'p50'),
+  }));
+  const rank = ({ tone }: FigureRow): number => ['bad', 'good', null].indexOf(tone);
+  const columns = figureColumns.slice(1).map((each) => (each.title === 'Range' ? { ...each, minWidth: 100 } : each));
+  return tableOf<FigureRow>(
+    'Metrics',
+    rows.sort((a, b) => rank(a) - rank(b)),
+    [titleColumn('Metric'), ...columns],
+  );
+}
 
 interface NotableChanges {
   readonly steps: readonly ComparedStep[];

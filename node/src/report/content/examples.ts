@@ -2,7 +2,7 @@ import type { StepWords } from '../../load/measure/kinds/kind.ts';
 import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import type { RequestExample, RunReport } from '../../load/result/schema/report.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
-import { type NamedStep, stepsOf } from '../../load/result/steps.ts';
+import { measuredSteps, type NamedStep, stepsOf } from '../../load/result/steps.ts';
 import { formatBound } from '../../load/result/times.ts';
 
 /** Describes single requests. Their texts come from the target, so the caller must escape them. */
@@ -10,21 +10,32 @@ import { formatBound } from '../../load/result/times.ts';
 export interface StepExample extends RequestExample {
   readonly step: string;
   readonly words: StepWords;
+  readonly link: string | null;
 }
 
-const examplesOf = (step: NamedStep, examples: readonly RequestExample[] = []): readonly StepExample[] =>
-  examples.map((example) => ({ ...example, step: step.title, words: wordsOf(step) }));
+/** Returns the address of a request's trace, or null. A saved result may come from anywhere, so it is checked again. */
+export function traceLink({ traceId = '' }: RequestExample, { run: { traceUrl = '' } }: RunReport): string | null {
+  const url = traceUrl.replaceAll('${traceId}', () => traceId);
+  return /^[\da-f]{32}$/.test(traceId) && /^https?:/i.test(url) && URL.canParse(url) ? new URL(url).href : null;
+}
+
+const examplesOf = (
+  report: RunReport,
+  step: NamedStep,
+  examples: readonly RequestExample[] = [],
+): readonly StepExample[] =>
+  examples.map((example) => ({ ...example, step: step.title, words: wordsOf(step), link: traceLink(example, report) }));
 
 /** Returns the examples of failed requests, starting with the steps that failed most often. */
 export const failedExamples = (report: RunReport): readonly StepExample[] =>
   stepsOf(report)
     .toSorted((one, other) => other.failed - one.failed)
-    .flatMap((step) => examplesOf(step, step.examples));
+    .flatMap((step) => examplesOf(report, step, step.examples));
 
 /** Returns the slowest requests of the steps, the slowest first. */
 export const slowestRequests = (report: RunReport, count: number): readonly StepExample[] =>
-  stepsOf(report)
-    .flatMap((step) => examplesOf(step, step.slowest))
+  measuredSteps(report)
+    .flatMap((step) => examplesOf(report, step, step.slowest))
     .sort((one, other) => other.ms - one.ms)
     .slice(0, count);
 

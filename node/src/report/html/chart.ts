@@ -5,6 +5,7 @@ import type { Span } from '../series.ts';
 import type { Scale } from './scales.ts';
 import { type Color, colors, seriesColors } from '../series-colors.ts';
 import type { Lane } from '../activity.ts';
+import type { Limit } from '../limits.ts';
 
 /**
  * Shapes are drawn in a square of this size, which is stretched to the chart. Labels are placed in percent instead, so
@@ -54,6 +55,7 @@ export interface Chart {
   /** The chart shades the time after the load ended, because falling rates there are not the target's fault. */
   readonly loadEndMs?: number;
   readonly stalls?: readonly Span[];
+  readonly limits?: readonly Limit[];
   /** Drawn below the chart, on the same horizontal axis. */
   readonly lanes?: readonly Lane[];
 }
@@ -70,7 +72,8 @@ export function chart(given: Chart): Markup {
     seriesColors.stall,
     0.12,
   );
-  const keys = legend.map(({ name, color }) => key(name, color));
+  const { limits = [] } = given;
+  const keys = [...legend, ...limits].map(({ name, color }) => key(name, color));
   const rows = y.ticks.map(({ value, label }) => {
     const at = percent(1 - y.at(value));
     return markup`<line x2="100%" y1="${at}" y2="${at}" stroke="currentColor" opacity=".18"/><text x="-6" y="${at}" dy="4" text-anchor="end">${label}</text>`;
@@ -86,8 +89,15 @@ export function chart(given: Chart): Markup {
   // The line breaks make room for the labels if the style sheet is blocked, as it is in Jenkins.
   return markup`<figure><figcaption><strong>${title}</strong> <span>${keys}</span></figcaption>
 <div class="plot"><br><svg role="img" aria-label="${title}" width="100%" height="${isSmall === true ? 110 : 170}" overflow="visible" font-size="11" fill="currentColor">${rows}${columns}
-${stretched(markup`${afterLoad}${stalled}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg><br><br></div>${(given.lanes ?? []).map(lane)}
+${stretched(markup`${afterLoad}${stalled}${limits.map((limit) => limitShapes(limit, x, y))}${shapes}<g class="tips" fill-opacity="0">${areas}</g>`)}${marksOf(marks, x)}</svg><br><br></div>${(given.lanes ?? []).map(lane)}
 ${note === undefined ? null : markup`<p class="note">${note}</p>`}</figure>\n`;
+}
+
+function limitShapes({ value, fromMs, toMs, color, hasWindow }: Limit, x: Scale, y: Scale): Markup {
+  const [left, right] = [xOf(x, fromMs), xOf(x, toMs)];
+  const window = hasWindow ? boxes([{ left, right, top: 0, bottom: size }], 'yellow', 0.1) : null;
+  const dashes = value === null ? null : stroke(`M${left} ${yOf(y, value)}H${right}`, color);
+  return markup`<g class="limit" stroke-dasharray="7 5">${window}${dashes}</g>`;
 }
 
 const lane = ({ name, peak, color, path }: Lane): Markup =>
@@ -156,11 +166,11 @@ export function line(points: readonly Point[], x: Scale, y: Scale, color: Color)
   return stroke(path.join(''), color);
 }
 
-/** Draws a dot in the middle of each span that has a value above 0. */
+/** Draws a dot in the middle of each span that has a value. */
 export function dots(points: readonly Point[], x: Scale, y: Scale, color: Color, width = 5): Markup {
   // A line without length has only its round caps, which stay round when the chart is stretched.
   const path = points.map(({ fromMs, toMs, value }) =>
-    value ? `M${xOf(x, (fromMs + toMs) / 2)} ${yOf(y, value)}h.01` : '',
+    value !== null ? `M${xOf(x, (fromMs + toMs) / 2)} ${yOf(y, value)}h.01` : '',
   );
   return stroke(path.join(''), color, width);
 }

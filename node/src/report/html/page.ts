@@ -15,8 +15,9 @@ import { script } from './script.ts';
 import { foldingStyle, stepTable } from './step-table.ts';
 import { note, shortTable, table } from './table.ts';
 import { type StepRow, stepRows } from '../tables/steps.ts';
-import { assertionTable } from '../tables/details.ts';
-import { errorTable, storyTable, thresholdTable } from '../tables/run.ts';
+import { assertionTable } from '../tables/requests.ts';
+import { slowestTable } from '../tables/details.ts';
+import { errorTable, storyTable } from '../tables/run.ts';
 
 /** Every HTML report starts with this text. */
 export const htmlStart = '<!doctype html>\n<!-- tutti.report/1 -->\n';
@@ -83,15 +84,15 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
     marks: storyMarks(story),
     stalls: report.stalls ?? [],
   };
-  // The table lists the failed thresholds first, and none of them is folded.
-  const failedThresholds = report.thresholds?.filter(({ passed }) => passed === false).length ?? 0;
   return [
     warnings,
-    { title: 'Thresholds', content: shortTable(thresholdTable(report), Math.max(rowsShown, failedThresholds)) },
+    { title: 'Thresholds', content: sections.thresholds(report, axis, rowsShown) },
+    { title: 'Metrics', content: sections.metrics(report, axis) },
     { title: 'Loads', content: sections.loads(report, axis) },
     { title: 'Steps', content: stepTable(report, 'Step', steps, axis) },
     { title: 'Errors', content: shortTable(errorTable(report), rowsShown) },
     { title: 'Failed assertions', content: shortTable(assertionTable(report), rowsShown) },
+    { title: 'Slowest requests', content: run.traceUrl ? shortTable(slowestTable(report), 2 * rowsShown) : null },
     { title: 'Charts', content: sections.charts(report, axis) },
     axis.marks.length > 0
       ? { title: 'Story of the run', content: shortTable(storyTable(story), rowsShown) }

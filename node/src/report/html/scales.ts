@@ -13,6 +13,9 @@ const short = (value: number): string => String(Number(value.toPrecision(3)));
 
 /** Labels a tick in few characters: 0.5, 2,000, 50k, 1.5M. */
 export function countLabel(value: number): string {
+  if (value < 0) return `-${countLabel(-value)}`;
+  if (value >= 1e12) return value.toExponential(1);
+  if (value >= 1e9) return `${short(value / 1e9)}G`;
   if (value >= 1e6) return `${short(value / 1e6)}M`;
   if (value >= 1e4) return `${short(value / 1e3)}k`;
   return value >= 1e3 ? formatCount(value) : short(value);
@@ -21,16 +24,20 @@ export function countLabel(value: number): string {
 /** Math.max would overflow the stack with a long list. */
 export const highest = (values: readonly number[]): number => values.reduce((most, value) => Math.max(most, value), 0);
 
-/** Returns an axis from 0 to a round number above `max`. */
-export function linearScale(max: number, label: (value: number) => string): Scale {
+/** Returns an axis from 0, or from below a negative `min`, to a round number above `max`. */
+export function linearScale(max: number, label: (value: number) => string, min = 0): Scale {
   // The margin keeps a constant line away from the upper edge.
-  const needed = max > 0 ? max * 1.04 : 1;
+  const needed = max > min ? Math.min(1e300, Math.max(1e-9, max * 1.04 - min)) : 1;
   const magnitude = 10 ** Math.floor(Math.log10(needed / 5));
   const step = magnitude * ([1, 2, 2.5, 5].find((factor) => factor * magnitude * 5 >= needed) ?? 10);
-  const steps = Math.ceil(needed / step);
+  const first = Math.floor(Math.max(-needed, min) / step);
+  const steps = Math.ceil(Math.max(0, min + needed) / step) - first;
   return {
-    at: (value) => clamped(value / (steps * step)),
-    ticks: Array.from({ length: steps + 1 }, (_, index) => ({ value: index * step, label: label(index * step) })),
+    at: (value) => clamped((value / step - first) / steps),
+    ticks: Array.from({ length: steps + 1 }, (_, index) => (first + index) * step).map((value) => ({
+      value,
+      label: label(value),
+    })),
   };
 }
 

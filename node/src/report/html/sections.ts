@@ -4,11 +4,19 @@ import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatBytes, formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import { firstRulesNote } from '../../load/result/times.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
-import { note, table } from './table.ts';
-import { errorChart, lineChart, olderRateChart, requestChart, responseChart, type TimeAxis } from './time-charts.ts';
+import { note, shortTable, table } from './table.ts';
+import {
+  errorChart,
+  lineChart,
+  metricChart,
+  olderRateChart,
+  requestChart,
+  responseChart,
+  type TimeAxis,
+} from './time-charts.ts';
 import { chartsOf } from '../series-choice.ts';
 import { series } from '../series.ts';
-import { accountingTable, nodeTable } from '../tables/run.ts';
+import { accountingTable, nodeTable, thresholdTable } from '../tables/run.ts';
 import { usageTable } from '../tables/usage.ts';
 import { activityOf, p95Lines } from '../activity.ts';
 import { loadTable } from '../tables/loads.ts';
@@ -16,6 +24,9 @@ import { distanceParts, distanceSegments, distanceTable } from '../content/dista
 import { regionRows } from '../tables/steps.ts';
 import { key, painted } from './chart.ts';
 import { stepTable } from './step-table.ts';
+import { limitsOn } from '../limits.ts';
+import { type MetricChart, metricCharts, thresholdCharts } from '../metric-charts.ts';
+import { metricProblems, metricTable } from '../tables/metrics.ts';
 
 /** The sections of the HTML report. Each returns null if it has nothing to show. */
 
@@ -26,7 +37,7 @@ export function charts(report: RunReport, axis: TimeAxis): Markup | null {
   const duringLoad = timeline.filter(({ fromMs }) => fromMs < axis.loadEndMs);
   const overTime = [
     shows.requests && requestChart(axis, timeline),
-    shows.times && responseChart(axis, timeline),
+    shows.times && responseChart(axis, timeline, limitsOn(report, 'responseTime')),
     shows.errors && errorChart(axis, timeline, totals.errors),
     shows.heatMap && heatMap(axis, timeline),
     shows.iterations &&
@@ -53,12 +64,45 @@ export function charts(report: RunReport, axis: TimeAxis): Markup | null {
   return markup`<div class="charts">${all}</div>\n${note(hints.length === 0 || !hasCourse ? null : hints.join(' '))}`;
 }
 
+const maxThresholdCharts = { failed: 4, others: 8 };
+/** Larger charts of this many metrics would take megabytes. */
+const maxLargeCharts = 12;
+
+const grid = (axis: TimeAxis, all: readonly MetricChart[]): Markup | null =>
+  all.length === 0 ? null : markup`<div class="charts">${all.map((chart) => metricChart(axis, chart))}</div>`;
+
+/** The table lists the failed thresholds first, and none of them is folded. */
+export function thresholds(report: RunReport, axis: TimeAxis, rowsShown: number): Markup | null {
+  const { thresholds: all = [] } = report;
+  if (all.length === 0) return null;
+  const failed = all.filter(({ passed }) => passed === false);
+  const rest = all.filter(({ passed }) => passed !== false);
+  const others = grid({ ...axis, isSmall: true }, thresholdCharts(report, rest, maxThresholdCharts.others));
+  return markup`${shortTable(thresholdTable(report), Math.max(rowsShown, failed.length))}
+${grid(axis, thresholdCharts(report, failed, maxThresholdCharts.failed))}
+${others && markup`<details class="rest"><summary>Charts of thresholds that did not fail</summary>${others}</details>`}`;
+}
+
+function activityChart(report: RunReport, axis: TimeAxis): Markup | null {
+  const activity = activityOf(report, { fromMs: 0, toMs: axis.endMs });
+  return activity && lineChart(axis, activity.periods, activity.title, activity.lines, { lanes: activity.lanes });
+}
+
+export function metrics(report: RunReport, axis: TimeAxis): Markup | null {
+  const { metrics: all = [], timeline = [] } = report;
+  if (all.length === 0) return null;
+  const { stacked, others } = metricCharts(report);
+  const own = { ...axis, isSmall: stacked.length + others.length > maxLargeCharts };
+  const times = (): Markup =>
+    activityChart(report, axis) ?? responseChart(axis, timeline, limitsOn(report, 'responseTime'));
+  return markup`${stacked.length > 0 ? times() : null}${stacked.map((chart) => metricChart(own, chart))}
+${table(metricTable(report))}${metricProblems(report).map(note)}${grid(own, others)}`;
+}
+
+/** If timings or gauges may explain the response times, the chart stands above those instead. */
 export function loads(report: RunReport, axis: TimeAxis): Markup | null {
   if (report.loads === undefined) return null;
-  const activity = activityOf(report, { fromMs: 0, toMs: axis.endMs });
-  const chart =
-    activity && lineChart(axis, activity.periods, activity.title, activity.lines, { lanes: activity.lanes });
-  return markup`${chart}${table(loadTable(report))}`;
+  return markup`${metricCharts(report).stacked.length > 0 ? null : activityChart(report, axis)}${table(loadTable(report))}`;
 }
 
 export function regions(report: RunReport, axis: TimeAxis): Markup | null {

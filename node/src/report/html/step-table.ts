@@ -10,11 +10,21 @@ import { series } from '../series.ts';
 import { phasesNote, phaseTable } from '../tables/details.ts';
 import { requestTable } from '../tables/requests.ts';
 import { detailsOf } from '../tables/row-details.ts';
-import { foldedAtFirst, hasDetails, passesNote, rowsAtFirst, sortRank, type StepRow } from '../tables/steps.ts';
+import {
+  foldedAtFirst,
+  hasDetails,
+  passesNote,
+  rowsAtFirst,
+  scopeOf,
+  sortRank,
+  type StepRow,
+} from '../tables/steps.ts';
 import type { Table } from '../tables/table.ts';
 import { key, painted } from './chart.ts';
 import { bodyCells, frame, headCells, note, table } from './table.ts';
-import { requestChart, responseChart, responseSparkline, type TimeAxis } from './time-charts.ts';
+import { metricChart, requestChart, responseChart, responseSparkline, type TimeAxis } from './time-charts.ts';
+import { limitsOn } from '../limits.ts';
+import { timingCharts } from '../metric-charts.ts';
 
 /**
  * The table of steps, or of regions. Each row has a `details` element around its name, and the style sheet shows what
@@ -53,13 +63,12 @@ export function stepTable(
     const classes = [row.kind, ...(row.kind === 'step' && row.failed > 0 ? ['failing'] : []), ...row.parents];
     const more = details.get(row) ?? note('The JSON result has the details. They would make this file too large.');
     return markup`<tbody class="${classes.join(' ')}" data-rank="${sortRank(row)}">${lines[index]!}${
-      hasDetails(row)
-        ? markup`<tr class="more"><td colspan="${head.length - columns.filter(({ isKey }) => isKey).length}"><div>${more}</div></td></tr>`
-        : null
+      hasDetails(row) ? markup`<tr class="more"><td colspan="${head.length}"><div>${more}</div></td></tr>` : null
     }</tbody>\n`;
   });
+  const headings = columns.map((column) => column.title);
   const isTall = all.filter(({ parents }) => !parents.some((id) => folded.has(id))).length > rowsAtFirst;
-  return markup`${frame(title, head, bodies, isTall ? 'table rows tall' : 'table rows')}${note(passesNote(all))}`;
+  return markup`${frame(title, headings, head, bodies, isTall ? 'table rows tall' : 'table rows')}${note(passesNote(all))}`;
 }
 
 /** Returns the style rules that hide the rows inside a folded group or scenario. Print and a sorted table show all rows. */
@@ -109,7 +118,7 @@ const titled = (content: Table, rendered = table(content)): Markup | null =>
 function detailsMarkup(row: StepRow, report: RunReport, axis: TimeAxis): Markup {
   const { lines, phases, tables } = detailsOf(row, report);
   const parts = [
-    charts(row, axis),
+    charts(row, report, axis),
     ...lines.map((line) => markup`<p>${line}</p>`),
     phases ? markup`<h3>Time by phase</h3>${phaseBar(phases, phases.totalMs)}${phaseLegend(phases)}` : null,
     phases && row.kind === 'total' ? note(phasesNote) : null,
@@ -120,11 +129,13 @@ function detailsMarkup(row: StepRow, report: RunReport, axis: TimeAxis): Markup 
 }
 
 /** The total has no charts here, because they are the charts of the run. */
-function charts({ kind, failed, timeline = [] }: StepRow, axis: TimeAxis): Markup | null {
+function charts(row: StepRow, report: RunReport, axis: TimeAxis): Markup | null {
+  const { kind, failed, step, timeline = [] } = row;
   if (kind === 'total') return null;
   const small = { ...axis, isSmall: true };
   const shown = [
-    ...(hasResponses(timeline) ? [responseChart(small, timeline)] : []),
+    ...(hasResponses(timeline) ? [responseChart(small, timeline, limitsOn(report, 'responseTime', scopeOf(row)))] : []),
+    ...timingCharts(step?.metrics, timeline).map((chart) => metricChart(small, chart)),
     ...(timeline.length > 0 && (failed > 0 || varies(timeline, series.requests))
       ? [requestChart(small, timeline)]
       : []),

@@ -6,6 +6,11 @@ const palette = (scheme: 0 | 1): string =>
     .map(([name, values]) => `.${name} { color: ${values[scheme]} }`)
     .join(' ');
 
+const maxColumns = 16;
+const cellLabels = Array.from({ length: maxColumns - 1 }, (_, at) => at + 2)
+  .map((column) => `td:nth-child(${column})::before { content: var(--label${column}) }`)
+  .join(' ');
+
 export const style: Markup = {
   source: `
 :root { color-scheme: light; --page: #f5f6f8; --card: #fff; --text: #181c25; --soft: #565e6d; --line: #dfe2e8;
@@ -54,7 +59,8 @@ figcaption strong { margin-right: auto; font-size: 15px }
 svg { display: block; overflow: visible; print-color-adjust: exact }
 .lane { padding: 4px 14px 0 42px; color: var(--soft); font-size: 12px; overflow-wrap: anywhere }
 .lane svg { display: block; border-bottom: 1px solid var(--line) }
-#loads figure, #regions > figure { margin-bottom: 12px }
+section > figure { margin-bottom: 12px }
+#thresholds .charts, #metrics .charts { margin-top: 12px }
 .plot br { display: none }
 .legend svg, figcaption svg { display: inline }
 .tips rect:hover { fill-opacity: .15 }
@@ -116,12 +122,23 @@ pre { padding: 14px; font: 13px/1.5 ui-monospace, Menlo, Consolas, monospace; wh
   .figures { grid-template-columns: repeat(3, 1fr); gap: 8px }
   .figures div { padding: 8px 10px }
 }
+/* On a phone, each row wraps and its cells carry their own labels, so that nothing needs scrolling. */
 @media screen and (max-width: 520px) {
-  .minor { display: none }
-  .early { display: table-cell }
-  th, td { padding-inline: 8px }
-  .long, td:first-child:has(+ .early) { min-width: 140px; white-space: normal }
-  [scope=row] { min-width: 170px; padding-left: calc(22px + var(--depth) * 8px) }
+  .minor, .trend, td:empty, .table > table > thead:not(:has(button)) { display: none }
+  table, thead, tbody { display: block }
+  tr { display: flex; flex-wrap: wrap; gap: 2px 14px; padding: 7px 10px; box-shadow: 0 -1px var(--line) }
+  tr > :is(th, td), tr > .n, .rows .n { width: auto; min-width: 54px; padding: 0; border: 0; text-align: left; white-space: normal }
+  .rows thead :is(th, .n) { min-width: 28px; line-height: 24px }
+  thead tr::before { content: "Sort by"; color: var(--soft); line-height: 24px }
+  tbody > tr > :first-child:not(.n), tr > .bar { width: 100%; font-weight: 600 }
+  tbody > tr > [scope=row] { padding-left: calc(14px + var(--depth) * 8px) }
+  td::before { display: block; color: var(--soft); font-size: 11px; font-weight: 400 }
+  .n:first-child:is(td)::before { content: var(--label1) }
+  ${cellLabels}
+  .more { padding: 0 }
+  .more > td > div { padding-inline: 8px; font-weight: 400 }
+  .legend span, figcaption span span, .figures dd { display: inline-block; white-space: normal }
+  .tall { max-height: none }
 }
 @media print {
   body { padding: 0; background: none; zoom: .72 }

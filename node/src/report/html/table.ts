@@ -20,8 +20,9 @@ export function table(content: Table, { maxRows = 200, bars }: TableExtras = {})
     const cells = bodyCells(columns, row);
     return markup`<tr>${bars ? cells.toSpliced(1, 0, markup`<td class="bar">${bars[index]!}</td>`) : cells}</tr>\n`;
   });
+  const titles = columns.map(({ title }) => title);
   const more = rows.length > maxRows ? `The JSON result has ${formatCount(rows.length - maxRows)} more.` : null;
-  return markup`${frame(content.title, head, markup`<tbody>${body}</tbody>`)}${note(more)}${note(content.note)}`;
+  return markup`${frame(content.title, bars ? titles.toSpliced(1, 0, '') : titles, head, markup`<tbody>${body}</tbody>`)}${note(more)}${note(content.note)}`;
 }
 
 /** Renders the first rows of a table, and folds the others. Returns null if the table has no rows. */
@@ -34,43 +35,43 @@ export function shortTable(content: Table, shown: number): Markup | null {
   return markup`${first}<details class="rest"><summary>${formatCount(rows.length - shown)} more</summary>${rest}</details>\n`;
 }
 
-/** A table that is wider than the screen scrolls, and the keyboard must be able to reach it. */
-export const frame = (title: string, head: MarkupPart, bodies: MarkupPart, classes = 'table'): Markup =>
-  markup`<div class="${classes}" tabindex="0" role="group" aria-label="${title}"><table>
+/**
+ * A table that is wider than the screen scrolls, and the keyboard must be able to reach it. On a phone, the style sheet
+ * wraps each row instead, and labels its cells with `headings`.
+ */
+export function frame(
+  title: string,
+  headings: readonly string[],
+  head: MarkupPart,
+  bodies: MarkupPart,
+  classes = 'table',
+): Markup {
+  const labels = headings.map((heading, at) => `--label${at + 1}:${JSON.stringify(heading)}`).join(';');
+  return markup`<div class="${classes}" style="${labels}" tabindex="0" role="group" aria-label="${title}"><table>
 <thead><tr>${head}</tr></thead>
 ${bodies}</table></div>\n`;
+}
 
 export const headCells = (columns: readonly Heading[]): readonly Markup[] =>
-  placesOf(columns).map((place) => markup`<th${attributes(place, place.title)}>${place.title}</th>`);
+  columns.map((column) => markup`<th${attributes(column, column.title)}>${column.title}</th>`);
 
 /** With `isSortable`, each figure also carries its exact value. */
 export const bodyCells = (
   columns: readonly Heading[],
-  { cells, tones, values }: Row,
+  { cells, tones, values, links }: Row,
   isSortable = false,
 ): readonly Markup[] =>
-  placesOf(columns).map((place) => {
-    const [cell, value] = [cells[place.index]!, isSortable ? values?.[place.index] : null];
+  columns.map((column, at) => {
+    const [cell, link, value] = [cells[at]!, links?.[at], isSortable ? values?.[at] : null];
     const data = value == null ? null : markup` data-value="${Number(value.toFixed(4))}"`;
-    return markup`<td${attributes(place, cell, tones[place.index])}${data}>${cell}</td>`;
+    const content = link ? markup`<a href="${link}" rel="noreferrer">${cell}</a>` : cell;
+    return markup`<td${attributes(column, cell, tones[at])}${data}>${content}</td>`;
   });
 
-interface Place extends Heading {
-  readonly index: number;
-  readonly isCopy: boolean;
-}
-
-/** On a phone, the style sheet hides the key columns and shows copies of them after the first column. */
-function placesOf(columns: readonly Heading[]): readonly Place[] {
-  const usual = columns.map((column, index) => ({ ...column, index, isCopy: false }));
-  return usual.toSpliced(1, 0, ...usual.filter(({ isKey }) => isKey).map((place) => ({ ...place, isCopy: true })));
-}
-
-function attributes({ kind, isKey, isUnbroken, isCopy }: Place, text: string, tone?: Tone): Markup | null {
+function attributes({ kind, isUnbroken }: Heading, text: string, tone?: Tone): Markup | null {
   const names = [
     ...(kind === 'figure' ? ['n'] : text.length > 18 && !isUnbroken ? ['long'] : []),
     ...(tone ? [tone] : []),
-    ...(isKey ? [isCopy ? 'early' : 'minor'] : []),
   ];
-  return names.length === 0 ? null : markup` class="${names.join(' ')}"${isCopy ? markup` hidden` : null}`;
+  return names.length === 0 ? null : markup` class="${names.join(' ')}"`;
 }

@@ -6,7 +6,19 @@ import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { boxes, chart, dots, line, type Mark, sparkline, type Tip, xOf, yOf, type Chart, type Point } from './chart.ts';
 import { type Column, columnsOf, valueOver } from '../columns.ts';
 import { countLabel, highest, linearScale, logScale, type Scale, timeScale } from './scales.ts';
-import { counted, errorSeries, percentileSeries, series, type Series, type Span, shortMs } from '../series.ts';
+import {
+  counted,
+  errorSeries,
+  isSigned,
+  signedText,
+  percentileSeries,
+  series,
+  type Series,
+  type Span,
+  shortMs,
+} from '../series.ts';
+import type { Limit } from '../limits.ts';
+import type { MetricChart } from '../metric-charts.ts';
 
 /** The horizontal axis that all charts over time share, so that they line up. */
 export interface TimeAxis {
@@ -26,30 +38,39 @@ function columnsOn<Part extends Span>(axis: TimeAxis, periods: readonly Part[]):
 /** With more tooltips than this, each would be too narrow to point at. */
 const tipColumns = 150;
 
-interface LineOptions<Part> extends Pick<Chart, 'note' | 'lanes'> {
+interface LineOptions<Part> extends Pick<Chart, 'note' | 'lanes' | 'limits'> {
   /** Drawn only if it ever exceeds 0. */
   readonly optional?: Series<Part>;
+  /** Keeps even a wide range of times on a linear axis. */
+  readonly isLinear?: boolean;
 }
 
-/** Draws a line for each series, or points if it is sparse. The series are either all response times, or all counts and levels. */
+/** Draws a line for each series, or points if it is sparse. The unit of the first chooses the axis. */
 export function lineChart<Part extends Span>(
   axis: TimeAxis,
   periods: readonly Part[],
   title: string,
   required: readonly Series<Part>[],
-  { optional, ...options }: LineOptions<Part> = {},
+  { optional, isLinear, ...options }: LineOptions<Part> = {},
 ): Markup {
   const columns = columnsOn(axis, periods);
   const valuesOf = (each: Series<Part>): readonly number[] =>
     columns.flatMap((column) => valueOver(column, each) ?? []);
   const all = optional && highest(valuesOf(optional)) > 0 ? [...required, optional] : required;
-  const values = all.flatMap(valuesOf);
+  const values = [...all.flatMap(valuesOf), ...(options.limits ?? []).flatMap(({ value }) => value ?? [])];
   const x = timeScale(axis.endMs);
-  const y = all[0]!.unit === 'time' ? responseScale(values) : linearScale(highest(values), countLabel);
+  const y = isLinear ? linearScale(highest(values), shortMs) : scaleOf(all[0]!.unit, values);
   // The first series is the most important, so it is drawn on top, below only the failures that it would hide.
-  const shapes = [...required.toReversed(), ...all.slice(required.length)].map((each) =>
-    (isSparse(periods, each) ? dots : line)(pointsOf(columns, each), x, y, each.color),
-  );
+  const shapes = [...required.toReversed(), ...all.slice(required.length)].map((each) => {
+    const points = pointsOf(columns, each);
+    if (!isSparse(periods, each)) return line(points, x, y, each.color);
+    return dots(
+      points.filter(({ value }) => value !== 0 || isSigned(each)),
+      x,
+      y,
+      each.color,
+    );
+  });
   const tips = axis.isSmall === true ? [] : tipsOf(axis, periods, all);
   return chart({ title, ...options, ...axis, x, y, shapes, legend: legendOf(all), tips });
 }
@@ -61,10 +82,14 @@ const legendOf = (all: readonly Series<never>[]): NonNullable<Chart['legend']> =
   all.map(({ shortName: name, color }) => ({ name, color }));
 
 /** Uses a logarithmic axis for a wide range of times, where one slow response would flatten all other lines. */
-function responseScale(values: readonly number[]): Scale {
+function scaleOf(unit: Series['unit'], values: readonly number[]): Scale {
   const most = highest(values);
   const least = values.reduce((low, value) => Math.min(low, value), most);
-  return most > least * 20 ? logScale(least, most) : linearScale(most, shortMs);
+  // A server may report a timing of 0, which a logarithmic axis does not have.
+  if (unit === 'time') return most > least * 20 ? logScale(least || most / 1e4, most) : linearScale(most, shortMs);
+  // The margin of the axis must not take it beyond 100 %.
+  if (unit === 'percent') return linearScale(Math.min(most, 96), (value) => `${countLabel(value)} %`);
+  return linearScale(most, countLabel, Math.min(0, least));
 }
 
 function tipsOf<Part extends Span>(
@@ -78,7 +103,9 @@ function tipsOf<Part extends Span>(
     const values = all.flatMap((each) => {
       const value = valueOver(column, each);
       const isBound = column.parts.some((part) => each.isLowerBound?.(part));
-      return value === null ? [] : [`${each.shortName} ${isBound ? '≥ ' : ''}${format(value)}`];
+      return value === null
+        ? []
+        : [`${each.shortName} ${isBound ? '≥ ' : ''}${isSigned(each) ? signedText(each, value) : format(value)}`];
     });
     const isHighest = isTime && column.parts.length > 1;
     const text = `${formatRunTime(column.fromMs)} to ${formatRunTime(column.toMs)}: ${isHighest ? 'highest ' : ''}${values.join(', ')}`;
@@ -92,11 +119,14 @@ export const requestChart = (axis: TimeAxis, periods: readonly Period[]): Markup
 /** Of fewer responses, p95 and p99 are the slowest one. */
 const minForPercentiles = 20;
 
-export function responseChart(axis: TimeAxis, periods: readonly Period[]): Markup {
+export function responseChart(axis: TimeAxis, periods: readonly Period[], limits: readonly Limit[]): Markup {
   const hasMany = periods.some(({ response }) => response.count >= minForPercentiles);
   const names = hasMany ? (['p50', 'p95', 'p99', 'max'] as const) : (['p50', 'max'] as const);
-  return lineChart(axis, periods, 'Response time', names.map(percentileSeries));
+  return lineChart(axis, periods, 'Response time', names.map(percentileSeries), { limits });
 }
+
+export const metricChart = (axis: TimeAxis, { title, periods, lines, ...options }: MetricChart): Markup =>
+  lineChart(axis, periods, title, lines, options);
 
 /** Draws the iterations per second, which are the only values over time in the report of an older node. */
 export function olderRateChart(axis: TimeAxis, { firedPerSecond, endedPerSecond }: RunReport): Markup {

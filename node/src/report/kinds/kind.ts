@@ -32,7 +32,7 @@ export interface KindReport {
 export type Fact = readonly [label: string, text: string];
 
 /** A row of the CSV file describes a run, a step or a period. */
-type Row = Features & Partial<Omit<Period, 'response'>>;
+type Row = Features & Partial<Omit<Period, 'response' | 'metrics'>>;
 
 /** `times` becomes a column each for p50, p95 and p99. */
 export type CsvColumn =

@@ -24,7 +24,7 @@ export const inLine = (text: string): string => markdownText(clip(text, maxTextL
 export const headlineBlocks = (title: string, { outcome, reason, tone, notes }: Headline): readonly string[] => [
   `## ${icons[tone]} ${outcome}: ${inLine(title)}`,
   `**${inLine(reason)}**`,
-  ...notes.map((note) => inLine(`${capitalized(note)}.`)),
+  ...notes.map((note) => markdownText(clip(`${capitalized(note)}.`, 2 * maxTextLength))),
 ];
 
 export const section = (title: string, blocks: readonly string[]): readonly string[] =>
@@ -47,9 +47,10 @@ export function markdownTable({ columns, rows }: Table, most = Infinity): readon
   const lines = [
     columns.map(({ title }) => title),
     columns.map(({ kind }) => (kind === 'text' ? ':--' : '--:')),
-    ...rows.slice(0, most).map(({ cells, tones }) =>
+    ...rows.slice(0, most).map(({ cells, tones, links }) =>
       cells.map((cell, column) => {
         const text = columns[column]!.kind === 'text' ? markdownCell(clip(cell, maxTextLength)) : unbroken(cell);
+        if (links?.[column]) return `[${text}](<${links[column].replace(/[|\\`]/g, encodeURIComponent)}>)`;
         return tones[column] === null ? text : `**${text}**`;
       }),
     ),

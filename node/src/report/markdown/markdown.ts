@@ -11,13 +11,15 @@ import { factsOf, keyFigures, warningsOf } from '../content/summary.ts';
 import { titleOf } from '../title.ts';
 import { phaseRowsOf } from '../content/phases.ts';
 import { featureTables } from '../kinds/kinds.ts';
-import { assertionTable, exampleTable, phaseTable, slowestTable } from '../tables/details.ts';
-import { outcomeTable, regionTable, requestTable, statusTable, withTotal } from '../tables/requests.ts';
+import { exampleTable, phaseTable, slowestTable } from '../tables/details.ts';
+import { assertionTable, outcomeTable, regionTable, requestTable, statusTable, withTotal } from '../tables/requests.ts';
 import { accountingTable, errorTable, nodeTable, thresholdTable } from '../tables/run.ts';
 import { figure, type Table, tableOf } from '../tables/table.ts';
 import { usageTable } from '../tables/usage.ts';
 import { loadTable } from '../tables/loads.ts';
 import { distanceBar, distanceLegend, distanceTable } from '../content/distance.ts';
+import { metricProblems, metricTable } from '../tables/metrics.ts';
+import { scenarioLabel } from '../tables/steps.ts';
 
 /** Every Markdown report starts with this line, so a bot can use it to find its earlier comment. */
 export const markdownStart = '<!-- tutti.report/1 -->\n';
@@ -54,6 +56,8 @@ function body(report: RunReport, rows: number): readonly string[] {
     ...open(thresholdTable(report)),
     ...open(loadTable(report)),
     ...section('Steps', stepTable(report, rows)),
+    ...open(metricTable(report)),
+    ...listOf(metricProblems(report).map(inLine), rows),
     ...[...featureTables(report), outcomeTable(report), errorTable(report), assertionTable(report)].flatMap(open),
     ...open(distanceWithBars(report)),
     ...closed(exampleTable(report)),
@@ -84,7 +88,10 @@ function distanceWithBars(report: RunReport): Table {
 
 function stepTable(report: RunReport, rows: number): readonly string[] {
   const steps = stepsOf(report);
-  const shown = notableSteps(steps, rows);
+  const shown = notableSteps(steps, rows).map((step) => ({
+    ...step,
+    title: scenarioLabel({ ...step, name: step.title }),
+  }));
   const note = `Of ${formatCount(steps.length)} steps, these failed most often or were the slowest.`;
   const table = markdownTable(requestTable(report, 'Step', withTotal(report, shown)));
   return shown.length < steps.length ? [note, ...table] : table;

@@ -1,6 +1,5 @@
-import { capitalized, formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import { capitalized, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { stepsOf } from '../../load/result/steps.ts';
 import {
   bodiesNote,
   exampleResult,
@@ -30,19 +29,6 @@ export function phaseTable(rows: readonly PhaseRow[]): Table<PhaseRow> {
   return tableOf('Time by phase', rows, columns, phasesNote);
 }
 
-/** Returns a row for each assertion that failed, the most frequent first. */
-export function assertionTable(report: RunReport): Table {
-  const failures = stepsOf(report)
-    .flatMap(({ title, assertions }) => (assertions.failures ?? []).map((failure) => ({ title, ...failure })))
-    .sort((a, b) => b.failed - a.failed);
-  return tableOf('Failed assertions', failures, [
-    titleColumn('Step'),
-    text('Expected', ({ expected }) => expected),
-    text('Found, for example', ({ example }) => example),
-    figure('Failed', ({ failed }) => formatCount(failed)),
-  ]);
-}
-
 /** Omits the columns of bodies and trace ids if no example has them. */
 function tableOfExamples(title: string, examples: readonly StepExample[], note: string | null): Table {
   const has = (field: 'body' | 'traceId'): boolean => examples.some((example) => example[field] !== undefined);
@@ -53,7 +39,9 @@ function tableOfExamples(title: string, examples: readonly StepExample[], note: 
     ...(has('body') ? [text<StepExample>('Start of the body', ({ body = '' }) => body)] : []),
     figure<StepExample>('At', ({ atMs }) => formatRunTime(atMs)),
     text<StepExample>('Node', ({ node }) => node, { isUnbroken: true }),
-    ...(has('traceId') ? [text<StepExample>('Trace id', ({ traceId = '' }) => traceId, { isUnbroken: true })] : []),
+    ...(has('traceId')
+      ? [text<StepExample>('Trace id', ({ traceId = '' }) => traceId, { isUnbroken: true, link: ({ link }) => link })]
+      : []),
   ];
   return tableOf(title, examples, columns, note);
 }

@@ -52,7 +52,6 @@ const waitingColumn = figure<Period>('Waiting', ({ waiting }) => formatCount(wai
 const times = (names: readonly TimeName[], format: typeof compactTime): readonly Column<Timed>[] =>
   names.map((name) =>
     figure(name, ({ response }) => format(response ?? undefined, name), {
-      isKey: name === 'p95',
       value: ({ response }) => timeValue(response, name),
     }),
   );
@@ -70,7 +69,7 @@ export function liveRequestTable<Item extends LiveRow>(
   const recent = recently([rate, waitingColumn, failedColumn, ...times(['p99'], formatTime)]);
   const whole: readonly Column<LiveRow>[] = [
     requestsColumn,
-    { ...failedColumn, isKey: true },
+    failedColumn,
     ...roundTripColumns(rows),
     ...times(['p50', 'p95', 'p99', 'max'], formatTime),
   ];

@@ -27,7 +27,6 @@ export const loadColumns = {
     'Verdict',
     (load) => (hasBegun(load) ? load.verdict.kind.replace('running', 'valid so far') : 'not begun'),
     {
-      isKey: true,
       isUnbroken: true,
       tone: (load) => (hasBegun(load) && isDoubtful(load.verdict) ? 'warning' : null),
     },

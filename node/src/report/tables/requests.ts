@@ -80,9 +80,9 @@ export function requestTable<Item extends RequestRow>(
     figure('Per s', (row) => (run.durationMs > 0 ? formatRate(requestRateOf(row, run)) : '-'), {
       value: (row) => requestRateOf(row, run),
     }),
-    { ...failedColumn, isKey: true },
+    failedColumn,
     ...roundTripColumns(rows),
-    ...timeColumns(({ response }: RequestRow) => response, 'p95'),
+    ...timeColumns(({ response }: RequestRow) => response),
   ]);
 }
 
@@ -104,7 +104,7 @@ export function outcomeTable(report: RunReport): Table {
   return tableOf('Successful and failed requests', rows, [
     titleColumn('Step'),
     figure('Requests', ({ count }) => formatCount(count)),
-    ...timeColumns((times: (typeof rows)[number]) => times, 'p95'),
+    ...timeColumns((times: (typeof rows)[number]) => times),
   ]);
 }
 
@@ -129,4 +129,17 @@ export function groupTable(report: RunReport): Table {
     ],
     'The total time of each group or repeated step, without think time.',
   );
+}
+
+/** Returns a row for each assertion that failed, the most frequent first. */
+export function assertionTable(report: RunReport): Table {
+  const failures = stepsOf(report)
+    .flatMap(({ title, assertions }) => (assertions.failures ?? []).map((failure) => ({ title, ...failure })))
+    .sort((a, b) => b.failed - a.failed);
+  return tableOf('Failed assertions', failures, [
+    titleColumn('Step'),
+    text('Expected', ({ expected }) => expected),
+    text('Found, for example', ({ example }) => example),
+    figure('Failed', ({ failed }) => formatCount(failed)),
+  ]);
 }

@@ -4,10 +4,12 @@ import { type NamedStep, statusesText } from '../../load/result/steps.ts';
 import { differingOutcomes, type Times } from '../../load/result/times.ts';
 import { type PhaseRow, phaseRows } from '../content/phases.ts';
 import { kindsIn } from '../kinds/kinds.ts';
-import { assertionTable, exampleTable, slowestTable } from './details.ts';
+import { assertionTable } from './requests.ts';
+import { exampleTable, slowestTable } from './details.ts';
 import { errorTable, scenarioTable } from './run.ts';
 import type { StepRow } from './steps.ts';
 import { figure, type Table, tableOf, text, timeColumns, withoutColumn } from './table.ts';
+import { metricTable } from './metrics.ts';
 
 /** What a row of the table of steps shows when it is opened, apart from its charts. */
 export interface RowDetails {
@@ -24,6 +26,7 @@ export function detailsOf(row: StepRow, report: RunReport): RowDetails {
   // A single scenario has no row of its own, so the last row shows its iterations.
   const showsIterations = otherScenarios.length === 0 && (kind === 'total' || (step && first!.steps.length === 1));
   const tables = [
+    metricTable(step ?? (kind === 'region' ? report.regions[row.position!]! : {})),
     ...(step ? tablesOfStep(step, report) : []),
     ...(kind === 'total' ? [slowestTable(report)] : []),
     timeTable(row, kind === 'total' ? report.totals : step),
@@ -43,7 +46,9 @@ function linesOf(step: NamedStep): readonly string[] {
 }
 
 function tablesOfStep(step: NamedStep, report: RunReport): readonly Table[] {
-  const alone = { ...report, scenarios: [{ ...report.scenarios[0]!, steps: [step] }] };
+  // A step that counts in no total still shows its own slowest requests.
+  const [{ measured: _, ...scenario }, { measured: _own, ...own }] = [report.scenarios[0]!, step];
+  const alone = { ...report, scenarios: [{ ...scenario, steps: [own] }] };
   return [
     ...kindsIn(step).flatMap(({ table }) => table?.([{ ...step, title: step.name }]) ?? []),
     errorTable(alone),

@@ -1,6 +1,7 @@
 import type { GroupReport, RunReport, ScenarioReport } from '../../load/result/schema/report.ts';
 import { groupsOf, type NamedStep, stepsOf } from '../../load/result/steps.ts';
 import { type RequestRow, requestsOfRegion, requestsOfRun } from './requests.ts';
+import type { Scope } from '../limits.ts';
 
 /** The rows of the one table of steps, which the HTML report and the live page share. */
 
@@ -63,8 +64,17 @@ const passesOf = ({ name, succeeded, failed, duration, duringLoad }: Passes): Re
   ...(duringLoad && { duringLoad }),
 });
 
+export const scenarioLabel = ({ name, measured }: Pick<ScenarioReport, 'name' | 'measured'>): string =>
+  measured === false ? `${name} (in no total)` : name;
+
 function scenarioRow(scenario: ScenarioReport, id: string): StepRow {
-  return { ...passesOf(scenario), id, kind: 'scenario', parents: [], hasChildren: true };
+  return {
+    ...passesOf({ ...scenario, name: scenarioLabel(scenario) }),
+    id,
+    kind: 'scenario',
+    parents: [],
+    hasChildren: true,
+  };
 }
 
 function groupRow(
@@ -87,6 +97,10 @@ export const regionRows = ({ regions }: RunReport): readonly StepRow[] =>
     position,
     timeline: each.timeline,
   }));
+
+/** Returns the scope of the row of a step or a region. */
+export const scopeOf = ({ step, name }: StepRow): Scope =>
+  step ? { scenario: step.scenario, step: name } : { region: name };
 
 /** Groups and scenarios have no details beyond their row. */
 export const hasDetails = ({ kind }: StepRow): boolean => kind !== 'group' && kind !== 'scenario';

@@ -4,6 +4,7 @@ import type { RunReport } from '../../load/result/schema/report.ts';
 import { compactTime, differingOutcomes, failedShare, type Times } from '../../load/result/times.ts';
 import { type Counts, type Requests, requestsOfRun } from './requests.ts';
 import { badIfFailed, figure, type Table, tableOf, titleColumn } from './table.ts';
+import { scenarioLabel } from './steps.ts';
 
 /** A row of the summary's table. Cells whose field is missing stay empty. */
 interface SummaryRow {
@@ -47,9 +48,9 @@ const minWidths = { p50: 0, p90: 90, p95: 76, p99: 0, max: 0 } as const;
 export function summaryTable(report: RunReport): Table<SummaryRow> {
   const { run, scenarios, totals } = report;
   const rows = [
-    ...scenarios.flatMap(({ name, steps }) => [
-      { title: name },
-      ...steps.flatMap((step) => rowsOf('step', step.name, step)),
+    ...scenarios.flatMap((scenario) => [
+      { title: scenarioLabel(scenario) },
+      ...scenario.steps.flatMap((step) => rowsOf('step', step.name, step)),
     ]),
     ...rowsOf('total', 'all steps', requestsOfRun(report)),
     { title: '  service time', times: totals.service },

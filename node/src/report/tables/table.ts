@@ -19,8 +19,6 @@ export interface Heading {
   readonly kind: 'text' | 'figure';
   /** The live page shows this heading above all adjacent columns that share it. */
   readonly group?: string;
-  /** On a phone, this column follows the first column, so that it is visible without scrolling. */
-  readonly isKey?: boolean;
   /** Prevents line breaks, for example in ids that people copy. */
   readonly isUnbroken?: boolean;
   /** A terminal that is narrower than this many characters omits the column. */
@@ -34,6 +32,8 @@ export interface Column<Item> extends Heading {
   readonly tone?: (item: Item) => Tone;
   /** The number by which the column sorts. Null if the cell has none. */
   readonly value?: (item: Item) => number | null;
+  /** The address to which a cell links, if any. It must be safe to open. */
+  readonly link?: (item: Item) => string | null;
 }
 
 export interface Row<Item = unknown> {
@@ -41,6 +41,7 @@ export interface Row<Item = unknown> {
   readonly cells: readonly string[];
   readonly tones: readonly Tone[];
   readonly values?: readonly (number | null)[];
+  readonly links?: readonly (string | null)[];
 }
 
 /** Builds a table with one row for each item. */
@@ -55,6 +56,7 @@ export function tableOf<Item>(
     cells: columns.map(({ cell }) => cell(item)),
     tones: columns.map(({ tone }) => tone?.(item) ?? null),
     values: columns.map(({ value }) => value?.(item) ?? null),
+    links: columns.map(({ link }) => link?.(item) ?? null),
   }));
   return { title, columns, rows, note };
 }
@@ -62,7 +64,12 @@ export function tableOf<Item>(
 /** Returns the table without the column that has this title, if it has one. */
 export function withoutColumn(table: Table, title: string): Table {
   const kept = <Each>(all: readonly Each[]): Each[] => all.filter((_, index) => table.columns[index]!.title !== title);
-  const rows = table.rows.map(({ item, cells, tones }) => ({ item, cells: kept(cells), tones: kept(tones) }));
+  const rows = table.rows.map(({ item, cells, tones, links = [] }) => ({
+    item,
+    cells: kept(cells),
+    tones: kept(tones),
+    links: kept(links),
+  }));
   return { ...table, columns: kept(table.columns), rows };
 }
 
@@ -86,10 +93,9 @@ export const badIfFailed = ({ failed }: { readonly failed: number }): Tone => (f
 export const timeValue = (times: Times | null, name: TimeName): number | null => (times?.count ? times[name] : null);
 
 /** Returns the columns Mean, p50, p90, p95, p99 and Max. */
-export function timeColumns<Item>(timesOf: (item: Item) => Times | null, key?: TimeName): readonly Column<Item>[] {
+export function timeColumns<Item>(timesOf: (item: Item) => Times | null): readonly Column<Item>[] {
   return (['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const).map((name) =>
     figure(name.startsWith('p') ? name : capitalized(name), (item) => formatTime(timesOf(item), name), {
-      isKey: name === key,
       value: (item) => timeValue(timesOf(item), name),
     }),
   );
@@ -100,7 +106,7 @@ export function columnsOfPart<Item, Part>(
   partOf: (item: Item) => Part | null | undefined,
   columns: readonly Column<Part>[],
 ): readonly Column<Item>[] {
-  return columns.map(({ cell, tone, value, ...heading }) => ({
+  return columns.map(({ cell, tone, value, link: _link, ...heading }) => ({
     ...heading,
     cell: (item) => (partOf(item) == null ? '-' : cell(partOf(item)!)),
     tone: (item) => (partOf(item) == null ? null : (tone?.(partOf(item)!) ?? null)),

@@ -13,6 +13,7 @@ export interface Detail {
   /** Whether "what failed" lists the problems that are no failed requests. */
   readonly hasLosses: boolean;
   readonly causes: number;
+  readonly serverTimings: number;
 }
 
 /** With six thresholds, the summary of five steps without failures still fits a terminal of 24 rows. */
@@ -24,6 +25,7 @@ export const fullDetail: Detail = {
   thresholds: 6,
   hasLosses: true,
   causes: 5,
+  serverTimings: 5,
 };
 
 type Omissions = readonly Partial<Detail>[];
@@ -43,6 +45,7 @@ const minor: Omissions = [
 export const levelsOfShort = levelsOf([
   { splitsTimes: false },
   ...minor,
+  { serverTimings: 0 },
   { hasLosses: false },
   ...[4, 3, 2, 1, 0].map((causes) => ({ causes })),
 ]);

@@ -120,8 +120,10 @@ export function exampleLines(step: StepReport): TextLines {
 const maxSlowest = 5;
 
 export function slowest(report: RunReport, colors: Colors, width: number): TextLines {
-  const lines = slowestRequests(report, maxSlowest).flatMap((each) =>
-    wrap(`  step ${each.step}: ${exampleText(each, each.words)}`, width, '    '),
-  );
+  const lines = slowestRequests(report, maxSlowest).flatMap((each) => [
+    ...wrap(`  step ${each.step}: ${exampleText(each, each.words)}`, width, '    '),
+    // A terminal cannot open an address that is broken into lines.
+    ...(each.link === null ? [] : [`    ${each.link}`]),
+  ]);
   return lines.length === 0 ? [] : [colors.bold('slowest requests'), ...lines];
 }

@@ -11,6 +11,8 @@ import { summaryTable } from '../tables/summary.ts';
 import { connectionsText } from '../tables/usage.ts';
 import { tableLines, withoutMinorColumns } from './table.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
+import { isServerTiming } from '../../load/plan/metrics.ts';
+import { largestTimings, metricProblems, metricTable } from '../tables/metrics.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
@@ -96,6 +98,21 @@ export function steps(report: RunReport, colors: Colors, width: number, options:
 
 /** Headings that are this close to the total scroll off together with it. */
 const maxRowsBelowHeadings = 8;
+
+/** Lists the plan's own metrics, and the largest of the server's timings. */
+export function metricSection(report: RunReport, colors: Colors, width: number, maxTimings: number): TextLines {
+  const { metrics: all = [] } = report;
+  const metrics = [...all.filter(({ name }) => !isServerTiming(name)), ...largestTimings(all, maxTimings)];
+  if (metrics.length === 0) return [];
+  const more = all.length - metrics.length;
+  return [
+    ...tableLines(withoutMinorColumns(metricTable({ metrics }), width, ['Min', 'p99', 'p50', 'Values']), colors, width),
+    ...(more > 0 ? [`  and ${formatCounted(more, 'more server timing')}`] : []),
+    ...metricProblems(report)
+      .flatMap((problem) => wrap(`  ${problem}`, width, '    '))
+      .map(colors.yellow),
+  ];
+}
 
 export function errors(report: RunReport, colors: Colors, width: number): TextLines {
   const causes = explainErrors(report.scenarios.flatMap((scenario) => scenario.steps)).map((error) => ({

@@ -4,7 +4,7 @@ import type { RunReport } from '../../load/result/schema/report.ts';
 import { type Detail, fullDetail, levelsOfLong, levelsOfShort } from './detail.ts';
 import { failuresByStep, slowest, whatFailed } from './failure-sections.ts';
 import { headlineOf } from '../../load/judge/findings/headline.ts';
-import { allTotals, errors, mainTotals, steps } from './measurement-sections.ts';
+import { allTotals, errors, mainTotals, metricSection, steps } from './measurement-sections.ts';
 import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
 import { thresholdSection } from './threshold-section.ts';
 import { colorsFor, wrap, type TextLines, type Colors, headlineLines, joinSections } from './layout.ts';
@@ -55,7 +55,7 @@ export function renderReport(given: RunReport, options: TextOptions): string {
       [title, iterationCounts, warnings, outcome].map((section) => section(report, colorsFor(color), width)),
     );
   const draw = (detail: Detail): Page => pageOf(report, options, detail);
-  if (verbose) return draw({ ...fullDetail, thresholds: Infinity }).text;
+  if (verbose) return draw({ ...fullDetail, thresholds: Infinity, serverTimings: Infinity }).text;
   const rows = Math.max(height, oneScreen.height) - rowsAfterSummary;
   const isShort = stepsOf(report).length <= oneScreen.steps && !isDoubtful(report.verdict);
   const fitting =
@@ -93,7 +93,8 @@ function pageOf(report: RunReport, options: TextOptions, detail: Detail): Page {
   const start = verbose
     ? [title, ...allSections(report)].map(lines)
     : [titleWithHint(report, colors, width, detail !== fullDetail), ...explanations(report).map(lines)];
-  const all = join([...start, [...table.lines, ...totals], ...findings]);
+  const metrics = metricSection(report, colors, width, detail.serverTimings);
+  const all = join([...start, metrics, [...table.lines, ...totals], ...findings]);
   return { text: all.join('\n'), rows: all.length, rowsFromTotal: table.linesOfTotal + rowsAfterTable };
 }
 

@@ -36,7 +36,7 @@ export const colorOf = ({ tones }: Row): keyof Colors | undefined => toneColors[
 export function withoutMinorColumns<Item>(
   table: Table<Item>,
   width: number,
-  titles = ['p90', 'Mean', 'Max'],
+  titles = ['p90', 'Min', 'Mean', 'Max'],
 ): Table<Item> {
   let narrowed = table;
   for (const minor of titles) {

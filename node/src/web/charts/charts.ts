@@ -11,15 +11,17 @@ import { binRange, edgesOf, humpsMs } from './plot-data.ts';
 import { shortMs, errorSeries, percentileSeries, series } from '../../report/series.ts';
 import { type Line, type Span, TimeChart } from './time-chart.ts';
 import { chartsOf, hasResponses, varies } from '../../report/series-choice.ts';
+import { limitsOn, type Scope } from '../../report/limits.ts';
 
 const filled = <Part>(line: Line<Part>): Line<Part> => ({ ...line, isFilled: true });
 
-const times = (['p50', 'p95', 'p99'] as const).map(percentileSeries);
+export const times = (['p50', 'p95', 'p99'] as const).map(percentileSeries);
 const minAxisMs = 30_000;
 
 /** Draws the charts of a run that have something to show. The charts over time show only the last `lastMs` of the run. */
 export function Charts({ report, lastMs }: { readonly report: RunReport; readonly lastMs: number }): ComponentChild {
   const span = useMemo(() => spanOf(report, report.timeline ?? [], lastMs), [report, lastMs]);
+  const limits = limitsOn(report, 'responseTime');
   const shows = chartsOf(report);
   const rates = [filled(series.requests), series.started, ...(report.books.dropped > 0 ? [series.dropped] : [])];
   const errors = errorCategories
@@ -39,7 +41,14 @@ export function Charts({ report, lastMs }: { readonly report: RunReport; readonl
     { class: 'charts' },
     counts('Rate', rates),
     shows.times &&
-      h(TimeChart<RunPeriod>, { span, title: 'Response times', unit: 'percentiles', kind: 'times', lines: times }),
+      h(TimeChart<RunPeriod>, {
+        span,
+        title: 'Response times',
+        unit: 'percentiles',
+        kind: 'times',
+        lines: times,
+        limits,
+      }),
     shows.errors && errors.length > 0 && counts('Errors', errors),
     shows.heatMap &&
       h(TimeChart<RunPeriod>, { span, title: 'Heat map', unit: 'response times', kind: 'heatMap', lines: [] }),
@@ -53,12 +62,13 @@ interface RowChartsProps {
   readonly report: RunReport;
   /** What the row is, such as "step". */
   readonly name: string;
+  readonly scope: Scope;
   readonly timeline: readonly Period[] | undefined;
   readonly lastMs: number;
 }
 
 /** Draws the charts of a step or a region that have something to show, on the time axis of the run. */
-export function RowCharts({ report, name, timeline = [], lastMs }: RowChartsProps): ComponentChild {
+export function RowCharts({ report, name, scope, timeline = [], lastMs }: RowChartsProps): ComponentChild {
   const span = useMemo(() => spanOf(report, timeline, lastMs), [report, lastMs]);
   const hasFailed = timeline.some(({ failed }) => failed > 0);
   const rates = [filled(series.requests), ...(hasFailed ? [series.failed] : [])];
@@ -72,6 +82,7 @@ export function RowCharts({ report, name, timeline = [], lastMs }: RowChartsProp
         unit: 'percentiles',
         kind: 'times',
         lines: times,
+        limits: limitsOn(report, 'responseTime', scope),
       }),
     (hasFailed || varies(timeline, series.requests)) &&
       h(TimeChart<Period>, { span, title: `Rate of the ${name}`, unit: 'per second', kind: 'counts', lines: rates }),

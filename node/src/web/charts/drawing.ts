@@ -4,6 +4,7 @@ import { seriesColors } from '../../report/series-colors.ts';
 import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 import { binTicks, type ChartedPeriod, eventNames, eventTone, placeLabels } from './plot-data.ts';
 import { shortMs, addHistograms } from '../../report/series.ts';
+import type { Limit } from '../../report/limits.ts';
 
 /** The colours and axes of the charts, and what they draw on the canvas besides lines. */
 
@@ -34,11 +35,31 @@ export const binAxis: uPlot.Axis = {
 
 export const percentAxis: uPlot.Axis = { values: labelled((percent) => `${percent} %`) };
 
+const xOf = (plot: uPlot, ms: number): number =>
+  Math.min(
+    plot.bbox.left + plot.bbox.width,
+    Math.max(plot.bbox.left, Math.round(plot.valToPos(ms / 1_000, 'x', true))),
+  );
+
+/** Draws a dashed line for each limit, and shades its window. The values must be positions on the vertical scale. */
+export function drawLimits(plot: uPlot, limits: readonly Limit[]): void {
+  const { ctx, bbox } = plot;
+  ctx.save();
+  ctx.setLineDash([7 * uPlot.pxRatio, 5 * uPlot.pxRatio]);
+  Object.assign(ctx, { lineWidth: 1.5 * uPlot.pxRatio, fillStyle: `${color('yellow')}1a` });
+  for (const limit of limits) {
+    const [left, right] = [xOf(plot, limit.fromMs), xOf(plot, limit.toMs)];
+    if (limit.hasWindow) ctx.fillRect(left, bbox.top, right - left, bbox.height);
+    ctx.strokeStyle = color(limit.color);
+    if (limit.value !== null) ctx.stroke(new Path2D(`M${left} ${plot.valToPos(limit.value, 'y', true)}H${right}`));
+  }
+  ctx.restore();
+}
+
 /** Shades the times in which the target stalled. */
 export function drawStalls(plot: uPlot, stalls: readonly Stall[]): void {
   const { ctx, bbox } = plot;
-  const at = (ms: number): number =>
-    Math.min(bbox.left + bbox.width, Math.max(bbox.left, Math.round(plot.valToPos(ms / 1_000, 'x', true))));
+  const at = (ms: number): number => xOf(plot, ms);
   ctx.save();
   ctx.fillStyle = `${color(seriesColors.stall)}1f`;
   for (const { fromMs, toMs } of stalls) ctx.fillRect(at(fromMs), bbox.top, at(toMs) - at(fromMs), bbox.height);

@@ -6,10 +6,11 @@ import { formatCounted, formatCount, formatRate } from '../../lib/text/format-nu
 import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 import { formatTime, formatBound } from '../../load/result/times.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';
-import { axes, binAxis, color, drawEvents, drawHeatMap, drawStalls, labelled } from './drawing.ts';
+import { axes, binAxis, color, drawEvents, drawHeatMap, drawLimits, drawStalls, labelled } from './drawing.ts';
 import { binOf, binRange, type ChartedPeriod, clockTime, edgesOf, pointsOf, shortCount } from './plot-data.ts';
 import { isSparse } from '../../report/series-choice.ts';
-import { type Series, valueIn } from '../../report/series.ts';
+import { isSigned, type Series, signedText, valueIn } from '../../report/series.ts';
+import type { Limit } from '../../report/limits.ts';
 
 /** The part of the run that the charts show. */
 export interface Span<Part = RunPeriod> {
@@ -31,6 +32,7 @@ interface TimeChartProps<Part> {
   readonly kind: 'counts' | 'times' | 'heatMap';
   readonly span: Span<Part>;
   readonly lines: readonly Line<Part>[];
+  readonly limits?: readonly Limit[];
   readonly below?: ComponentChild;
 }
 
@@ -40,18 +42,19 @@ const clockSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7
  * A chart over the run time, with marks for events. The legend shows the period under the cursor, or else the latest.
  */
 export function TimeChart<Part extends ChartedPeriod>(props: TimeChartProps<Part>): ComponentChild {
-  const { title, unit, kind, span, lines, below } = props;
+  const { title, unit, kind, span, lines, limits: given = [], below } = props;
   const [cursor, onCursor] = useState<number | null>(null);
   const sparse = lines.map((line) => isSparse(span.timeline, line));
-  const latest = useRef({ span, sparse });
-  latest.current = { span, sparse };
+  const placed = (value: number | null): number | null => (kind === 'times' && value !== null ? binOf(value) : value);
+  const limits = given.map((limit) => ({ ...limit, value: placed(limit.value) }));
+  const latest = useRef({ span, sparse, limits });
+  latest.current = { span, sparse, limits };
   const points = useMemo(() => pointsOf(span.timeline), [span]);
   const data = useMemo((): uPlot.AlignedData => {
-    const placed = (value: number | null): number | null => (kind === 'times' && value !== null ? binOf(value) : value);
     const series = lines.map((line, at) =>
       points.map(({ period }) => {
         const value = period && valueIn(period, line);
-        return sparse[at] && value === 0 ? null : placed(value);
+        return sparse[at] && value === 0 && !isSigned(line) ? null : placed(value);
       }),
     );
     return [points.map(({ x }) => x), ...(kind === 'heatMap' ? [points.map(() => 0)] : series)];
@@ -64,6 +67,7 @@ export function TimeChart<Part extends ChartedPeriod>(props: TimeChartProps<Part
     Chart,
     { key: lines.map(({ name }) => name).join(), title, note: unit + when, options, data, onCursor, below },
     kind === 'heatMap' ? heatMapLegend(period?.response) : keys,
+    limits.map((limit) => h(Key, { name: limit.name, color: limit.color })),
   );
 }
 
@@ -71,6 +75,7 @@ function valueText<Part extends Period>(period: Part | null, line: Line<Part>): 
   const value = period && valueIn(period, line);
   if (period === null || value === null) return '-';
   if (line.unit === 'time') return formatBound(value, line.isLowerBound?.(period));
+  if (isSigned(line)) return signedText(line, value);
   return line.unit === 'count' ? formatRate(value) : formatCount(value);
 }
 
@@ -84,7 +89,7 @@ function heatMapLegend(response: RunPeriod['response'] | undefined): ComponentCh
 /** The options outlive a rendering, so they ask `latest` for what changes. */
 function optionsOf<Part extends ChartedPeriod>(
   { kind, lines }: TimeChartProps<Part>,
-  latest: () => { readonly span: Span<Part>; readonly sparse: readonly boolean[] },
+  latest: () => { readonly span: Span<Part>; readonly sparse: readonly boolean[]; readonly limits: readonly Limit[] },
 ): ChartOptions {
   const span = (): Span<Part> => latest().span;
   const linear = uPlot.paths.linear!();
@@ -100,9 +105,12 @@ function optionsOf<Part extends ChartedPeriod>(
       filter: (plot, index) => dotsOf(plot, index, latest().sparse[at]!),
     },
   }));
+  const withLimits = (...ends: readonly number[]): number[] =>
+    [...ends, ...latest().limits.map(({ value }) => value ?? NaN)].filter(Number.isFinite);
   const ranges: Record<typeof kind, uPlot.Range.Function> = {
-    counts: (_plot, _min, max) => uPlot.rangeNum(0, max > 0 ? max : 1, 0.1, true),
-    times: (_plot, min, max) => binRange([min, max].filter(Number.isFinite)),
+    counts: (_plot, min, max) =>
+      uPlot.rangeNum(Math.min(...withLimits(0, min)), Math.max(...withLimits(0, max)) || 1, 0.1, true),
+    times: (_plot, min, max) => binRange(withLimits(min, max)),
     heatMap: () => binRange(span().timeline.flatMap(({ histogram }) => (histogram ? edgesOf(histogram) : []))),
   };
   const clock = labelled((seconds) => clockTime(seconds * 1_000));
@@ -123,6 +131,7 @@ function optionsOf<Part extends ChartedPeriod>(
         (plot) => {
           if (kind === 'heatMap') drawHeatMap(plot, span().timeline);
           drawStalls(plot, span().stalls);
+          drawLimits(plot, latest().limits);
           drawEvents(plot, span().events);
         },
       ],

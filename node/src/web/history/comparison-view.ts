@@ -6,6 +6,7 @@ import type { Both, ComparedStep } from '../../load/judge/compare/comparison.ts'
 import { distributionsOf, type SharedBin } from '../../load/judge/compare/distributions.ts';
 import { sides } from '../../load/judge/compare/obstacles.ts';
 import {
+  comparedMetricTable,
   headlineOfComparison,
   methodNote,
   notableChanges,
@@ -67,6 +68,7 @@ function Compared({ names, before, controls }: ComparedProps): ComponentChild {
     verdictCard(headlineOfComparison(comparison), h('small', null, methodNote)),
     h(TableCard, { table }),
     sentences.map((sentence) => muted(sentence)),
+    h(TableCard, { table: comparedMetricTable(comparison) }),
     shown.map((step) => h(Step, { step, key: comparison.steps.indexOf(step) })),
     shown.length < steps.length
       ? h(

@@ -5,7 +5,7 @@ import { formatCounted, formatRate, formatRunTime, formatShare } from '../../lib
 import { formatTime } from '../../load/result/times.ts';
 import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
-import { TableCard, useIsNarrow } from '../run/table.ts';
+import { TableCard } from '../run/table.ts';
 import { goTo, Link } from './place.ts';
 import { TrendChart } from './trend-chart.ts';
 import { Pending, useFetched } from './use-fetched.ts';
@@ -68,21 +68,20 @@ interface RunsProps {
 }
 
 function Runs({ runs, chosenKeys, choose }: RunsProps): ComponentChild {
-  const isNarrow = useIsNarrow();
   const started = (run: KeptRun, date: string): ComponentChild => {
     const box = { type: 'checkbox', 'aria-label': `Compare ${run.id}`, checked: chosenKeys.includes(run.key) } as const;
     const link = h(Link, { to: { view: 'run', run: run.key } }, date);
-    const name = h('div', null, link, h('small', null, isNarrow ? run.plan : run.id));
+    const name = h('div', null, link, h('small', null, run.id));
     return h('div', { class: 'pick' }, h('input', { ...box, onChange: () => choose(run) }), name);
   };
   const outcome = ({ headline }: KeptRun): ComponentChildren => [
     h('span', { class: `status ${headline.tone}` }, headline.outcome),
-    !isNarrow && headline.tone !== 'good' && h('small', null, headline.reason),
+    headline.tone !== 'good' && h('small', null, headline.reason),
   ];
-  const times = isNarrow ? (['p95'] as const) : (['p50', 'p95', 'p99'] as const);
+  const times = ['p50', 'p95', 'p99'] as const;
   const table = tableOf('Runs', runs, [
     text('Started', (run) => dateText(run.at), { isUnbroken: true }),
-    ...(isNarrow ? [] : [text<KeptRun>('Plan', (run) => run.plan)]),
+    text('Plan', (run) => run.plan),
     text('Outcome', (run) => run.headline.outcome),
     ...times.map((name) => figure<KeptRun>(name, (run) => formatTime(run.response, name))),
     figure('Failed', (run) => formatShare(run.failed, run.attempts), { tone: badIfFailed }),

@@ -7,12 +7,14 @@ import { phaseNames, type PhaseRow, phaseSegments, phasesIn } from '../../report
 import { phaseColors } from '../../report/series-colors.ts';
 import { phasesNote } from '../../report/tables/details.ts';
 import { detailsOf } from '../../report/tables/row-details.ts';
-import type { StepRow } from '../../report/tables/steps.ts';
+import { scopeOf, type StepRow } from '../../report/tables/steps.ts';
 import { Key } from '../charts/chart.ts';
 import { RowCharts } from '../charts/charts.ts';
 import { muted } from '../parts.ts';
 import { TableCard } from './table.ts';
 import type { WholeReport } from './whole-report.ts';
+import { timingCharts } from '../../report/metric-charts.ts';
+import { drawCharts } from './explanations.ts';
 
 export interface RowDetailsProps {
   readonly row: StepRow;
@@ -29,7 +31,11 @@ export function RowDetails({ row, report, whole, lastMs }: RowDetailsProps): Com
   const charts = (): ComponentChild => {
     if (whole === null) return muted('Loading the charts');
     if (typeof whole === 'string') return muted(`The charts did not load: ${whole}.`);
-    return h(RowCharts, { report: whole, name: row.kind, timeline: timelineOf(row, whole), lastMs });
+    const timeline = timelineOf(row, whole);
+    return [
+      h(RowCharts, { report: whole, name: row.kind, scope: scopeOf(row), timeline, lastMs }),
+      drawCharts(timingCharts(row.step?.metrics, timeline), { report: whole, lastMs }),
+    ];
   };
   return h(
     Fragment,

@@ -19,7 +19,7 @@ import { httpVersionsText } from '../../report/kinds/request.ts';
 import { profileText, titleOf } from '../../report/title.ts';
 import { heading, muted, onDemand } from '../parts.ts';
 import { isUnlimited } from '../../load/judge/findings/verdict-text.ts';
-import type { LoadsProps } from './loads.ts';
+import type { ExplanationsProps } from './explanations.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -29,7 +29,10 @@ interface RunViewProps {
   readonly isStale: boolean;
 }
 
-const Loads = onDemand<LoadsProps>('The loads', async () => (await import('./loads.ts')).Loads);
+const Explanations = onDemand<ExplanationsProps>(
+  'The loads and metrics',
+  async () => (await import('./explanations.ts')).Explanations,
+);
 
 const ranges = [
   ['Whole run', Infinity],
@@ -67,7 +70,7 @@ export function Measurements({ run, isStale }: { readonly run: ShownRun; readonl
     h(Verdict, { report }),
     hasFigures && h(Figures, { run, isStale }),
     choices.length > 1 && h('div', { class: 'ranges', role: 'group', 'aria-label': 'Time in the charts' }, choices),
-    hasFigures && report.loads && h(Loads, { report, lastMs }),
+    hasFigures && (report.loads ?? report.metrics ?? report.thresholds) && h(Explanations, { run, lastMs }),
     hasFigures && h(Charts, { report, lastMs }),
     h(Tables, { run, lastMs }),
   );

@@ -1,5 +1,5 @@
 import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { formatCount } from '../../lib/text/format-number.ts';
 import { rowsAtFirst } from '../../report/tables/steps.ts';
 import type { Heading, Row, Table } from '../../report/tables/table.ts';
@@ -25,42 +25,37 @@ interface TableProps<Item> {
 
 /** Draws a table in a card, or nothing if it has no rows. */
 export function TableCard<Item>({ table, draw, keyOf, below, sort }: TableProps<Item>): ComponentChild {
-  const { title, columns: given, rows, note } = table;
+  const { title, columns, rows, note } = table;
   const [showsAll, setShowsAll] = useState(false);
-  const isNarrow = useIsNarrow();
   if (rows.length === 0) return null;
-  const columns = given.map((column, index) => ({ ...column, index }));
-  // On a phone, the key columns come first, and then the rest of their group, so that they need no scrolling.
-  const keyGroup = given.find(({ isKey }) => isKey)?.group;
-  const rank = ({ index, isKey, group }: (typeof columns)[number]): number =>
-    index === 0 ? 0 : isKey ? 1 : group === keyGroup ? 2 : 3;
-  if (isNarrow) columns.sort((one, other) => rank(one) - rank(other));
   const groups = [...Map.groupBy(columns, ({ group }) => group)].map(([name, { length }]) =>
     name === undefined ? h('td', { colspan: length }) : h('th', { colspan: length, class: 'text first' }, name),
   );
   const classes = columns.map(
     ({ kind, group }, at) => `${kind === 'text' ? 'text' : ''} ${group === columns[at - 1]?.group ? '' : 'first'}`,
   );
-  const headings = columns.map(({ title: name, index }, at) => {
-    const fromEnd = given.length - index;
+  const headings = columns.map(({ title: name }, at) => {
+    const fromEnd = columns.length - at;
     const order = sort?.sorting?.fromEnd === fromEnd ? sort.sorting.order : undefined;
     const next: Sorting | null =
-      index === 0 || order === 'ascending' ? null : { fromEnd, order: order ? 'ascending' : 'descending' };
+      at === 0 || order === 'ascending' ? null : { fromEnd, order: order ? 'ascending' : 'descending' };
     const label = sort ? h('button', { onClick: () => sort.setSorting(next) }, name) : name;
     return h('th', { scope: 'col', class: classes[at], 'aria-sort': order }, label);
   });
-  const contentOf = ({ item, cells, tones }: Row<Item>, column: Heading, index: number): ComponentChildren => {
-    const drawn = draw?.[column.title]?.(item, cells[index]!) ?? cells[index];
+  const contentOf = ({ item, cells, tones, links }: Row<Item>, column: Heading, index: number): ComponentChildren => {
+    const href = links?.[index];
+    const plain = href ? h('a', { href, target: '_blank', rel: 'noreferrer' }, cells[index]) : cells[index];
+    const drawn = draw?.[column.title]?.(item, cells[index]!) ?? plain;
     const content = tones[index] ? h('span', { class: tones[index] }, drawn) : drawn;
     return column.kind === 'text' && !column.isUnbroken ? h('div', { class: 'name' }, content) : content;
   };
   // A plan may have a thousand steps, which would be slow to draw every second.
   const lines = (showsAll ? rows : rows.slice(0, rowsAtFirst)).map((row) => {
     const cells = columns.map((column, at) => {
-      const content = contentOf(row, column, column.index);
+      const content = contentOf(row, column, at);
       return at === 0
         ? h('th', { scope: 'row', class: classes[at] }, content)
-        : h('td', { class: classes[at] }, content);
+        : h('td', { class: classes[at], 'data-label': column.title, 'data-group': column.group }, content);
     });
     const details = below?.(row.item);
     const more = details && h('tr', { class: 'more' }, h('td', { colspan: cells.length }, h('div', null, details)));
@@ -77,16 +72,4 @@ export function TableCard<Item>({ table, draw, keyOf, below, sort }: TableProps<
     h('div', { class: 'scroll', tabindex: 0, role: 'group', 'aria-label': title }, grid),
     note && h('small', { class: 'footnote' }, note),
   );
-}
-
-/** Returns whether the window is as narrow as a phone. */
-export function useIsNarrow(): boolean {
-  const [query] = useState(() => matchMedia('(max-width: 640px)'));
-  const [isNarrow, setNarrow] = useState(query.matches);
-  useEffect(() => {
-    const listener = (): void => setNarrow(query.matches);
-    query.addEventListener('change', listener);
-    return () => query.removeEventListener('change', listener);
-  }, []);
-  return isNarrow;
 }

@@ -5,7 +5,7 @@ import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
 import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
 import { originOf } from '../connection/follow.ts';
 import type { ShownRun } from '../status.ts';
-import { assertionTable } from '../../report/tables/details.ts';
+import { assertionTable } from '../../report/tables/requests.ts';
 import { type CauseCount, causeTable } from '../../report/tables/live.ts';
 import { figure, tableOf, text } from '../../report/tables/table.ts';
 import { connectionsText, usageTable } from '../../report/tables/usage.ts';

@@ -105,7 +105,7 @@ describe('the view', () => {
   });
 
   it('wraps a long headline if rows are free', () => {
-    expect(view(outage(), 59, 50)).toMatch(/^FAILING: .*\n.* < 1%$/m);
+    expect(view(outage(), 59, 50)).toMatch(/^FAILING: .*\n.* < 1%, measured 4 %$/m);
     expect(view(outage(), 59, 16)).toMatch(/^FAILING: .*…$/m);
   });
 

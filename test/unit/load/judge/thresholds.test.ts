@@ -130,12 +130,13 @@ describe('a report with thresholds', () => {
 
   it('ends with the thresholds, how many of them failed, and the verdict', () => {
     const lines = textOf(reportOf([passing, failing])).split('\n');
-    expect(lines.slice(-6)).toEqual([
+    expect(lines.slice(-7)).toEqual([
       'thresholds',
       '  passed    3,000  requests count > 5',
       '  FAILED  94.8 ms  responseTime p95 < 10ms (step log in)',
       '',
-      'FAILED: 1 of 2 thresholds failed: responseTime p95 < 10ms (step log in)',
+      'FAILED: 1 of 2 thresholds failed: the p95 response time in step "log in" was 94.8 ms, but must be',
+      '  below 10 ms',
       'VALID: the load was sent as planned, and all measurements arrived',
     ]);
     expect(textOf(reportOf([passing]))).not.toContain('FAILED');
@@ -147,7 +148,7 @@ describe('a report with thresholds', () => {
     const report = reportOf([failing, passing], { run, stoppedBy: 1 });
     expect(report.thresholds).toMatchObject([{ passed: false }, { passed: false, stoppedRun: true }]);
     expect(textOf(report)).toMatch(
-      /\nFAILED: 2 of 2 thresholds failed, including responseTime p95 .*\nthe run was stopped because of requests count > 5\n/,
+      /\nFAILED: 2 of 2 thresholds failed; the first: the p95 response time .*\n.*\nthe run was stopped because of requests count > 5\n/,
     );
   });
 });

@@ -1,13 +1,13 @@
 import { exitCodes } from '../../../lib/exit-codes.ts';
-import type { RunReport } from '../../result/schema/report.ts';
+import type { RunReport, Slowdown } from '../../result/schema/report.ts';
 import { attemptNoun } from '../../result/steps.ts';
 import { exitCodeOf } from '../exit-code.ts';
 import { endedEarly, failedRequests, totalFailure } from './failed-requests.ts';
-import { formatCounted } from '../../../lib/text/format-number.ts';
+import { formatCounted, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
 import { heldText, ratesText } from './held-text.ts';
 import { cappedIterations, iterationsText, teardownFailure } from './setup-teardown.ts';
 import { stallsText } from './stalls.ts';
-import { flatteredThresholds, thresholdFailure } from './thresholds.ts';
+import { flatteredThresholds, metricWords, thresholdFailure } from './thresholds.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
 import { clip } from '../../plan/values/units.ts';
 import { outageTexts } from './outages.ts';
@@ -16,7 +16,7 @@ import { outageTexts } from './outages.ts';
 export interface Headline {
   /** For example, "Failed" or "Passed with failures". Begins with Passed or Completed exactly if the exit code is 0. */
   readonly outcome: string;
-  /** Why, such as "1 of 2 thresholds failed: responseTime p95 < 500ms". */
+  /** Why, such as "1 of 2 thresholds failed: the p95 response time was 812 ms, but must be below 500 ms". */
   readonly reason: string;
   /** Selects the colour of the headline, which is the only coloured text above the figures. */
   readonly tone: 'good' | 'warning' | 'bad' | 'neutral';
@@ -27,11 +27,49 @@ export interface Headline {
 /** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
 export function headlineOf(report: RunReport): Headline {
   const headline = withUnfinishedStops(withLostConnections(outcomeOf(report), report), report);
-  const more = [neverRanText(report), ...overrunTexts(report), tooShortText(report), heldText(report)].filter(
-    (text) => text !== null,
-  );
+  const { baseline } = report.run;
+  const more = [
+    ...slowdownTexts(report),
+    baseline === undefined ? null : `judged against the baseline ${baseline}`,
+    ...unmeasuredFailures(report),
+    neverRanText(report),
+    ...overrunTexts(report),
+    tooShortText(report),
+    heldText(report),
+  ].filter((text) => text !== null);
   return { ...headline, notes: [...headline.notes, ...more] };
 }
+
+/** Says why a step slowed down. Steps that the same timing slowed at the same time share a sentence. */
+function slowdownTexts({ slowdowns = [], scenarios }: RunReport): readonly string[] {
+  const firstLike = ({ timing, fromMs, toMs }: Slowdown): Slowdown | undefined =>
+    slowdowns.find((each) => each.timing.name === timing.name && each.fromMs < toMs && fromMs < each.toMs);
+  const nameOf = ({ scenario, step }: Slowdown): string =>
+    `"${scenarios.length > 1 ? `${clip(scenario)} / ` : ''}${clip(step)}"`;
+  const rise = (of: Slowdown | Slowdown['timing']): string => `from ${formatMs(of.usualMs)} to ${formatMs(of.slowMs)}`;
+  const firsts = slowdowns.filter((each) => firstLike(each) === each);
+  return firsts.slice(0, maxSlowdownsNamed).map((first) => {
+    const { fromMs, toMs, usualMs, slowMs, timing, during } = first;
+    const percent = Math.round(100 * Math.min(1, (timing.slowMs - timing.usualMs) / (slowMs - usualMs)));
+    const loads = during.slice(0, maxScenariosNamed).map((name) => `"${clip(name)}"`);
+    const [next, ...rest] = slowdowns.filter((each) => each !== first && firstLike(each) === first);
+    return (
+      `from ${formatRunTime(fromMs)} to ${formatRunTime(toMs)}, ${loads.length > 0 ? `while ${loads.join(' and ')} ran, ` : ''}` +
+      `step ${nameOf(first)} slowed ${rise(first)} on average. ` +
+      `The ${metricWords(timing.name)} explains ${percent} % of that: it rose ${rise(timing)}` +
+      (next ? `, and also slowed ${nameOf(next)}${rest.length > 0 ? ' and other steps' : ''}` : '')
+    );
+  });
+}
+
+const maxSlowdownsNamed = 2;
+
+/** No total has these failures, but they leave gaps in what the scenario watches. */
+const unmeasuredFailures = ({ scenarios }: RunReport): readonly string[] =>
+  scenarios
+    .filter(({ measured, failed }) => measured === false && failed > 0)
+    .slice(0, maxScenariosNamed)
+    .map(({ name, failed }) => `"${clip(name)}" counts in no total, but failed ${formatCounted(failed, 'time')}`);
 
 /** A run whose users were thrown out had less load than it seems, so its headline is never green. */
 function withLostConnections(headline: Headline, report: RunReport): Headline {

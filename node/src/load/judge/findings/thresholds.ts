@@ -1,5 +1,11 @@
-import { formatCount, formatCounted, formatRate } from '../../../lib/text/format-number.ts';
-import type { RunReport, ThresholdReport } from '../../result/schema/report.ts';
+import {
+  formatCount,
+  formatCounted,
+  formatNumber,
+  formatRate,
+  formatRunTime,
+} from '../../../lib/text/format-number.ts';
+import type { RunReport, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
 import { formatBound } from '../../result/times.ts';
 
 /** Says how many thresholds failed, as in "1 of 2 thresholds failed". */
@@ -8,10 +14,84 @@ export function failedThresholdCount({ run, thresholds = [] }: RunReport): strin
   return `${failed} of ${formatCounted(thresholds.length, 'threshold')} failed${run.ended === null ? ' so far' : ''}`;
 }
 
-/** Says how many thresholds failed, and names the first of them. Returns null if none did. */
+/** Says how many thresholds failed, and how the first of them did. Returns null if none did. */
 export function thresholdFailure(report: RunReport): string | null {
   const [first, other] = (report.thresholds ?? []).filter(({ passed }) => passed === false);
-  return first === undefined ? null : `${failedThresholdCount(report)}${other ? ', including' : ':'} ${first.text}`;
+  if (first === undefined) return null;
+  return `${failedThresholdCount(report)}${other ? '; the first' : ''}: ${thresholdSentence(first, report)}`;
+}
+
+/** Returns, for example, "the p95 response time in step "pay" was 812 ms, but must be below 500 ms". */
+export function thresholdSentence(threshold: ThresholdReport, { run }: RunReport): string {
+  const { condition, text, actual, limit, unit, passed, stoppedRun, atLeast } = threshold;
+  const rounded = describeActual(threshold);
+  if (condition === undefined) return `${text}, ${actual === null ? '' : 'measured '}${rounded}`;
+  const demand = `must be ${demands.get(condition.operator) ?? condition.operator} ${exactValue(limit, unit)}`;
+  if (actual === null) return `${subjectOf(condition)} ${demand}, but nothing was measured`;
+  const looksEqual = rounded === describeActual({ unit, passed, actual: limit });
+  const value = looksEqual ? exactValue(actual, unit) : rounded.replace('≥', 'at least');
+  const measured = `${subjectOf(condition)} ${run.ended === null ? 'is' : 'was'} ${value}`;
+  const isWithin = condition.operator.startsWith('<') ? actual < limit : actual > limit;
+  if (passed !== false) return `${measured}, and ${demand}`;
+  if (isWithin && atLeast) return `${measured} and ${demand}, but requests got no response`;
+  return isWithin && stoppedRun ? `${measured} in the end, but ${demand} throughout` : `${measured}, but ${demand}`;
+}
+
+const demands = new Map(Object.entries({ '<': 'below', '<=': 'at most', '>': 'above', '>=': 'at least' }));
+const nouns = new Map(
+  Object.entries({
+    responseTime: 'response time',
+    serviceTime: 'service time',
+    lateness: 'delay in sending',
+    iterationDuration: 'iteration duration',
+    blocked: 'wait for a connection',
+    lookup: 'name lookup time',
+    connect: 'time to connect',
+    tls: 'TLS handshake time',
+    send: 'time to send',
+    firstByte: 'time to first byte',
+    download: 'download time',
+    firstEvent: 'time to the first event',
+    eventGap: 'gap between events',
+    requests: 'requests',
+    failedRequests: 'failed requests',
+    iterations: 'iterations',
+    failedIterations: 'failed iterations',
+  }),
+);
+const statistics = new Map(
+  Object.entries({
+    min: 'lowest',
+    max: 'highest',
+    count: 'number of',
+    share: 'share of',
+    perSecond: 'rate of',
+    sum: 'sum of',
+  }),
+);
+
+export const metricWords = (name: string): string =>
+  nouns.get(name) ?? `"${name}"`.replace(/^"serverTiming\./, 'server timing "');
+
+function subjectOf(condition: ThresholdCondition): string {
+  const { metric, statistic, status, outcome, error, scenario, step, region, fromMs, toMs } = condition;
+  const filter = (status && `with status ${status}`) ?? (outcome && `that ${outcome}`) ?? (error && `with ${error}`);
+  const parts = [
+    `the ${statistics.get(statistic) ?? statistic} ${metricWords(metric)}`,
+    filter && (metric === 'requests' ? filter : `of requests ${filter}`),
+    ...Object.entries({ step, scenario, region }).map(([kind, name]) => name && `in ${kind} "${name}"`),
+    fromMs && `${toMs ? 'from' : 'after the first'} ${formatRunTime(fromMs)}`,
+    toMs && `until ${formatRunTime(toMs)}`,
+  ];
+  return parts.filter(Boolean).join(' ');
+}
+
+/** Formats a limit, or a value that rounding would make look like its limit. */
+export function exactValue(value: number, unit: ThresholdReport['unit']): string {
+  const suffix = { ms: ' ms', share: ' %', count: '', perSecond: ' per second' }[unit];
+  const [factor, name] = unit === 'ms' && value >= 1_000 ? [0.001, ' s'] : [unit === 'share' ? 100 : 1, suffix];
+  const shown = Number((value * factor).toFixed(6));
+  return (Number.isInteger(shown) ? formatCount(shown) : String(shown)) + name;
 }
 
 /** Says how many thresholds pass only thanks to failed requests. Returns null if none does. */
@@ -42,7 +122,7 @@ export function describeActual({ actual, atLeast, passed, unit }: Omit<Threshold
     case 'share':
       return `${Number((actual * 100).toPrecision(3))} %`;
     case 'count':
-      return formatCount(actual);
+      return formatNumber(actual);
     case 'perSecond':
       return `${formatRate(actual)} per second`;
   }

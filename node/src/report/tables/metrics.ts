@@ -1,0 +1,68 @@
+import { formatCount, formatCounted, formatMs, formatNumber, formatShare } from '../../lib/text/format-number.ts';
+import { isServerTiming, type MetricType } from '../../load/plan/metrics.ts';
+import type { MetricReport, RunReport } from '../../load/result/schema/report.ts';
+import { type Column, figure, type Table, tableOf, text } from './table.ts';
+
+/** The plan's own metrics and the server's timings, of the run or of one of its parts. The caller escapes the texts. */
+
+type Measured = Pick<RunReport, 'metrics' | 'serverTimingsLeftOut'>;
+
+export const formatMetric = (type: MetricType, value: number): string =>
+  type === 'time' ? formatMs(value) : type === 'share' ? formatShare(value, 1) : formatNumber(value);
+
+/** Returns the figure that sums up a metric of its type. */
+function resultOf({ type, count, sum, mean, perSecond, last }: MetricReport): string {
+  if (count === 0) return 'no values';
+  if (type === 'share') return formatShare(sum, count);
+  if (type === 'count') return formatNumber(sum) + (perSecond === undefined ? '' : ` (${formatNumber(perSecond)}/s)`);
+  return last === undefined ? `mean ${formatMetric(type, mean)}` : `last ${formatNumber(last)}`;
+}
+
+const ranks = { Min: 'min', p50: 'p50', p95: 'p95', p99: 'p99', Max: 'max' } as const;
+
+function rankText(metric: MetricReport, rank: (typeof ranks)[keyof typeof ranks]): string {
+  const { type, count, [rank]: value } = metric;
+  return value === undefined || count === 0 || type === 'share' || type === 'count' ? '' : formatMetric(type, value);
+}
+
+/** Omits the columns that no metric fills. */
+export function metricTable({ metrics = [] }: Measured): Table<MetricReport> {
+  const spread = Object.entries(ranks).map(([title, rank]): Column<MetricReport> =>
+    figure(title, (metric) => rankText(metric, rank)),
+  );
+  return tableOf<MetricReport>('Metrics', metrics, [
+    text('Metric', ({ name }) => name),
+    figure('Values', ({ count }) => formatCount(count), {
+      tone: ({ notRecorded }) => (notRecorded ? 'warning' : null),
+    }),
+    figure('Result', resultOf),
+    ...spread.filter(({ cell }) => metrics.some((metric) => cell(metric) !== '')),
+  ]);
+}
+
+/** Says what the table lacks, in sentences without a full stop. */
+export const metricProblems = ({ metrics = [], serverTimingsLeftOut }: Measured): readonly string[] => [
+  ...metrics.flatMap(({ name, notRecorded: missed }) =>
+    missed ? [`${name} could not be recorded ${formatCounted(missed.count, 'time')}: ${missed.reason}`] : [],
+  ),
+  ...(serverTimingsLeftOut ? ['some server timings were left out, because their step had too many names'] : []),
+];
+
+/** Returns a line for each metric and each problem, for a format without tables. */
+export function metricLines(measured: Measured): readonly string[] {
+  const lines = (measured.metrics ?? []).map((metric) => {
+    const spread = Object.values(ranks).flatMap(
+      (rank) => rankText(metric, rank) && `${rank} ${rankText(metric, rank)}`,
+    );
+    const count = metric.count > 0 && formatCounted(metric.count, 'value');
+    return `${metric.name}: ${[resultOf(metric), ...spread, count].filter(Boolean).join(', ')}`;
+  });
+  return [...lines, ...metricProblems(measured)];
+}
+
+/** Chooses the server timings in which the most time was spent. They keep their order. */
+export function largestTimings(metrics: readonly MetricReport[], count: number): readonly MetricReport[] {
+  const timings = metrics.filter(({ name }) => isServerTiming(name));
+  const largest = timings.toSorted((one, other) => other.sum - one.sum).slice(0, count);
+  return timings.filter((timing) => largest.includes(timing));
+}
