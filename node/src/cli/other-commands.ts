@@ -8,6 +8,7 @@ import { addClusterCommands } from './cluster/cluster.ts';
 import { addCompletionCommands } from './completion.ts';
 import { addCredentialsCommand } from './node/credentials.ts';
 import { addImportCommand } from './import/command.ts';
+import { addKubeCommand } from './kube/command.ts';
 import { addNodeCommand } from './node/node.ts';
 import { addPrecompileCommand } from './node/precompile.ts';
 import { addRecoverCommand } from './node/recover.ts';
@@ -27,6 +28,7 @@ export function addOtherCommands(program: Command): void {
   addNodeCommand(program);
   addClusterCommands(program);
   addWatchCommand(program);
+  addKubeCommand(program);
   addCloudCommand(program);
   addClusterAdminCommand(program);
   addApiServerCommand(program);

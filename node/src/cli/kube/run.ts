@@ -1,0 +1,53 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { stringify } from 'yaml';
+import { visibleLines } from '../../lib/escape/terminal.ts';
+import { exitCodes } from '../../lib/exit-codes.ts';
+import { checkOutputFiles, printJson } from '../output.ts';
+import { loadPlanOrUrl } from '../plan/plan-file.ts';
+import { withBaseline } from '../results/baseline-option.ts';
+import { CommandFailure, type CommandHost, listenForInterrupts } from '../temporary/cluster.ts';
+import { packageFiles } from '../temporary/package-files.ts';
+import { runOnce } from '../temporary/run-once.ts';
+import { tarOf } from '../temporary/tar.ts';
+import type { KubeOptions } from './command.ts';
+import { JobCluster } from './job-cluster.ts';
+import { jobSpecOf } from './job-spec.ts';
+import { Kubectl } from './kubectl.ts';
+import { previewOf } from './objects.ts';
+import { checkRights } from './rights.ts';
+
+const packTutti = (): Buffer => gzipSync(tarOf(packageFiles(fileURLToPath(new URL('../../../..', import.meta.url)))));
+
+/** Implements `tutti kube run`, and sets the exit code. Rejects with a TuttiError if the plan or a flag is invalid. */
+export async function runOnKubernetes(file: string, options: KubeOptions): Promise<void> {
+  const loaded = await withBaseline(await loadPlanOrUrl(file, options), options);
+  const spec = jobSpecOf(loaded, options);
+  if (options.dryRun) {
+    const items = previewOf(spec, packTutti(), options.namespace);
+    if (options.json) return printJson({ apiVersion: 'v1', kind: 'List', items }, true);
+    const style = { aliasDuplicateObjects: false, lineWidth: 0, version: '1.1' } as const;
+    return console.log(items.map((item) => stringify(item, style).trimEnd()).join('\n---\n'));
+  }
+  await checkOutputFiles(options.out);
+  const interrupts = listenForInterrupts();
+  let lastLine = '';
+  const say = (line: string): void => console.error(visibleLines((lastLine = line)));
+  const host: CommandHost = { interrupts, say, pause: (ms, signal) => delay(ms, undefined, { signal }) };
+  try {
+    const kubectl = await Kubectl.connect(options, interrupts.first);
+    const { mayLimitEvictions } = await checkRights(kubectl, interrupts.first);
+    if (spec.nodes < 3) say('warning: with fewer than 3 nodes, the run ends without a result if its first pod is lost');
+    else if (!mayLimitEvictions)
+      say('warning: you may not create poddisruptionbudgets, so draining a machine with two voters would end the run');
+    const granted = { ...spec, limitsEvictions: spec.limitsEvictions && mayLimitEvictions };
+    const cluster = new JobCluster({ host, kubectl, spec: granted, loaded, options, packTutti });
+    process.exitCode = await runOnce(host, cluster, loaded, options);
+  } catch (thrown) {
+    if (interrupts.first.aborted) process.exit(exitCodes.interrupted);
+    if (!(thrown instanceof CommandFailure)) throw thrown;
+    if (!lastLine.endsWith(thrown.message)) say(`tutti kube: ${thrown.message}`);
+    process.exit(thrown.exitCode);
+  }
+}

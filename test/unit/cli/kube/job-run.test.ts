@@ -1,0 +1,36 @@
+import { describe, expect, it } from 'vitest';
+import { JobRun } from '../../../../node/src/cli/kube/job-run.ts';
+import type { Session } from '../../../../node/src/cli/kube/session.ts';
+import { CommandFailure } from '../../../../node/src/cli/temporary/cluster.ts';
+import { TuttiError } from '../../../../node/src/lib/errors.ts';
+
+const result = { runId: 'run-1', state: 'finished', run: { id: 'run-1' } };
+const offline = (): Promise<never> => Promise.reject(new CommandFailure('no route to host'));
+
+/** Waits for a result while no node responds to the first 100 requests. */
+function follow(observe: () => Promise<unknown>, deadlineMs = Infinity, said: string[] = []): Promise<unknown> {
+  let requests = 0;
+  const session = {
+    spec: { name: 'load' },
+    job: { observe, deadlineMs },
+    tunnels: { reset: () => undefined, update: () => undefined },
+    client: {
+      get: () => (++requests > 100 ? Promise.resolve(result) : Promise.reject(new TuttiError('NO_LEADER', ''))),
+    },
+  };
+  return new JobRun(session as unknown as Session).awaitResult(new AbortController().signal, (line) => said.push(line));
+}
+
+describe('a run on Kubernetes whose nodes do not respond', () => {
+  it('is awaited while the laptop is offline, but not beyond the deadline of the Job', async () => {
+    const said: string[] = [];
+    expect(await follow(offline, Infinity, said)).toBe(result);
+    expect(said).toEqual(['cannot reach Kubernetes: no route to host; retrying']);
+    await expect(follow(offline, 0)).rejects.toMatchObject({ exitCode: 122 });
+  });
+
+  it('fails if Kubernetes responds, or has deleted the Job', async () => {
+    await expect(follow(() => Promise.resolve({ pods: [], problems: [] }))).rejects.toThrow('no leader');
+    await expect(follow(() => Promise.resolve(null))).rejects.toThrow('Job load was deleted');
+  });
+});
