@@ -34,12 +34,13 @@ async function measure({ cluster, target }: DistantCluster, fault: (leader: stri
   await cluster.postTo(leader === 'eu' ? 'asia' : 'eu', '/stop', {});
   await cluster.runReaches('finished');
   const resultMs = Math.round(monotonicNowMs() - stopMs);
-  if (!(await cluster.report()).books.balanced) process.exitCode = 1;
+  const { books } = await cluster.report();
+  if (!books.balanced) process.exitCode = 1;
   const hits = (await target.hits()).slice(earlier);
   // The nodes brake at different arrivals, so gaps after the stop are no loss.
   const due = Math.max(...hits.filter(({ atMs }) => atMs < stopMs).map(arrivalOf));
   const missing = due - hits.filter((hit) => arrivalOf(hit) < due).length;
-  return { hits, missing, resultMs, lastRequestMs: Math.round(hits.at(-1)!.atMs - stopMs) };
+  return { hits, books, missing, resultMs, lastRequestMs: Math.round(hits.at(-1)!.atMs - stopMs) };
 }
 
 for (const timings of process.argv.length > 2 ? process.argv.slice(2) : ['wan', 'auto']) {
@@ -62,6 +63,9 @@ for (const timings of process.argv.length > 2 ? process.argv.slice(2) : ['wan', 
         stopToLastRequestWithoutLeaderMs: leaderless.lastRequestMs,
         stopToResultMs: healthy.resultMs,
         shareLostWithLeaderSeconds: rounded(reduced.missing / (ratePerSecond / 3)),
+        // These are part of that loss. A busy machine drops arrivals, and a long election leaves them unfired.
+        dropped: reduced.books.dropped,
+        notFired: reduced.books.notFired,
         machineLoad: loadavg()[0],
       }),
     );
