@@ -109,6 +109,11 @@ export async function bundle(dist) {
       { platform: 'browser', external: ['preact', 'preact/hooks', 'uplot'], input: own('web/main') },
       'web/[name].js',
     )),
+    ...(await write(
+      dist,
+      { ...server, input: own('load/generator/code/thread/main') },
+      'load/generator/code/[name].js',
+    )),
     // Before 22.12, Node.js 22 can `require` only CommonJS.
     ...(await write(
       dist,
@@ -118,6 +123,8 @@ export async function bundle(dist) {
   ];
   for (const [path, from] of needs.copied) cpSync(from, join(dist, path), { recursive: true });
   for (const path of ['web/page.css', 'web/icon.svg']) cpSync(join(source, path), join(dist, path));
+  // tutti/code has only types, but `import { type Context }` may remain as an import without names.
+  writeFileSync(join(dist, 'load/generator/code/context.js'), 'export {};\n');
   writeFileSync(join(dist, 'LICENSES.txt'), licences(packagesOf([...modules, ...needs.copied.values()])));
 }
 

@@ -12,7 +12,12 @@ import { repository, slashed, source } from './paths.mjs';
  */
 
 /** These use `createRequire` for something that lies outside of the bundle, or for `requirePackage` itself. */
-const mayRequire = ['cli/cloud.ts', 'cli/version.ts', 'lib/process/require-package.ts'];
+const mayRequire = [
+  'cli/cloud.ts',
+  'cli/version.ts',
+  'lib/process/require-package.ts',
+  'load/generator/code/thread/modules.ts',
+];
 
 /**
  * The packages that look for files beside their code, each with the folders that it reads when tutti uses it.

@@ -25,6 +25,7 @@ import {
   libraryVersions,
   versions,
 } from './support/installed.ts';
+import { planFile } from './support/plan-file.ts';
 
 useInstallFolder();
 
@@ -94,6 +95,43 @@ describe('installed from its tarball', () => {
 
   it('tutti/consensus has types, and runs on each Node.js', async () => {
     await expectLibraryToWork(project, libraryVersions);
+  });
+
+  it('tutti/code has types, and code in TypeScript runs on each Node.js', async () => {
+    writeFileSync(join(project, 'path.ts'), `export enum Path { products = 'products' }`);
+    writeFileSync(
+      join(project, 'helpers.ts'),
+      `import { setTimeout } from 'node:timers/promises';
+      import type { Context } from 'tutti/code';
+      const { Path } = await import('./path.js');
+      export const pathOf = (_: object, { state, signal }: Context<{ path: string }>) =>
+        setTimeout(5, (state.path ??= Path.products), { signal });
+      export const leak = () => void Promise.reject(new Error('lost'));`,
+    );
+    const compiler = join(repository, 'node_modules/typescript-native/bin/tsc');
+    await run(
+      process.execPath,
+      [compiler, '--strict', '--noEmit', '--module', 'nodenext', '--types', 'node', 'helpers.ts'],
+      { cwd: project },
+    );
+    const file = planFile(
+      project,
+      `version: "1.0"
+config: { baseUrl: "${baseUrl}", duration: 5m }
+load: { model: concurrent, users: 1, iterations: 3 }
+code: helpers.ts
+scenarios:
+  - name: s
+    steps: [{ call: pathOf, as: path }, { request: { method: GET, path: "/\${path}" } }, { call: leak, measured: true }]`,
+    );
+    const reason = 'leak (helpers.ts, line 6): lost';
+    for (const nodeVersion of versions) {
+      const args = ['run', file, '--allow-code', '--metrics-addr', 'none', '--json'];
+      const { stdout, stderr } = await ended(tutti, args, { nodeVersion });
+      expect(stdout, stderr).toContain(reason);
+      expect(JSON.parse(stdout)).toMatchObject({ scenarios: [{ steps: [{ statuses: { 200: 3 } }, { failed: 3 }] }] });
+    }
+    expect((await ended(tutti, ['try', file, '--allow-code'], { nodeVersion: oldest })).stdout).toContain(reason);
   });
 
   it('every chunk loads', async () => {

@@ -70,4 +70,4 @@ const others = process.argv[2] === 'run' ? null : await import('./other-commands
 others?.addOtherCommands(program);
 for (const command of program.commands)
   command.showHelpAfterError(`(tutti ${command.name()} --help lists its options)`);
-await program.parseAsync(others?.expandSwitches(process.argv) ?? process.argv).catch(fail);
+await program.parseAsync(others?.expandSwitches(program, process.argv) ?? process.argv).catch(fail);

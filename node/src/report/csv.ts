@@ -60,6 +60,7 @@ const profilePosition = 19;
 
 const causeColumns = errorCategories.map((cause): Column => [cause, ({ errors }) => errors[cause] ?? 0]);
 const firstReleaseCauses = errorCategories.indexOf('local_error') + 1;
+const newerCauses = errorCategories.indexOf('code_error');
 
 function rateOf(row: CsvRow, run: RunReport['run']): number | null {
   const durationMs = (row.toMs ?? run.durationMs) - (row.fromMs ?? 0);
@@ -95,7 +96,7 @@ const columns: readonly Column[] = [
     (row) => rounded(row.phases?.[phase]?.perRequest),
   ]),
   ['stalled_ms', (row, { rules }) => rules && rounded(row.stalledMs)],
-  ...causeColumns.slice(firstReleaseCauses),
+  ...causeColumns.slice(firstReleaseCauses, newerCauses),
   ...kindColumns
     .toSpliced(heldPosition, 0, ['held_iterations_per_second', (row) => rounded(row.heldPerSecond)])
     .toSpliced(profilePosition, 0, ['profile', (_row, { profile }) => profile]),
@@ -103,6 +104,7 @@ const columns: readonly Column[] = [
   ['outage_ms', (row, { rules = 1 }) => (rules >= 4 ? rounded(row.outageMs) : null)],
   ['measured', ({ measured }) => (measured === false ? 'false' : null)],
   ['baseline', ({ scope }, { baseline }) => (scope === 'run' ? baseline : null)],
+  ...causeColumns.slice(newerCauses),
 ];
 
 const metricFields = [

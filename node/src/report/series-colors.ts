@@ -54,6 +54,7 @@ const causeColors: Readonly<Partial<Record<string, Color>>> = {
   local_error: 'lime',
   template_error: 'grey',
   auth_error: 'olive',
+  code_error: 'grey',
 } satisfies Record<ErrorCategory, Color>;
 
 /** A newer node may report a cause that this version does not know. */

@@ -69,6 +69,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
       memoryLimitBytes: ownContainer().memoryBytes,
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
+      allowCode: settings.allowCode,
       googleAudiences: settings.googleAudiences,
       clock: systemClock,
       log,

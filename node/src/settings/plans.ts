@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { oneOf, setting, text, wholeNumber, type Setting, optional } from './fields.ts';
+import { oneOf, setting, text, toggle, wholeNumber, type Setting, optional } from './fields.ts';
 
 /** Where a node gets plans and their files, and how long it may prepare a run. */
 export const planSourceSettings = {
@@ -78,6 +78,13 @@ export const planSecretsSettings = {
     text,
     'A folder with one file for each secret, which plans read as ${secret.NAME}. Read at the start of each run.',
   ),
+  allowCode: {
+    ...toggle(
+      'PLAN_ALLOW_CODE',
+      'Lets plans run their own code. Everyone who can submit a plan can then do all that this process can, with the files and credentials of this machine.',
+    ),
+    flag: 'allow-code',
+  },
   googleAudiences: setting(
     'PLAN_GOOGLE_AUDIENCES',
     audiences.default([]),

@@ -154,7 +154,7 @@ it('every report shows the round trip of each region beside its response times',
   for (const text of documentsOf(report)) expect(text).toMatch(/asia.*190\sms.*243\sms/);
   for (const text of documentsOf(report).slice(1)) expect(text).not.toMatch(/<asia>(?!`)/);
   expect(summaryOf(report)).toMatch(/<asia>.* ░{31}█{9}\n +us.* ░{2}█{8}\n/);
-  expect(renderCsv(report)).toMatch(/,round_trip_ms,outage_ms,[^]*,region,<asia>,.*,190[.\d]*,0,+\n/);
+  expect(renderCsv(report)).toMatch(/,round_trip_ms,outage_ms,[^]*,region,<asia>,.*,190[.\d]*,0,+0,*\n/);
 });
 
 it('a round trip is never longer than the fastest response, however late the handshakes were noticed', () => {

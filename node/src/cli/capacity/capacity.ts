@@ -30,6 +30,7 @@ export interface CapacityOptions
   readonly min?: number;
   readonly load?: string;
   readonly generators?: string;
+  readonly allowCode?: true;
   readonly cluster?: true;
 }
 
@@ -57,6 +58,8 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   const isCluster = (options.cluster ?? options.node ?? options.tokenFile ?? options.ca) !== undefined;
   if (isCluster && generators !== undefined)
     throw invalid('--generators is for this machine; the nodes of a cluster have the setting GENERATORS');
+  if (isCluster && options.allowCode)
+    throw invalid('--allow-code is for this machine; the nodes of a cluster have the setting PLAN_ALLOW_CODE');
   if (!isCluster && options.passEnv !== undefined)
     throw invalid('--pass-env is for a cluster; add --cluster, or list the variables in PLAN_ENV');
   const unknown = out.find((name) => !/\.(html?|md|json)$/i.test(name));
@@ -68,7 +71,7 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   const limits = limitsOf(options, planOf(loaded.plan, loaded.raised));
   const run = isCluster
     ? clusterRunner(clientOf(options), readPassedEnv(options, loaded.plan))
-    : localRunner(generators);
+    : localRunner(generators, options.allowCode === true);
   await checkTargets(out);
   if (!isCluster && variable('TUTTI_NODES') !== null)
     printNote('note: the load comes from this machine; to use TUTTI_NODES, add --cluster');

@@ -19,8 +19,11 @@ import { withShownTarget } from '../../load/run/shown-target.ts';
 export type Runner = (plan: LoadedPlan, line: ProgressLine, signal: AbortSignal) => Promise<RunReport>;
 
 /** Sends the load from this machine. Throws SETTINGS_INVALID. */
-export function localRunner(generators: string | undefined): Runner {
-  const settings = readSettings(process.env, generators === undefined ? {} : { generators });
+export function localRunner(generators: string | undefined, allowCode: boolean): Runner {
+  const settings = readSettings(process.env, {
+    ...(generators !== undefined && { generators }),
+    ...(allowCode && { allowCode: 'true' }),
+  });
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => ({}) });
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
   return async ({ plan, text, files }, line, signal) => {
@@ -35,6 +38,7 @@ export function localRunner(generators: string | undefined): Runner {
       generators: settings.generators,
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
+      allowCode: settings.allowCode,
       googleAudiences: settings.googleAudiences,
       onProgress: (progress, live) => line.show(progress, live),
     });

@@ -4,7 +4,7 @@ import { credentialsSettings } from '../../settings/credentials.ts';
 import { checkNodeSettings, readSettings, readSettingsFolder } from '../../settings/read.ts';
 import { settings, type SettingName } from '../../settings/schema.ts';
 import { fail } from '../output.ts';
-import { addFlags, flagsOf } from './setting-flags.ts';
+import { addFlags, flagsOf, SettingOption } from './setting-flags.ts';
 
 /** These settings belong to other commands. */
 const notForNodes: readonly string[] = [
@@ -44,15 +44,17 @@ Example, three nodes on one machine:
 
 /**
  * Rewrites switches as `--flag=true` or `--flag=false`, because commander would take the next argument as their value.
+ * It leaves a command's plain options alone, even if they are named like a setting.
  */
-export function expandSwitches(args: readonly string[]): readonly string[] {
+export function expandSwitches(program: Command, args: readonly string[]): readonly string[] {
+  const command = args
+    .slice(2)
+    .reduce((outer, word) => outer.commands.find((each) => each.name() === word) ?? outer, program);
   const meanings = new Map<string, string>(
-    Object.values(settings)
-      .filter(({ flag, isSwitch }) => flag !== null && isSwitch)
-      .flatMap(({ flag }) => [
-        [`--${flag!}`, `--${flag!}=true`] as const,
-        [`--no-${flag!}`, `--${flag!}=false`] as const,
-      ]),
+    command.options
+      .filter((option) => option instanceof SettingOption && option.optional)
+      .map((option) => option.name())
+      .flatMap((flag) => [[`--${flag}`, `--${flag}=true`] as const, [`--no-${flag}`, `--${flag}=false`] as const]),
   );
   return args.map((argument) => meanings.get(argument) ?? argument);
 }

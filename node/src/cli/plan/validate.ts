@@ -144,6 +144,7 @@ function describeExtras(plan: Plan): readonly Line[] {
       each.auth && ['auth', `${each.auth.type} in "${each.name}"`],
     ]),
     teardown && ['teardown', `${describeRequests(teardown)} after the load, not counted in the results`],
+    plan.code && ['code', `${plan.code.modules.map(({ path }) => path).join(', ')}; runs only with --allow-code`],
     auth && ['auth', auth.type],
     protocols.length > 0 && ['uses', protocols.join(', ')],
     proxy !== undefined && ['proxy', proxy.replace(/^(.*:\/\/)?.*@/s, '$1***@')],

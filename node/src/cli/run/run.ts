@@ -20,6 +20,7 @@ interface RunOptions extends PlanOverrides, BaselineOptions {
   readonly generators?: string;
   readonly sourceAddresses?: string;
   readonly allowMetadataAddresses?: true;
+  readonly allowCode?: true;
   readonly metricsAddr?: string;
   readonly otlp?: boolean;
   readonly samples?: string;
@@ -48,6 +49,7 @@ export function addRunCommands(program: Command): void {
       '--metrics-addr <address>',
       'where to serve GET /metrics during the run, or none [METRICS_ADDR, default: 127.0.0.1:9090]',
     )
+    .option('--allow-code', 'let the plan run its own code, which can do all that you can [PLAN_ALLOW_CODE]')
     .option('--otlp', 'push metrics to OTEL_EXPORTER_OTLP_ENDPOINT during the run [OTLP_ENABLED]')
     .option('--no-otlp', 'push no metrics, even if OTLP_ENABLED is set')
     .option('--samples <file>', 'write a row for each request to this file: CSV, compressed if the name ends in .gz')
@@ -77,6 +79,7 @@ function settingsFor(options: RunOptions): ReturnType<typeof readSettings> {
     ...(options.generators === undefined ? {} : { generators: options.generators }),
     ...(options.sourceAddresses === undefined ? {} : { sourceAddresses: options.sourceAddresses }),
     ...(options.allowMetadataAddresses && { allowMetadataAddresses: 'true' }),
+    ...(options.allowCode && { allowCode: 'true' }),
     ...(options.metricsAddr === undefined ? {} : { metricsAddress: options.metricsAddr }),
     ...(options.otlp === undefined ? {} : { otlp: String(options.otlp) }),
   });
@@ -158,6 +161,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
       generators: settings.generators,
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
+      allowCode: settings.allowCode,
       googleAudiences: settings.googleAudiences,
       outputs,
       onProgress: (progress, live) => shown.show(progress, live),

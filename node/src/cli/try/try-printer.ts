@@ -16,6 +16,7 @@ const mainDecisions = new Set<Decision['type']>([
   'row',
   'thinkTime',
   'recorded',
+  'call',
   'if',
   'forEach',
   'retry',

@@ -172,6 +172,8 @@ function wordsOf(decision: Decision, scenario: Scenario, valueOf: (name: string)
       return `set ${decision.names.map(valueOf).join(', ')}`;
     case 'recorded':
       return recordedText(decision.recorded);
+    case 'call':
+      return `call ${decision.function}${decision.as === undefined ? '' : `: ${valueOf(decision.as)}`}`;
     case 'if':
       return `if ${mask.text(decision.source)}: ${decision.holds}`;
     case 'forEach': {

@@ -4,8 +4,8 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { EndedIteration } from '../../load/generator/single-iteration.ts';
-import type { SharedValues } from '../../load/generator/run-context.ts';
-import type { Scenario } from '../../load/plan/plan.ts';
+import type { RunInputs, SharedValues } from '../../load/generator/run-context.ts';
+import type { Plan, Scenario } from '../../load/plan/plan.ts';
 import { colorsFor } from '../../report/text/layout.ts';
 import { readSettings } from '../../settings/read.ts';
 import { printLine, printNote, wantsColor } from '../output.ts';
@@ -15,6 +15,7 @@ import { addFlags } from '../node/setting-flags.ts';
 
 interface TryOptions extends PlanOverrides {
   readonly showSecrets?: true;
+  readonly allowCode?: true;
   readonly verbose?: true;
   readonly thinkTime: boolean;
   readonly allowMetadataAddresses?: string;
@@ -30,10 +31,29 @@ export function addTryCommand(program: Command): void {
     .option('--verbose', 'show every request, response and decision')
     .option('--no-think-time', 'skip the pauses between the steps')
     .option('--show-secrets', 'also show passwords, tokens and cookies')
+    .option('--allow-code', 'let the plan run its own code, which can do all that you can [PLAN_ALLOW_CODE]')
     .addHelpText('after', '\nExample:\n  tutti try examples/checkout.yaml --scenario browse\n')
     .action(tryPlan);
   addPlanOptions(command);
   addFlags(command, ['allowMetadataAddresses']);
+}
+
+/** Gives the code the same environment as in a run. */
+async function loadCode(
+  plan: Plan,
+  isAllowed: boolean,
+  { secrets, mask }: Partial<RunInputs>,
+): Promise<RunInputs['code']> {
+  const { CodeThread } = await import('../../load/generator/code/code-thread.ts');
+  const { generatorEnvironment } = await import('../../load/run/generators/generator-environment.ts');
+  const { RunSecrets } = await import('../../load/secrets/run-secrets.ts');
+  const environment = generatorEnvironment(process.env);
+  return CodeThread.load(plan, {
+    isAllowed,
+    secrets: new RunSecrets(plan, secrets, mask),
+    environment,
+    print: printLine,
+  });
 }
 
 async function tryPlan(file: string, options: TryOptions): Promise<void> {
@@ -41,7 +61,10 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const { secretReader } = await import('../../load/run/read-secrets.ts');
   const { withBaseUrl } = await import('../../load/plan/secrets.ts');
   const { allowMetadataAddresses } = options;
-  const settings = readSettings(process.env, allowMetadataAddresses === undefined ? {} : { allowMetadataAddresses });
+  const settings = readSettings(process.env, {
+    ...(allowMetadataAddresses !== undefined && { allowMetadataAddresses }),
+    ...(options.allowCode && { allowCode: 'true' }),
+  });
   const sources = { settings, environment: process.env, machine: () => 'this machine' };
   const secrets = await secretReader(sources)(loaded.plan);
   const located = withBaseUrl(loaded.plan, secrets);
@@ -54,8 +77,9 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const { TryPrinter } = await import('./try-printer.ts');
   const mask = options.showSecrets === true ? noMask : new TrafficMask();
   const colors = colorsFor(wantsColor(process.stdout));
+  const code = plan.code && (await loadCode(plan, settings.allowCode, { secrets, mask }));
   const tokens = new NodeTokens(plan, settings);
-  const inputs = { ...settings, secrets, mask, tokens: tokens.get };
+  const inputs = { ...settings, secrets, mask, code, tokens: tokens.get };
   const hasHeadings =
     'scenario' in options || plan.scenarios.length > 1 || plan.setup !== undefined || plan.teardown !== undefined;
   const printers: InstanceType<typeof TryPrinter>[] = [];
@@ -77,6 +101,7 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
     }
   } finally {
     tokens.close();
+    code?.close();
   }
   if (mask !== noMask && printers.some(({ hasHidden }) => hasHidden))
     printNote('*** hides values that look like secrets; add --show-secrets to see them');

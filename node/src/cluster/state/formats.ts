@@ -121,7 +121,7 @@ export const laterFormats: readonly LogFormat[] = [
   {
     number: 24,
     feature:
-      'dealt weights, several loads, regions, pacing, data sets, onStart, onStop, finally, profiles, or the other keys and functions of version 0.5',
+      'dealt weights, several loads, regions, pacing, data sets, onStart, onStop, finally, profiles, metrics, code, or the other keys and functions of version 0.5',
     isUsedBy: (command) =>
       (command.kind === 'submitRun' && (command.rules === 4 || command.hasPassedValues === true)) ||
       (command.kind === 'changeLoad' && command.otherTerms !== undefined) ||
@@ -169,6 +169,10 @@ const extraFormats: Readonly<Record<string, number>> = {
   eventsDropped: 23,
   endedEarly: 23,
   failedByClose: 23,
+  calls: 24,
+  lateCalls: 24,
+  codeBusyUs: 24,
+  uncaughtErrors: 24,
   metrics: 24,
   timingsLeftOut: 24,
 } satisfies Record<ExtraCounter | ExtraTime | 'metrics', number>;

@@ -77,6 +77,7 @@ const planKeys: KeyFormats<StoredPlan> = {
   traceUrl: 24,
   shownTarget: 24,
   profile: 24,
+  code: 24,
   warnings: 24,
 };
 
@@ -116,6 +117,7 @@ const stepKeys: KeyFormats<StoredStep> = {
   replies: 23,
   heartbeat: 23,
   onClose: 23,
+  call: 24,
   record: 24,
   onMessage: 24,
 };
@@ -153,6 +155,7 @@ function formatOfAssertion(assertion: Assertion): number {
 function formatOfThreshold({ metric, status, outcome, error, each, type }: Threshold): number {
   if ((each ?? type) !== undefined) return 24;
   if (streamMetrics.some((name) => name === metric)) return 22;
+  if (error === 'code_error') return 24;
   if (error === 'auth_error') return 20;
   // Older nodes know `status` and the timing metrics, but not their combination: they would ignore the status and judge
   // the times of all requests.

@@ -70,6 +70,7 @@ function firstOrigins(client: HttpClient, { baseUrl, scenarios }: Plan): Readonl
     firstSteps(wholeFlowOf(scenario)).map((at) => ({ step: scenario.steps[at]!, weight: scenario.weight })),
   );
   for (const { step, weight } of firsts) {
+    if (step.kind === 'call') continue;
     const [{ connection }, { path }] = [kindOf(step), requestOf(step)!];
     const text = /^https?:\/\/[^/?#]*/i.exec(path)?.[0] ?? (path.startsWith('${') ? null : baseUrl);
     const url = text === null || text.includes('${') ? null : URL.parse(text);

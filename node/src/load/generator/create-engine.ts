@@ -39,7 +39,7 @@ export function createEngine(
   const node = share.node.replace(/\/[^/]*$/, '');
   const runMs = (atMs: number): number => engine.runMsAt(atMs);
   const examples = new ExampleSource(node, plan.showBodies === true, runMs);
-  const protocols = createProtocols({ plan, client, platform, examples }, parts.modules);
+  const protocols = createProtocols({ plan, client, platform, examples, code: parts.code }, parts.modules);
   const sources = new RunContext(plan, parts, nowMs);
   const { authOf, runSecrets, setValues, fetchTokens } = sources;
   const scenarios = compileScenarios(plan, protocols, { authOf, runSecrets });
@@ -61,6 +61,7 @@ export function createEngine(
       parts.emit(interval);
     },
     runnerFor(host, measurements) {
+      protocols['call']?.countInto?.(measurements.scenarios[0]!);
       const clocks = { nowMs, runMs, unixMs: sources.unixMs, cpuMs: () => loop.cpuMs() };
       if (parts.samples) samples = new SampleRecorder(plan, measurements, { ...parts.samples, ...clocks, node });
       const recording = { measurements, samples, runMs };

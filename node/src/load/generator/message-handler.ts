@@ -13,6 +13,7 @@ import { loadProtocols } from './protocols/protocols.ts';
 import { runHook } from './single-iteration.ts';
 import type { SharedValues } from './run-context.ts';
 import { warmUp, warmUpIterations } from './warm-up.ts';
+import type { CodeThread } from './code/code-thread.ts';
 
 /** A target that does not accept connections delays the start by no more than this. */
 const maxOpeningMs = 5_000;
@@ -26,6 +27,7 @@ type Prepare = Extract<ToGenerator, { kind: 'prepare' }>;
 interface Prepared extends ReturnType<typeof createEngine> {
   readonly job: Prepare;
   readonly platform: HttpPlatform;
+  readonly code: CodeThread | undefined;
 }
 
 /** Controls an engine on behalf of the agent, which sends the messages of messages.ts. */
@@ -88,8 +90,11 @@ export class MessageHandler {
       this.#send({ kind: 'needToken', id: this.#lastTokenId, request, refused });
     });
 
-  async #runHook(hook: 'setup' | 'teardown', { job: { plan, secrets, seed }, platform }: Prepared): Promise<void> {
-    const inputs = { seed, secrets, values: this.#values, tokens: this.#getToken };
+  async #runHook(
+    hook: 'setup' | 'teardown',
+    { job: { plan, secrets, seed }, platform, code }: Prepared,
+  ): Promise<void> {
+    const inputs = { seed, secrets, code, values: this.#values, tokens: this.#getToken };
     const result = await runHook(plan, hook, inputs, platform).catch((error: unknown) => {
       const known = new RunSecrets(plan, secrets);
       known.share(this.#values);
@@ -103,14 +108,18 @@ export class MessageHandler {
     const network = systemNetwork(sourceAddresses);
     const platform = { network, allowMetadataAddresses: message.allowMetadataAddresses ?? false };
     const preparation = ++this.#preparation;
-    let step = 'compile the plan';
+    let step = 'load the code';
+    let code: CodeThread | undefined;
     let created: ReturnType<typeof createEngine>;
     try {
+      if (plan.code !== undefined) code = await loadCode(message);
+      step = 'compile the plan';
       created = createEngine(
         {
           plan,
           seed,
           share,
+          code,
           ...(secrets !== undefined && { secrets }),
           tokens: this.#getToken,
           modules: await loadProtocols(plan),
@@ -133,6 +142,7 @@ export class MessageHandler {
       step = 'get a token';
       await created.fetchTokens();
     } catch (error) {
+      code?.close();
       if (preparation === this.#preparation) this.#send({ kind: 'prepareFailed', step, message: messageOf(error) });
       return;
     }
@@ -150,8 +160,11 @@ export class MessageHandler {
     const warming = this.#warm(plan, iterations, opening).then(() => null, messageOf);
     await opening.finally(() => clearInterval(reporting));
     const cold = await warming;
-    if (preparation !== this.#preparation) return created.client.close();
-    this.#prepared = { ...created, job: message, platform };
+    if (preparation !== this.#preparation) {
+      code?.close();
+      return created.client.close();
+    }
+    this.#prepared = { ...created, job: message, platform, code };
     const warning = shortageWarning(plan, {
       nodes,
       generators: share.of,
@@ -160,6 +173,15 @@ export class MessageHandler {
     });
     this.#send({ kind: 'prepared', cold, ...(warning !== null && { warning }) });
   }
+}
+
+async function loadCode({ plan, secrets, allowCode = false }: Prepare): Promise<CodeThread> {
+  return (await import('./code/code-thread.ts')).CodeThread.load(plan, {
+    isAllowed: allowCode,
+    secrets: new RunSecrets(plan, secrets),
+    environment: process.env,
+    print: (line) => process.stderr.write(`${line}\n`),
+  });
 }
 
 function messageOf(thrown: unknown): string {

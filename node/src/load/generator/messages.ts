@@ -29,6 +29,7 @@ export type ToGenerator =
       /** The addresses of this machine to connect from. If there are none, the system chooses. */
       readonly sourceAddresses?: readonly string[];
       readonly allowMetadataAddresses?: boolean;
+      readonly allowCode?: boolean;
       /** How long the generator may take to open the connections that the start needs. Absent if it opens none. */
       readonly openWithinMs?: number;
       /** The id of the run, if the generator is to send a row for each request. */

@@ -7,6 +7,7 @@ import { compileAuth, fetchSharedTokens } from './auth/compile-auth.ts';
 import { TokenCache, type GetToken } from './auth/token-cache.ts';
 import type { CompileOptions } from './scenario/compile.ts';
 import { Variables, type NamedValue, type VariableSources } from './scenario/values/variables.ts';
+import type { CodeThread } from './code/code-thread.ts';
 
 /** The variables that a setup has set. They are plain data, and may be secret. */
 export type SharedValues = readonly NamedValue[];
@@ -19,6 +20,8 @@ export interface RunInputs {
   readonly values?: SharedValues | undefined;
   /** Only needed for `auth` of the types `oauth2` and `google`. */
   readonly tokens?: GetToken | undefined;
+  /** Only needed for a plan with code. */
+  readonly code?: CodeThread | undefined;
   /** Only trials set this, to a mask that learns the secrets of all iterations, or to `noMask`. */
   readonly mask?: TrafficMask | undefined;
 }

@@ -22,7 +22,7 @@ import { unansweredText } from './findings/outages.ts';
  * In a short run, one pause of the machine exceeds `maxLateShare`. Up to this higher share, late requests count against
  * the run only if they affect its results.
  */
-const maxHarmlessLateShare = 0.05;
+export const maxHarmlessLateShare = 0.05;
 
 export interface JudgedDelays {
   /** Whether the generators sent requests late (`isLate`) or read responses late (`isReadLate`) enough to matter. */

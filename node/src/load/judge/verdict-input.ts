@@ -43,7 +43,7 @@ export interface RunState {
   readonly outages?: readonly Outage[];
 }
 
-export interface VerdictInput extends RunState {
+export interface VerdictInput extends RunState, Pick<RunReport, 'code'> {
   /** Whether any virtual users have neither think time nor pacing. */
   readonly isUnpaced: boolean;
   readonly books: IterationReport;

@@ -23,6 +23,7 @@ import {
   type JudgedLoad,
   type VerdictInput,
 } from './verdict-input.ts';
+import { judgeCode } from './code-limit.ts';
 
 /**
  * Judges whether the measurements describe the load that the plan asks for. Missing data takes precedence over late
@@ -32,9 +33,10 @@ export function verdictOf(judged: VerdictInput, loads: readonly JudgedLoad[] = [
   if (judged.neverBegan) return { kind: 'aborted', reasons: [abortReason(judged.run)] };
   const missing = [...missingNodeReasons(judged), ...reasonsOf(loads, missingIterationReasons)];
   const delays = judgeDelays(judged, loads);
-  const { reasons: own, notes: throttling, isOnlyInFlight } = limitedReasons(judged, loads, delays);
+  const code = judgeCode(judged, delays.isLate);
+  const { reasons: own, notes: throttling, isOnlyInFlight } = limitedReasons(judged, loads, delays, code.reasons);
   const limited = [...own, ...delays.stallReasons];
-  const texts = [...delays.notes, ...throttling, ...overlapNotes(judged), ...lateStopNotes(judged)];
+  const texts = [...delays.notes, ...code.notes, ...throttling, ...overlapNotes(judged), ...lateStopNotes(judged)];
   const notes = texts.length > 0 && { notes: texts };
   if (missing.length > 0) return { kind: 'degraded', reasons: [...missing, ...limited], ...notes };
   if (limited.length === 0) return { kind: judged.run.ended === null ? 'running' : 'valid', reasons: [], ...notes };
@@ -70,6 +72,7 @@ function limitedReasons(
   judged: VerdictInput,
   loads: readonly JudgedLoad[],
   { isLate, isReadLate, reasons }: JudgedDelays,
+  ofCode: readonly string[],
 ): { readonly reasons: readonly string[]; readonly notes: readonly string[]; readonly isOnlyInFlight: boolean } {
   const { books, allSteps, isUnpaced } = judged;
   const localErrors = allSteps.errors.get('local_error') ?? 0;
@@ -87,13 +90,14 @@ function limitedReasons(
   const notStarted = sumOf(judged, 'usersNotStarted');
   const lacksUsers = notStarted * judged.run.durationMs > (books.plannedUserMs ?? Infinity) * maxLateShare;
   const lacksSockets = (isLate || loads.some((load) => load.books.dropped > mayBeMissing(load))) && waited > 0;
-  const wasSlow = (isLate && waited === 0) || isReadLate || shed.length > 0 || lacksUsers;
+  const wasSlow = (isLate && waited === 0 && ofCode.length === 0) || isReadLate || shed.length > 0 || lacksUsers;
   const processor = processorReasons({
     nodes,
     fellBehind: wasSlow || held.length > 0,
     isUnpaced,
   });
   const all = [
+    ...ofCode,
     ...reasons,
     localErrors > allSteps.requests * maxMissingShare &&
       `${ofAll(localErrors, allSteps.requests)} requests failed ${localCause(judged)}`,

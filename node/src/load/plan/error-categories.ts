@@ -1,6 +1,6 @@
 /**
  * The causes of failed requests. Each failed request has exactly one. They are ordered by origin: the transport, the
- * response, the assertions of the plan, and tutti itself.
+ * response, the assertions of the plan, tutti itself, and the plan's code.
  */
 export const errorCategories = [
   'dns_error',
@@ -15,6 +15,7 @@ export const errorCategories = [
   'template_error',
   'local_error',
   'auth_error',
+  'code_error',
 ] as const;
 export type ErrorCategory = (typeof errorCategories)[number];
 

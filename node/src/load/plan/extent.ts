@@ -51,7 +51,7 @@ function extentOf(flow: readonly FlowNode[], costs: Costs, combine = sum): Exten
 
 function extentOfNode(node: FlowNode, costs: Costs): Extent {
   if (node.type === 'step') return exactly(costs.step(node.step));
-  if (node.type === 'set' || node.type === 'record') return exactly(0);
+  if (node.type === 'set' || node.type === 'call' || node.type === 'record') return exactly(0);
   if (node.type === 'pause') return exactly(costs.pause(node));
   const { least, most } = extentOf(node.steps, costs, node.type === 'parallel' ? costs.parallel : sum);
   switch (node.type) {

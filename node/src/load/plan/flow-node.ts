@@ -6,6 +6,8 @@ export type FlowNode<ScopeType = 'scope'> =
   | { readonly type: 'set'; readonly values: readonly { readonly name: string; readonly value: string }[] }
   /** Records metrics between steps. Each value is an expression. */
   | { readonly type: 'record'; readonly values: readonly { readonly name: string; readonly value: string }[] }
+  /** Calls a function, without a row in the report. */
+  | { readonly type: 'call'; readonly call: Call; readonly timeoutMs?: number }
   /** A think time that belongs to no row of the report. */
   | { readonly type: 'pause'; readonly minMs: number; readonly maxMs: number; readonly expression?: string }
   | (Block<'if', ScopeType> & { readonly condition: string; readonly else: readonly FlowNode<ScopeType>[] })
@@ -32,6 +34,13 @@ export type FlowNode<ScopeType = 'scope'> =
   | (Block<'parallel', ScopeType> & { readonly group: number })
   /** `step` opens something, such as a socket, that stays open for the steps inside. */
   | (Block<ScopeType, ScopeType> & { readonly step: number });
+
+/** A call of a function of the plan's code. `with` is a template of JSON, and the variable `as` gets the result. */
+export interface Call {
+  readonly function: string;
+  readonly with: string;
+  readonly as?: string;
+}
 
 interface Block<Type, ScopeType> {
   readonly type: Type;

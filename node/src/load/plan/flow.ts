@@ -90,16 +90,21 @@ export function variablesSetIn(plan: Plan, scenario: Scenario, before?: Step): r
   ];
 }
 
+/** Lists the variables that get the result of a step or a call. */
+export function resultsOf(action: Step | FlowNode): readonly string[] {
+  if ('call' in action) return action.call.as === undefined ? [] : [action.call.as];
+  return 'extract' in action ? action.extract.map(({ name }) => name) : [];
+}
+
 /** Lists the variables that a flow of a scenario sets, optionally only before one step. */
 export function variablesSetBy(scenario: Scenario, flow: readonly FlowNode[], before?: Step): readonly string[] {
   const names: string[] = [];
   for (const node of nodesOf(flow)) {
     if (node.type === 'set') names.push(...node.values.map(({ name }) => name));
     if (node.type === 'forEach') names.push(node.as);
-    if (!('step' in node)) continue;
-    const step = scenario.steps[node.step]!;
+    const step = 'step' in node ? scenario.steps[node.step]! : null;
     if (step === before) break;
-    names.push(...step.extract.map(({ name }) => name));
+    names.push(...resultsOf(step ?? node));
   }
   return names;
 }

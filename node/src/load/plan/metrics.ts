@@ -32,4 +32,4 @@ export function metricsRecordedIn(scenario: Scenario, step?: string): readonly s
 
 /** Returns whether a metric of the plan may get values from a scenario or one of its steps. Code can record any. */
 export const mayRecord = (plan: Plan, metric: string, scenario: Scenario, step?: string): boolean =>
-  metricsRecordedIn(scenario, step).includes(metric) || 'code' in plan;
+  metricsRecordedIn(scenario, step).includes(metric) || plan.code !== undefined;

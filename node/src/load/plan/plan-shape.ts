@@ -137,6 +137,8 @@ const automaticMessage = z.strictObject({
   binary: z.literal(true).exactOptional(),
 });
 
+const call = z.strictObject({ function: z.string(), with: z.string(), as: z.string().exactOptional() });
+
 /** Every kind of step is stored with the keys of a request; stored-plan.ts converts between that form and `Step`. */
 export const step = z.strictObject({
   name: z.string(),
@@ -166,7 +168,7 @@ export const step = z.strictObject({
   timeoutMs: z.number().exactOptional(),
   onFailure: z.literal('continue').exactOptional(),
   /** Absent for a request. */
-  kind: z.enum(['grpc', 'websocket', 'send', 'receive']).exactOptional(),
+  kind: z.union([z.enum(['grpc', 'websocket', 'send', 'receive']), z.literal('call')]).exactOptional(),
   stream: z.enum(['sse', 'lines']).exactOptional(),
   until: z.string().exactOptional(),
   subprotocols: z.array(z.string()).exactOptional(),
@@ -179,6 +181,7 @@ export const step = z.strictObject({
   replies: z.array(automaticMessage.extend({ when: z.string() })).exactOptional(),
   heartbeat: automaticMessage.extend({ everyMs: z.number() }).exactOptional(),
   onClose: z.enum(['fail', 'allow']).exactOptional(),
+  call: call.exactOptional(),
   /** The names of metrics, each with an expression. */
   record: nameValues.exactOptional(),
   onMessage: z
@@ -197,6 +200,7 @@ const flowNode = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('step'), step: z.number() }),
   z.strictObject({ type: z.literal('set'), values: nameValues }),
   z.strictObject({ type: z.literal('record'), values: nameValues }),
+  z.strictObject({ type: z.literal('call'), call, timeoutMs: z.number().exactOptional() }),
   z.strictObject({ type: z.literal('pause'), ...pause.shape }),
   z.strictObject({ type: z.literal('if'), condition: z.string(), steps: flow, else: flow }),
   z.strictObject({
@@ -285,7 +289,13 @@ const threshold = z.strictObject({
   each: z.enum(['step', 'scenario', 'region']).exactOptional(),
   status: expectedStatus.exactOptional(),
   outcome: z.enum(outcomes).exactOptional(),
-  error: z.union([z.enum(errorCategories).exclude(['auth_error']), z.literal('auth_error')]).exactOptional(),
+  error: z
+    .union([
+      z.enum(errorCategories).exclude(['auth_error', 'code_error']),
+      z.literal('auth_error'),
+      z.literal('code_error'),
+    ])
+    .exactOptional(),
   fromMs: z.number().exactOptional(),
   toMs: z.number().exactOptional(),
   abortOnFail: z.literal(true).exactOptional(),
@@ -316,6 +326,13 @@ const bodyFile = z.strictObject({
 
 /** A file that is too large to travel with the plan, so each node reads it itself. `path` is as the plan calls it. */
 const largeFile = z.strictObject({ path: z.string(), bytes: z.number(), sha256: z.string() });
+
+/** An ES module. `source` is packed JavaScript, and each import of a file has that file's position among the modules. */
+const codeModule = z.strictObject({
+  path: z.string(),
+  source: z.string(),
+  imports: z.array(z.strictObject({ specifier: z.string(), module: z.number() })),
+});
 
 export const planShape = z.strictObject({
   version: z.string(),
@@ -386,6 +403,8 @@ export const planShape = z.strictObject({
     .array(z.strictObject({ name: z.string(), table: z.number(), strategy, per: z.literal('user').exactOptional() }))
     .exactOptional(),
   metrics: z.array(z.strictObject({ name: z.string(), type: z.enum(metricTypes) })).exactOptional(),
+  /** The first module exports the `functions`, which the steps call. */
+  code: z.strictObject({ modules: z.array(codeModule).min(1), functions: z.array(z.string()) }).exactOptional(),
   /** The name of the profile that chose the variables. */
   profile: z.string().exactOptional(),
   /** What will probably not work as intended (check/warnings). Reports show these texts, so they quote no values. */

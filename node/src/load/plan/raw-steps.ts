@@ -9,9 +9,11 @@ export interface RawStep {
   readonly path: Path;
 }
 
-/** Lists the kinds whose key a step has. A valid step has at most one. */
+/** Lists the kinds whose key a step has. A valid step has at most one. A call counts only if it is measured. */
 export const kindsIn = (step: unknown): readonly Step['kind'][] =>
-  (Object.keys(stepKinds) as Step['kind'][]).filter((key) => at(step, key) !== undefined);
+  (Object.keys(stepKinds) as Step['kind'][]).filter(
+    (key) => at(step, key) !== undefined && (key !== 'call' || at(step, 'measured') === true),
+  );
 
 /** Returns whether a step sends or receives something, and so has a row in the report. */
 export const isRow = (step: unknown): boolean => kindsIn(step).length > 0;

@@ -46,7 +46,8 @@ export const attemptsOf = ({ requests, notBuilt = 0, conversations }: Attempts):
  * for that. In those runs it is derived from `notBuilt`, which includes no other kind of reset.
  */
 export function failedByClose({ conversations, notBuilt = 0, errors }: StepReport): number {
-  const others = (errors.template_error ?? 0) + (errors.auth_error ?? 0) + (errors.assertion_failed ?? 0);
+  const others =
+    (errors.template_error ?? 0) + (errors.auth_error ?? 0) + (errors.assertion_failed ?? 0) + (errors.code_error ?? 0);
   return conversations?.failedByClose ?? Math.max(0, Math.min(errors.reset_error ?? 0, notBuilt - others));
 }
 

@@ -8,10 +8,12 @@ import type { Environment } from '../../settings/fields.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { secretsIn, type SecretValues } from '../plan/secrets.ts';
 import { withShownTarget } from './shown-target.ts';
+import { requireCodeAllowed } from '../plan/code/permission.ts';
 
 /**
  * Reads the secrets and environment variables that a plan uses. Rejects with NOT_SET_UP, and a message that names each
  * missing value and the setting that provides it. The `passed` values take precedence over those of this machine.
+ * It also rejects if the plan has code that this machine does not allow, because code could read all of its secrets.
  */
 export type ReadSecrets = (plan: Plan, passed?: SecretValues) => Promise<SecretValues>;
 
@@ -30,8 +32,12 @@ interface SecretSources {
   readonly machine: () => string;
 }
 
+/** Returns whether a plan needs anything that `ReadSecrets` reads or checks. */
+export const needsMachine = (plan: Plan): boolean => plan.code !== undefined || secretsIn(plan).length > 0;
+
 export function secretReader(sources: SecretSources): ReadSecrets {
   return async (plan, passed = {}) => {
+    requireCodeAllowed(plan, sources.settings.allowCode, sources.machine());
     const own = secretsIn(plan).filter((name) => passed[name] === undefined);
     return { ...(await readSecretValues(own, sources)), ...passed };
   };
@@ -52,13 +58,13 @@ export async function readSecretValues(names: readonly string[], sources: Secret
 }
 
 /**
- * Wraps a plan check so that it also rejects with NOT_SET_UP if this machine lacks a value that the plan reads. The
- * plan is then refused before any node sends a request.
+ * Wraps a plan check so that it also rejects with NOT_SET_UP if this machine lacks a value that the plan reads, or
+ * does not allow its code. The plan is then refused before any node sends a request.
  */
 export function withSecretCheck(check: CheckPlan, readSecrets: ReadSecrets): CheckSubmission {
   return async (planText, fileName, files, passed) => {
     const checked = await check(planText, fileName, files);
-    return secretsIn(checked).length > 0 ? withShownTarget(checked, await readSecrets(checked, passed)) : checked;
+    return needsMachine(checked) ? withShownTarget(checked, await readSecrets(checked, passed)) : checked;
   };
 }
 

@@ -64,6 +64,7 @@ export class StandaloneLoad {
         count: Math.max(1, Math.min(wanted, useful)),
         sourceAddresses: this.#options.sourceAddresses ?? [],
         allowMetadataAddresses: this.#options.allowMetadataAddresses ?? false,
+        allowCode: this.#options.allowCode ?? false,
         googleAudiences: this.#options.googleAudiences ?? [],
         clock: this.#clock,
         log,

@@ -30,6 +30,7 @@ export interface StandaloneOptions extends TokenSettings {
   readonly log: Log;
   /** Required only if the plan uses secrets or environment variables. */
   readonly readSecrets?: ReadSecrets;
+  readonly allowCode?: boolean;
   readonly clock?: Clock;
   /** The wall clock, for the start time in the report. */
   readonly unixMs?: () => number;

@@ -87,7 +87,7 @@ const statusLines = ({ statuses }: StepReport): TextLines =>
 
 /** The section "errors" gives only one reason for each cause. This adds the reasons of a step that differ from it. */
 const reasonLines = ({ errorReasons }: StepReport, { totals }: RunReport): TextLines =>
-  (['template_error', 'auth_error', 'assertion_failed'] as const).flatMap((error) => {
+  (['template_error', 'auth_error', 'code_error', 'assertion_failed'] as const).flatMap((error) => {
     const reason = errorReasons?.[error];
     return reason === undefined || reason === totals.errorReasons?.[error] ? [] : [`${error}: ${reason}`];
   });

@@ -199,5 +199,6 @@ describe('a standalone run', () => {
     expect(folders).toContain('load');
     for (const folder of ['cluster', 'consensus', 'integrations', 'server']) expect(folders).not.toContain(folder);
     expect(text).not.toMatch(/loaded .*\/node_modules\/(google-|gcp-|gaxios)/);
+    expect(text).not.toMatch(/sucrase|acorn|generator\/(code|protocols\/call)\//);
   });
 });

@@ -2,6 +2,7 @@ import type { Plan } from '../../plan/plan.ts';
 import type { HttpClient, HttpPlatform } from '../http/client.ts';
 import type { ExampleSource } from './request/example-picker.ts';
 import type { StepContext } from '../scenario/step-protocol.ts';
+import type { CodeThread } from '../code/code-thread.ts';
 
 /** A handshake, a message or a call, as `tutti try` shows it. Its secrets are not masked yet. */
 export interface TranscriptEntry {
@@ -30,6 +31,8 @@ export interface ProtocolParts {
   readonly client: HttpClient;
   readonly platform: HttpPlatform;
   readonly conversations: Conversations;
+  /** Only needed for a plan with code. */
+  readonly code?: CodeThread | undefined;
   /** Null outside the load. */
   readonly examples: ExampleSource | null;
   /** Receives what a step sends and receives, before the step ends. Null except in `tutti try`. */

@@ -19,13 +19,15 @@ const loaders: Readonly<Record<Exclude<ReturnType<typeof protocolKeyOf>, 'reques
   send: loadMessages,
   receive: loadMessages,
   openStream: () => import('./stream/open-stream.ts'),
+  call: () => import('./call/call-protocol.ts'),
   grpc: () => import('./grpc/grpc-protocol.ts'),
   websocket: () => import('./websocket/websocket-protocol.ts'),
 };
 
 /** Loads the code that the steps of a plan need, and nothing else. */
-export async function loadProtocols({ scenarios }: Plan): Promise<ProtocolModules> {
+export async function loadProtocols({ scenarios, code }: Plan): Promise<ProtocolModules> {
   const kinds = new Set<string>(scenarios.flatMap(({ steps }) => steps.map(protocolKeyOf)));
+  if (code !== undefined) kinds.add('call');
   const modules = new Map<string, ProtocolModule>();
   for (const [kind, load] of Object.entries(loaders)) if (kinds.has(kind)) modules.set(kind, await load());
   return modules;

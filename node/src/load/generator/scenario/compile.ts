@@ -145,6 +145,10 @@ class FlowCompiler {
         return { type: 'set', row, names: node.values.map(({ name }) => name), assign: compileSet(node.values) };
       case 'record':
         return { type: 'record', records: new Records(node.values) };
+      case 'call': {
+        const { call, timeoutMs = this.#plan.timeoutMs } = node;
+        return { type: 'call', row, call, start: this.#protocols['call']!.compileCall!(call, timeoutMs) };
+      }
       case 'if': {
         const inner = this.#actions(node.steps);
         return { type: 'if', row, condition: conditionOf(node.condition), inner, otherwise: this.#actions(node.else) };

@@ -121,7 +121,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
       const scenario = pending[0];
       if (scenario === undefined) {
         this.#stopping.delete(pending);
-        state.disconnect();
+        state.clear();
         return onStopped();
       }
       const iteration = this.#free.pop() ?? this.#createIteration();

@@ -11,6 +11,8 @@ import type { UserState } from './users/user-state.ts';
 import type { Variables } from './values/variables.ts';
 import type { Subject } from '../../plan/expression/subject.ts';
 import type { MetricSink } from './metrics/metric-sink.ts';
+import type { HasExtras } from '../../measure/extras.ts';
+import type { Call } from '../../plan/flow-node.ts';
 
 /** When a step was meant to begin, and when it did, on the monotonic clock. */
 export interface StepStart {
@@ -111,6 +113,16 @@ export interface StepContext {
 /** Starts one attempt at a step, which calls `context.end` exactly once, possibly before this returns. */
 export type StartStep = (context: StepContext, nowMs: number) => void;
 
+/**
+ * Starts a call without a row, or returns false if its `with` cannot be built. `problem` is null if it succeeded, and
+ * `waitedMs` is the part of its time in which no code ran. `onGivenUp` reports that it hung until the run ended.
+ */
+export type StartCall = (
+  context: StepContext,
+  onEnd: (problem: string | null, waitedMs: number, nowMs: number) => void,
+  onGivenUp: (problem: string, nowMs: number) => void,
+) => boolean;
+
 /** What the flow around a step requires from its protocol. */
 export interface StepNeeds {
   /** The timeout of one attempt. It comes from the step, or else from its scenario, or else from the plan. */
@@ -129,6 +141,9 @@ export interface Protocol {
    * step is judged and counted when that part ends.
    */
   compileEnd?(step: Step, needs: StepNeeds): StartStep | null;
+  /** Only the protocol of calls has these two. `totals` receives the counters that belong to no step. */
+  compileCall?(call: Call, timeoutMs: number): StartCall;
+  countInto?(totals: HasExtras): void;
   /** Fails the steps that are past their deadline. Called every few milliseconds. */
   expire(nowMs: number): void;
   /** The earliest deadline. Infinity if there is none. */

@@ -31,6 +31,7 @@ const names: Readonly<Record<ErrorCategory, string>> = {
   template_error: 'a missing or unusable value',
   local_error: 'a problem of the generating machine',
   auth_error: 'a missing token',
+  code_error: "an error in the plan's code",
 };
 
 /** Lists the causes of a run's failures, the most frequent first. Their texts may contain what users wrote. */

@@ -6,9 +6,10 @@ import { request, requestWords } from './request.ts';
 import { stream, streamWords } from './stream.ts';
 import { webSocket, webSocketWords } from './websocket.ts';
 import type { ReportedKind } from '../../plan/kinds/kinds.ts';
+import { callWords, code } from './call.ts';
 
 /** The kinds of step that have measurements of their own. Their order is the order of the fields in JSON. */
-const kinds = [request, stream, webSocket, conversation] as const;
+const kinds = [request, stream, webSocket, conversation, code] as const;
 
 /** The names that any kind lists under this key. */
 type Names<Key extends string> = Extract<(typeof kinds)[number], Record<Key, readonly string[]>>[Key][number];
@@ -33,6 +34,7 @@ const words = {
   websocket: webSocketWords,
   send: sendWords,
   receive: receiveWords,
+  call: callWords,
 } satisfies Record<ReportedKind, StepWords>;
 
 export const reportedKind = (step: { readonly kind: ReportedKind; readonly stream?: unknown }): ReportedKind =>

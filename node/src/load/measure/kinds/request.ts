@@ -41,5 +41,6 @@ export const requestWords: StepWords = {
     template_error: 'the request could not be built because a variable or an expression had no usable value',
     local_error: 'the generating machine ran out of sockets, ports or memory',
     auth_error: 'the request was not sent because no token could be obtained',
+    code_error: "a function of the plan's code failed",
   },
 };

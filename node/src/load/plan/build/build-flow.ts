@@ -17,6 +17,7 @@ import type { PlanInput } from '../schema/schema.ts';
 import type { StepInput } from '../schema/step.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { buildRecord } from '../schema/metrics.ts';
+import { buildCall } from '../kinds/call/syntax.ts';
 
 type Built = Pick<Scenario, 'steps' | 'groups' | FlowKey>;
 
@@ -118,6 +119,12 @@ class FlowBuilder {
       const group = this.groups.push({ name: input.name ?? fallback, kind: 'parallel' }) - 1;
       const branches = parallel.map((each, index) => asOneNode(this.#nodes(each, [...path, 'parallel', index])));
       return [{ type: 'parallel', group, steps: branches }];
+    }
+    if (input.call !== undefined && !isRow(input)) {
+      const timeoutMs = input.timeout ?? this.#timeoutMs;
+      return [
+        { type: 'call', call: buildCall(input, { path, document }), ...(timeoutMs !== undefined && { timeoutMs }) },
+      ];
     }
     if (!isRow(input)) return this.list(steps, [...path, 'steps']);
     const step = this.steps.length;

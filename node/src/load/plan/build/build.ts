@@ -90,6 +90,7 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
     ...(config.proxy !== undefined && { proxy: config.proxy.trim() }),
     ...(protos.protos.length > 0 && { protos: protos.protos }),
     ...(sets.length > 0 && { sets }),
+    ...(data.code && { code: data.code }),
   };
 }
 

@@ -22,7 +22,7 @@ export async function collectPlanFiles(
 ): Promise<PlanFiles> {
   const tried = new Set<string>();
   let files = given;
-  // Each round reads one more level of included files, and `list` follows only `planLimits.flowDepth` levels.
+  // Each round reads one more level of included or imported files, and `list` follows only a limited number.
   for (;;) {
     const named = (await list(files)).filter(({ path }) => !tried.has(path));
     const parts = named.filter(({ isPartOfPlan }) => isPartOfPlan);

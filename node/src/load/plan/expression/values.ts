@@ -10,6 +10,8 @@ export interface Value {
   readonly isJson: boolean;
   /** Present if the value is a secret or was computed from a secret, so it must be masked. */
   readonly isSecret?: true;
+  /** Present if a function has returned bytes. `text` is then hexadecimal. */
+  readonly isBytes?: true;
 }
 
 /** Returns whether the JSON may hold an integer that JavaScript would round. Such an integer has at least 16 digits. */
@@ -30,6 +32,7 @@ const parsed = new WeakMap<Value, unknown>();
 /** Returns the value of a variable as CEL sees it. */
 export function typedValue(value: Value): unknown {
   const { text, isJson } = value;
+  if (value.isBytes) return bytesIn(value);
   if (!isJson) return text;
   if (text[0] !== '[' && text[0] !== '{') return scalarOf(text);
   if (!parsed.has(value)) {
@@ -37,6 +40,12 @@ export function typedValue(value: Value): unknown {
     parsed.set(value, parseExactly(text));
   }
   return parsed.get(value);
+}
+
+/** Returns the content of a value with `isBytes`. */
+export function bytesIn({ text }: Value): Buffer {
+  spend(text.length);
+  return Buffer.from(text, 'hex');
 }
 
 /** Inline data rows keep their YAML spelling, such as 007, so the text may not be valid JSON. */

@@ -7,10 +7,11 @@ import { withoutLookAlikes } from '../yaml/look-alikes.ts';
 import { type NamedFile, noFiles, normalized, type PlanFiles } from './plan-files.ts';
 import { namedFiles } from './read-bodies.ts';
 import { formatOf } from './read-tables.ts';
+import { moduleGraphOf } from '../code/read-code.ts';
 
 /** A quick test that saves parsing most plans. False means that the plan certainly names no file. */
 export const mayNameFiles = (planText: string): boolean =>
-  /\b(?:data|dataFile|bodyFile|bodyTemplate|file|include|proto)\b/.test(planText);
+  /\b(?:data|dataFile|bodyFile|bodyTemplate|file|include|proto|code)\b/.test(planText);
 
 /**
  * Lists all files that the text of a plan names, each once, and those that the included files among `files` name.
@@ -23,7 +24,12 @@ export function filesNamedIn(planText: string, files: PlanFiles = noFiles): read
   const repaired = new ResolvedDocument(written, files, true);
   const isHarmed = repaired.files.hasLookAlikes && repaired.inclusionFindings.some(({ code }) => code === undefined);
   const document = isHarmed ? new ResolvedDocument(written, files) : repaired;
-  const parts = [...document.files.named].map((path): NamedFile => ({ path, formats: [], isPartOfPlan: true }));
+  const modules = moduleGraphOf(document.value, files)?.named ?? [];
+  const parts = [...document.files.named, ...modules].map((path): NamedFile => ({
+    path,
+    formats: [],
+    isPartOfPlan: true,
+  }));
   const sources = [
     ...listAt(document.value, 'scenarios').map((scenario) => at(scenario, 'dataFile')),
     ...entriesAt(document.value, 'data').map(([, set]) => set),

@@ -22,7 +22,7 @@ export interface NamedFile {
   readonly path: string;
   /** The data formats in which the plan reads the file. Empty if the file is not test data. */
   readonly formats: readonly DataFormat[];
-  /** Present for an included file or a template, whose text becomes part of the plan. */
+  /** Present for an included file, a template or code, whose text becomes part of the plan. */
   readonly isPartOfPlan?: true;
   /** Present only for a .proto file. The files that it imports belong to the plan as well. */
   readonly importPaths?: readonly string[];

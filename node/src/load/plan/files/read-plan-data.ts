@@ -1,14 +1,15 @@
 import { readProtos, type PlanProtos } from '../grpc/read-protos.ts';
-import type { LargeFile } from '../plan.ts';
+import type { LargeFile, Plan } from '../plan.ts';
 import type { Finding } from '../problems.ts';
 import { grpcSteps } from '../raw-steps.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { filesSizeProblem, GivenFiles, travellingBytes, type PlanFiles } from './plan-files.ts';
 import { readBodies, type PlanBodies } from './read-bodies.ts';
 import { readTables, type PlanTables } from './read-tables.ts';
+import { readCode } from '../code/read-code.ts';
 
 /** Everything that a plan takes from files. */
-export interface PlanData {
+export interface PlanData extends Pick<Plan, 'code'> {
   readonly tables: PlanTables;
   readonly bodies: PlanBodies;
   readonly protos: PlanProtos;
@@ -21,13 +22,15 @@ export function readPlanData(document: PlanDocument, files: PlanFiles): PlanData
   const tables = readTables(document, given);
   const bodies = readBodies(document.value, given);
   const protos = readProtos(grpcSteps(document.value), document, files);
+  const code = readCode(document.value, files);
   const tooLarge = filesSizeProblem(travellingBytes(files));
   const size: readonly Finding[] = tooLarge === null ? [] : [{ path: ['scenarios'], at: 'key', message: tooLarge }];
   return {
     tables,
     bodies,
     protos,
+    ...code,
     largeFiles: given.large,
-    findings: [...tables.findings, ...bodies.findings, ...protos.findings, ...size],
+    findings: [...tables.findings, ...bodies.findings, ...protos.findings, ...code.findings, ...size],
   };
 }

@@ -3,15 +3,16 @@ import { noBody, type BodySpec, type RequestSpec, type StepKind, type Binding } 
 import { request, type RequestStep } from './request/step.ts';
 import { websocket, type WebSocketStep } from './websocket/step.ts';
 import { receive, send, type ReceiveStep, type SendStep } from './message/step.ts';
+import { call, type CallStep } from './call/step.ts';
 
 /** A step that sends or receives something, and so has a row in the report. */
-export type Step = RequestStep | GrpcStep | WebSocketStep | SendStep | ReceiveStep;
+export type Step = RequestStep | GrpcStep | WebSocketStep | SendStep | ReceiveStep | CallStep;
 
 /**
  * Every kind of step, by its key in a plan. How a plan spells each kind is in syntaxes.ts, because generators and the
  * live page must not load zod.
  */
-export const stepKinds = { request, grpc, websocket, send, receive };
+export const stepKinds = { request, grpc, websocket, send, receive, call };
 
 export const kindOf = ({ kind }: Pick<Step, 'kind'>): StepKind<Step> => stepKinds[kind];
 

@@ -112,7 +112,7 @@ export class Expander {
   }
 
   #include(step: Container, schema: JsonSchema, origin: Origin, outer: Context): void {
-    if (step['include'] === undefined && step['with'] === undefined) return;
+    if (step['include'] === undefined && (step['with'] === undefined || step['call'] !== undefined)) return;
     const source = this.#fitsInclude(step, origin) ? this.#openSteps(step, origin, outer) : null;
     if (source === null) return;
     const own = this.#parameters(step, below(origin, 'with'), outer);
@@ -137,7 +137,8 @@ export class Expander {
   #fitsInclude(step: Container, origin: Origin): boolean {
     const failures = this.#failures();
     const refuse = (key: string, message: string): null => this.#refuse(below(origin, key), message, 'key');
-    if (step['include'] === undefined) refuse('with', 'needs an "include" in the same step; remove the "-" before it');
+    if (step['include'] === undefined)
+      refuse('with', 'needs an "include" or a "call" in the same step; remove the "-" before it');
     else
       for (const key of Object.keys(step).filter((each) => !besideInclude.includes(each)))
         refuse(key, `cannot be combined with include, which takes only ${besideInclude.slice(1).join(', ')}`);

@@ -42,6 +42,7 @@ export class FigureFiller {
     const ofSteps = allRawSteps(root).flatMap(({ step }) => [
       ...listAt(step, 'extract').map((each) => at(each, 'name')),
       at(at(step, 'forEach'), 'as'),
+      at(step, 'as'),
       ...(ofWith.has(at(step, 'set') as object) ? [] : entriesAt(step, 'set').map(([name]) => name)),
     ]);
     this.#changing = new Set([...columns, ...ofSteps]);

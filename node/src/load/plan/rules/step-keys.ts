@@ -2,10 +2,11 @@ import { planLimits } from '../limits.ts';
 import type { Finding } from '../problems.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
 import type { OpenScope } from '../kinds/syntax.ts';
-import { atKey, kindsIn, opensScope, stepsAt, type RawStep } from '../raw-steps.ts';
+import { atKey, isRow, kindsIn, opensScope, stepsAt, type RawStep } from '../raw-steps.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
 import { variableNameProblem } from '../schema/response.ts';
 import { parseExpectedStatus } from '../values/statuses.ts';
+import { unmeasuredFindings } from '../kinds/call/syntax.ts';
 
 /** Each thing that a step can do, with the keys that go with it. */
 const keysOfAction: Readonly<Record<string, readonly string[]>> = {
@@ -84,6 +85,7 @@ function actionFindings(raw: RawStep): readonly Finding[] {
         return atKey(raw, key, `has no effect beside "${action}"; move it to a step with ${anyOf(fitting)}`);
       }),
   ];
+  if (action === 'call' && !isRow(raw.step)) findings.push(...unmeasuredFindings(raw));
   if (action !== 'set' && action !== 'record') return findings;
   if (has('name'))
     findings.push(atKey(raw, 'name', `has no effect beside "${action}", which reports do not show; remove it`));

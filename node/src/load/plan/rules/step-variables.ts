@@ -46,7 +46,7 @@ function settersInList(steps: readonly RawStep[], list: StepListKey): readonly S
         (at(each, 'default') ?? '') === '';
       return typeof name === 'string' ? [{ name, type: isText ? 'string' : null, row }] : [];
     });
-    const others = [at(at(step, 'forEach'), 'as'), ...entriesAt(step, 'set').map(([name]) => name)];
+    const others = [at(step, 'as'), at(at(step, 'forEach'), 'as'), ...entriesAt(step, 'set').map(([name]) => name)];
     return [...extracted, ...others.filter((name) => typeof name === 'string').map((name) => ({ name, type: null }))];
   });
 }
@@ -102,9 +102,9 @@ function checkUntil({ step, path }: RawStep, scope: Scope, checker: TemplateChec
 }
 
 const extractedBy = (step: unknown): readonly string[] =>
-  listAt(step, 'extract')
-    .map((each) => at(each, 'name'))
-    .filter((name) => typeof name === 'string');
+  [...listAt(step, 'extract').map((each) => at(each, 'name')), at(step, 'as')].filter(
+    (name) => typeof name === 'string',
+  );
 
 function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void {
   const { step, path } = raw;
@@ -112,6 +112,7 @@ function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void
     for (const template of textsIn(value, [...path, 'set', name], true)) checker.template(template, scope);
     scope.known.add(name);
   }
+  for (const template of textsIn(at(step, 'with'), [...path, 'with'], true)) checker.template(template, scope);
   for (const template of templatesOf(raw)) checker.template(template, scope);
   const isReceive = at(step, 'receive') !== undefined;
   const incoming = bindingIn(isReceive ? scope.opener : step);

@@ -2,12 +2,13 @@ import * as z from 'zod';
 import { planLimits } from '../limits.ts';
 import { configSchema } from './config.ts';
 import { dataSetsSchema } from './data.ts';
-import { plainText, scalarText, wholeNumber } from './fields.ts';
+import { checkedText, plainText, scalarText, wholeNumber } from './fields.ts';
 import { loadSchema } from './load.ts';
 import { scenarioSchema } from './scenario.ts';
 import { stepList } from './step.ts';
 import { thresholdsSchema } from './thresholds.ts';
 import { metricsSchema } from './metrics.ts';
+import { codePathProblem } from '../code/read-code.ts';
 
 const metadata = z
   .strictObject({
@@ -86,6 +87,14 @@ export const planSchema = z
       .optional(),
     profile: plainText('the name of a profile', 'The profile that applies. `--profile` sets it.', 'prose').optional(),
     data: dataSetsSchema.optional(),
+    code: checkedText(
+      {
+        title: 'a path such as "helpers.ts"',
+        description: 'A module in TypeScript or JavaScript, whose functions steps can `call`. Needs `--allow-code`.',
+        mask: 'prose',
+      },
+      codePathProblem,
+    ).optional(),
     metrics: metricsSchema.optional(),
     setup: stepList(
       'Run once for the whole cluster, before the load. Their variables reach every iteration.',

@@ -104,7 +104,7 @@ const ownKeys = z.strictObject({
     .record(z.string(), jsonValue('The value.'))
     .meta({
       title: 'a mapping of names to values',
-      description: 'Variables that only the included steps see. Texts are templates.',
+      description: 'The argument of `call`, or variables that only the included steps see. Texts are templates.',
       mask: 'value',
     })
     .optional(),

@@ -34,7 +34,7 @@ export function variablesIn(plan: Plan): ReadonlySet<string> {
 export function placeholdersAt({ steps }: Scenario, node: FlowNode): readonly string[] {
   const step = 'step' in node ? steps[node.step]! : null;
   const bare = step ? stepExpressions(step) : nodeExpressions(node);
-  const templates = step ? stepTemplates(step) : setTemplates(node);
+  const templates = step ? stepTemplates(step) : nodeTemplates(node);
   return [...new Set([...bare.filter((text) => text !== ''), ...templates.flatMap(placeholdersOf)])];
 }
 
@@ -108,7 +108,7 @@ function expressionOf(node: FlowNode): string {
 function templatesIn(plan: Plan): readonly Template[] {
   const ofSequences = wholeSequencesOf(plan).flatMap(({ steps, flow, auth }) => [
     ...steps.flatMap(stepTemplates),
-    ...nodesOf(flow).flatMap(setTemplates),
+    ...nodesOf(flow).flatMap(nodeTemplates),
     ...authTemplates(auth),
   ]);
   return [...plan.headers.map(({ value }) => partsOf(value)), ...authTemplates(plan.auth), ...ofSequences];
@@ -120,8 +120,10 @@ const stepTemplates = (step: Step): readonly Template[] => [
   ...step.assertions.flatMap(assertionTemplates),
 ];
 
-const setTemplates = (node: FlowNode): readonly Template[] =>
-  node.type === 'set' ? node.values.flatMap(({ value }) => jsonTexts(value).map(partsOf)) : [];
+function nodeTemplates(node: FlowNode): readonly Template[] {
+  if (node.type === 'call') return jsonTexts(node.call.with).map(partsOf);
+  return node.type === 'set' ? node.values.flatMap(({ value }) => jsonTexts(value).map(partsOf)) : [];
+}
 
 const partsOf = (text: string): Template => scanTemplate(text).parts;
 

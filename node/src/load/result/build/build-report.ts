@@ -17,6 +17,7 @@ import { isMeasured } from '../../plan/metrics.ts';
 import { withMetrics } from './build-metrics.ts';
 import { choosesScenario } from '../../judge/thresholds/each.ts';
 import { slowdownsOf } from '../../judge/slowdowns.ts';
+import { codeUsageOf } from '../../judge/code-limit.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -56,6 +57,7 @@ export function buildReport(input: ReportInput): RunReport {
     ...metrics,
     regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each, input) })),
     ...accounts,
+    ...(summary.code && { code: summary.code }),
     ...(possibleOverlaps.length > 0 && { possibleOverlaps }),
     ...(input.lateStops && { lateStops: input.lateStops }),
     nodes: nodesOf(input),
@@ -97,7 +99,7 @@ function shownSeconds({ reportedSeconds, run, settled, timeline }: ReportInput):
 }
 
 /** The parts of a report that depend only on the plan and the measurements. */
-interface Summary extends Pick<RunReport, 'scenarios' | 'regions'> {
+interface Summary extends Pick<RunReport, 'scenarios' | 'regions' | 'code'> {
   readonly plan: ReportInput['plan'];
   readonly hasBodies: boolean;
   readonly whole: Measurements;
@@ -140,7 +142,18 @@ function summaryOf({ plan, regions, run, loads = [] }: ReportInput): Summary {
   const usualMs = whole.scenarios.flatMap(({ steps }) =>
     steps.map(({ responseUs }) => (responseUs.count === 0 ? 0 : responseUs.quantile(0.25) / 1_000)),
   );
-  const summary = { plan, hasBodies, whole, allSteps, stepsOfLoads, usualMs, samples, scenarios, regions: byRegion };
+  const summary = {
+    plan,
+    hasBodies,
+    whole,
+    allSteps,
+    stepsOfLoads,
+    usualMs,
+    samples,
+    scenarios,
+    regions: byRegion,
+    ...codeUsageOf(plan, whole.scenarios[0]!),
+  };
   summaries.set(regions, summary);
   return summary;
 }

@@ -14,7 +14,7 @@ import { subtotalsOf } from './build-steps.ts';
 import { loadPeriodOf } from './periods.ts';
 import { iterationSteps, loadOf, uniqueDataOf, type ReportedLoad, type ReportInput } from './report-input.ts';
 
-interface Measured extends Pick<RunReport, 'scenarios'> {
+interface Measured extends Pick<RunReport, 'scenarios' | 'code'> {
   /** The measurements of all steps together, and of the steps of each load. */
   readonly allSteps: StepMeasurements;
   readonly stepsOfLoads: readonly StepMeasurements[];
@@ -111,6 +111,7 @@ function verdictInputOf(input: ReportInput, scenarios: readonly number[], measur
   const { allSteps, thresholds } = measured;
   return {
     ...input,
+    ...(measured.code && { code: measured.code }),
     books: iterationsOf(input),
     late: { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count },
     allSteps,

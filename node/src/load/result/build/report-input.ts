@@ -16,7 +16,7 @@ type Copied = 'missing' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | '
 export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardown' | Copied> {
   /** The names of scenarios and steps, in the order of the measurements. A `Plan` has this shape. */
   readonly plan: Pick<JudgedPlan, 'thresholds'> &
-    Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics'>> & {
+    Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics' | 'code'>> & {
       readonly scenarios: readonly ReportedScenario[];
       readonly tables?: readonly DataTable[];
     };

@@ -358,6 +358,8 @@ export const resultShape = object({
   /** The nodes that a stop did not reach in time, and until when they were allowed to send. */
   lateStops: optional(list(object({ node: text, untilMs: z.number() }))),
   nodes: list(node),
+  /** What each function of the plan's code has cost. The name of the file stands for the top level of the modules. */
+  code: optional(list(object({ name: text, ...each(amount, 'calls', 'lateCalls', 'blockedMs', 'uncaughtErrors') }))),
   /** The ids or addresses of listed members that were not connected at the start. Late joiners are also in `nodes`. */
   missing: list(text),
   withoutMajority: list(withoutMajority),

@@ -7,12 +7,11 @@ import { readGeneratorCode } from '../../generator/module-code.ts';
 import type { SharedValues } from '../../generator/run-context.ts';
 import type { HookResult } from '../../generator/single-iteration.ts';
 import type { EncodedInterval } from '../../measure/measurements.ts';
-import { secretsIn } from '../../plan/secrets.ts';
 import type { Hook } from '../../result/build/setup-teardown.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import { memoryProblem, throttlingMeter } from '../container-fit.ts';
 import { NodeTokens, type TokenSettings } from '../node-tokens.ts';
-import type { ReadSecrets } from '../read-secrets.ts';
+import { needsMachine, type ReadSecrets } from '../read-secrets.ts';
 import { GeneratorLauncher, type GeneratorLauncherOptions } from './generator-launcher.ts';
 import type { GeneratorProcess } from './generator-process.ts';
 import type { CreateGenerators, Generators, GeneratorsJob, GeneratorsListener, PrepareOutcome } from './generators.ts';
@@ -30,6 +29,7 @@ export interface GeneratorPoolOptions extends GeneratorLauncherOptions, TokenSet
   /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
   readonly sourceAddresses?: readonly string[];
   readonly allowMetadataAddresses?: boolean;
+  readonly allowCode?: boolean;
   readonly clock: Clock;
   /** Not needed for plans that read nothing from this machine. */
   readonly readSecrets?: ReadSecrets;
@@ -100,9 +100,10 @@ class GeneratorPool implements Generators {
     const { clock, count, memoryLimitBytes = Infinity } = this.#options;
     const lackOfMemory = memoryProblem(memoryLimitBytes, count, this.#job.plan, this.#job.nodes);
     if (lackOfMemory !== null) return { ok: false, step: 'check memory', message: lackOfMemory };
-    if (secretsIn(this.#job.plan).length > 0) {
+    if (needsMachine(this.#job.plan)) {
       const resolved = await resolvePlan(this.#job.plan, this.#options.readSecrets, this.#job.passed);
-      if (typeof resolved === 'string') return { ok: false, step: 'read secrets', message: resolved };
+      const step = this.#job.plan.code && !this.#options.allowCode ? 'load the code' : 'read secrets';
+      if (typeof resolved === 'string') return { ok: false, step, message: resolved };
       this.#resolved = resolved;
       if (this.#closed) return endedEarly;
     }
@@ -209,14 +210,15 @@ class GeneratorPool implements Generators {
     const child = this.#launcher.launch({
       onMessage: (message) => this.#onMessage(index, message),
       onExit: (reason) => this.#onExit(index, reason),
+      mask: (line) => maskMessage(line, this.#resolved, this.#values),
     });
     this.#processes[index] = child;
     const share = { node: this.#job.slot, index, of: this.#options.count };
     const { seed, nodes = 1, openWithinMs = defaultOpenWithinMs, samples } = this.#job;
-    const { sourceAddresses = [], allowMetadataAddresses = false } = this.#options;
+    const { sourceAddresses = [], allowMetadataAddresses = false, allowCode = false } = this.#options;
     const network = { sourceAddresses, allowMetadataAddresses, openWithinMs };
     const sampling = samples && { sampledRunId: samples.runId };
-    child.send({ kind: 'prepare', ...this.#resolved, ...network, ...sampling, seed, share, nodes });
+    child.send({ kind: 'prepare', ...this.#resolved, ...network, ...sampling, seed, share, nodes, allowCode });
   }
 
   #onMessage(index: number, message: FromGenerator): void {

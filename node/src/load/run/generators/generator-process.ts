@@ -13,6 +13,8 @@ export interface GeneratorProcessEvents {
   onMessage(message: FromGenerator): void;
   /** Called once, when the process has ended or could not be started. */
   onExit(reason: string): void;
+  /** Hides the secrets in a line of standard error, to which a plan's code can also write directly. */
+  mask?(line: string): string;
 }
 
 /**
@@ -54,7 +56,8 @@ export class GeneratorProcess {
     this.#child.on('message', (message) => this.#events?.onMessage(message as FromGenerator));
     let lines = 0;
     createInterface({ input: this.#child.stderr! }).on('line', (line) => {
-      if (++lines <= maxStderrLines) log.warn({ generatorPid: this.#child.pid }, `generator: ${line}`);
+      if (++lines <= maxStderrLines)
+        log.warn({ generatorPid: this.#child.pid }, `generator: ${this.#events?.mask?.(line) ?? line}`);
     });
   }
 

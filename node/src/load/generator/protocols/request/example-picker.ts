@@ -42,7 +42,7 @@ export class ExampleSource {
 export interface EndedRequest {
   readonly context: StepContext;
   /** As it was last sent. */
-  readonly request: HttpRequest;
+  readonly request: Pick<HttpRequest, 'headers'>;
   readonly response: Response | null;
   readonly failure: ErrorCategory | null;
   readonly ms: number;

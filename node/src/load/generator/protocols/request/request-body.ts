@@ -1,5 +1,5 @@
 import { unpack } from '../../../../lib/packed.ts';
-import { convertInPieces, utf8InPieces } from '../../../plan/expression/budget.ts';
+import { convertInPieces, spend, utf8InPieces } from '../../../plan/expression/budget.ts';
 import type { NameValue, Part, Plan } from '../../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../../plan/template/template.ts';
 import type { StreamedBody } from '../../http/request.ts';
@@ -8,6 +8,7 @@ import { alphanumericBytes, type Random } from '../../scenario/values/random.ts'
 import { joined, streamedFile } from './streamed-body.ts';
 import { checkLength, isStatic, maxBodyLength, type Variables } from '../../scenario/values/variables.ts';
 import type { BodySpec } from '../../../plan/kinds/kind.ts';
+import { bytesIn } from '../../../plan/expression/values.ts';
 
 /** The body of a step's requests, ready to be rendered. */
 export interface RequestBody {
@@ -52,7 +53,7 @@ function textBody(template: Template): RequestBody {
   return {
     isFixed: isStatic(template),
     contentType: null,
-    render: bounded((variables) => bytesOf(renderWith(variables, template, maxBodyLength))),
+    render: bounded((variables) => renderBytes(variables, template)),
   };
 }
 
@@ -107,7 +108,7 @@ function multipartBody(parts: readonly Part[], files: Files): RequestBody {
       let length = 0;
       for (const part of compiled) {
         const name = renderWith(variables, part.name);
-        const value = part.content ?? bytesOf(renderWith(variables, part.value, maxBodyLength));
+        const value = part.content ?? renderBytes(variables, part.value);
         const filename = part.filename === null ? undefined : renderWith(variables, part.filename);
         if (name === null || value === null || filename === null) return null;
         if (Buffer.isBuffer(value) && value.includes(boundary))
@@ -138,6 +139,17 @@ const percentEncoded = (ascii: string): string => `%${ascii.charCodeAt(0).toStri
 const inQuotes = (text: string): string => convertInPieces(text, (piece) => piece.replace(/["\r\n]/g, percentEncoded));
 
 const bytesOf = (text: string | null): Buffer | null => (text === null ? null : utf8InPieces(text));
+
+/** A template that is just one variable sends the bytes of a function as they are. */
+function renderBytes(variables: Variables | null, template: Template): Buffer | null {
+  const [first] = template;
+  if (template.length !== 1 || typeof first !== 'object')
+    return bytesOf(renderWith(variables, template, maxBodyLength));
+  const value = variables?.lookUp(first.variable);
+  if (value === undefined) return null;
+  spend(value.text.length);
+  return value.isBytes ? bytesIn(value) : bytesOf(value.text);
+}
 
 /** Renders a template. `variables` may be null if it has none. */
 export function renderWith(variables: Variables | null, template: Template, maxLength?: number): string | null {

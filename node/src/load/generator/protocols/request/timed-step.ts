@@ -38,7 +38,7 @@ export abstract class TimedStep {
   protected abstract get sentAtMs(): number;
   protected abstract get phases(): PhaseClock;
   /** As it was last sent. Examples take its trace id. */
-  protected abstract get request(): HttpRequest;
+  protected abstract get request(): Pick<HttpRequest, 'headers'>;
   /** When the latest event or message arrived, if the step reads a feed. */
   protected abstract get fedAtMs(): number | null;
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { HttpRequest } from '../../http/request.ts';
 
-const ownHeader = ({ headers }: HttpRequest): string | undefined =>
+const ownHeader = ({ headers }: Pick<HttpRequest, 'headers'>): string | undefined =>
   headers.find(({ name }) => name.length === 11 && name.toLowerCase() === 'traceparent')?.value;
 
 /** Makes the request begin a sampled trace (W3C Trace Context), unless the plan sets the header itself. */
@@ -14,6 +14,6 @@ export function withTraceparent(request: HttpRequest): HttpRequest {
 }
 
 /** Returns undefined if the request has no valid header. */
-export function traceIdOf(request: HttpRequest): string | undefined {
+export function traceIdOf(request: Pick<HttpRequest, 'headers'>): string | undefined {
   return /^[\da-f]{2}-([\da-f]{32})-/.exec(ownHeader(request) ?? '')?.[1];
 }

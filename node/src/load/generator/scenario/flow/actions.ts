@@ -1,7 +1,7 @@
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { compileList, compileSet, Condition as CompiledCondition } from '../values/expressions.ts';
 import type { Extractor } from '../response/extractor.ts';
-import type { StartStep } from '../step-protocol.ts';
+import type { StartCall, StartStep } from '../step-protocol.ts';
 import type { ResponseChecker } from '../response/response-checker.ts';
 import type { StepCache } from '../users/session.ts';
 import type { Pause } from '../values/pause.ts';
@@ -9,6 +9,7 @@ import type { Variables } from '../values/variables.ts';
 import type { StatusCodes } from '../../../plan/error-categories.ts';
 import type { OnMessage, Records } from '../metrics/records.ts';
 import type { ServerTimings } from '../metrics/server-timings.ts';
+import type { Call } from '../../../plan/flow-node.ts';
 
 /** The value of an Authorization header, or why there is none. */
 export type Credentials = string | { readonly category: ErrorCategory; readonly reason: string };
@@ -69,6 +70,7 @@ export interface CompiledStep {
 export type Action =
   | CompiledStep
   | { readonly type: 'record'; readonly records: Records }
+  | { readonly type: 'call'; readonly row: number; readonly call: Call; readonly start: StartCall }
   | { readonly type: 'pause'; readonly row: number; readonly thinkTime: Pause }
   | {
       readonly type: 'set';

@@ -23,6 +23,7 @@ export type Decision =
   | { readonly type: 'set'; readonly names: readonly string[] }
   /** A metric was recorded between steps, or by `onMessage`. */
   | { readonly type: 'recorded'; readonly recorded: RecordedValue }
+  | { readonly type: 'call'; readonly function: string; readonly as?: string }
   | { readonly type: 'if'; readonly source: string; readonly holds: boolean }
   | { readonly type: 'forEach'; readonly source: string; readonly rounds: number; readonly isCut: boolean }
   | { readonly type: 'element'; readonly name: string; readonly round: number; readonly of: number }

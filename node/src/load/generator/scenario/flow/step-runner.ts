@@ -4,7 +4,7 @@ import { countExtra } from '../../../measure/extras.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import type { Response } from '../../response.ts';
-import type { CompiledStep, Credentials } from './actions.ts';
+import type { Action, CompiledStep, Credentials } from './actions.ts';
 import type { RequestSample, Scope, Sent, StepContext, StepStart } from '../step-protocol.ts';
 import type { Random } from '../values/random.ts';
 import type { RequestChain } from '../response/response-view.ts';
@@ -164,6 +164,34 @@ export abstract class StepRunner implements StepContext {
     tally(this.iteration.scenario.measured, this.iteration.segment, 'failed');
   }
 
+  /** Counts a failure that belongs to no request. */
+  report(failure: Failure, nowMs: number): void {
+    const { host, scenario } = this.iteration;
+    const measured = scenario.measured.steps[failure.row];
+    const segment = host.segmentOf(nowMs, nowMs, scenario.index);
+    // A setup may have no row at all.
+    if (measured !== undefined) countFailure(this.iteration, { measured, sent: this.sent, segment }, failure, false);
+    host.observer?.decided({ type: 'failed', failure }, this.variables);
+  }
+
+  /**
+   * Starts a call without a row, or returns false if its `with` cannot be built. The time in which the function waits is
+   * left out, as for a token, while the time in which code runs makes the next step late.
+   */
+  protected beginCall(
+    { row, call, start }: Extract<Action, { type: 'call' }>,
+    onFailure: (failure: Failure, nowMs: number) => void,
+  ): boolean {
+    const failureOf = (reason: string): Failure => ({ row, category: 'code_error', reason });
+    const onEnd = (problem: string | null, waitedMs: number, nowMs: number): void => {
+      this.#leaveOut(nowMs - waitedMs, nowMs);
+      if (problem !== null) return onFailure(failureOf(problem), nowMs);
+      this.iteration.host.observer?.decided({ type: 'call', ...call }, this.variables);
+      this.proceed(nowMs);
+    };
+    return start(this, onEnd, (problem, nowMs) => this.report(failureOf(problem), nowMs));
+  }
+
   protected beginStep(step: CompiledStep, nowMs: number): void {
     const isCached = step.cache !== null && this.state.recall(step.cache, this.variables, nowMs);
     if (isCached || this.iteration.host.observer?.skips?.(step.row) === true) {
@@ -251,9 +279,13 @@ export abstract class StepRunner implements StepContext {
     const { host, scenario } = this.iteration;
     const fetched = (this.#fetched = await fetching);
     const untilMs = host.nowMs() + (typeof fetched !== 'string' && scenario.isClosedModel ? pauseBeforeGivingUpMs : 0);
+    this.#leaveOut(sinceMs, untilMs);
+    host.sleep(this, untilMs);
+  }
+
+  #leaveOut(sinceMs: number, untilMs: number): void {
     this.plannedMs += untilMs - sinceMs;
     this.pausedMs += untilMs - sinceMs;
     this.iteration.leaveOut(sinceMs, untilMs);
-    host.sleep(this, untilMs);
   }
 }

@@ -6,7 +6,7 @@ import type { Value } from '../values/variables.ts';
 import { type Fork, runBranches, runRounds } from './branches.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Decision, Failure } from './observer.ts';
-import { beginGroup, countFailure, endGroup } from './recording.ts';
+import { beginGroup, endGroup } from './recording.ts';
 import { whyUnmet } from './response-judge.ts';
 import { StepRunner } from './step-runner.ts';
 import { laterRoundsMs, skippedThinkMs } from './think-time.ts';
@@ -141,6 +141,9 @@ export class Strand extends StepRunner {
       case 'record':
         action.records.run(this.metricSink(), this.variables);
         return this.proceed(nowMs);
+      case 'call':
+        if (this.beginCall(action, (failure, atMs) => this.#failBetweenSteps(failure, 0, atMs))) return;
+        return this.#failToEvaluate(action, nowMs);
       case 'if': {
         const holds = evaluateBetweenSteps((variables) => action.condition.test(variables), this.variables);
         if (holds === null) return this.#failToEvaluate(action, nowMs);
@@ -281,23 +284,13 @@ export class Strand extends StepRunner {
     return { row, category: 'template_error', reason: `${type}: ${this.variables.problem}` };
   }
 
-  #failToEvaluate(action: ActionOf<'set' | 'if' | 'forEach'>, nowMs: number): void {
+  #failToEvaluate(action: ActionOf<'set' | 'call' | 'if' | 'forEach'>, nowMs: number): void {
     this.#failBetweenSteps(this.#problemOf(action), skippedThinkMs([action], this), nowMs);
   }
 
   #failBetweenSteps(failure: Failure, ownThinkMs: number, nowMs: number): void {
     this.report(failure, nowMs);
     this.#fail(failure, ownThinkMs, nowMs);
-  }
-
-  /** Counts a failure that belongs to no request. */
-  report(failure: Failure, nowMs: number): void {
-    const { host, scenario } = this.iteration;
-    const measured = scenario.measured.steps[failure.row];
-    const segment = host.segmentOf(nowMs, nowMs, scenario.index);
-    // A setup may have no row at all.
-    if (measured !== undefined) countFailure(this.iteration, { measured, sent: this.sent, segment }, failure, false);
-    this.#decided({ type: 'failed', failure });
   }
 
   /** Leaves all blocks, and adds up the think times that the failed action and the later actions would have had. */

@@ -70,6 +70,13 @@ class LoginPreview {
     for (const node of nodes) {
       if (this.requests.length > this.#lastRow) return;
       if ('step' in node) this.#send(node.step, conditions);
+      const action = 'step' in node ? this.#scenario.steps[node.step]! : node;
+      if ('call' in action && action.call.as !== undefined)
+        this.#assign(
+          action.call.as,
+          unknown + action.call.function + this.#fill(jsonFields(action.call.with)),
+          conditions,
+        );
       if (node.type === 'forEach') this.#assign(node.as, this.#valueOf(node.in), conditions);
       if (node.type === 'set')
         for (const { name, value } of node.values) this.#assign(name, this.#fill(jsonFields(value)), conditions);

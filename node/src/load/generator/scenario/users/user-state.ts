@@ -36,6 +36,8 @@ export class UserState {
   connections: { destroy(): void }[] | null = null;
   /** While it is not null, this list collects the cookies that the user receives. */
   received: ReceivedCookies[] | null = null;
+  /** Stands for the object that the plan's code keeps for the user. Null until its first call. */
+  ofCode: { readonly id: number; release(): void } | null = null;
   /** The session of the scenarios without a login. */
   readonly #shared = new Session(false);
   #session = this.#shared;
@@ -111,7 +113,8 @@ export class UserState {
   clear(): void {
     this.disconnect();
     this.#shared.clear();
-    this.#byAccount = this.#memories = null;
+    this.ofCode?.release();
+    this.ofCode = this.#byAccount = this.#memories = null;
   }
 }
 

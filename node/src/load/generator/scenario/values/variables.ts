@@ -210,11 +210,11 @@ export class Variables implements Scope {
 
   /** Marks a value that was computed while `secretReads` grew, and hides it for the rest of the iteration. */
   asSecret(value: Value): Value {
-    const { text, isJson } = value;
+    const { text } = value;
     // Do not hide `true`, `false` or `null`: that would hide these words everywhere, and they give nothing away.
     if (text === 'true' || text === 'false' || text === 'null') return value;
     this.hide(text);
-    return { text, isJson, isSecret: true };
+    return { ...value, isSecret: true };
   }
 
   /** Adds a text to `secrets()` for the rest of the iteration. */

@@ -18,12 +18,12 @@ export function cacheWarnings(plan: Plan): readonly string[] {
 const variablesOf = ({ setup: _setup, teardown: _teardown, ...plan }: Plan, scenario: Scenario): ReadonlySet<string> =>
   variablesIn({ ...plan, scenarios: [scenario] });
 
-/** Keeps the cached steps, and the variables that `set` may have prepared for them. */
+/** Keeps the cached steps, and the variables that `set` or `call` may have prepared for them. */
 function cachedPartOf(scenario: Scenario): Scenario {
   const { name, weight, steps, auth } = scenario;
   const nodes = nodesOf(wholeFlowOf(scenario));
   const last = nodes.findLastIndex((node) => 'step' in node && steps[node.step]!.cacheMs !== undefined);
-  const flow = nodes.slice(0, last).filter(({ type }) => type === 'set');
+  const flow = nodes.slice(0, last).filter(({ type }) => type === 'set' || type === 'call');
   return { name, weight, steps: steps.filter(({ cacheMs }) => cacheMs !== undefined), flow, ...(auth && { auth }) };
 }
 

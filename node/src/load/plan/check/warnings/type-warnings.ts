@@ -96,8 +96,8 @@ function textOrigins(plan: Plan, { data, sets = [] }: Scenario, uses: readonly U
   for (const { name, isJson } of plan.variables ?? []) note(name, isJson ? null : 'text');
   if (data !== undefined) noteColumns(plan.tables![data.table]!.columns, data.table);
   for (const set of sets) noteColumns(columnVariables(plan, [set]), plan.sets![set]!.table);
-  for (const { node, step } of uses) {
-    if (node.type === 'forEach') note(node.as, null);
+  for (const { node, step, writes } of uses) {
+    if (node.type === 'forEach' || 'call' in (step ?? node)) for (const name of writes) note(name, null);
     if (node.type === 'set') for (const { name, value } of node.values) noteValue(name, value);
     for (const each of step?.extract ?? []) note(each.name, extractsText(each) ? 'text' : null);
   }

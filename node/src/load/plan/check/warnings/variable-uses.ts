@@ -1,4 +1,4 @@
-import { childrenOf, columnVariables, iterationFlowOf, sequencesOf } from '../../flow.ts';
+import { childrenOf, columnVariables, iterationFlowOf, resultsOf, sequencesOf } from '../../flow.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan.ts';
 import { variablesOf } from '../../template/template.ts';
 import { placeholdersAt } from '../../template/used-variables.ts';
@@ -49,5 +49,5 @@ const splitSet = (node: FlowNode): readonly FlowNode[] =>
 
 function writesOf(node: FlowNode, step: Step | null): readonly string[] {
   if (node.type === 'forEach') return [node.as];
-  return (node.type === 'set' ? node.values : (step?.extract ?? [])).map(({ name }) => name);
+  return node.type === 'set' ? node.values.map(({ name }) => name) : resultsOf(step ?? node);
 }
