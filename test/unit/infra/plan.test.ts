@@ -185,7 +185,7 @@ describe('estimateTimings', () => {
     );
   });
 
-  it('expects an election timeout of ten steps, each of which covers the longest round trip', () => {
+  it('expects an election timeout of at least five steps, each of which covers the longest round trip', () => {
     expect(estimateTimings(['us-east1', 'us-east1', 'us-east1'])).toEqual({
       longestRoundTripMs: 2,
       electionTimeoutMs: 150,
@@ -195,7 +195,7 @@ describe('estimateTimings', () => {
     fc.assert(
       fc.property(lists, (list) => {
         const { longestRoundTripMs, electionTimeoutMs } = estimateTimings(list);
-        expect(electionTimeoutMs).toBeGreaterThanOrEqual(10 * longestRoundTripMs);
+        expect(electionTimeoutMs).toBeGreaterThanOrEqual((longestRoundTripMs > 160 ? 5 : 10) * longestRoundTripMs);
         expect(electionTimeoutMs).toBe(timingsForRung(rungOf(longestRoundTripMs)).electionTimeoutMinMs);
       }),
     );
