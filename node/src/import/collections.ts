@@ -5,8 +5,11 @@ export function mostFrequent<Value>(values: readonly Value[]): Value | undefined
   return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0];
 }
 
+/** A `Map` or a `WeakMap`. */
+type Store<Key, Value> = Pick<Map<Key, Value>, 'has' | 'get'> & { set(key: Key, value: Value): unknown };
+
 /** Returns the value of a key. If the map lacks the key, adds the result of `create` first. */
-export function getOrAdd<Key, Value>(map: Map<Key, Value>, key: Key, create: () => Value): Value {
+export function getOrAdd<Key, Value>(map: Store<Key, Value>, key: Key, create: () => Value): Value {
   if (!map.has(key)) map.set(key, create());
   return map.get(key)!;
 }

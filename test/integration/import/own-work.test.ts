@@ -1,43 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { failuresOf, replayed } from './play.ts';
-import { type Exchange, postForm, postJson, redirect } from './recording.ts';
-import { type Answer, openSite, type Received } from './site.ts';
-
-interface Note {
-  readonly id: string;
-  title: string;
-  edits: number;
-}
-
-type Respond = (request: Received) => Answer;
-const json = (value: unknown): Answer => ({ answer: JSON.stringify(value) });
-
-/** Records a visit, whose work stays on the site, and replays it. */
-async function recordAndReplay(respond: Respond, requests: readonly Exchange[]) {
-  const recorded = requests.map((each) => ({ ...respond({ method: 'GET', body: '', headers: {}, ...each }), ...each }));
-  const site = await openSite(respond);
-  const result = await replayed(recorded, site);
-  return {
-    ...result,
-    site,
-    runTwo: async () => (await Promise.all([0, 1].map(() => failuresOf(result.imported, site)))).flat(),
-  };
-}
-
-/** A site at which `/add` makes a note and answers with `show`, and `/edit` changes the note in the field `which`. */
-function notebook(show: (notes: readonly Note[]) => Answer, idOf = (count: number) => String(count + 1)) {
-  const notes: Note[] = [];
-  const respond: Respond = ({ url, body }) => {
-    const { title, which } = JSON.parse(body) as { title?: string; which?: string };
-    if (url === '/add') return (notes.push({ id: idOf(notes.length), title: title!, edits: 0 }), show(notes));
-    const note = notes.find(({ id }) => id === which)!;
-    return json(Object.assign(note, { title: title ?? note.title, edits: note.edits + 1 }));
-  };
-  return { notes, respond };
-}
-
-const add = postJson('/add', { title: 'Oil the gate' });
+import { add, json, type Note, notebook, recordAndReplay, type Respond } from './notebook.ts';
+import { failuresOf } from './play.ts';
+import { postForm, postJson, redirect } from './recording.ts';
+import type { Answer } from './site.ts';
 
 describe('each iteration of a replayed plan', () => {
   const uuid = randomUUID();
@@ -63,7 +29,7 @@ describe('each iteration of a replayed plan', () => {
       add,
       postJson('/edit', { which, quantity: 1 }),
     ]);
-    expect([differing?.difference, users], plan).toEqual([undefined, 2]);
+    expect([differing?.difference, users, notes[0]!.edits], plan).toEqual([undefined, 2, 1]);
     const before = notes.map(({ edits }) => edits);
     expect([await runTwo(), notes.map(({ edits }) => edits)], plan).toEqual([[], [...before, 1, 1]]);
     expect(site.lines().at(-1)).toContain('"quantity":1}');
@@ -73,7 +39,7 @@ describe('each iteration of a replayed plan', () => {
     let stores = true;
     const { respond } = notebook((notes) => json(stores ? notes : notes.slice(0, 1)));
     const { unconfirmed, runTwo } = await recordAndReplay(respond, [add, postJson('/edit', { which: '1' })]);
-    expect(unconfirmed).toEqual(['edit the form']);
+    expect(unconfirmed).toEqual(['edit item']);
     stores = false;
     expect((await runTwo())[0]).toMatch(/^add .*Oil the gate/);
   });
@@ -171,13 +137,14 @@ describe('a replay', () => {
 
   it('fails if a step changes the recorded item', async () => {
     const { respond } = notebook((notes) => json({ title: notes.at(-1)!.title }));
-    const { differing } = await recordAndReplay(respond, [add, postJson('/edit', { which: '1' })]);
+    const { differing, suspects } = await recordAndReplay(respond, [add, postJson('/edit', { which: '1' })]);
+    expect(suspects).toMatchObject([{ name: 'edit item' }]);
     expect(differing?.difference.details[0]).toContain('of the recording or of another user');
   });
 
   it('fails if the site cuts off the mark, so that a row keeps its recorded id', async () => {
     const { respond } = notebook((notes) =>
-      json({ notes: notes.map(({ id, title }) => ({ id, title: title.slice(0, 12) })) }),
+      json({ notes: [{}, ...notes.map(({ id, title }) => ({ id, title: title.slice(0, 12) })), {}] }),
     );
     const { differing, site } = await recordAndReplay(
       (request) => (request.url === '/add' ? respond(request) : {}),
@@ -200,7 +167,7 @@ describe('a replay', () => {
       postJson('/notes/4', { title: 'Paint the gate' }),
       { url: '/notes/4/delete' },
     ]);
-    expect(unconfirmed).toEqual(['add the form', 'save note', 'load notes delete']);
+    expect(unconfirmed).toEqual(['add Oil the gate', 'save note', 'delete note']);
   });
 
   it('lets the items of two users have the same time', async () => {

@@ -13,9 +13,11 @@ export const playAt = ({ origin }: Site): Play => createPlay([origin], ({ secret
 /** Runs one iteration, and returns why steps failed. Unlike `runIterations`, it has WebSockets and real UUIDs. */
 export async function failuresOf(imported: Imported, site: Site): Promise<readonly string[]> {
   const failures: string[] = [];
-  await playAt(site)(imported, true, ({ name }, { failure }) => {
-    if (failure !== null) failures.push(`${name}: ${failure.reason}`);
-    return true;
+  await playAt(site)(imported, true, {
+    onStep({ name }, { failure }) {
+      if (failure !== null) failures.push(`${name}: ${failure.reason}`);
+      return true;
+    },
   });
   return failures;
 }

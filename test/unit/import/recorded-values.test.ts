@@ -63,7 +63,7 @@ it.each<[string, Exchange[], RegExp]>([
 
 it('warns if a login page sends no password that it recognizes', async () => {
   const file = har([{ url: '/', answer: '<input type=password>' }, postJson('/enter', { a: 'mia', b: 'tiger' })]);
-  expect((await imported(file)).untranslated).toContain('submit enter');
+  expect((await imported(file)).untranslated).toContain('POST www.shop.example/enter');
 });
 
 it.each(['Use password: hunter now', 'It is plum-Tree-88 now'])('asserts no text with a secret: %s', async (note) => {
@@ -72,4 +72,12 @@ it.each(['Use password: hunter now', 'It is plum-Tree-88 now'])('asserts no text
     postJson('/notes', { note }, JSON.stringify({ note })),
   ]);
   expect((await imported(file)).plan).not.toMatch(/hunter|plum/);
+});
+
+it('gives no mark without a replay to a text that may have to match, or that has no room for it', async () => {
+  const file = har([
+    { url: '/', answer: '<input name=title maxlength=14>' },
+    postForm('/trips', { title: 'Night train', city: 'New York', note: 'Window seat' }),
+  ]);
+  expect((await imported(file)).plan).toMatch(/Night train\s+city: New York\s+note: Window seat \$\{noteMark\}/);
 });

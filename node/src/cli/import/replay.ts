@@ -64,14 +64,22 @@ export async function replayImport(
       ? ''
       : `The plan does less than the ${first.format === 'HAR' ? 'recording' : 'file'}, because it leaves out ${missing.join(', ')}. `;
   const outcome = `${count(result)}${result.users > 1 ? ', with two users at once' : ''}.`;
+  const suspects = section(
+    'The replay has sent a recorded id in these requests. Check the items that you recorded:',
+    shortList(result.suspects.map(describe), maxChanges),
+  );
   if (result.differing === null) {
     const { lines, total } = describeProofs(imported, shown);
-    return { imported, works: lack === '', verdict: [...lines, '', lack + outcome + total] };
+    return { imported, works: lack === '', verdict: [...lines, ...suspects, '', lack + outcome + total] };
   }
   const { step, difference } = result.differing;
   const details = difference.details.map((detail) => `  ${shown(detail)}`);
   const headline = `${outcome} The first that does not is "${step.name}":`;
-  return { imported, works: false, verdict: ['', headline, ...details, `${lack}Likely cause: ${difference.cause}.`] };
+  return {
+    imported,
+    works: false,
+    verdict: [...suspects, '', headline, ...details, `${lack}Likely cause: ${difference.cause}.`],
+  };
 }
 
 /** Returns a line for each change, and the sentence that sums them up. */
@@ -142,7 +150,7 @@ function announcement(
     ...(hasSecret(request) ? [originOf((message?.connection.request ?? request).base)] : []),
     ...(hasSecret(auth) ? [originOf(auth!.tokenUrl ?? request.base)] : []),
   ]);
-  const changes = steps.filter(({ request }) => mayChange(request)).map(describe);
+  const changes = steps.filter(mayChange).map((step) => describe({ ...step, name: step.baseName! }));
   const hosts = origins.map((origin) =>
     withSecrets.includes(origin) ? `${origin}, with a password or a token` : origin,
   );

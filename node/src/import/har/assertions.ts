@@ -1,5 +1,11 @@
 import { changesSomething, graphqlOperations, type Request, rpcMethodOf } from '../http/request.ts';
-import { cookieStem, type ResponseSummary, summarize, ownTitleOf, sessionCookieOf } from '../http/response-summary.ts';
+import {
+  cookieStem,
+  type ResponseSummary,
+  summarize,
+  sessionCookieOf,
+  titlePartsOf,
+} from '../http/response-summary.ts';
 import { locationOf, type Response } from '../http/response.ts';
 import type { DraftStep } from '../plan/draft-plan.ts';
 import { jsonPathOf } from '../text/json.ts';
@@ -13,7 +19,6 @@ export interface Evidence {
   readonly recorded: Response;
   /** The responses during a replay. The step asserts only what all of them share with the recorded response. */
   readonly played: readonly Response[];
-  readonly isLogin: boolean;
   /** The page that the user was on before the request. */
   readonly before: ResponseSummary | null;
   /** Returns whether a text contains something that differs between iterations, such as an id or a typed name. */
@@ -43,9 +48,9 @@ export function addAssertions(step: DraftStep, evidence: Evidence): void {
   step.assertions = [
     ...ofPath,
     ...ofJson,
-    ...(evidence.isLogin ? loginChecks(all) : []),
-    ...textChecks(all, evidence),
-    ...pageChecks(all, evidence),
+    ...(step.isLogin ? loginChecks(all) : []),
+    ...textChecks(step, all, evidence),
+    ...pageChecks(step, all, evidence),
   ];
 }
 
@@ -100,8 +105,9 @@ function jsonChecks({ extract }: DraftStep, all: readonly ResponseSummary[], { r
 
 /** Asserts a one-word result such as `OK`. Words in JSON count only after a login; elsewhere they may be data. */
 function textChecks(
+  { isLogin }: DraftStep,
   all: readonly ResponseSummary[],
-  { request, recorded, isLogin, varies }: Evidence,
+  { request, recorded, varies }: Evidence,
 ): readonly object[] {
   const [{ shortText, words, flags }] = all as [ResponseSummary];
   if (!changesSomething(request) || locationOf(recorded) !== '') return [];
@@ -127,8 +133,9 @@ function loginChecks(all: readonly ResponseSummary[]): readonly object[] {
 
 /** Asserts on the content of a page, because a rejected form often comes back at the same path as an accepted one. */
 function pageChecks(
+  { isLogin }: DraftStep,
   all: readonly ResponseSummary[],
-  { request, recorded, isLogin, before, varies }: Evidence,
+  { request, recorded, before, varies }: Evidence,
 ): readonly object[] {
   const [summary] = all as [ResponseSummary];
   if (!changesSomething(request) || !recorded.mimeType.includes('html') || locationOf(recorded) !== '') return [];
@@ -146,7 +153,8 @@ function pageChecks(
     .filter((text) => all.every(({ successes }) => successes.some((each) => each.includes(text))))
     .sort((a, b) => b.length - a.length)[0];
   const isOnlySign = !summary.wasRedirected && all.every(({ title }) => title === summary.title);
-  const title = ownTitleOf(summary) ?? '';
-  const text = success ?? (isOnlySign && isSafe(title) && title !== (before && ownTitleOf(before)) ? title : undefined);
+  const [title = ''] = titlePartsOf(summary);
+  const text =
+    success ?? (isOnlySign && isSafe(title) && title !== (before && titlePartsOf(before)[0]) ? title : undefined);
   return text === undefined ? [] : [{ type: 'bodyContains', text: literal(text) }];
 }

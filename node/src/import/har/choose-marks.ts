@@ -2,16 +2,16 @@ import { changesSomething, type Request, toTemplates, valuesOf } from '../http/r
 import { summarize } from '../http/response-summary.ts';
 import { bodyOf, textIn } from '../http/response.ts';
 import type { ReaderParts } from '../reader.ts';
-import { looksRandom } from '../text/names.ts';
+import { looksRandom, spaced } from '../text/names.ts';
 import { percentDecoded } from '../text/templates.ts';
-import { type Mark, patternOf } from '../values/marks.ts';
+import { longestWordOf, type Mark, markLength, patternOf } from '../values/marks.ts';
 import { isSecret } from '../values/secrets.ts';
-import { type TypedText, typedTextsOf } from '../values/typed-texts.ts';
+import { isSurelyFree, type TypedText, typedTextsOf } from '../values/typed-texts.ts';
 import type { Logins } from './correlation/logins.ts';
 import { type Entry, entriesBefore } from './entries.ts';
 
-/** Each text is searched for in every response. */
-const maxMarks = 40;
+/** Each text is searched for in every response. After `maxMarks`, a text gets a mark only if a row or the site needs it. */
+const [maxTexts, maxMarks] = [200, 40];
 
 /**
  * Registers the texts that the person typed: those that a request sends before any response offers them. `entries` are
@@ -27,35 +27,28 @@ export function chooseMarks(
   const writes = changes.filter(
     (entry) => !logins.has(entry) && !/\b_?(?:search|suggest|autocomplete)\b/i.test(entry.request.path),
   );
-  const ofLogins = changes
-    .flatMap((entry) => (logins.has(entry) ? valuesOf(entry.request) : []))
-    .map(([value]) => value);
   // The plan asserts a marked text, which would reveal a secret in it.
-  const secrets = [
-    ...new Set(
-      entries
-        .flatMap(({ request }) => valuesOf(request))
-        .flatMap(([value, place]) =>
-          value !== '' && (logins.isPassword(place) || isSecret(place.name, value)) ? [value] : [],
-        ),
-    ),
-  ];
+  const secrets = entries
+    .flatMap(({ request }) => valuesOf(request))
+    .flatMap(([value, place]) =>
+      value !== '' && (logins.isPassword(place) || isSecret(place.name, value)) ? value : [],
+    );
   const hasSecret = (text: string): boolean =>
     secrets.some((secret) => secret.includes(text) || (looksRandom(secret) && text.includes(secret)));
   const sources = [...all, ...entries.filter(({ request }) => request.base === '')];
   const emptyInputs = new Set<string>();
-  const seen = new Set<string>(ofLogins);
+  const seen = new Set(logins.values);
   const isKnown = (text: string): boolean => seen.has(text) || marks.find(text)[0]?.value === text;
+  const maxLengths = new Map<string, number>();
   const add = (typed: Omit<Mark, 'variable' | 'isOn'>): void => {
-    if (!isKnown(typed.text) && marks.all.length < maxMarks)
-      marks.add({
-        ...typed,
-        isOn: lessons.marks.get(typed.text)?.isOn ?? typed.isFree,
-        isRefused: lessons.marks.get(typed.text)?.isOn === false,
-      });
+    const learned = lessons.marks.get(typed.text)?.isOn;
+    const fits = typed.text.length + markLength < (maxLengths.get(typed.field) ?? Infinity);
+    // Without a replay, nothing takes back a mark that the site refuses.
+    const isWanted = marks.all.length < maxMarks && (lessons.isReplay ? typed.isFree : fits && isSurelyFree(typed));
+    if (!isKnown(typed.text)) marks.add({ ...typed, isOn: learned ?? isWanted, isRefused: learned === false });
   };
   for (const entry of entries) {
-    if (marks.all.length === maxMarks) return;
+    if (marks.all.length >= maxTexts) return;
     const { request, response } = entry;
     // A stream or a long poll that is still open may show the text because this request has sent it.
     const earlier = (): readonly Entry[] =>
@@ -78,8 +71,9 @@ export function chooseMarks(
       if (isWritten && isNew(text)) add({ text, field, isIdentifying: true, isFree: true, isTentative: true });
     }
     for (const input of bodyOf(response).html?.elements('textarea, input[type=text], input:not([type])') ?? []) {
-      const { name, value = textIn(input) } = input.attribs;
+      const { name, maxlength, value = textIn(input) } = input.attribs;
       if (name) emptyInputs[value === '' ? 'add' : 'delete'](name);
+      if (name && maxlength) maxLengths.set(spaced(name), Number(maxlength));
     }
   }
 }
@@ -118,7 +112,7 @@ function namesInAddress({ request, response }: Entry): readonly (readonly [text:
 /** Returns whether a response has the text as a whole value, line or element. */
 function isOffered(text: string, earlier: readonly Entry[]): boolean {
   const pattern = patternOf(text);
-  const [longest = ''] = (text.match(/[a-z\d]+/gi) ?? []).toSorted((a, b) => b.length - a.length);
+  const longest = longestWordOf(text);
   return earlier.some(({ response }) => {
     const body = response.text();
     if (!body.includes(longest)) return false;

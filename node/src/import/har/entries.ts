@@ -87,7 +87,7 @@ export function chooseEntries(all: readonly Entry[], { options, omissions, lesso
     if (reason !== null) omissions.leaveOut(reason, entry.source);
     if (reason !== null || !lacksAnswer(entry)) return reason === null;
     // The site may have done the work although the browser did not wait, so a replay tries the request.
-    if (lessons.isReplay && !asksForSocket(entry) && !lessons.reversed.has(keyOfAnswer(entry))) return true;
+    if (lessons.isReplay && !asksForSocket(entry) && !lessons.reversed.has(keyOfAnswer(entry.response))) return true;
     const why = isStream(entry)
       ? 'streams without an event in the recording (--replay looks for their events)'
       : 'without a response';
@@ -126,7 +126,7 @@ const lacksAnswer = (entry: Entry): boolean =>
   entry.response.status === 0 || (isStream(entry) && !/^data:/m.test(entry.response.text()));
 
 /** The key of the guess that the site answers a request whose answer the recording lacks. */
-export const keyOfAnswer = ({ response }: Pick<Entry, 'response'>): string => `answer ${Math.floor(response.number)}`;
+export const keyOfAnswer = ({ number }: RecordedResponse): string => `answer ${Math.floor(number)}`;
 
 /** Returns the other entries that began before an entry, except those with media. */
 export const entriesBefore = (all: readonly Entry[], { response: own, startedMs }: Entry): readonly Entry[] =>

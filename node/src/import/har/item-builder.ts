@@ -1,9 +1,9 @@
 import { changesSomething, type Request } from '../http/request.ts';
 import { type ResponseSummary, summarize } from '../http/response-summary.ts';
-import { type DraftStep, isMessage, type RecordedResponse } from '../plan/draft-plan.ts';
+import { type DraftStep, type Findings, isMessage, type RecordedResponse } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
 import { addAssertions, type Evidence } from './assertions.ts';
-import type { Correlator, Findings } from './correlation/correlator.ts';
+import type { Correlator } from './correlation/correlator.ts';
 import { type Entry, isStream } from './entries.ts';
 import { ReadBack } from './read-back.ts';
 import { type Hop, leavesSite, stepsOfChain } from './redirects.ts';
@@ -46,7 +46,6 @@ export class ItemBuilder {
     const outcome =
       first.entry.isNavigation || last.entry.response.mimeType.includes('html') ? summarize(last.entry.response) : null;
     if (outcome?.title) this.#page = outcome;
-    const { connection } = last;
     const item: Item = {
       steps,
       needs: [...findings.needs].flatMap((step) => this.#itemOf.get(step) ?? []),
@@ -55,23 +54,22 @@ export class ItemBuilder {
       startedMs: first.entry.startedMs,
       endedMs: last.entry.answeredMs,
       ...(isRequest && staysOpen(last.entry, entries) && { closedMs: last.entry.endedMs }),
-      ...(connection && { connection, closedMs: connection.closedMs }),
+      ...(last.closedMs !== undefined && { closedMs: last.closedMs }),
     };
     for (const { step } of chain) this.#itemOf.set(step, item);
     return item;
   }
 
   /** Completes the step of the first hop, which follows the other hops as redirects. `request` began the chain. */
-  #finish(hops: readonly Hop[], request: Request, { isLogin, ...findings }: Findings): DraftStep {
+  #finish(hops: readonly Hop[], request: Request, findings: Findings): DraftStep {
     const { omissions, lessons, entries } = this.#recording;
     const [{ step }, { entry }] = [hops[0]!, hops.at(-1)!];
     const responses = hops.map((hop) => hop.entry.response);
     const recorded: RecordedResponse = { ...entry.response, redirects: responses.slice(0, -1) };
     const played = lessons.responses.get(recorded.number) ?? [];
-    step.isLogin = isLogin;
     for (const hop of hops.slice(1))
       omissions.leaveOut('reached by a redirect, which tutti follows automatically', hop.entry.source);
-    if (step.inner === undefined && !isMessage(step)) this.#check(step, entry, { request, recorded, played, isLogin });
+    if (step.inner === undefined && !isMessage(step)) this.#check(step, entry, { request, recorded, played });
     const concurrent = entries
       .filter((each) => each.startedMs < entry.answeredMs && each.answeredMs > hops[0]!.entry.startedMs + minOverlapMs)
       .flatMap((each) => (each.request !== request && changesSomething(each.request) ? [each.request] : []));
@@ -84,7 +82,7 @@ export class ItemBuilder {
     return step;
   }
 
-  #check(step: DraftStep, entry: Entry, evidence: Pick<Evidence, 'request' | 'recorded' | 'played' | 'isLogin'>): void {
+  #check(step: DraftStep, entry: Entry, evidence: Pick<Evidence, 'request' | 'recorded' | 'played'>): void {
     const { options, base, correlator } = this.#recording;
     const { recorded } = evidence;
     if (recorded.status >= 400)

@@ -4,7 +4,7 @@ import type { DraftStep, Recorded } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
 import { placeholder } from '../text/templates.ts';
 import { subjectOfRequest } from '../values/id-names.ts';
-import { type Mark, shownAs, showsOwn } from '../values/marks.ts';
+import { type Mark, markedForm, shownAs, showsOwn } from '../values/marks.ts';
 
 /** Makes steps assert the marks that earlier steps have written. It must get the steps in recorded order. */
 export class ReadBack {
@@ -93,7 +93,7 @@ export class ReadBack {
 
   /** Asserts only the mark if the site encodes or wraps the text before it. */
   #assertion(mark: Mark, recorded: Response, played: readonly Response[]): object {
-    const [whole, alone] = [this.#parts.marks.markedForm(mark), placeholder(mark.variable)];
+    const [whole, alone] = [markedForm(mark), placeholder(mark.variable)];
     // An older text may be left only in a slug.
     const isPlain =
       !this.#read.has(mark) &&

@@ -2,19 +2,19 @@ import { planLimits } from '../../load/plan/limits.ts';
 import { mostFrequent } from '../collections.ts';
 import { type Request } from '../http/request.ts';
 import { tooLarge } from '../omissions.ts';
-import { createStep, type DraftStep } from '../plan/draft-plan.ts';
+import { createStep, type DraftStep, type Findings } from '../plan/draft-plan.ts';
 import type { Reader } from '../reader.ts';
 import { recordOf } from '../text/json.ts';
 import { withSocketStep } from '../websocket/socket-step.ts';
 import { chooseMarks } from './choose-marks.ts';
 import { noteCookies, withoutFixedCookies, withScriptCookies } from './cookies.ts';
-import { Correlator, type Findings } from './correlation/correlator.ts';
+import { Correlator } from './correlation/correlator.ts';
 import { startsSignOn } from './correlation/generated-values.ts';
 import { Logins } from './correlation/logins.ts';
-import { chooseEntries, entriesBefore, type Entry, isWork, readEntries } from './entries.ts';
+import { chooseEntries, type Entry, isWork, readEntries } from './entries.ts';
 import { ItemBuilder } from './item-builder.ts';
 import { chainsOf, type Hop } from './redirects.ts';
-import { nameByContent, nameOfSite, nameSteps } from './step-names.ts';
+import { nameOfSite, nameSteps } from './step-names.ts';
 import { withStreamStep } from './streams.ts';
 import { arrange } from './timeline.ts';
 
@@ -31,22 +31,17 @@ export const readHar: Reader = (content, parts) => {
   const entries = chosen.slice(0, maxEntries);
   const requests = withScriptCookies(entries).map(withPlainReferer);
   const plain = entries.map((entry, at) => ({ entry, step: createStep('', entry.source, requests[at]!) }));
-  nameSteps(chainsOf(plain));
   const withSockets = plain.map((hop) => withSocketStep(hop, entries, omissions));
-  const exchanges = withMessagesInOrder(withSockets);
+  const exchanges = withMessagesInOrder(withSockets).map(({ entry }) => entry);
   const logins = new Logins(exchanges, omissions);
-  chooseMarks(
-    exchanges.map(({ entry }) => entry),
-    all,
-    logins,
-    parts,
-  );
-  nameByContent(withSockets, logins, parts.marks);
+  chooseMarks(exchanges, all, logins, parts);
+  nameSteps(chainsOf(withSockets), logins, parts.marks);
   const hops = withSockets.map((hop) => withStreamStep(hop, entries, parts));
   const chains = inOrder(chainsOf(hops).flatMap(withMessages));
+  for (const chain of chains) for (const { step } of chain) step.isLogin = logins.has(chain[0]!.entry);
   const everyHop = withMessagesInOrder(hops);
   const sent = everyHop.map(({ step }) => step.request);
-  const correlator = new Correlator(sent, logins, (value, entry) => wasGiven(all, value, entry), parts);
+  const correlator = new Correlator(sent, logins, all, parts);
   const firsts = new Set(chains.map(([first]) => first));
   const findings = new Map<DraftStep, Findings>();
   const keptCookies = new Set<string>();
@@ -65,13 +60,7 @@ export const readHar: Reader = (content, parts) => {
     .filter(({ messages: own, response }) => own.length === 0 && response.status > 0)
     .map(({ startedMs, endedMs }) => [startedMs, endedMs] as const);
   return {
-    name:
-      nameOfSite(
-        entries.filter(({ request }) => request.base === base),
-        log.pages,
-      ) ??
-      URL.parse(base ?? '')?.host ??
-      'recording',
+    name: nameOfSite(entries, base, log.pages) ?? URL.parse(base ?? '')?.host ?? 'recording',
     // Clear the cookies for each iteration. The recording began without cookies, and a user who is still logged in
     // would get no login form.
     config: { cookies: 'perIteration', ...(entries.some(({ isHttp2 }) => isHttp2) && { httpVersion: 'auto' }) },
@@ -109,10 +98,4 @@ function withPlainReferer(request: Request): Request {
     return request.method === 'GET' ? [] : [{ name, value: value.replace(/[?#].*/, '') }];
   });
   return { ...request, headers };
-}
-
-function wasGiven(all: readonly Entry[], value: string, entry: Entry): boolean | null {
-  const earlier = entriesBefore(all, entry);
-  if (earlier.some(({ response }) => response.text().includes(value))) return true;
-  return earlier.some(({ lacksContent }) => lacksContent) ? null : false;
 }

@@ -4,14 +4,13 @@ import type { DraftStep } from '../plan/draft-plan.ts';
 import { literal, placeholder } from '../text/templates.ts';
 import type { Variables } from './correlation/variables.ts';
 import type { Entry } from './entries.ts';
-import type { Connection } from './timeline.ts';
 
 /** An entry of the recording and its step. A request and its redirects form a chain of hops. */
 export interface Hop {
   readonly entry: Entry;
   readonly step: DraftStep;
-  /** Present if the request opens a connection for messages. */
-  readonly connection?: Connection;
+  /** If the request opens a connection for messages, when the connection was closed. */
+  readonly closedMs?: number;
   readonly messages?: readonly Hop[];
   /** Whether the plan leaves the step out unless a later step needs a value from it. */
   readonly isOptional?: boolean;

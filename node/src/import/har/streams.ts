@@ -8,7 +8,6 @@ import type { Marks } from '../values/marks.ts';
 import { kindOf } from '../websocket/message-kinds.ts';
 import { hopOf, numberOfMessage } from '../websocket/message-steps.ts';
 import type { Message } from '../websocket/read-socket.ts';
-import { connectionOf } from '../websocket/socket-step.ts';
 import { type Entry, isStream } from './entries.ts';
 import type { Hop } from './redirects.ts';
 
@@ -32,10 +31,9 @@ interface Wait {
  * Returns the hop with a step that reads its stream as far as the recording did, or unchanged if it has no stream. A
  * stream that stays open while the user goes on becomes a conversation around the other steps.
  */
-export function withStreamStep(hop: Hop, entries: readonly Entry[], parts: ReaderParts): Hop {
+export function withStreamStep(hop: Hop, entries: readonly Entry[], { marks, lessons }: ReaderParts): Hop {
   const { entry } = hop;
   if (!isStream(entry) || entry.response.status >= 300) return hop;
-  const { marks, lessons } = parts;
   const recorded = eventsIn(entry.response.text());
   const closedMs = recorded.length > 0 ? entry.endedMs : closedMsOf(entry, entries);
   const cause = entries
@@ -56,7 +54,7 @@ export function withStreamStep(hop: Hop, entries: readonly Entry[], parts: Reade
   const atEnd = isUnheard ? [listen(lateListener, closedMs - 1, feedTimeout)] : [];
   if (recorded.length === 0 && early === undefined) {
     const atStart = listen(earlyListener, entry.startedMs, isAnswer ? answerTimeout : feedTimeout);
-    return conversation(hop, [atStart, ...atEnd], closedMs, parts);
+    return conversation(hop, [atStart, ...atEnd], closedMs);
   }
 
   const events = [...recorded, ...(early?.events ?? []), ...(late?.events ?? [])].filter(
@@ -79,7 +77,7 @@ export function withStreamStep(hop: Hop, entries: readonly Entry[], parts: Reade
       alike.length > 1 && waits.length === 1 && changes.length === 0 ? { repeat: { times: alike.length } } : {};
     waits.splice(events.length === 1 ? 0 : waits.length, 1, { event: last, atMs, keys });
   }
-  return conversation(hop, [...waits, ...atEnd], closedMs, parts);
+  return conversation(hop, [...waits, ...atEnd], closedMs);
 }
 
 /** Events have no times. The first may hold an id, and one that shows a typed text follows the request that sent it. */
@@ -95,21 +93,17 @@ function waitsFor(events: readonly StreamEvent[], stream: Entry, changes: readon
   });
 }
 
-function conversation(
-  hop: Hop,
-  waits: readonly Wait[],
-  closedMs: number,
-
-  { omissions }: ReaderParts,
-): Hop {
+function conversation(hop: Hop, waits: readonly Wait[], closedMs: number): Hop {
   const step: DraftStep = { ...hop.step, inner: [], keys: { stream: { format: 'sse' } } };
   const opening = { entry: withBody(hop.entry, ''), step };
   const messages = waits.map(({ event, atMs, isOptional = false, listener, keys }, at): Hop => {
     const isListening = listener !== undefined;
     const { type, until } = isListening ? { type: 'events', until: 'false' } : conditionOf(event);
-    const own = hopOf(messageOf(event, atMs), listener ?? at, opening, null, (_, { awaits }) => ({
+    const own = hopOf(messageOf(event, atMs), listener ?? at, opening, null, (_request, _written, { message }) => ({
       receive: {
-        until: [until ?? [], ...awaits.map((mark) => `event.data.contains(${mark})`)].flat().join(' && ') || undefined,
+        until:
+          [until ?? [], ...message!.awaits.map((mark) => `event.data.contains(${mark})`)].flat().join(' && ') ||
+          undefined,
       },
     }));
     return {
@@ -118,7 +112,7 @@ function conversation(
       isOptional,
     };
   });
-  return { ...opening, messages, connection: connectionOf(step, closedMs, omissions) };
+  return { ...opening, messages, closedMs };
 }
 
 const withBody = (entry: Entry, body: string): Entry => ({

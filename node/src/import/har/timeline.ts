@@ -13,17 +13,9 @@ export interface Item {
   readonly endedMs: number;
   /** When a connection, a stream or a long poll was closed. The user goes on while it is open. */
   readonly closedMs?: number;
-  readonly connection?: Connection;
 }
 
-/** A connection that stays open for messages. Its protocol supplies these values. */
-export interface Connection {
-  readonly closedMs: number;
-  /** Returns the inner steps of a connection that holds only its messages. `keepsPace` keeps their pauses. */
-  readonly stepsApart: (opening: Item, messages: readonly Item[], keepsPace: boolean) => readonly DraftNode[];
-  /** Tells the user that the plan closes the connection before the steps that overlapped it. */
-  readonly noteEarlyClose: () => void;
-}
+type Span = readonly [startedMs: number, endedMs: number];
 
 /** A shorter gap is the browser at work. A longer gap is a break that the user took while recording. */
 export const [minPauseMs, maxPauseMs] = [500, 30_000];
@@ -39,19 +31,15 @@ const maxOpenDepth = planLimits.flowDepth - 6;
  * that overlapped, and connections around what happened while they were open. `busy` has the start and the end of every
  * request, including those that the plan leaves out.
  */
-export function arrange(
-  items: readonly Item[],
-  busy: readonly (readonly [number, number])[],
-  omissions: Omissions,
-): readonly DraftNode[] {
+export function arrange(items: readonly Item[], busy: readonly Span[], omissions: Omissions): readonly DraftNode[] {
   const requests = items.flatMap(({ steps }) => steps).length;
   // Groups count towards a plan's limit of steps. If the plan gets too large, drop structure rather than requests.
   for (const detail of ['groups', 'parallel'] as const) {
-    const nodes = new Timeline(items, busy, detail).arrange(items, 0);
+    const nodes = new Timeline(items, busy, detail, omissions).arrange(items, 0);
     if (requests + groupsIn(nodes) <= planLimits.stepsInAll) return nodes;
     omissions.note('because the plan would have too many steps', detail);
   }
-  return new Timeline(items, busy, 'none').arrange(items, 0);
+  return new Timeline(items, busy, 'none', omissions).arrange(items, 0);
 }
 
 const groupsIn = (nodes: readonly DraftNode[]): number =>
@@ -65,10 +53,12 @@ type Detail = 'groups' | 'parallel' | 'none';
 
 class Timeline {
   readonly #detail: Detail;
+  readonly #omissions: Omissions;
   /** For the last item of each action, the time until the next action. */
   readonly #pausesMs = new Map<Item, number>();
 
-  constructor(items: readonly Item[], busy: readonly (readonly [number, number])[], detail: Detail) {
+  constructor(items: readonly Item[], busy: readonly Span[], detail: Detail, omissions: Omissions) {
+    this.#omissions = omissions;
     this.#detail = detail;
     let endedMs = -Infinity;
     items.forEach((item, at) => {
@@ -76,7 +66,8 @@ class Timeline {
       const next = items[at + 1];
       if (next === undefined) {
         // After the last item, the user stays until the last connection closes, even if it carried only heartbeats.
-        const stayMs = Math.max(...items.map(({ connection }) => connection?.closedMs ?? -Infinity)) - endedMs;
+        const stayMs =
+          Math.max(...items.flatMap(({ steps, closedMs }) => (steps.at(-1)!.inner ? closedMs! : []))) - endedMs;
         if (stayMs >= minPauseMs) this.#pausesMs.set(item, stayMs);
         return;
       }
@@ -113,10 +104,10 @@ class Timeline {
   #open(item: Item, beside: readonly Item[], depth: number): readonly DraftNode[] {
     const step = item.steps.at(-1)!;
     const first = this.#paused([], item);
-    const connection = step.inner && item.connection;
-    const covered = connection ? coveredMessages(step, beside) : [];
+    const isConnection = step.inner !== undefined;
+    const covered = isConnection ? coveredMessages(step, beside) : [];
     const isFlat = beside.every(({ steps }) => steps[0]!.inner === undefined);
-    if (connection && (isFlat || depth <= maxOpenDepth) && !covered.some(({ steps }) => isIndispensable(steps[0]!))) {
+    if (isConnection && (isFlat || depth <= maxOpenDepth) && !covered.some(({ steps }) => isIndispensable(steps[0]!))) {
       const inner = beside.filter((each) => !covered.includes(each));
       for (const each of covered) this.#movePause(each, beside, inner);
       step.inner = [...first, ...this.arrange(inner, depth + 1)];
@@ -128,8 +119,9 @@ class Timeline {
       others.some(({ needs }) => needs.some((need) => need === item || own.includes(need))) ||
       own.some(({ needs }) => needs.some((need) => others.includes(need)));
     const isBeside = others.length > 0 && !isLinked && depth <= maxOpenDepth && this.#detail !== 'none';
-    if (connection) step.inner = connection.stepsApart(item, own, isBeside);
-    if (others.length > 0 && !isBeside) connection?.noteEarlyClose();
+    if (isConnection) step.inner = stepsApart(item, own, isBeside);
+    if (isConnection && others.length > 0 && !isBeside)
+      this.#omissions.note('connections that close before the steps that they overlapped', step.name);
     const rest = [...first, ...this.arrange(others, isBeside ? depth + 2 : depth)];
     if (!isBeside) return [...item.steps, ...rest];
     return [{ name: `${step.name}, and meanwhile`, isParallel: true, steps: [inOrder(item.steps), { steps: rest }] }];
@@ -193,8 +185,27 @@ function coveredMessages(connection: DraftStep, items: readonly Item[]): readonl
   return [...new Set(covered)].filter((item) => connectionOf(item) === connection);
 }
 
+/**
+ * Returns the steps of a connection that runs apart from the other steps. It waits only for replies to its own messages
+ * and for values that a step needs, because the other steps may have caused the remaining messages.
+ */
+function stepsApart(opening: Item, messages: readonly Item[], keepsPace: boolean): readonly DraftNode[] {
+  let previousMs = opening.startedMs;
+  const waitUntil = (atMs: number): readonly DraftNode[] =>
+    keepsPace && atMs - previousMs >= minPauseMs ? [{ steps: [], thinkTime: thinkTimeOf(atMs - previousMs) }] : [];
+  const nodes = messages.flatMap(({ steps, startedMs }, at): readonly DraftNode[] => {
+    const [step] = steps as [DraftStep];
+    const { isSent } = step.message!;
+    if (!isIndispensable(step) && !messages[at - 1]?.steps[0]!.message!.isSent) return [];
+    const wait = isSent ? waitUntil(startedMs) : [];
+    previousMs = startedMs;
+    return [...wait, step];
+  });
+  return [...nodes, ...waitUntil(opening.closedMs!)];
+}
+
 /** Returns whether a plan needs the step of a message even if that costs it the recorded order. */
-export const isIndispensable = ({ message, extract, isListening = false }: DraftStep): boolean =>
+const isIndispensable = ({ message, extract, isListening = false }: DraftStep): boolean =>
   message!.isSent || extract.length > 0 || isListening;
 
 const connectionOf = ({ steps }: Item): DraftStep | undefined => steps[0]!.message?.connection;
@@ -202,7 +213,7 @@ const connectionOf = ({ steps }: Item): DraftStep | undefined => steps[0]!.messa
 const inOrder = (steps: readonly DraftStep[]): DraftNode => (steps.length === 1 ? steps[0]! : { steps });
 
 /** Returns a range of ±30 %, because users who all wait equally long would send their requests in waves. */
-export function thinkTimeOf(ms: number): ThinkTime {
+function thinkTimeOf(ms: number): ThinkTime {
   const seconds = (share: number): string => `${Math.round((ms * share) / 100) / 10}s`;
   return { min: seconds(0.7), max: seconds(1.3) };
 }

@@ -150,6 +150,7 @@ export function rpcMethodOf({ body }: Request): readonly string[] {
 export const isCallNumber = (request: Request, place: Place): boolean =>
   place.in === 'number' && place.keys?.join() === 'id' && rpcMethodOf(request).length > 0;
 
+export const logoutWords = /\b(?:log|sign) ?(?:out|off)\b/;
 const readingMethod = /^(?:get|list|read|search|find|fetch|count|autocomplete)\b(?!.*\b(?:or|and)\b)|\bget$/;
 
 /** Returns whether a request may change something on the site. */

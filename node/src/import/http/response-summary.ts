@@ -1,4 +1,5 @@
 import type { HtmlElement } from '../../load/generator/scenario/response/html-document.ts';
+import { getOrAdd } from '../collections.ts';
 import { jsonPathOf, recordOf, textOf } from '../text/json.ts';
 import { looksRandom } from '../text/names.ts';
 import { bodyOf, cookiesSetBy, withAncestors, locationOf, type Response, type SetCookie, textIn } from './response.ts';
@@ -31,10 +32,8 @@ export interface ResponseSummary {
 
 const summaries = new WeakMap<Response, ResponseSummary>();
 
-export function summarize(response: Response): ResponseSummary {
-  if (!summaries.has(response)) summaries.set(response, readSummary(response));
-  return summaries.get(response)!;
-}
+export const summarize = (response: Response): ResponseSummary =>
+  getOrAdd(summaries, response, () => readSummary(response));
 
 const errorClass =
   /(?:^|[\s_-])(?:errors?|danger|negative|invalid-feedback|failure)(?:$|[\s_-]|list|note|Explanation)|[a-z]Error\b/;
@@ -144,8 +143,6 @@ export function cookieStem(name: string): string {
   );
 }
 
-/** Returns the first part of a page's title. The rest is usually the name of the site. */
-export const ownTitleOf = (summary: ResponseSummary): string | undefined => titlePartsOf(summary)[0];
-
+/** Splits a page's title. The first part names the page, and the rest is usually the name of the site. */
 export const titlePartsOf = ({ title }: ResponseSummary): readonly string[] =>
   title.split(/\s+[|‹›«»–—·•:-]+\s+/).filter((part) => /\p{L}{2}/u.test(part));

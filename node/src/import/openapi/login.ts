@@ -1,3 +1,4 @@
+import { logoutWords } from '../http/request.ts';
 import { jsonPathOf, textOf } from '../text/json.ts';
 import { spaced } from '../text/names.ts';
 import { isAccountPasswordName } from '../values/secrets.ts';
@@ -29,7 +30,7 @@ const tokenFields = [
 
 const wordsAbout = ({ path, fields }: Operation): string => spaced(`${path} ${textOf(fields.operationId)}`);
 
-export const endsLogin = (operation: Operation): boolean => /\b(?:log|sign) ?(?:out|off)\b/.test(wordsAbout(operation));
+export const endsLogin = (operation: Operation): boolean => logoutWords.test(wordsAbout(operation));
 
 export const renewsToken = (operation: Operation): boolean =>
   /\brefresh\b/.test(wordsAbout(operation)) && /\b(?:token|auth|jwt|session)\b/.test(wordsAbout(operation));

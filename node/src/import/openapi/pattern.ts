@@ -1,7 +1,6 @@
-import { getOrAdd } from '../collections.ts';
-
 import { createContext, Script } from 'node:vm';
 import { type AST, RegExpParser } from '@eslint-community/regexpp';
+import { getOrAdd } from '../collections.ts';
 
 /** The characters to try, in order of preference. The last ones are for patterns in non-Latin alphabets. */
 const alphabet = Array.from(

@@ -87,7 +87,10 @@ export class ScenarioBuilder {
       value: `${literal(name)}=${find(value, { in: 'field', name }) ?? literal(value)}`,
     }));
     const headers = [...filled.headers, ...inCookies];
-    const step = createStep(textOf(fields.operationId) || source, source, { ...filled, path, headers });
+    // Frameworks generate ids such as `read_item_items__id__get`.
+    const isGenerated = textOf(fields.operationId).endsWith(`_${operation.method.toLowerCase()}`);
+    const name = (isGenerated && textOf(fields.summary)) || textOf(fields.operationId) || source;
+    const step = createStep(name, source, { ...filled, path, headers });
     const statuses = Object.keys(recordOf(fields.responses)).filter((status) => /^[23]\d\d$/.test(status));
     if (statuses.length > 0) step.documentedStatuses = statuses.map(Number);
     if (madeUp.length > 0 && login === undefined)

@@ -55,10 +55,12 @@ export interface DraftStep {
   request: Request;
   /** Whether the step logs in, or follows the redirect of a login. */
   isLogin?: boolean;
+  isLogout?: boolean;
   /** For a step that is not a plain request, returns the keys to write in place of `request`. */
   readonly action?: (
     request: Request,
-    written: { readonly target: object; readonly body: object; readonly awaits: readonly string[] },
+    written: { readonly target: object; readonly body: object },
+    step: DraftStep,
   ) => object;
   /** Present if the step opens a connection: the steps that run while the connection is open. */
   inner?: readonly DraftNode[];
@@ -88,14 +90,39 @@ export interface DraftStep {
   readonly keys: Record<string, unknown>;
 }
 
+/** A value of a recorded request that the plan takes from a response, or perhaps should. */
+export interface SentValue {
+  readonly name: string;
+  readonly recorded: string;
+  /** Absent if the plan sends the recorded value. */
+  readonly variable?: string;
+  /** Whether a replay has found another value for the variable. */
+  readonly differs?: boolean;
+  /** Whether the value first appears after a change, and whether it is also an id. */
+  readonly isNew: boolean;
+  readonly isNewId: boolean;
+  /** Whether that id may belong to the recording or to another user. */
+  readonly isDoubtful: boolean;
+  /** The typed text of the item that has this id, if it is known. */
+  readonly item: string | undefined;
+}
+
+/** What the correlator has found out about a request. */
+export interface Findings {
+  /** The steps whose responses the request takes values from. */
+  readonly needs: Set<DraftStep>;
+  /** The values in the request that came from a response, so the user did not type them. */
+  readonly offered: Set<string>;
+  /** For each uncertain value, whether the import guessed that it varies. `Lessons.reversed` reverses a guess. */
+  readonly guesses: Map<string, boolean>;
+  /** The keys stay the same when the plan is rebuilt. */
+  readonly values: Map<string, SentValue>;
+}
+
 /** What a replay needs to know about a recorded step. */
-export interface Recorded {
+export interface Recorded extends Findings {
   /** The response to the step's request, then the responses to the redirects that it follows. */
   readonly responses: readonly RecordedResponse[];
-  /** The values in the request that came from a response, so the user did not type them. */
-  readonly offered: ReadonlySet<string>;
-  /** For each uncertain value, whether the import guessed that it varies. `Lessons.reversed` reverses a guess. */
-  readonly guesses: ReadonlyMap<string, boolean>;
   /** Whether the step changes something on the site, or follows the redirect of a step that does. */
   readonly isChange: boolean;
   /** The typed texts that the request sends, the stored ones that its response shows, and the asserted ones. */
@@ -104,12 +131,6 @@ export interface Recorded {
   readonly asserts: readonly Mark[];
   /** The steps whose work these assertions prove, each with the mark that proves it. */
   readonly confirms: ReadonlyMap<DraftStep, Mark>;
-  /** The variables in the request that hold the id of something that the iteration has created. */
-  readonly ownIds: ReadonlySet<string>;
-  /** The names of the ids in the request that may belong to the recording or to another user. */
-  readonly doubtfulIds: ReadonlySet<string>;
-  /** The typed texts of the recording's items whose ids the request is known to send. */
-  readonly recordedItems: ReadonlySet<string>;
 }
 
 export interface RecordedResponse extends Response {
@@ -143,3 +164,9 @@ export function withoutSteps(nodes: readonly DraftNode[], removed: ReadonlySet<D
 }
 
 export const isMessage = ({ message }: DraftStep): boolean => message !== undefined;
+
+export const sentValuesOf = ({ recorded }: DraftStep): readonly SentValue[] => [...(recorded?.values.values() ?? [])];
+
+/** Returns a key that identifies a step, even after the plan has been rebuilt. */
+export const keyOf = ({ recorded, source, name }: DraftStep): string =>
+  String(recorded?.responses[0]!.number ?? `${source} ${name}`);

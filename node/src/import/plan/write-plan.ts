@@ -175,11 +175,7 @@ class StepWriter {
     const { request, action } = step;
     const target = { ...targetOf(request, shared.base), headers: ownHeaders(step, shared) };
     const body = request.body === null ? {} : this.#body(request.body);
-    return (
-      action?.(request, { target, body, awaits: step.message?.awaits ?? [] }) ?? {
-        request: { method: request.method, ...target, ...body },
-      }
-    );
+    return action?.(request, { target, body }, step) ?? { request: { method: request.method, ...target, ...body } };
   }
 
   #body(body: Body): object {

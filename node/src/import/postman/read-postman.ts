@@ -1,4 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
+import { getOrAdd } from '../collections.ts';
 import { nameOf } from '../http/request.ts';
 import { createStep, type DraftNode, type DraftStep, stepsOf } from '../plan/draft-plan.ts';
 import type { Reader, ReaderParts } from '../reader.ts';
@@ -97,10 +98,8 @@ function scriptsOf(items: readonly Item[], listen: 'prerequest' | 'test'): reado
 const readScripts = new WeakMap<Item, ScriptFindings>();
 
 function findingsOf(event: Item): ScriptFindings {
-  const { script } = event;
-  if (!readScripts.has(event))
-    readScripts.set(event, readScript([recordOf(script).exec ?? script].flat().map(textOf).join('\n')));
-  return readScripts.get(event)!;
+  const lines = [recordOf(event.script).exec ?? event.script].flat();
+  return getOrAdd(readScripts, event, () => readScript(lines.map(textOf).join('\n')));
 }
 
 function noteUntranslated(

@@ -1,20 +1,21 @@
 import { changesSomething } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
 import type { Imported } from '../import-plan.ts';
-import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
+import { type DraftStep, sentValuesOf, stepsOf } from '../plan/draft-plan.ts';
 import type { Heard } from '../reader.ts';
-import { type Mark, shownAs, showsOwn } from '../values/marks.ts';
-import { type Difference, differenceOf, type PlayedStep } from './difference.ts';
+import { shownAs, showsOwn } from '../values/marks.ts';
+import type { ChangeGuard } from './change-guard.ts';
+import { described, type Difference, differenceOf, type PlayedStep } from './difference.ts';
 
-/**
- * Runs one iteration of each scenario, and calls `onStep` after each step until it returns false. Shortens the think
- * times unless `keepsPace` is set.
- */
-export type Play = (
-  imported: Imported,
-  keepsPace: boolean,
-  onStep: (step: DraftStep, played: PlayedStep) => boolean,
-) => Promise<void>;
+/** Runs one iteration of each scenario. Shortens the think times unless `keepsPace` is set. */
+export type Play = (imported: Imported, keepsPace: boolean, watcher: Watcher) => Promise<void>;
+
+export interface Watcher {
+  /** Called before a step that opens no connection. Returns whether to go on without the step. */
+  readonly skips?: (step: DraftStep, values: PlayedStep['values']) => boolean;
+  /** Called after each step, until it returns false. */
+  readonly onStep: (step: DraftStep, played: PlayedStep) => boolean;
+}
 
 export interface Finding {
   readonly step: DraftStep;
@@ -39,6 +40,8 @@ export interface Observations {
   readonly streams: Map<number, Heard>;
   /** The values of the variables in earlier attempts, each after its name. */
   readonly values: Set<string>;
+  /** The responses that followed a skipped change. The next response of the same step replaces them. */
+  readonly provisional: Set<Response>;
 }
 
 type Visit = ReadonlyMap<DraftStep, PlayedStep>;
@@ -46,47 +49,50 @@ type Visit = ReadonlyMap<DraftStep, PlayedStep>;
 /** Runs a plan for several users at once, adds what they see to `seen`, and returns the worst result. */
 export async function attempt(
   imported: Imported,
-  run: (onStep: Parameters<Play>[2]) => Promise<void>,
+  run: (watcher: Watcher) => Promise<void>,
   users: number,
   seen: Observations,
+  guard: ChangeGuard,
 ): Promise<PlayResult> {
   const steps = stepsOf(imported.scenarios);
   const recorded = steps.flatMap((step) => step.recorded?.responses ?? []);
   const failures: { readonly same: number; readonly differing: Finding }[] = [];
   const visitOnce = async (): Promise<Visit> => {
     const visit = new Map<DraftStep, PlayedStep>();
-    await run((step, played) => {
-      const others = recorded.filter((each) => !step.recorded?.responses.includes(each));
-      const unexpected = differenceOf(step, played, others) ?? lostResults(step, played, imported);
-      if (unexpected === null) observe(step, played, seen);
-      const difference = unexpected ?? foreignItem(step, played, imported);
-      if (difference === null && played.failure === null) {
-        visit.set(step, played);
-        const next = recordedItem(steps[steps.indexOf(step) + 1]);
-        if (next !== null) failures.push({ same: countOf(visit.keys()), differing: next });
-        return next === null;
-      }
-      const cause = 'the plan asserts something that has changed since the recording';
-      const differing: Finding =
-        difference !== null
-          ? { step, difference }
-          : { step, difference: described(played.failure!.reason, cause), isOfPlan: true };
-      // A row that the plan cannot find is explained by the mark that the list lacks.
-      const unread = played.failure?.kind === 'unbuilt' ? unreadMark(visit, imported) : null;
-      failures.push({
-        same: countOf(visit.keys()),
-        differing:
-          unread === null
-            ? differing
-            : {
-                step,
-                difference: {
-                  ...unread.difference,
-                  details: [`an id is missing, because in "${unread.step.name}" ${unread.difference.details[0]!}`],
-                },
-              },
-      });
-      return false;
+    const skipped = new Set<DraftStep | undefined>();
+    const fail = (differing: Finding): void => void failures.push({ same: countOf(visit.keys()), differing });
+    await run({
+      skips(step, values) {
+        const difference = guard.objectionTo(step, values, skipped.size > 0);
+        if (difference !== null) fail({ step, difference });
+        // The attempt goes on to learn about later ids, but does not wait for the answer to a skipped step.
+        const waits = step.message?.isSent === false || 'stream' in step.keys;
+        const isInVain = step.isListening ? skipped.size > 0 : waits && skipped.has(steps[steps.indexOf(step) - 1]);
+        if (difference === null && !isInVain) return false;
+        skipped.add(step);
+        guard.noteResponses(step, []);
+        return true;
+      },
+      onStep(step, played) {
+        const others = recorded.filter((each) => !step.recorded?.responses.includes(each));
+        const unexpected = differenceOf(step, played, others) ?? lostResults(step, played, imported);
+        for (const response of skipped.size > 0 ? played.responses : []) seen.provisional.add(response);
+        if (unexpected === null) observe(step, played, seen);
+        const difference = unexpected ?? foreignItem(step, played, imported);
+        guard.noteResponses(step, played.responses);
+        guard.noteSent(step, played, difference !== unexpected);
+        // A row that the plan cannot find is explained by the mark that the list lacks.
+        const unread = played.failure?.kind === 'unbuilt' ? unreadMark(visit, imported) : null;
+        if (unread !== null) {
+          const details = [`an id is missing, because in "${unread.step.name}" ${unread.difference.details[0]!}`];
+          fail({ step, difference: { ...unread.difference, details } });
+        } else if (difference !== null) fail({ step, difference });
+        else if (played.failure !== null) {
+          const cause = 'the plan asserts something that has changed since the recording';
+          fail({ step, difference: described(played.failure.reason, cause), isOfPlan: true });
+        } else visit.set(step, played);
+        return difference === null && played.failure === null;
+      },
     });
     return visit;
   };
@@ -102,24 +108,17 @@ export async function attempt(
 
 const countOf = (steps: Iterable<DraftStep>): number => [...steps].filter(({ isListening }) => !isListening).length;
 
-function observe({ recorded }: DraftStep, played: PlayedStep, { responses, streams }: Observations): void {
+function observe({ recorded }: DraftStep, played: PlayedStep, { responses, streams, provisional }: Observations): void {
   const own = recorded?.responses ?? [];
   if (played.heard !== undefined) streams.set(own[0]!.number, played.heard);
   // If the number of redirects differs, only the final responses correspond.
   const lastPair = played.responses.length > 0 && own.length > 0 ? [-1] : [];
   for (const at of own.length === played.responses.length ? own.keys() : lastPair) {
     const { number } = own.at(at)!;
-    responses.set(number, [...(responses.get(number) ?? []), played.responses.at(at)!]);
+    const earlier = responses.get(number)?.filter((each) => !provisional.has(each)) ?? [];
+    responses.set(number, [...earlier, played.responses.at(at)!]);
   }
 }
-
-const described = (detail: string, cause: string, suspects?: readonly Mark[]): Difference => ({
-  details: [detail],
-  cause,
-  isRefusedLogin: false,
-  status: null,
-  ...(suspects && { suspects }),
-});
 
 /** A page repeats a new name as often with a mark as without. Fewer repeats mean that a search has lost its hits. */
 function lostResults(
@@ -156,15 +155,17 @@ function unreadMark(visit: Visit, { marks }: Imported): Finding | null {
   return null;
 }
 
+const hasDoubt = (step: DraftStep): boolean => sentValuesOf(step).some(({ isDoubtful }) => isDoubtful);
+
+/** Lists the variables of a request that hold the id of something that the iteration has created. */
+const ownIdsOf = (step: DraftStep): readonly string[] =>
+  sentValuesOf(step).flatMap(({ isNewId, differs, variable }) => (isNewId && differs ? variable! : []));
+
 /** Detects a step that gets a typed text only as another user wrote it. Later steps would change that user's item. */
-function foreignItem(
-  { request, recorded }: DraftStep,
-  { responses }: PlayedStep,
-  { marks }: Imported,
-): Difference | null {
+function foreignItem(step: DraftStep, { responses }: PlayedStep, { marks }: Imported): Difference | null {
+  const { request, recorded } = step;
   // A redirect, or a read without an id, may end at a list of everybody's items.
-  if (recorded === undefined || responses.length !== 1 || !(changesSomething(request) || recorded.doubtfulIds.size > 0))
-    return null;
+  if (recorded === undefined || responses.length !== 1 || !(changesSomething(request) || hasDoubt(step))) return null;
   const foreign = marks
     .shownIn(responses[0]!.text())
     .find(
@@ -172,33 +173,22 @@ function foreignItem(
         mark.isOn && recorded.shows.includes(mark) && !recorded.sends.includes(mark) && !showsOwn(responses[0]!, mark),
     );
   // If the request has only its own ids, the site may have cut off the mark.
-  const mayBeCut = recorded.ownIds.size > 0 && recorded.doubtfulIds.size === 0;
+  const mayBeCut = ownIdsOf(step).length > 0 && !hasDoubt(step);
   const cause = 'the request has an id that the import cannot find in a response';
   return foreign === undefined
     ? null
     : described(`it gets the "${foreign.text}" of the recording or of another user`, cause, mayBeCut ? [foreign] : []);
 }
 
-/** Detects a change that still has the id of an item that the recording has created, so that it is not sent. */
-function recordedItem(step: DraftStep | undefined): Finding | null {
-  const [text] = step?.recorded?.recordedItems ?? [];
-  if (step === undefined || text === undefined || !changesSomething(step.request)) return null;
-  const cause =
-    'the list does not show the mark of that text, so users cannot find their own rows. Record a shorter text';
-  return { step, difference: described(`it would change the recorded "${text}"`, cause) };
-}
-
 /** Finds a change for which two users have taken the same new id. */
 function sharedItem([one, other]: readonly Visit[], seen: Observations): Finding | null {
   for (const [step, { values }] of one!) {
-    if (step.recorded === undefined || !changesSomething(step.request)) continue;
-    const { ownIds, doubtfulIds } = step.recorded;
-    const shared = [...ownIds].filter(
-      (name) => values.has(name) && values.get(name) === other?.get(step)?.values.get(name),
-    );
+    if (!changesSomething(step.request)) continue;
+    const ownIds = ownIdsOf(step);
+    const shared = ownIds.filter((name) => values.has(name) && values.get(name) === other?.get(step)?.values.get(name));
     const name = shared.find((each) => !seen.values.has(`${each} ${values.get(each)!}`));
     // Two items with different ids may well have the same version or time.
-    if (name === undefined || (shared.length < ownIds.size && doubtfulIds.size === 0)) continue;
+    if (name === undefined || (shared.length < ownIds.length && !hasDoubt(step))) continue;
     const cause =
       'the plan takes the newest row of a list, or the item belongs to the account. Record a journey that gives the item a name, or give each user an account';
     return {

@@ -30,13 +30,11 @@ export function correctionsFor(
   const reversing = (keys: readonly string[], description: string): readonly Correction[] =>
     keys.length === 0 ? [] : [{ changes: { ...base, reversed: new Set([...base.reversed, ...keys]) }, description }];
   const response = step.recorded?.responses[0];
-  const isOnTrial =
-    response !== undefined &&
-    (response.status === 0 ||
-      stepsOf([step]).some(
-        ({ isListening, message }) => isListening && message!.connection.recorded === step.recorded,
-      ));
-  const dropped = reversing(isOnTrial ? [keyOfAnswer({ response })] : [], `leaves out "${step.name}"`);
+  const listens = stepsOf([step]).some(
+    (each) => each.isListening && each.message!.connection.recorded === step.recorded,
+  );
+  const isOnTrial = response !== undefined && (response.status === 0 || listens);
+  const dropped = reversing(isOnTrial ? [keyOfAnswer(response)] : [], `leaves out "${step.name}"`);
   if (status === null && step.message === undefined && suspects === undefined) return dropped;
 
   // The refusal of a form may show only after its redirect, and that of a message in the answer.

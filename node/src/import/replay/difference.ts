@@ -35,6 +35,15 @@ export interface Difference {
   readonly status: number | null;
 }
 
+/** Returns a difference that does not come from the status or the form of a response. */
+export const described = (detail: string, cause: string, suspects?: readonly Mark[]): Difference => ({
+  details: [detail],
+  cause,
+  isRefusedLogin: false,
+  status: null,
+  ...(suspects && { suspects }),
+});
+
 /** Returns how a step differs from its recording or documentation. `others` are the other recorded responses. */
 export function differenceOf(
   step: DraftStep,

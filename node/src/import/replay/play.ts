@@ -35,7 +35,7 @@ export function createPlay(
   settings: Settings & { readonly mask?: TrafficMask },
 ): Play {
   const allowed = new Set(origins.flatMap((origin) => [origin, origin.replace(/^http:(?=[^:]*$)/, 'https:')]));
-  return async (imported, keepsPace, onStep) => {
+  return async (imported, keepsPace, { skips, onStep }) => {
     const secrets = secretsOf(imported);
     const located = locatedPlan(imported, secrets);
     const plan = keepsPace ? located : withShortPauses(located, shortThinkMs);
@@ -49,6 +49,12 @@ export function createPlay(
           if (!end.signal.aborted && !onStep(steps[row] ?? steps.at(-1)!, { ...played, values })) end.abort();
         };
         const listener: Parameters<typeof tryScenario>[2] = {
+          skips(row) {
+            const step = steps[row];
+            if (step === undefined || step.inner !== undefined) return false;
+            // After the end, `refusalOf` stops requests, but not messages.
+            return end.signal.aborted ? step.message !== undefined : skips?.(step, values) === true;
+          },
           onStep(tried) {
             for (const { name, value } of tried.extracted) if (value !== null) values.set(name, value);
             report(tried.row, playedOf(tried, scenario.steps[tried.row]!, steps[tried.row]!, marks));

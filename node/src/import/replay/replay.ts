@@ -1,16 +1,22 @@
 import { keyOfAnswer } from '../har/entries.ts';
 import type { Imported, Importer } from '../import-plan.ts';
-import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
+import { type DraftStep, keyOf, stepsOf } from '../plan/draft-plan.ts';
 import { attempt, type Observations, type Play, type PlayResult } from './attempt.ts';
+import { ChangeGuard } from './change-guard.ts';
 import { type Changes, type Correction, correctionsFor } from './corrections.ts';
 
 /** A play is one attempt to run the plan. There are few, because each logs in and creates data on the site. */
 export const maxPlays = 8;
 
-export interface Replayed extends PlayResult {
+interface Attempted extends PlayResult {
   readonly imported: Imported;
   /** How many users ran this plan at once. */
   readonly users: number;
+}
+
+export interface Replayed extends Attempted {
+  /** The steps with which an attempt may have changed an item of the recording. */
+  readonly suspects: readonly DraftStep[];
 }
 
 /**
@@ -23,23 +29,28 @@ export async function replay(
   play: Play,
   onPlayed: (result: PlayResult, next: string | null) => void,
 ): Promise<Replayed> {
-  const seen: Observations = { responses: new Map(), streams: new Map(), values: new Set() };
+  const seen: Observations = { responses: new Map(), streams: new Map(), values: new Set(), provisional: new Set() };
   const build = (changes: Changes): Imported => importer({ ...changes, ...seen, isReplay: true });
   /** A correction joins these changes only after it has helped. */
   let proven: Changes = { marks: new Map(), reversed: new Set(), keepsPace: false };
   let [changes, imported] = [proven, build(proven)];
-  let beforeCorrection: Replayed | null = null;
+  let beforeCorrection: Attempted | null = null;
   const tried = new Set<string>();
   let [successes, refusedLogins] = [0, 0];
+  /** Whether the same requests have just worked, so that the guard need not rebuild the plan. */
+  let isSettled = false;
+  const rebuild = (): Imported => (isSettled ? imported : build(changes));
+  const guard = new ChangeGuard();
   for (let plays = 1; ; plays++) {
     const users = successes > 0 && imported.format === 'HAR' ? 2 : 1;
-    const played = await attempt(imported, play.bind(null, imported, changes.keepsPace), users, seen);
+    guard.begin(imported, rebuild);
+    const played = await attempt(imported, play.bind(null, imported, changes.keepsPace), users, seen, guard);
     const hasHelped: boolean =
       beforeCorrection === null ||
       endOf(played, beforeCorrection.imported) > endOf(beforeCorrection, beforeCorrection.imported);
     if (hasHelped) proven = changes;
     // A correction that did not help is undone, and the result from before the correction counts.
-    const result: Replayed = hasHelped ? { ...played, imported, users } : beforeCorrection!;
+    const result: Attempted = hasHelped ? { ...played, imported, users } : beforeCorrection!;
     const { differing } = result;
     const rebuilt = build(proven);
     const last = differing?.isLate ? undefined : differing?.step;
@@ -62,30 +73,22 @@ export async function replay(
     else if (differing?.isOfPlan && rebuilt.plan !== imported.plan) next = 'loosens the assertions';
     if (plays === maxPlays || refusedLogins >= 2) next = null;
     onPlayed(played, next);
-    // After a success, return the plan that was really sent, not a rebuilt plan with untested requests.
-    if (next === null)
-      return {
-        ...result,
-        imported: isChanged && differing === null && !listens(imported) ? imported : finished(rebuilt),
-      };
+    if (next === null) {
+      // After a success, return the plan that was really sent, not a rebuilt plan with untested requests.
+      const final = isChanged && differing === null && unheardIn(imported).length === 0 ? imported : rebuilt;
+      const reversed = new Set([...proven.reversed, ...unheardIn(final)]);
+      const suspects = guard.suspectsIn(rebuilt);
+      return { ...result, imported: unheardIn(final).length > 0 ? build({ ...proven, reversed }) : final, suspects };
+    }
+    isSettled = differing === null && !isChanged;
     changes = correction?.changes ?? proven;
     imported = changes === proven ? rebuilt : build(changes);
   }
-
-  /** Leaves out the streams that no attempt has reached, because their steps only listen. */
-  function finished(plan: Imported): Imported {
-    const unheard = stepsOf(plan.scenarios).flatMap(({ isListening, recorded }) =>
-      isListening ? [keyOfAnswer({ response: recorded!.responses[0]! })] : [],
-    );
-    return unheard.length === 0 ? plan : build({ ...proven, reversed: new Set([...proven.reversed, ...unheard]) });
-  }
 }
 
-const listens = ({ scenarios }: Imported): boolean => stepsOf(scenarios).some(({ isListening }) => isListening);
-
-/** Returns a key that identifies a step, even after the plan has been rebuilt. */
-const keyOf = ({ recorded, source, name }: DraftStep): string =>
-  String(recorded?.responses[0]!.number ?? `${source} ${name}`);
+/** Returns the keys of the streams that no attempt has reached. The final plan leaves these streams out. */
+const unheardIn = ({ scenarios }: Imported): readonly string[] =>
+  stepsOf(scenarios).flatMap(({ isListening, recorded }) => (isListening ? keyOfAnswer(recorded!.responses[0]!) : []));
 
 /** Returns how far an attempt got among the steps of a plan. */
 function endOf({ differing }: PlayResult, { scenarios }: Imported): number {

@@ -1,6 +1,5 @@
-import { literal } from './templates.ts';
-
 import { parse } from 'lossless-json';
+import { literal } from './templates.ts';
 
 /** A JSON number with its original digits, or the variable that replaces the number. */
 export class Unquoted {

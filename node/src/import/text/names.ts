@@ -7,10 +7,7 @@ export function wordsOf(name: string): readonly string[] {
   return (withoutAccents.match(/[A-Z]+(?![a-z])\d*|[A-Z]?[a-z]+\d*|\d+/g) ?? []).map((word) => word.toLowerCase());
 }
 
-/** Returns only the letters and digits, in lower case, so that `My Post` equals its slug `my-post`. */
-export const lettersOf = (text: string): string => wordsOf(text).join('');
-
-export const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/(?<![su])s$/, '');
+export const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/(?<=ss|x|sh)es$|(?<![su])s$/, '');
 
 /** Returns whether a value looks random: it has no spaces, and has digits or is long with several capitals. */
 export const looksRandom = (value: string): boolean =>

@@ -30,6 +30,8 @@ export interface Occurrence {
   readonly value: string;
 }
 
+/** Ten small letters rarely repeat in a million iterations, and no encoding changes them. */
+export const markLength = 10;
 const [lowercase, uppercase, digits] = ['abcdefghijklmnopqrstuvwxyz', 'ABCDEFGHIJKLMNOPQRSTUVWXYZ', '0123456789'];
 const space = String.raw`(?:[\s_+-]|%(?:25)?20|%2B|&nbsp;)`;
 const escaped = String.raw`%[\dA-F]{2}|&#?\w{2,6};|\\{1,3}u[\dA-F]{4}`;
@@ -54,6 +56,9 @@ export function patternOf(text: string): RegExp {
   });
   return new RegExp(String.raw`(?:(?<![\p{L}\p{N}])|(?<=${escaped}|\\n))${source}(?![\p{L}\p{N}])`, 'giu');
 }
+
+/** Returns a part of a text that no encoding changes. Looking for it is much faster than matching the pattern. */
+export const longestWordOf = (text: string): string => text.split(/[^a-z\d]+/i).sort((a, b) => b.length - a.length)[0]!;
 
 /** Returns what stands for a typed text in a response: the mark of its iteration, or else the text itself. */
 export const shownAs = ({ marks }: Response, { text }: Mark): string => marks?.get(text) ?? text;
@@ -96,9 +101,12 @@ export class Marks {
 
   /** Finds the typed texts in a text. Where two overlap, as an old and a new title may, the longer one counts. */
   find(text: string): readonly Occurrence[] {
-    const found = [...this.#patterns].flatMap(([mark, pattern]) =>
-      Array.from(text.matchAll(pattern), ({ 0: value, index }) => ({ mark, index, value })),
-    );
+    const lower = text.toLowerCase();
+    const found = [...this.#patterns]
+      .filter(([mark]) => lower.includes(longestWordOf(mark.text).toLowerCase()))
+      .flatMap(([mark, pattern]) =>
+        Array.from(text.matchAll(pattern), ({ 0: value, index }) => ({ mark, index, value })),
+      );
     let end = 0;
     return found
       .sort((a, b) => a.index - b.index || b.value.length - a.value.length)
@@ -117,25 +125,17 @@ export class Marks {
     return [...new Set(found.map(({ mark }) => mark))];
   }
 
-  /** Returns the template of a typed text with its mark, even if the mark is not on yet. */
-  markedForm(mark: Mark): string {
-    return marked({ mark, index: 0, value: mark.text });
-  }
-
-  /** Turns a text into a template in which the typed texts have their marks. */
-  template(text: string): string {
-    return replaceParts(text, this.#sentIn(text), (found) => (found.mark.isOn ? marked(found) : null));
-  }
-
   /** Adds the marks wherever a request sends a typed text. The values of the request are templates. */
   applyTo(request: Request): Request {
     if (this.#patterns.size === 0) return request;
+    const withMarks = (text: string): string =>
+      replaceParts(text, this.#sentIn(text), ({ mark, value }) => (mark.isOn ? markedForm(mark, value) : null));
     return mapValues(request, (template, place) =>
       place.in === 'number' ||
       request.body?.kind === 'binary' ||
       (place.in === 'header' && /^(?:accept|content-type|user-agent|origin)/i.test(place.name))
         ? template
-        : mapLiterals(template, (text) => this.template(text)),
+        : mapLiterals(template, withMarks),
     );
   }
 
@@ -150,15 +150,14 @@ export class Marks {
 }
 
 function valueFor(text: string): string {
-  // Ten small letters rarely repeat in a million iterations, and no encoding changes them.
-  if (!isCode(text)) return randomText(10, lowercase);
+  if (!isCode(text)) return randomText(markLength, lowercase);
   return substitute(text, /[A-Z]+|(?<!\+\d*)\d+|(?<=\+\d{3})\d+/g, ([run]) =>
     randomText(run.length, /\d/.test(run) ? digits : uppercase),
   );
 }
 
-/** The mark of a phrase is one more word, separated like the other words: `my-post-${mark}` in a slug. */
-function marked({ mark, value }: Occurrence): string {
+/** Returns the template of a text with its mark. In a phrase, the mark is one more word: `my-post-${mark}`. */
+export function markedForm(mark: Mark, value = mark.text): string {
   if (isCode(mark.text)) return placeholder(mark.variable);
   const separators = mark.text.includes(' ') ? [' ', '%2520', '%20', '+', '%2B', '_', '-'] : [];
   const separator = separators.find((each) => value.includes(each)) ?? '';

@@ -48,6 +48,10 @@ export function typedTextsOf(request: Request, isNew: (text: string, name: strin
     });
 }
 
+/** A word or two in another field may have to match something, as the name of a city does. */
+export const isSurelyFree = ({ text, field, isFree }: TypedText): boolean =>
+  isFree && (forWords.test(field) || text.split(' ').length > 2);
+
 /** Returns the values within a value that is itself JSON, GraphQL or a form, each with its name. */
 function unwrapped(value: string, name: string): readonly (readonly [string, string])[] {
   if (/^[\w%[\].-]+=\S*$/.test(value)) return (parseFields(value) ?? []).map((field) => [field.value, field.name]);

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { getOrAdd } from '../collections.ts';
+import { groupBy } from '../collections.ts';
 import { looksRandom } from '../text/names.ts';
 import { celText, escapeRegex, placeholder, substitute } from '../text/templates.ts';
 import { holdsSecret } from '../values/secrets.ts';
@@ -98,12 +98,10 @@ function nameOf(message: Message): string {
 
 /** A message with an id or a secret is left to the steps, which can take such values from responses and hide them. */
 function seriesOf(messages: readonly Message[]): readonly Series[] {
-  const byShape = new Map<string, Message[]>();
-  for (const message of messages) {
-    const { isSent, isBinary, text, atMs } = message;
-    if (text.length > maxLength || Number.isNaN(atMs)) continue;
-    getOrAdd(byShape, `${isSent} ${isBinary} ${isBinary ? text : text.replace(counter, '#')}`, () => []).push(message);
-  }
+  const byShape = groupBy(
+    messages.filter(({ text, atMs }) => text.length <= maxLength && !Number.isNaN(atMs)),
+    ({ isSent, isBinary, text }) => `${isSent} ${isBinary} ${isBinary ? text : text.replace(counter, '#')}`,
+  );
   const isPlain = ({ text }: Message): boolean =>
     !holdsSecret(text) && !(text.replace(counter, '').match(/[\w-]+/g) ?? []).some(looksRandom);
   return [...byShape.values()].filter(([first]) => isPlain(first!)) as unknown as Series[];

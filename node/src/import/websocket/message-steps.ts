@@ -142,13 +142,13 @@ const send: Action = ({ body }, written) => {
 /** Without a condition, a `receive` would take any message that is waiting, and the plan would run ahead of the server. */
 const receive =
   (message: Message, id: RequestId | undefined, { unanswered }: Heartbeats): Action =>
-  (request, { awaits }) => {
+  (request, _, step) => {
     const [template = ''] = valuesOf(request).at(-1) ?? [];
     const { type, until } = kindOf(message);
     const ofId = id?.until(message, expressionOf(template));
     // An answer without a type is the first message with its id.
     const own = new Set([ofId !== undefined && type === 'message' ? undefined : until, ofId].filter(Boolean));
-    for (const mark of awaits) own.add(`message.text.contains(${mark})`);
+    for (const mark of step.message!.awaits) own.add(`message.text.contains(${mark})`);
     const conditions = own.size > 0 ? [...own] : unanswered.map((condition) => `!(${condition})`);
     return { receive: { until: conditions.join(' && ') || undefined } };
   };

@@ -1,9 +1,9 @@
 import type { Entry } from '../har/entries.ts';
 import type { Hop } from '../har/redirects.ts';
-import { type Connection, isIndispensable, type Item, minPauseMs, thinkTimeOf } from '../har/timeline.ts';
+import { minPauseMs } from '../har/timeline.ts';
 import { changesSomething } from '../http/request.ts';
 import type { Omissions } from '../omissions.ts';
-import type { DraftGroup, DraftNode, DraftStep } from '../plan/draft-plan.ts';
+import type { DraftStep } from '../plan/draft-plan.ts';
 import { type Heartbeats, heartbeatsOf } from './heartbeats.ts';
 import { messagesOf } from './message-steps.ts';
 import { opensSocket } from './read-socket.ts';
@@ -33,16 +33,8 @@ export function withSocketStep(hop: Hop, entries: readonly Entry[], omissions: O
     return { websocket: { ...target, ...(hasSubprotocols && { subprotocols: body.subprotocols }), ...keys } };
   };
   const step: DraftStep = { ...hop.step, inner: [], action };
-  const connection = connectionOf(step, closedMs, omissions);
-  return { entry, step, connection, messages: messagesOf({ entry, step }, heartbeats, changesMs, omissions) };
+  return { entry, step, closedMs, messages: messagesOf({ entry, step }, heartbeats, changesMs, omissions) };
 }
-
-/** Describes the connection of a step that opens a WebSocket or a stream. */
-export const connectionOf = (step: DraftStep, closedMs: number, omissions: Omissions): Connection => ({
-  closedMs,
-  stepsApart,
-  noteEarlyClose: () => omissions.note('connections that close before the steps that they overlapped', step.name),
-});
 
 /** Returns `allow` if the server probably closed the socket, `fail` if it kept it open, or undefined if that is unclear. */
 function onCloseOf(
@@ -68,23 +60,4 @@ function closedMsOf({ startedMs, endedMs, messages }: Entry, entries: readonly E
   if (messages.length > 0 || endedMs - startedMs > 1_000)
     return messages.reduce((latest, { atMs }) => (atMs > latest ? atMs : latest), endedMs);
   return entries.find((each) => each.isNavigation && each.startedMs > startedMs)?.startedMs ?? entries.at(-1)!.endedMs;
-}
-
-/**
- * Returns the steps of a WebSocket that runs apart from the other steps. It waits only for replies to its own messages
- * and for values that a step needs, because the other steps may have caused the remaining messages.
- */
-function stepsApart(socket: Item, messages: readonly Item[], keepsPace: boolean): readonly DraftNode[] {
-  let previousMs = socket.startedMs;
-  const waitUntil = (atMs: number): readonly DraftGroup[] =>
-    keepsPace && atMs - previousMs >= minPauseMs ? [{ steps: [], thinkTime: thinkTimeOf(atMs - previousMs) }] : [];
-  const nodes = messages.flatMap(({ steps, startedMs }, at): readonly DraftNode[] => {
-    const [step] = steps as [DraftStep];
-    const { isSent } = step.message!;
-    if (!isIndispensable(step) && !messages[at - 1]?.steps[0]!.message!.isSent) return [];
-    const wait = isSent ? waitUntil(startedMs) : [];
-    previousMs = startedMs;
-    return [...wait, step];
-  });
-  return [...nodes, ...waitUntil(socket.closedMs!)];
 }

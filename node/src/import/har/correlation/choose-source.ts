@@ -3,7 +3,7 @@ import type { Response } from '../../http/response.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';
 import { looksRandom, wordsOf } from '../../text/names.ts';
 import { isSameSubject, looksLikeId, type Meaning } from '../../values/id-names.ts';
-import { type Occurrence, showsOwn } from '../../values/marks.ts';
+import { type Mark, type Occurrence, showsOwn } from '../../values/marks.ts';
 import type { Locator } from './locators.ts';
 import type { Mention } from './mentions.ts';
 
@@ -20,7 +20,7 @@ export interface Producer {
   readonly played: readonly Response[];
   readonly isStillThere: (mention: Mention) => boolean;
   /** The latest request up to this response that changed something, not counting logins. */
-  readonly change: { readonly subject: string } | null;
+  readonly change: { readonly subject: string; readonly mark: Mark | undefined } | null;
   /** Where the response shows the texts that the user has typed. */
   readonly typed: readonly Occurrence[];
   /** Whether this is the response to `change`. */
@@ -108,13 +108,9 @@ export function chooseForShort(use: Use, sources: readonly Source[]): Choice | n
 export function chooseByValue(sources: readonly Source[]): Choice | null {
   const created = sources.filter(({ role, producer }) => role === 'id' && producer.isOfChange);
   const ordered = [...new Set([...latestFirst(created), ...sources.filter(({ role }) => role === 'id'), ...sources])];
-  return (
-    firstChanged(ordered) ??
-    firstDirect(
-      created.filter(({ producer }) => producer.played.length === 0),
-      true,
-    )
-  );
+  const unplayed = created.filter(({ producer }) => producer.played.length === 0);
+  const rows = sources.filter(({ role, producer }) => role === 'id' && producer.played.length > 0);
+  return firstChanged(ordered) ?? firstDirect(unplayed, true) ?? fromNewestRow(rows);
 }
 
 /** Returns the first source in whose place a replay has found another value. */
@@ -152,6 +148,29 @@ function fromOwnRow(sources: readonly Source[]): Choice | null {
   return null;
 }
 
+/** Takes a new id from the end of the list at which the recording had it, unless a replay finds the same id there. */
+function fromNewestRow(sources: readonly Source[]): Choice | null {
+  for (const source of sources.slice(0, maxTried)) {
+    const { value, kind } = source;
+    const { response, played, change } = source.producer;
+    if (change === null || kind === 'choice') continue;
+    const locator = source.edges?.().find(({ read }) => {
+      const later = new Set(played.map((each) => read(each)[0] ?? value));
+      return read(response)[0] === value && !later.has(value) && later.size >= Math.min(played.length, 2);
+    });
+    if (locator !== undefined) return { source: { ...source, isListed: true }, locator };
+  }
+  return null;
+}
+
+/** Returns the typed text in the row of a value, if no replay has seen its mark there. */
+export function unmarkedRowOf(sources: readonly Source[]): string | undefined {
+  for (const { rows, producer } of sources)
+    for (const { mark } of producer.played.length > 0 ? rows() : [])
+      if ((mark!.isOn || mark!.isRefused) && !producer.played.some((each) => showsOwn(each, mark!))) return mark!.text;
+  return undefined;
+}
+
 const latestFirst = (sources: readonly Source[]): readonly Source[] =>
   sources.toSorted((a, b) => b.producer.position - a.producer.position);
 
@@ -179,16 +198,17 @@ function firstDirect(sources: readonly Source[], isAlone: boolean, mayBeListed =
   return null;
 }
 
-/** Chooses an element of a list: by its mark, or else by its position. */
+/** Chooses an element of a list: by its mark, as the newest row, or else by its position. */
 function fromList(use: Use, sources: readonly Source[]): Choice | null {
   const [first] = sources;
   if (first === undefined || (use.role === 'other' && first.role === 'other' && first.kind !== 'choice')) return null;
   const { change } = first.producer;
-  const tried = sources.slice(0, maxTried);
   const isId = looksLikeId(use.value) || (looksRandom(use.value) && !use.value.startsWith('/')) || use.isSlug === true;
-  const own = change !== null && isId ? fromOwnRow(sources) : null;
+  const mayBeCreated = ({ subject, producer }: Source): boolean =>
+    producer.played.length > 0 || isSameSubject(subject, change!.subject);
+  const own = change !== null && isId ? (fromOwnRow(sources) ?? fromNewestRow(sources.filter(mayBeCreated))) : null;
   if (own !== null) return own;
-  for (const source of tried) {
+  for (const source of sources.slice(0, maxTried)) {
     const { producer, kind, value } = source;
     // An item that existed before the visit, and still exists, needs no variable.
     const isKept = producer.played.length > 0 && producer.isStillThere(source);

@@ -1,5 +1,5 @@
 import { changesSomething, isCallNumber, mapValues, type Place, type Request } from '../../http/request.ts';
-import type { DraftStep } from '../../plan/draft-plan.ts';
+import type { DraftStep, Findings } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
 import { Names } from '../../text/names.ts';
 import {
@@ -13,9 +13,8 @@ import {
   substitute,
 } from '../../text/templates.ts';
 import { isIdName, looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
-import { showsOwn } from '../../values/marks.ts';
 import { isPasswordName, isSecret } from '../../values/secrets.ts';
-import type { Entry } from '../entries.ts';
+import { entriesBefore, type Entry } from '../entries.ts';
 import {
   agrees,
   type Choice,
@@ -23,6 +22,7 @@ import {
   chooseForShort,
   hasChanged,
   type Source,
+  unmarkedRowOf,
   type Use,
 } from './choose-source.ts';
 import { couldBeGenerated, isProbablyGenerated, GeneratedValues, startsSignOn } from './generated-values.ts';
@@ -33,21 +33,6 @@ import { type Variable, Variables } from './variables.ts';
 
 /** The browser sets these headers itself, so their values never come from a response. */
 const browserHeader = /^(?:accept.*|content-.*|user-agent|origin|host|sec-.*|if-none-match|if-modified-since)$/i;
-
-/** What the correlator has found out about a request. */
-export interface Findings {
-  /** The steps whose responses the request takes values from. */
-  readonly needs: Set<DraftStep>;
-  readonly offered: Set<string>;
-  readonly guesses: Map<string, boolean>;
-  readonly ownIds: Set<string>;
-  readonly doubtfulIds: Set<string>;
-  readonly recordedItems: Set<string>;
-  readonly isLogin: boolean;
-}
-
-/** Returns whether any earlier response contains a value. Null if unknown, because some bodies are missing. */
-type WasGiven = (value: string, entry: Entry) => boolean | null;
 
 interface Context extends Findings {
   readonly entry: Entry;
@@ -62,15 +47,16 @@ export class Correlator {
   readonly #logins: Logins;
   readonly #parts: ReaderParts;
   readonly #index: SourceIndex;
-  readonly #wasGiven: WasGiven;
+  /** The whole recording, including the entries that the plan leaves out. */
+  readonly #all: readonly Entry[];
   /** Values that the client sent before any response had them. A later response only echoes them. */
   readonly #ownValues = new Set<string>();
   /** Those of them that it sent before it had changed anything, which cannot be ids of its own work. */
   readonly #oldValues = new Set<string>();
 
-  constructor(requests: readonly Request[], logins: Logins, wasGiven: WasGiven, parts: ReaderParts) {
+  constructor(requests: readonly Request[], logins: Logins, all: readonly Entry[], parts: ReaderParts) {
     this.#parts = parts;
-    this.#wasGiven = wasGiven;
+    this.#all = all;
     const names = new Names();
     this.variables = new Variables(names, parts);
     this.#logins = logins;
@@ -81,22 +67,14 @@ export class Correlator {
   /** Gives the step a request with templates, and adds the extractions that it needs to earlier steps. */
   correlate(entry: Entry, step: DraftStep): Findings {
     const { request } = step;
-    const findings = {
-      needs: new Set<DraftStep>(),
-      offered: new Set<string>(),
-      guesses: new Map<string, boolean>(),
-      ownIds: new Set<string>(),
-      doubtfulIds: new Set<string>(),
-      recordedItems: new Set<string>(),
-      isLogin: this.#logins.has(entry),
-    };
+    const findings: Findings = { needs: new Set(), offered: new Set(), guesses: new Map(), values: new Map() };
     const context = { ...findings, entry, step, subject: subjectOfRequest(request) };
     step.request = mapValues(
       request,
       (value, place) => this.#template(value, place, context),
       (name) => this.#inText(name, { in: 'text', name: '' }, context),
     );
-    if (changesSomething(request) && !findings.isLogin) this.#index.addChange(step, context.subject, request);
+    if (changesSomething(request) && !this.#logins.has(entry)) this.#index.addChange(step, context.subject, request);
     return findings;
   }
 
@@ -210,20 +188,18 @@ export class Correlator {
   }
 
   /** Notes a value that stays as it was recorded. An id that first appears after a change may name its result. */
-  #keep({ value, place, role, isBare }: Use, key: string, sources: readonly Source[], context: Context): void {
+  #keep(use: Use, key: string, sources: readonly Source[], { values, guesses }: Context): void {
+    const { value, place, role, isBare } = use;
+    const isRepeated = this.#oldValues.has(key) && role === 'other';
     this.#ownValues.add(key);
     if (!this.#index.hasChange || sources.some(({ producer }) => producer.change === null)) this.#oldValues.add(key);
+    const isNew = !this.#oldValues.has(key);
+    const mayVary = looksLikeId(value) || isToken(value) || this.#index.sourcesOf(value)[0]?.producer.change;
+    if (isRepeated || !mayVary) return;
     const isId = isIdName(place.name) || (role === 'id' && place.in !== 'query' && place.in !== 'header');
-    if (this.#oldValues.has(key) || !looksLikeId(value) || !isId) return;
-    context.doubtfulIds.add(place.name);
-    // If the row has no mark to be found by, its typed text still tells whose it is.
-    for (const {
-      rows,
-      producer: { played },
-    } of place.in === 'path' || isBare ? sources : [])
-      for (const { mark } of played.length > 0 ? rows() : [])
-        if ((mark!.isOn || mark!.isRefused) && !played.some((each) => showsOwn(each, mark!)))
-          context.recordedItems.add(mark!.text);
+    const isNewId = (isNew && isId && looksLikeId(value)) || (guesses.get(key) === true && !isToken(value));
+    const item = isNewId && (place.in === 'path' || isBare) ? unmarkedRowOf(sources) : undefined;
+    values.set(keyOf(use), { name: place.name, recorded: value, isNew, isNewId, isDoubtful: isNewId, item });
   }
 
   /** Chooses the source of a value that is too short to be recognized without its name. */
@@ -234,7 +210,11 @@ export class Correlator {
     const guess = guessSource(use, sources, this.#index, context.entry, this.#parts);
     if (guess === null) return null;
     const isPassed = this.#guess(guess.isLikely, key, context.guesses);
-    if (guess.isLikely && !isPassed) context.doubtfulIds.add(use.place.name);
+    if (!isPassed && hasChanged(guess.choice) && changesSomething(context.entry.request))
+      this.#parts.omissions.note(
+        'numbers that stay as recorded, because they probably equal a changing value by chance',
+        `${use.place.name}=${use.value} in ${context.step.name}`,
+      );
     return isPassed ? guess.choice : null;
   }
 
@@ -243,19 +223,14 @@ export class Correlator {
     if (time !== null) return time;
     const isOfSignOn = /^(?:state|nonce)$/.test(place.name) && startsSignOn(entry.request);
     // A page may first use its id to listen, and only later in a request that says what the id is.
-    const [named, request] = (!entry.isNavigation && !isOfSignOn && this.generated.writeOf(value)) || [
-      place,
-      entry.request,
-    ];
+    const write = entry.isNavigation || isOfSignOn ? undefined : this.generated.writeOf(value);
+    const [named, request] = write ?? [place, entry.request];
     if (!isOfSignOn && !couldBeGenerated(value, named)) return null;
-    const wasGiven = this.#wasGiven(value, entry);
-    if (wasGiven === true) return null;
-    const isGenerated = isProbablyGenerated(
-      value,
-      named,
-      request,
-      wasGiven === false || (this.#parts.lessons.isReplay && isSecret(named.name, value)),
-    );
+    const earlier = entriesBefore(this.#all, entry);
+    if (earlier.some(({ response }) => response.text().includes(value))) return null;
+    const hasAllBodies = !earlier.some(({ lacksContent }) => lacksContent);
+    const mayTry = this.#parts.lessons.isReplay && isSecret(named.name, value);
+    const isGenerated = isProbablyGenerated(value, named, request, hasAllBodies || mayTry);
     // A replay must not make up a password or a key.
     if (!isGenerated && isSecret(place.name, value)) return null;
     return this.#guess(isGenerated, value, guesses) ? this.generated.make(value, named) : null;
@@ -268,13 +243,25 @@ export class Correlator {
   }
 }
 
+const keyOf = ({ subject, place, value }: Use): string => `${subject} ${place.name} ${value}`;
+
 /** Returns the template for a variable, with the encoding and the JSON type that the recorded value had. */
-function written(variable: Variable, { value, place }: Use, { needs, ownIds, doubtfulIds }: Context): string {
+function written(variable: Variable, use: Use, { needs, values }: Context): string {
   const { name, source, locator } = variable;
-  if (source.producer.change !== null && (source.role === 'id' || locator.mark !== undefined)) {
-    if (hasChanged(variable)) ownIds.add(name);
-    if (variable.isShared || (source.isListed && !hasChanged(variable))) doubtfulIds.add(place.name);
-  }
+  const { value, place } = use;
+  const { change } = source.producer;
+  const differs = hasChanged(variable);
+  const isNewId = change !== null && use.role !== 'state' && (source.role === 'id' || locator.mark !== undefined);
+  values.set(keyOf(use), {
+    name: place.name,
+    recorded: value,
+    variable: name,
+    differs,
+    isNew: change !== null,
+    isNewId,
+    isDoubtful: isNewId && (variable.isShared || (source.isListed && !differs)),
+    item: isNewId ? (locator.mark ?? change.mark)?.text : undefined,
+  });
   needs.add(source.producer.step);
   if (place.in === 'json' && source.isNumber === true) return placeholder(`string(${name})`);
   return placeholder(place.in === 'path' && /[^\w.~-]/.test(value) ? `urlEncode(${name})` : name);

@@ -21,8 +21,10 @@ export function guessSource(
     ({ kind, producer, isListed }) => /field|choice/.test(kind) && (producer.change === null || !isListed),
   );
   if (isKept || value === '0') return null;
+  // The third item of a list often has the id 3, so a count is first looked for among the counts.
+  const counts = isCountName(use.place.name) ? sources.filter(({ name }) => isCountName(name)) : [];
   const choice = looksLikeId(value)
-    ? (chooseByValue(sources) ?? chooseByValue(index.nearMarks(value)))
+    ? (chooseByValue(counts) ?? chooseByValue(sources) ?? chooseByValue(index.nearMarks(value)))
     : chooseByValue(sources.filter(({ kind }) => kind === 'field'));
   if (choice === null) return null;
   if (hasChanged(choice)) return { choice, isLikely: !isCoincidence(use, choice, entry, parts) };
@@ -37,10 +39,13 @@ function isCoincidence(
   { marks, lessons }: ReaderParts,
 ): boolean {
   if (!/^\d\d?0*$/.test(value)) return false;
-  if (isCountName(place.name) || isCountName(source.name) || source.producer.change === null || place.in === 'header')
-    return true;
-  if (place.in === 'path' || isBare) return false;
-  if (role === 'state' || source.role === 'state') return role !== source.role;
+  if (place.in === 'header') return true;
+  const followsChange = source.producer.change !== null;
+  if (place.in === 'path' || isBare) return isCountName(source.name) || !followsChange;
+  if (role === 'state') return source.role !== 'state';
+  // A count or a version does not become an id, and an id does not become a count.
+  if (isCountName(source.name) || source.role === 'state') return value === '1' || isIdName(place.name);
+  if (isCountName(place.name) || (value === '1' && !followsChange)) return true;
   if (changesSomething(entry.request)) {
     // A request that names its item elsewhere has no need to name it here.
     const isItem = ([each, other]: readonly [string, Place]): boolean =>

@@ -1,5 +1,5 @@
 import { bodyOf, cookiesSetBy, type Response } from '../../http/response.ts';
-import { jsonPathOf, textOf, Unquoted } from '../../text/json.ts';
+import { jsonPathOf, listOf, recordOf, textOf, Unquoted } from '../../text/json.ts';
 import { celText, escapeRegex, literal, percentDecoded, placeholder } from '../../text/templates.ts';
 import type { Part } from '../../values/id-names.ts';
 import { type Mark, type Occurrence, patternOf, shownAs } from '../../values/marks.ts';
@@ -18,8 +18,11 @@ export interface Locator {
 
 export type JsonPath = readonly (string | number)[];
 
-export const nodeAt = (root: unknown, path: JsonPath): unknown =>
-  path.reduce((node, key) => (node as Record<string, unknown> | null)?.[key], root);
+const childOf = (node: unknown, key: string | number): unknown =>
+  typeof key === 'number' ? listOf(node).at(key) : recordOf(node)[key];
+
+/** In `path`, the position -1 means the last element of a list. */
+export const nodeAt = (root: unknown, path: JsonPath): unknown => path.reduce(childOf, root);
 
 export function byJsonPath(path: JsonPath): Locator {
   return {
@@ -32,9 +35,9 @@ export function byJsonPath(path: JsonPath): Locator {
   };
 }
 
-export const byCss = (css: string, attribute: string): Locator => ({
-  extraction: { type: 'css', css: literal(css), attribute },
-  read: (response) => bodyOf(response).html?.find(css, attribute, true) ?? [],
+export const byCss = (css: string, attribute: string, pick?: 'last'): Locator => ({
+  extraction: { type: 'css', css: literal(css), attribute, ...(pick && { pick }) },
+  read: (response) => (bodyOf(response).html?.find(css, attribute, true) ?? []).slice(pick ? -1 : 0),
 });
 
 const onlyWord = /^"?([\w-]+)"?\s*$/;

@@ -3,26 +3,30 @@ import { changesSomething, graphqlOperations, type Place, valuesOf } from '../..
 import { bodyOf, type Response } from '../../http/response.ts';
 import { isPasswordName } from '../../values/secrets.ts';
 import type { Entry } from '../entries.ts';
-import type { Hop } from '../redirects.ts';
 
 /** Recognizes the passwords and the logins of a recording. */
 export class Logins {
   readonly #omissions: Omissions;
   /** The names of the password inputs. A page may give them any name. */
   readonly #fields = new Set<string>();
-  readonly #numbers = new Set<number>();
+  readonly #logins: Entry[] = [];
   #isOnLoginPage = false;
 
-  constructor(hops: readonly Hop[], omissions: Omissions) {
+  constructor(entries: readonly Entry[], omissions: Omissions) {
     this.#omissions = omissions;
-    for (const { entry, step } of hops) {
-      if (this.#logsIn(entry, step.name)) this.#numbers.add(entry.response.number);
+    for (const entry of entries) {
+      if (this.#logsIn(entry)) this.#logins.push(entry);
       this.#received(entry.response);
     }
   }
 
   has({ response }: Entry): boolean {
-    return this.#numbers.has(response.number);
+    return this.#logins.some((login) => login.response.number === response.number);
+  }
+
+  /** Everything that the logins send, such as the name of the account. */
+  get values(): readonly string[] {
+    return this.#logins.flatMap(({ request }) => valuesOf({ ...request, path: '' })).map(([value]) => value);
   }
 
   isPassword({ in: where, name }: Place): boolean {
@@ -31,7 +35,7 @@ export class Logins {
   }
 
   /** Returns whether a request logs in. Creating an account or changing a password is not a login. */
-  #logsIn({ request, isNavigation }: Entry, stepName: string): boolean {
+  #logsIn({ request, isNavigation, source }: Entry): boolean {
     const passwords = valuesOf(request).filter(([value, place]) => value !== '' && this.isPassword(place));
     if (this.#isOnLoginPage && request.body !== null && changesSomething(request)) {
       this.#isOnLoginPage = false;
@@ -39,7 +43,7 @@ export class Logins {
       if (passwords.length === 0 && !isNavigation)
         this.#omissions.note(
           'requests from a login page in which no password was found; check that the plan contains no password',
-          stepName,
+          source,
         );
     }
     const route = `${request.path} ${graphqlOperations(request)[0]?.name ?? ''}`;

@@ -4,7 +4,7 @@ import { bodyOf, cookiesSetBy, withAncestors, type Response } from '../../http/r
 import { jsonPathOf, listOf, recordOf, textOf, Unquoted } from '../../text/json.ts';
 import { percentDecoded, placeholder } from '../../text/templates.ts';
 import { type Meaning, meaningOf, type Part, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
-import { type Mark, type Marks, shownAs } from '../../values/marks.ts';
+import { type Mark, markedForm, shownAs } from '../../values/marks.ts';
 import {
   byCookie,
   byCss,
@@ -34,8 +34,10 @@ export interface Mention extends Meaning {
   readonly isListed: boolean;
   /** Returns candidate locators for the value, the simplest first. They have not been checked. */
   readonly locators: () => readonly Locator[];
+  /** Like `locators`, for the first and the last element of its list. */
+  readonly edges?: () => readonly Locator[];
   /** Like `locators`, for the row that shows a typed text. */
-  readonly byMark?: (mark: Mark, marks: Marks) => readonly Locator[];
+  readonly byMark?: (mark: Mark) => readonly Locator[];
   /** Returns whether the value's list has a single element in a response. */
   readonly isOnlyRow?: (response: Response) => boolean;
 }
@@ -197,12 +199,12 @@ class Scan {
     if (lists.length === 0) return { isListed: false, locators };
     const rowsAt = (each: Response, at: number): readonly unknown[] =>
       listOf(nodeAt(bodyOf(each).json, path.slice(0, at)));
-    const byMark: Mention['byMark'] = (mark, marks) =>
+    const byMark: Mention['byMark'] = (mark) =>
       lists.flatMap((at) => {
         const label = pathOfText(rowsAt(response, at)[path[at] as number], mark.text);
         if (label === null || /['\\]/.test(mark.text)) return [];
         const [list, rest] = [path.slice(0, at), path.slice(at + 1)];
-        const filter = `[?@${jsonPathOf(label).slice(1)} == '${marks.markedForm(mark)}']`;
+        const filter = `[?@${jsonPathOf(label).slice(1)} == '${markedForm(mark)}']`;
         const read = (each: Response): readonly (string | null)[] =>
           rowsAt(each, at).flatMap((row, number) =>
             textOf(nodeAt(row, label)).includes(shownAs(each, mark))
@@ -217,20 +219,24 @@ class Scan {
           }),
         ];
       });
+    const edges = (): readonly Locator[] => [0, -1].map((edge) => narrow(byJsonPath(path.with(lists.at(-1)!, edge))));
     // A list of plain values that keeps its length is a tuple, such as a user's id and a token.
     const isTuple = (at: number): boolean => this.#isOfChange && at === path.length - 1;
     const isOnlyRow = (each: Response): boolean =>
       lists.every((at) => rowsAt(each, at).length === (isTuple(at) ? rowsAt(response, at).length : 1));
     // Some APIs return a newly created item in a list. Such a list holds no items of other users.
-    return { isListed: !(lists.at(-1) === 0 && this.#isOfChange), locators, byMark, isOnlyRow };
+    return { isListed: !(lists.at(-1) === 0 && this.#isOfChange), locators, edges, byMark, isOnlyRow };
   }
 
-  #inHtml(at: number, attribute: string, text: string, part: Part | null): Pick<Found, 'locators' | 'byMark'> {
+  #inHtml(at: number, attribute: string, text: string, part: Part | null): Omit<Found, 'kind' | 'isListed'> {
     const response = this.#response;
     const element = (): HtmlElement => bodyOf(response).html!.elements('*')[at]!;
     const narrow = (whole: Locator): Locator => (part === null ? whole : narrowed(whole, text, part));
+    const locators = (pick?: 'last'): readonly Locator[] =>
+      selectorsOf(element(), attribute, part).map((css) => narrow(byCss(css, attribute, pick)));
     return {
-      locators: () => selectorsOf(element(), attribute, part).map((css) => narrow(byCss(css, attribute))),
+      locators,
+      edges: () => [...locators(), ...locators('last')],
       byMark(mark) {
         const selector = selectorByText(element(), attribute, part, mark.text);
         if (selector === null) return [];

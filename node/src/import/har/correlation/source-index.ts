@@ -66,8 +66,9 @@ export class SourceIndex {
   /** Notes a request that changes something. Later responses may mention what it has created. */
   addChange(step: DraftStep, subject: string, request: Request): void {
     this.#changer = step;
-    this.#change = { subject };
-    for (const mark of this.#marks.sentBy(request)) this.#written.add(mark);
+    const marks = this.#marks.sentBy(request);
+    this.#change = { subject, mark: marks.find(({ isIdentifying }) => isIdentifying) ?? marks[0] };
+    for (const mark of marks) this.#written.add(mark);
   }
 
   get hasChange(): boolean {
@@ -101,7 +102,7 @@ export class SourceIndex {
       const alike = sources.filter(({ name, subject }) => name === mention.name && subject === mention.subject);
       if (alike.length === sourcesPerValue) sources.splice(sources.indexOf(alike[sourcesPerValue / 2]!), 1);
       const rows = (): readonly Locator[] => [
-        ...shown.flatMap((mark) => (mark.text === mention.value ? [] : (mention.byMark?.(mark, this.#marks) ?? []))),
+        ...shown.flatMap((mark) => (mark.text === mention.value ? [] : (mention.byMark?.(mark) ?? []))),
         // Before a replay, nothing shows that a value near a text belongs to it.
         ...(played.length > 0 ? besideMarks(producer, mention.value) : []),
       ];
@@ -127,23 +128,15 @@ export class SourceIndex {
 
   /** Returns a source for each response that may have a value without a name near a mark. */
   nearMarks(value: string): readonly Source[] {
-    const mention = {
-      value,
-      name: 'id',
-      role: 'id',
-      subject: '',
-      kind: 'text',
-      isListed: true,
-      locators: () => [],
-    } as const;
     return this.#producers
       .filter((producer) => producer.typed.length > 0 && producer.played.length > 0 && !isOverfull(producer))
       .slice(-searchedResponses)
-      .map((producer) => ({ ...mention, producer, rows: () => besideMarks(producer, value) }));
+      .map((producer) => rawSource(producer, value));
   }
 
   /** Searches the raw text of recent responses for a value, and locates it by the text before it. */
-  search({ value, place, role, subject }: Use, sources: readonly Source[]): Choice | null {
+  search(use: Use, sources: readonly Source[]): Choice | null {
+    const { value, place, role, subject } = use;
     // Dates and file names appear in many pages by chance.
     if (/^\d{4}-\d\d-\d\d|\.[a-z]{2,4}$|^[a-z_-]+\d{1,2}$/i.test(value)) return null;
     // If the value is in a list, its place there has been tried already, and a regular expression would do no better.
@@ -155,18 +148,8 @@ export class SourceIndex {
       if (at === -1 || /[\w-]/.test((text[at + value.length] ?? '') + (text[at - 1] ?? ''))) continue;
       const name = place.in === 'path' ? 'id' : place.name || 'token';
       const locators = (): readonly Locator[] => byRegex(text, at, value);
-      const source: Source = {
-        value,
-        name,
-        role,
-        subject,
-        kind: 'text',
-        isListed: false,
-        producer,
-        locators,
-        rows: () => besideMarks(producer, value),
-      };
-      const choice = chooseForRandom({ value, place, role, subject, isBare: false }, [source]);
+      const source = { ...rawSource(producer, value), name, role, subject, isListed: false, locators };
+      const choice = chooseForRandom(use, [source]);
       if (choice !== null) return choice;
     }
     return null;
@@ -175,6 +158,22 @@ export class SourceIndex {
 
 /** Returns whether a step has more extractions than a plan allows. Adding to such a step would only waste time. */
 const isOverfull = ({ step }: Producer): boolean => step.extract.length > planLimits.itemsPerList;
+
+/** Returns a source for a value that has no name in a response, so that only a nearby mark leads to it. */
+function rawSource(producer: Producer, value: string): Source {
+  const rows = (): readonly Locator[] => besideMarks(producer, value);
+  return {
+    value,
+    name: 'id',
+    role: 'id',
+    subject: '',
+    kind: 'text',
+    isListed: true,
+    locators: () => [],
+    producer,
+    rows,
+  };
+}
 
 /** Returns the locators for the places where a value is near a typed text, the nearest first. */
 function besideMarks({ response, typed, played }: Producer, value: string): readonly Locator[] {
