@@ -61,6 +61,18 @@ it.each([
   expect(site.lines().at(-1)).toBe(`POST /move {"${sent}":${count}}`);
 });
 
+it('a small id that a page hands out is passed on, whatever the path calls it', async () => {
+  let count = 2;
+  const respond: Respond = ({ url }) => json(url === '/compose' ? { id: ++count } : {});
+  const { site } = await recordAndReplay(respond, [{ url: '/compose' }, postJson('/letters/3', {})]);
+  expect(
+    site
+      .lines()
+      .filter((line) => line.startsWith('POST'))
+      .sort(),
+  ).toEqual([5, 6, 7].map((id) => `POST /letters/${id} {}`));
+});
+
 describe.each<[string, (ids: readonly number[]) => string]>([
   ['last in JSON', (ids) => JSON.stringify(ids.map((id) => ({ id })))],
   ['first in JSON', (ids) => JSON.stringify(ids.toReversed().map((id) => ({ id })))],

@@ -1,6 +1,6 @@
 import { failuresOf, replayed } from './play.ts';
 import { type Exchange, postJson } from './recording.ts';
-import { type Answer, openSite, type Received } from './site.ts';
+import { type Answer, openSite, type Received, type Site } from './site.ts';
 
 export interface Note {
   readonly id: string;
@@ -12,7 +12,10 @@ export type Respond = (request: Received) => Answer;
 export const json = (value: unknown): Answer => ({ answer: JSON.stringify(value) });
 
 /** Records a visit, whose work stays on the site, and replays it. */
-export async function recordAndReplay(respond: Respond, requests: readonly Exchange[]) {
+export async function recordAndReplay(
+  respond: Respond,
+  requests: readonly Exchange[],
+): Promise<Awaited<ReturnType<typeof replayed>> & { site: Site; runTwo: () => Promise<string[]> }> {
   const recorded = requests.map((each) => ({ ...respond({ method: 'GET', body: '', headers: {}, ...each }), ...each }));
   const site = await openSite(respond);
   const result = await replayed(recorded, site);
@@ -24,7 +27,10 @@ export async function recordAndReplay(respond: Respond, requests: readonly Excha
 }
 
 /** A site at which `/add` makes a note and answers with `show`, and `/edit` changes the note in the field `which`. */
-export function notebook(show: (notes: readonly Note[]) => Answer, idOf = (count: number) => String(count + 1)) {
+export function notebook(
+  show: (notes: readonly Note[]) => Answer,
+  idOf = (count: number) => String(count + 1),
+): { notes: Note[]; respond: Respond } {
   const notes: Note[] = [];
   const respond: Respond = ({ url, body }) => {
     const { title, which } = JSON.parse(body) as { title?: string; which?: string };

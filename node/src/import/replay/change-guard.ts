@@ -31,6 +31,7 @@ export class ChangeGuard {
     const [, suspect] = (hasSkipped && mayDiffer.find(([, { isNew }]) => isNew)) || [];
     if (suspect !== undefined) return heldBack(suspect);
     if (mayDiffer.length > 0) this.#latest = this.#rebuild();
+    // No rebuild can learn the response of a skipped step.
     if (mayDiffer.length > 0 && !hasSkipped) this.#outdated = [];
     const latest = stepsOf(this.#latest.scenarios).find((each) => keyOf(each) === keyOf(step));
     for (const [key, value] of unchanged) {

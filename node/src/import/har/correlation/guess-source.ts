@@ -41,7 +41,9 @@ function isCoincidence(
   if (!/^\d\d?0*$/.test(value)) return false;
   if (place.in === 'header') return true;
   const followsChange = source.producer.change !== null;
-  if (place.in === 'path' || isBare) return isCountName(source.name) || !followsChange;
+  const namesItem = place.in === 'path' || isBare;
+  if (role === 'id' && source.role === 'id' && (namesItem || value.length > 1)) return false;
+  if (namesItem) return isCountName(source.name) || !followsChange;
   if (role === 'state') return source.role !== 'state';
   // A count or a version does not become an id, and an id does not become a count.
   if (isCountName(source.name) || source.role === 'state') return value === '1' || isIdName(place.name);
