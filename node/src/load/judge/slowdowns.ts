@@ -51,7 +51,7 @@ export function slowdownsOf(report: Pick<RunReport, 'scenarios' | 'timeline' | '
   });
   const slowdowns = costliestFirst(found)
     .slice(0, maxSlowdowns)
-    .map(({ slow, usual, costMs: _, ...figures }): Slowdown => {
+    .map(({ slow, usual, costMs: _costMs, ...figures }): Slowdown => {
       const others = (report.loads ?? []).filter(({ scenarios }) => !scenarios.includes(figures.scenario));
       const during = others.filter((load) => overlap(slow, load) > 0.6 && overlap(usual, load) < 0.3);
       return { ...figures, fromMs: slow[0]!.fromMs, toMs: slow.at(-1)!.toMs, during: during.map(({ name }) => name) };

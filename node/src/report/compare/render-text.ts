@@ -9,6 +9,7 @@ import { titleColumn } from '../tables/table.ts';
 import { tableLines } from '../text/table.ts';
 
 const maxSteps = 30;
+const maxMetricRows = 12;
 
 /**
  * Renders a comparison for a terminal, with its headline last. `verbose` adds every figure of each step. Control
@@ -27,12 +28,19 @@ export function renderComparisonText(given: Comparison, { color, width, verbose 
     ],
     table.rows.length === 0 ? [] : tableLines(table, colors, width),
     sentences.map((sentence) => clip(sentence, width)),
-    comparison.metrics?.length ? tableLines(comparedMetricTable(comparison), colors, width) : [],
+    metrics(comparison, colors, width, verbose ? Infinity : maxMetricRows),
     verbose ? allFigures(comparison, colors, width) : [],
     verbose && isJudged ? wrap(methodNote, width, '').map(colors.dim) : [],
     !verbose && comparison.steps.length > 0 ? [colors.dim('--verbose shows every figure of each step.')] : [],
     headlineLines(headlineOfComparison(comparison), colors, width),
   ]);
+}
+
+function metrics(comparison: Comparison, colors: Colors, width: number, most: number): TextLines {
+  const { rows, ...table } = comparedMetricTable(comparison);
+  if (rows.length === 0) return [];
+  const more = rows.length > most ? [`  and ${rows.length - most} more, which --verbose shows`] : [];
+  return [...tableLines({ ...table, rows: rows.slice(0, most) }, colors, width), ...more];
 }
 
 function allFigures({ steps }: Comparison, colors: Colors, width: number): TextLines {
