@@ -74,7 +74,7 @@ export function buildReport(input: ReportInput): RunReport {
   };
 }
 
-function conditionOf({ limit: _, abortOnFail: _abort, each: _each, status, ...rest }: Threshold): ThresholdCondition {
+function conditionOf({ limit: _limit, abortOnFail: _abort, each: _each, status, ...rest }: Threshold): ThresholdCondition {
   return { ...rest, ...(status && { status: describeStatus(status) }) };
 }
 
