@@ -180,5 +180,12 @@ async function write(dist, options, chunkFileNames, groups = []) {
         ),
     },
   });
+  // The maps of chunks that hold only packages would take megabytes, and lead to no file of ours.
+  for (const file of output) {
+    if (file.type !== 'chunk' || !file.sourcemapFileName || file.moduleIds.some((id) => id.startsWith(source)))
+      continue;
+    rmSync(join(dist, file.sourcemapFileName));
+    writeFileSync(join(dist, file.fileName), file.code.replace(/\/\/# sourceMappingURL=\S+\s*$/, ''));
+  }
   return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
 }
