@@ -181,7 +181,8 @@ export class CodeThread {
       case 'record':
         return listener?.record(message.metric, message.value);
       case 'uncaught':
-        return void this.#usage[message.function]!.uncaughtErrors++;
+        this.#usage[message.function]!.uncaughtErrors++;
+        return;
       case 'print': {
         const held = { variables: [{ name: 'with', ...message.input }], secrets: [], headers: [], sent: [] };
         const mask = listener?.mask() ?? this.#options.secrets.maskFor(held);

@@ -1,5 +1,6 @@
 import type { StepWords } from './kind.ts';
 import { requestWords } from './request.ts';
+import type { Features } from '../../result/schema/report.ts';
 
 /**
  * What the code of a plan costs. These counters belong to no step, so the first scenario carries them. Their key is the
@@ -7,7 +8,7 @@ import { requestWords } from './request.ts';
  */
 export const code = {
   counters: ['calls', 'lateCalls', 'codeBusyUs', 'uncaughtErrors'] as const,
-  features: () => ({}),
+  features: (): Features => ({}),
 };
 
 export const callWords: StepWords = {

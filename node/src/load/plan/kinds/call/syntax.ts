@@ -34,7 +34,7 @@ export const callKeys = {
     .optional(),
 };
 
-type Input = z.output<z.ZodObject<typeof callKeys>> & { readonly with?: Parameters<typeof jsonOf>[0] | undefined };
+type Input = z.output<z.ZodObject<typeof callKeys>> & { readonly with?: unknown };
 
 export const buildCall = (input: Input, { path, document }: Pick<StepPlace, 'path' | 'document'>): Call => ({
   function: input.call!,
