@@ -119,7 +119,7 @@ export default {
       `${ours}cli/temporary/setting-kinds.ts`,
     ),
     onlyInfra('config', 'plan/'),
-    onlyInfra('boot', 'plan/'),
+    onlyInfra('boot', 'plan/', `${ours}cli/temporary/setting-kinds.ts`),
     onlyInfra('bundle', 'config/', 'plan/', `${ours}(cli/temporary|lib)/`),
     onlyInfra('components', 'plan/', 'boot/', 'config/', 'bundle/', `${ours}cli/temporary/node-image.ts`),
     onlyInfra(

@@ -31,6 +31,7 @@ interface StackDescription {
   readonly cost: CostEstimate;
   readonly planValues: string[];
   readonly googleAudiences: string | null;
+  readonly allowsCode: boolean;
   readonly cloudRun: Output<CloudRunOutputs> | null;
   readonly apiToken: string | null;
   readonly next: string;

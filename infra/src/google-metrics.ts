@@ -1,6 +1,7 @@
 import { readOtlpSettings } from '../../node/src/settings/outputs.ts';
 import type { StackConfig } from './config/schema.ts';
-import { type GivenSettings, isFileSetting } from './plan/node-settings.ts';
+import { isFileSetting } from '../../node/src/cli/temporary/setting-kinds.ts';
+import type { GivenSettings } from './plan/node-settings.ts';
 import { TuttiError } from '../../node/src/lib/errors.ts';
 
 export interface MetricsNeeds {

@@ -68,6 +68,7 @@ export const outputsSchema = z.object({
   planValues: z.array(z.string()).default([]),
   /** PLAN_GOOGLE_AUDIENCES of the nodes, if it is set. */
   googleAudiences: z.string().nullable().default(null),
+  allowsCode: z.boolean().default(false),
   /** Null on Compute Engine. */
   cloudRun: cloudRun.nullable().default(null),
   /** The full name of the secret with the API token; null with `keys: none`. */

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
 import { maxSecretBytes, readFiles, readVariables } from '../../node/src/cli/temporary/node-values.ts';
+import { allowsCode } from '../../node/src/cli/temporary/setting-kinds.ts';
 import { loadPlanOrUrl } from '../../node/src/cli/plan/plan-file.ts';
 import type { PlanOverrides } from '../../node/src/cli/plan/plan-overrides.ts';
 import { type BaselineOptions, withBaseline } from '../../node/src/cli/results/baseline-option.ts';
@@ -34,16 +35,21 @@ export interface PlanValueSources extends GivenSettings {
 /** The objects that the stack itself keeps in the config bucket. */
 const ownObjects = /^(plan\.yaml|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
 
+const codeProblem =
+  'the nodes do not allow code; if you trust the plan, create the stack with --allow-code (PLAN_ALLOW_CODE in tutti:settings)';
+
 /** What the nodes of a stack give plans. The outputs of a stack have these fields too. */
 export interface Provisions {
   /** The values as plans name them, such as `secret.KEY`. */
   readonly planValues: string[];
   readonly googleAudiences: string | null;
+  readonly allowsCode: boolean;
 }
 
 export const provisionsOf = ({ secrets, env, settings }: PlanValueSources): Provisions => ({
   planValues: [...Object.keys(secrets).map((name) => `secret.${name}`), ...env.map((name) => `env.${name}`)],
   googleAudiences: settings.PLAN_GOOGLE_AUDIENCES ?? null,
+  allowsCode: allowsCode(settings),
 });
 
 /**
@@ -61,6 +67,7 @@ export async function loadCloudPlan(
     ...Object.keys(files).flatMap(fileProblem),
     ...secretsIn(plan).flatMap((name) => (given.planValues.includes(name) ? [] : [valueProblem(name)])),
     ...identityProblems(plan, given.googleAudiences),
+    ...(plan.code === undefined || given.allowsCode ? [] : [codeProblem]),
     ...regionProblems(plan, regions),
   ];
   if (problems.length > 0)

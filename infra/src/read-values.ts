@@ -5,7 +5,8 @@ import { TuttiError } from '../../node/src/lib/errors.ts';
 import { readOtlpSettings } from '../../node/src/settings/outputs.ts';
 import { readSettings } from '../../node/src/settings/read.ts';
 import { whyUnreachable } from './plan-limits.ts';
-import { type GivenSettings, isFileSetting } from './plan/node-settings.ts';
+import { isFileSetting } from '../../node/src/cli/temporary/setting-kinds.ts';
+import type { GivenSettings } from './plan/node-settings.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

@@ -84,7 +84,8 @@ describe('tutti kube run', { timeout: kubeTimeoutMs }, () => {
     const other = user.start([...flags, ...name.split(' '), '--rate=5']);
     expect([await other.closed, other.stderr]).toEqual([104, expect.stringContaining('has another plan')]);
     await expect.poll(async () => (await user.hits()).some(({ path }) => /\/29\d\b/.test(path)), patiently).toBe(true);
-    const again = user.start(flags);
+    const again = user.start([...flags, '--setting=LOG_LEVEL=debug']);
+    await again.says('keeps its earlier values of LOG_LEVEL;');
     expect(await user.expectResult(again)).toMatchObject({
       run: { ended: 'completed' },
       books: { planned: 300, lost: 0 },
@@ -102,6 +103,15 @@ describe('tutti kube run', { timeout: kubeTimeoutMs }, () => {
     await expect.poll(() => user.namespace.objects(), patiently).toEqual([]);
     expect(await user.hits()).not.toEqual([]);
     expect(await pipeThrough(['ps', '-e', '-o', 'args'])).not.toContain(`${user.namespace.name} port-forward`);
+  });
+
+  it('prints objects that Kubernetes accepts with --dry-run, and creates none', async (context) => {
+    const { namespace, writePlan, start } = await newUser(context);
+    writePlan('5s');
+    const command = start(['--nodes=20', '--dry-run']);
+    expect([await command.closed, await namespace.objects()]).toEqual([0, []]);
+    const check = ['create', '--dry-run=server', '--warnings-as-errors', '--filename=-'];
+    expect(await namespace.kubectl(check, command.stdout)).toMatch(/^job.*\nservice.*\nsecret/);
   });
 
   it('names the missing rights', async (context) => {

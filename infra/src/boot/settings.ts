@@ -1,6 +1,7 @@
 import type { CloudRunRuntime } from '../plan/runtime.ts';
 import { apiPort, type PlannedNode, raftPort } from '../plan/cluster-plan.ts';
-import { type GivenSettings, isFileSetting } from '../plan/node-settings.ts';
+import { isFileSetting } from '../../../node/src/cli/temporary/setting-kinds.ts';
+import type { GivenSettings } from '../plan/node-settings.ts';
 import { credentialsMount, fileSettings, type SecretNames, syncSettings } from './credentials.ts';
 import { launcherFolder } from './launcher.ts';
 

@@ -1,6 +1,4 @@
-import { isFileSetting, mayBeSecret, settingKinds } from '../../../node/src/cli/temporary/setting-kinds.ts';
-
-export { isFileSetting, mayBeSecret, settingKinds };
+import { mayBeSecret, settingKinds } from '../../../node/src/cli/temporary/setting-kinds.ts';
 
 /** The settings that the user gives the nodes of a stack (../config/schema.ts). */
 export interface GivenSettings {

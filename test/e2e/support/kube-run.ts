@@ -26,7 +26,10 @@ export interface KubeUser {
   /** The working folder of the commands. */
   readonly folder: string;
   /** Writes plan.yaml, whose iterations each send one request with their number, 20 times a second. */
-  readonly writePlan: (duration: string, parts?: Partial<Record<'top' | 'scenario' | 'request', object>>) => void;
+  readonly writePlan: (
+    duration: string,
+    parts?: Partial<Record<'top' | 'scenario' | 'before' | 'request', object>>,
+  ) => void;
   /** Starts the installed `tutti kube run plan.yaml` on the oldest Node.js. */
   readonly start: (args: readonly string[], variables?: readonly string[]) => Started;
   /** The requests that the target has got from this test. */
@@ -65,8 +68,11 @@ export function useKubernetes(): (context: TestContext, rules?: readonly Rule[])
       target,
       folder,
       hits,
-      writePlan(duration, { top, scenario, request } = {}) {
-        const steps = [{ request: { method: 'GET', path: `/${namespace.name}/\${iteration}`, ...request } }];
+      writePlan(duration, { top, scenario, before, request } = {}) {
+        const steps = [
+          ...(before ? [before] : []),
+          { request: { method: 'GET', path: `/${namespace.name}/\${iteration}`, ...request } },
+        ];
         const [config, load] = [
           { baseUrl: target.secureUrl, duration },
           { model: 'rps', target: 20 },

@@ -32,6 +32,7 @@ export const stackOutputs: StackOutputs = {
   },
   planValues: [],
   googleAudiences: null,
+  allowsCode: false,
   cloudRun: null,
   apiToken: 'projects/my-project/secrets/tutti-dev-api-token',
   next: 'scripts/cloud result --wait --stack dev',

@@ -1,5 +1,6 @@
 import { whyUnreachable } from '../../plan-limits.ts';
-import { type GivenSettings, settingKinds } from '../../plan/node-settings.ts';
+import { settingKinds } from '../../../../node/src/cli/temporary/setting-kinds.ts';
+import type { GivenSettings } from '../../plan/node-settings.ts';
 
 const endpoints = ['OTEL_EXPORTER_OTLP_METRICS_ENDPOINT', 'OTEL_EXPORTER_OTLP_ENDPOINT'] as const;
 const authorities = ['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE'];

@@ -86,9 +86,7 @@ export function addKubeCommand(program: Command): void {
     .option('--name <name>', 'name of the Job (default: derived from the plan and this machine)', parseName)
     .addOption(waitOption('--start-timeout <time>', 'how long the pods may take to form a cluster', '10m'))
     .addOption(waitOption('--ttl <time>', 'if this command is gone, how long the pods stay after the plan', '30m'))
-    .addOption(
-      new Option('--dry-run', 'print the objects, without secrets, and create nothing').conflicts(['open', 'out']),
-    )
+    .option('--dry-run', 'print the objects, without secrets, and create nothing')
     .option('--open', 'show the live page in a browser during the run');
   addSummaryOptions(addPlanOptions(addBaselineOption(run)))
     .option('--json', 'print the result as JSON')

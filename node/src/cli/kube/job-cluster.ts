@@ -90,7 +90,7 @@ export class JobCluster implements TemporaryCluster {
       host.say(`deleting Job ${spec.name} ...`);
       const isGone = await job.delete(host.interrupts.second);
       host.say(
-        isGone ? 'deleted; nothing is left' : 'the pods are still stopping; Kubernetes deletes the rest by itself',
+        isGone ? 'deleted; nothing is left' : 'the pods are still stopping; Kubernetes will finish the deletion',
       );
       return true;
     } catch (thrown) {

@@ -48,7 +48,7 @@ export class JobRun implements RemoteRun {
     for (const note of notesOn(accepted)) host.say(note);
   }
 
-  /** The client tries all tunnels by itself, so every attempt gets the same one. */
+  /** The client tries all tunnels in turn, so every attempt gets the same one. */
   withClient<Value>(
     _attempt: number,
     _signal: AbortSignal,

@@ -14,7 +14,7 @@ import { readSettings } from '../../settings/read.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
 import { nodeImageName } from '../temporary/node-image.ts';
 import { pemProblems, readFiles, readVariables, valuesByName } from '../temporary/node-values.ts';
-import { isFileSetting, settingKinds } from '../temporary/setting-kinds.ts';
+import { allowsCode, isFileSetting, settingKinds } from '../temporary/setting-kinds.ts';
 import type { KubeOptions } from './command.ts';
 import type { JobSpec, Texts, Toleration } from './objects.ts';
 
@@ -113,6 +113,8 @@ function planProblems(plan: Plan, values: Required<PlanPayload>): readonly strin
   });
   for (const { path } of plan.largeFiles ?? [])
     if (isOutside(path)) problems.push(`${path} is large and outside the folder of the plan; move it into that folder`);
+  if (plan.code !== undefined && !allowsCode(values.settings))
+    problems.push('the plan has code; if you trust it, add --allow-code');
   const isDiverted = plan.proxy !== undefined || plan.resolve != null;
   if (!isDiverted && isLoopback(targetOf(plan, values)?.hostname ?? ''))
     problems.push('the target would be each pod itself; name its service: --base-url http://SERVICE.NAMESPACE:PORT');

@@ -12,6 +12,7 @@ import {
   jobOf,
   type JobSpec,
   nodeIdsOf,
+  secretTextsOf,
   type Texts,
 } from './objects.ts';
 import { isReady, type KubeEvent, type Pod, type PodProblem, problemsOf, refusalProblem } from './pod-problems.ts';
@@ -78,15 +79,13 @@ export class Job {
       await this.delete(signal);
       return null;
     }
-    const output = await this.#kubectl.run(['get', 'secret', name, '--output=json'], { signal });
-    const { data } = JSON.parse(output) as { readonly data: Credentials };
-    const read = (key: keyof Credentials): string => Buffer.from(data[key], 'base64').toString();
+    const credentials = await this.#readCredentials(signal);
     this.isSubmitted = submittedAnnotation in annotations;
     if (this.isSubmitted) this.planEndMs = Date.now() + planMs;
     this.#createdMs = Date.parse(creationTimestamp);
     await this.#renew();
     this.#own(uid);
-    return { ca: read('ca'), cert: read('cert'), key: read('key'), token: read('token') };
+    return credentials;
   }
 
   /** Creates the Job first, without pods, so that every other object has an owner with a deadline from the start. */
@@ -171,6 +170,22 @@ export class Job {
 
   deletionCommand(name = this.#spec.name): string {
     return `kubectl delete job ${name} ${this.#kubectl.flags.join(' ')}`;
+  }
+
+  /** Other values for the plan are only a warning, because a renewed token must not cost the user the result. */
+  async #readCredentials(signal: AbortSignal): Promise<Credentials> {
+    const output = await this.#kubectl.run(['get', 'secret', this.#spec.name, '--output=json'], { signal });
+    const { data } = JSON.parse(output) as { readonly data: Texts };
+    const read = (key: string): string => Buffer.from(data[key] ?? '', 'base64').toString();
+    const credentials = { ca: read('ca'), cert: read('cert'), key: read('key'), token: read('token') };
+    const wanted = secretTextsOf(this.#spec, credentials);
+    const changed = Object.keys({ ...data, ...wanted }).filter((key) => read(key) !== wanted[key]);
+    const names = changed.map((key) => key.split('.')[1]).join(', ');
+    if (changed.length > 0)
+      this.#host.say(
+        `warning: the run keeps its earlier values of ${names}; for a new run, press Ctrl-C and start again`,
+      );
+    return credentials;
   }
 
   #own(uid: string): void {

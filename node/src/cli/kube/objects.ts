@@ -76,7 +76,7 @@ const mapValues = (texts: Texts, change: (text: string, name: string) => string)
   Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, change(text, name)]));
 
 /** The key `folder.name` of the Secret becomes the file `folder/name` in a pod. */
-const secretTextsOf = ({ values }: JobSpec, credentials: Credentials): Texts => ({
+export const secretTextsOf = ({ values }: JobSpec, credentials: Credentials): Texts => ({
   ...credentials,
   ...Object.fromEntries(
     Object.entries(values).flatMap(([folder, texts]) =>

@@ -45,3 +45,5 @@ export const settingKinds: ReadonlyMap<string, SettingKind> = new Map(
 
 export const isFileSetting = (name: string): boolean => settingKinds.get(name) === 'file';
 export const mayBeSecret = (name: string): boolean => ['secret', 'url'].includes(settingKinds.get(name) ?? '');
+export const allowsCode = ({ PLAN_ALLOW_CODE: value = '' }: Readonly<Record<string, string>>): boolean =>
+  /^(true|1)$/i.test(value);

@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { JobRun } from '../../../../node/src/cli/kube/job-run.ts';
+import { Kubectl } from '../../../../node/src/cli/kube/kubectl.ts';
 import type { Session } from '../../../../node/src/cli/kube/session.ts';
 import { CommandFailure } from '../../../../node/src/cli/temporary/cluster.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
@@ -33,4 +34,10 @@ describe('a run on Kubernetes whose nodes do not respond', () => {
     await expect(follow(() => Promise.resolve({ pods: [], problems: [] }))).rejects.toThrow('no leader');
     await expect(follow(() => Promise.resolve(null))).rejects.toThrow('Job load was deleted');
   });
+});
+
+it('says how to install a missing kubectl', async () => {
+  vi.stubEnv('PATH', import.meta.dirname);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await expect(Kubectl.connect({}, new AbortController().signal)).rejects.toThrow('kubectl was not found');
 });

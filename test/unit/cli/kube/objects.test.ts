@@ -73,6 +73,14 @@ describe('the objects of tutti kube run', () => {
     for (const flags of ['--rate 6', '--nodes 4']) expect((await specOf(flags)).name).not.toBe(name);
   });
 
+  it('allow code only with --allow-code', async () => {
+    writeFileSync(join(folder, 'helpers.ts'), 'export const sign = () => 1;');
+    await expect(specOf('', '/', 'code: helpers.ts')).rejects.toThrow('add --allow-code');
+    expect((await specOf('--allow-code', '/', 'code: helpers.ts')).values.settings).toEqual({
+      PLAN_ALLOW_CODE: 'true',
+    });
+  });
+
   it.each([
     ['--memory 100Mi', '/', /would exceed 100Mi.*at least \d+Mi/],
     ['--memory 256Mi --nodes 1 --users 100000', '/', 'would exceed 256Mi'],

@@ -6,7 +6,7 @@ import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
 import { chooseStack } from '../../../../infra/src/cloud/stacks/choose.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { OwnStack } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
-import { settingKinds } from '../../../../infra/src/plan/node-settings.ts';
+import { settingKinds } from '../../../../node/src/cli/temporary/setting-kinds.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { fakeContext, type Parts } from '../../../support/cloud/fake-context.ts';
 import {

@@ -91,6 +91,17 @@ describe('run', () => {
     expect(await storage.read('my-plans', 'plan.yaml')).toContain(`"count > ${report.totals.requests + 100}"`);
   });
 
+  it('creates nothing for a plan with code, unless it can pass --allow-code on', async () => {
+    writeFileSync(join(folder, 'helpers.ts'), 'export const sign = () => 1;');
+    writeFileSync(planFile, `${planText}code: helpers.ts\n`);
+    await expect(start().code).rejects.toThrow('create the stack with --allow-code');
+    expect(own.record).toBeNull();
+    const write = vi.spyOn(storage, 'writeFile').mockResolvedValue(undefined as never);
+    await start({}, { allowCode: true, keep: true }).code;
+    expect(readFileSync(join(own.folder, 'Pulumi.dev.yaml'), 'utf8')).toMatch(/PLAN_ALLOW_CODE\W+true/);
+    expect(write.mock.calls[0]).toContain('helpers.ts');
+  });
+
   it('continues an up that has failed because a new account was unknown', async () => {
     const errors = ['Error 400: Service account a@my-project.iam.gserviceaccount.com does not exist., badRequest'];
     const up: Engine['up'] = () => (errors.length > 0 ? failed(errors.pop()!)() : Promise.resolve({}));
