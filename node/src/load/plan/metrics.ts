@@ -1,8 +1,7 @@
 import { nodesOf, wholeFlowOf } from './flow.ts';
 import type { NameValue, Plan, Scenario, Step } from './plan.ts';
 
-export const metricTypes = ['share', 'count', 'time', 'value', 'gauge'] as const;
-export type MetricType = (typeof metricTypes)[number];
+export { metricTypes, type MetricType } from './thresholds.ts';
 
 /** The timing `db` of a Server-Timing header is the metric `serverTiming.db`. */
 export const serverTimingPrefix = 'serverTiming.';

@@ -1,8 +1,15 @@
 import * as z from 'zod';
 import { errorCategories } from './error-categories.ts';
 import type { FlowNode } from './flow-node.ts';
-import { countMetrics, outcomes, phaseMetrics, streamMetrics, timeMetrics, type Threshold } from './thresholds.ts';
-import { metricTypes } from './metrics.ts';
+import {
+  countMetrics,
+  metricTypes,
+  outcomes,
+  phaseMetrics,
+  streamMetrics,
+  timeMetrics,
+  type Threshold,
+} from './thresholds.ts';
 
 /**
  * The stored form of a parsed plan, as the log, snapshots and `tutti validate --json` have it. The types in plan.ts
@@ -168,7 +175,7 @@ export const step = z.strictObject({
   timeoutMs: z.number().exactOptional(),
   onFailure: z.literal('continue').exactOptional(),
   /** Absent for a request. */
-  kind: z.union([z.enum(['grpc', 'websocket', 'send', 'receive']), z.literal('call')]).exactOptional(),
+  kind: z.enum(['grpc', 'websocket', 'send', 'receive', 'call']).exactOptional(),
   stream: z.enum(['sse', 'lines']).exactOptional(),
   until: z.string().exactOptional(),
   subprotocols: z.array(z.string()).exactOptional(),

@@ -1,7 +1,10 @@
 import type { ErrorCategory } from './error-categories.ts';
 import { describeStatus, type ExpectedStatus } from './values/statuses.ts';
 import { clip, formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from './values/units.ts';
-import type { MetricType } from './metrics.ts';
+
+/** The types of a plan's own metrics. */
+export const metricTypes = ['share', 'count', 'time', 'value', 'gauge'] as const;
+export type MetricType = (typeof metricTypes)[number];
 
 export const timeMetrics = ['responseTime', 'serviceTime', 'lateness', 'iterationDuration'] as const;
 /** The parts of a request's time, in the order in which they occur. */

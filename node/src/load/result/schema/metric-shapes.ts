@@ -23,7 +23,7 @@ export const metric = object({
   ...figures,
   /** Only for a time or a value that has been recorded. */
   ...each(optional(z.number()), 'p50', 'p90', 'p95', 'p99', 'p999'),
-  /** Only for a count: the sum while the load was on, divided by that time. */
+  /** Only for a count: the sum while the load was active, divided by that time. */
   perSecond: optional(z.number()),
   /** Only for a gauge that has been recorded: its latest value. */
   last: optional(z.number()),

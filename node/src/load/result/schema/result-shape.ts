@@ -308,7 +308,7 @@ const slowdown = object({
   ...rise,
   /** The same means of the server timing that explains more than half of the difference. */
   timing: object({ name: text, ...rise }),
-  /** The other loads that were on mainly within the span. */
+  /** The other loads that were active mainly within the span. */
   during: list(text),
 });
 export type Slowdown = TypeOf<typeof slowdown>;
