@@ -126,6 +126,7 @@ export default {
       'cloud',
       'plan/',
       'config/',
+      'google-metrics.ts',
       'outputs.ts',
       'plan-file.ts',
       'plan-limits.ts',

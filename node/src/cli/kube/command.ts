@@ -1,40 +1,9 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDurationMs } from '../../load/plan/values/units.ts';
 import { addSummaryOptions } from '../output.ts';
-import { addPlanOptions, type PlanOverrides } from '../plan/plan-overrides.ts';
-import { addBaselineOption, type BaselineOptions } from '../results/baseline-option.ts';
-
-export interface KubeOptions extends PlanOverrides, BaselineOptions {
-  readonly nodes: number;
-  readonly context?: string;
-  readonly namespace?: string;
-  /** In cores. */
-  readonly cpu: number;
-  readonly cpuLimit?: number;
-  /** In MiB. */
-  readonly memory?: number;
-  readonly image?: string;
-  readonly imagePullSecret?: string;
-  readonly serviceAccount?: string;
-  readonly label?: readonly string[];
-  readonly annotation?: readonly string[];
-  readonly toleration?: readonly string[];
-  readonly nodeSelector?: readonly string[];
-  readonly secret?: readonly string[];
-  readonly env?: readonly string[];
-  readonly setting?: readonly string[];
-  readonly allowCode?: true;
-  readonly name?: string;
-  /** In milliseconds, like `ttl`. */
-  readonly startTimeout: number;
-  readonly ttl: number;
-  readonly dryRun?: true;
-  readonly open?: true;
-  readonly json?: true;
-  readonly quiet?: true;
-  readonly verbose?: true;
-  readonly out?: readonly string[];
-}
+import { addPlanOptions } from '../plan/plan-overrides.ts';
+import { addBaselineOption } from '../results/baseline-option.ts';
+import type { KubeOptions } from './options.ts';
 
 const maxNodes = 100;
 const minWaitMs = 30_000;

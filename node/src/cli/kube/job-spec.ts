@@ -15,7 +15,7 @@ import type { LoadedPlan } from '../plan/plan-file.ts';
 import { nodeImageName } from '../temporary/node-image.ts';
 import { pemProblems, readFiles, readVariables, valuesByName } from '../temporary/node-values.ts';
 import { allowsCode, isFileSetting, settingKinds } from '../temporary/setting-kinds.ts';
-import type { KubeOptions } from './command.ts';
+import type { KubeOptions } from './options.ts';
 import type { JobSpec, Texts, Toleration } from './objects.ts';
 
 const mib = 2 ** 20;

@@ -11,7 +11,7 @@ import { CommandFailure, type CommandHost, listenForInterrupts } from '../tempor
 import { packageFiles } from '../temporary/package-files.ts';
 import { runOnce } from '../temporary/run-once.ts';
 import { tarOf } from '../temporary/tar.ts';
-import type { KubeOptions } from './command.ts';
+import type { KubeOptions } from './options.ts';
 import { JobCluster } from './job-cluster.ts';
 import { jobSpecOf } from './job-spec.ts';
 import { Kubectl } from './kubectl.ts';

@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import { addKubeCommand, type KubeOptions } from '../../../../node/src/cli/kube/command.ts';
+import { addKubeCommand } from '../../../../node/src/cli/kube/command.ts';
 import { jobSpecOf } from '../../../../node/src/cli/kube/job-spec.ts';
 import { dependentsOf, type JobSpec, previewOf } from '../../../../node/src/cli/kube/objects.ts';
+import type { KubeOptions } from '../../../../node/src/cli/kube/options.ts';
 import { loadPlan } from '../../../../node/src/cli/plan/plan-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-kube-'));

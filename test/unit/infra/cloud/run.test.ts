@@ -96,7 +96,7 @@ describe('run', () => {
     writeFileSync(planFile, `${planText}code: helpers.ts\n`);
     await expect(start().code).rejects.toThrow('create the stack with --allow-code');
     expect(own.record).toBeNull();
-    const write = vi.spyOn(storage, 'writeFile').mockResolvedValue(undefined as never);
+    const write = vi.spyOn(storage, 'writeFile').mockResolvedValue();
     await start({}, { allowCode: true, keep: true }).code;
     expect(readFileSync(join(own.folder, 'Pulumi.dev.yaml'), 'utf8')).toMatch(/PLAN_ALLOW_CODE\W+true/);
     expect(write.mock.calls[0]).toContain('helpers.ts');

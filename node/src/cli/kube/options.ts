@@ -1,0 +1,35 @@
+import type { PlanOverrides } from '../plan/plan-overrides.ts';
+import type { BaselineOptions } from '../results/baseline-option.ts';
+
+/** The parsed options of `tutti kube run`. */
+export interface KubeOptions extends PlanOverrides, BaselineOptions {
+  readonly nodes: number;
+  readonly context?: string;
+  readonly namespace?: string;
+  /** In cores. */
+  readonly cpu: number;
+  readonly cpuLimit?: number;
+  /** In MiB. */
+  readonly memory?: number;
+  readonly image?: string;
+  readonly imagePullSecret?: string;
+  readonly serviceAccount?: string;
+  readonly label?: readonly string[];
+  readonly annotation?: readonly string[];
+  readonly toleration?: readonly string[];
+  readonly nodeSelector?: readonly string[];
+  readonly secret?: readonly string[];
+  readonly env?: readonly string[];
+  readonly setting?: readonly string[];
+  readonly allowCode?: true;
+  readonly name?: string;
+  /** In milliseconds, like `ttl`. */
+  readonly startTimeout: number;
+  readonly ttl: number;
+  readonly dryRun?: true;
+  readonly open?: true;
+  readonly json?: true;
+  readonly quiet?: true;
+  readonly verbose?: true;
+  readonly out?: readonly string[];
+}
