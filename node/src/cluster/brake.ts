@@ -1,8 +1,8 @@
 import { TuttiError } from '../lib/errors.ts';
-import { type AgentContext, readsFormat } from './agent/context.ts';
+import { type AgentContext, connectedNodes, readsFormat } from './agent/context.ts';
 import type { RunService, Stopped, StopRequest } from './coordinator/run-service.ts';
 import { agentMethods, decodeBrake, encodeBrake, type BrakeMessage } from './state/agent-messages.ts';
-import { agentOfKey, assignedNow } from './state/by-agent.ts';
+import { agentOfKey, byAgent } from './state/by-agent.ts';
 import { brakeFormat } from './state/formats.ts';
 import { isOver, isStopped } from './state/reducer/transitions.ts';
 import { standbyOf } from './state/standby.ts';
@@ -24,6 +24,7 @@ interface BrakeOptions extends Pick<AgentContext, 'consensus' | 'self' | 'state'
 
 interface Braking {
   readonly message: BrakeMessage;
+  readonly sinceMs: number;
   /** Whether this node tells every peer. Otherwise it tells only the leader. */
   tellsAll: boolean;
   /** The pending and the confirmed requests, by agent key, so that a node that restarts is told again. */
@@ -73,7 +74,7 @@ export class Brake {
     const { requests, confirmedNodes } = this.#braking!;
     const answered = Promise.all(requests.values());
     try {
-      await this.#untilSafe(commit({ ...request, runId: run.id }, signal), confirmedNodes);
+      await this.#untilSafe(commit({ ...request, runId: run.id }, signal), this.#braking!);
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
       // The replica was behind, and another run has begun.
@@ -83,8 +84,7 @@ export class Brake {
       throw new TuttiError(code, `${stopped}, but other nodes may go on, so send the stop to them too: ${message}`);
     }
     await answered;
-    const sending = isOver(run.phase) ? [] : [...assignedNow(run)].map((key) => agentOfKey(run, key).node);
-    const unconfirmed = sending.filter((node) => !confirmedNodes.has(node));
+    const unconfirmed = sendersFrom(run, this.#options.runMs(run.id) ?? 0).filter((node) => !confirmedNodes.has(node));
     if (unconfirmed.length === 0) return { runId: run.id };
     log.warn(
       { run: run.id, nodes: unconfirmed },
@@ -98,13 +98,19 @@ export class Brake {
     this.#cancelTimer();
   }
 
-  /** Waits for the commit, but not for an election if a majority has braked, because any new leader hears from it. */
-  #untilSafe(committed: Promise<unknown>, confirmedNodes: ReadonlySet<string>): Promise<unknown> {
-    const { clock } = this.#options;
+  /**
+   * Waits for the commit, but not for an election if a majority has braked, because any new leader hears from it. Rejects
+   * with NO_LEADER if no election is possible, so that the client learns what has stopped before it gives up.
+   */
+  #untilSafe(committed: Promise<unknown>, { confirmedNodes, sinceMs }: Braking): Promise<unknown> {
+    const { clock, consensus, self } = this.#options;
+    const isMajority = (nodes: readonly string[]): boolean =>
+      2 * this.#voters().filter((node) => nodes.includes(node)).length > this.#voters().length;
     return new Promise((resolve, reject) => {
-      const cancel = clock.at(clock.nowMs() + commitWithinMs, () => {
-        const voters = this.#voters();
-        if (2 * voters.filter((node) => confirmedNodes.has(node)).length > voters.length) resolve(undefined);
+      const cancel = clock.at(Math.max(clock.nowMs(), sinceMs + commitWithinMs), () => {
+        if (isMajority([...confirmedNodes])) resolve(undefined);
+        else if (!isMajority([self.node, ...connectedNodes(consensus)]))
+          reject(new TuttiError('NO_LEADER', 'this node reaches no majority of the voters'));
       });
       committed.finally(cancel).then(resolve, reject);
     });
@@ -115,10 +121,11 @@ export class Brake {
   }
 
   #engage(message: BrakeMessage, tellsAll: boolean): void {
-    const { log, onBraked, self } = this.#options;
+    const { clock, log, onBraked, self } = this.#options;
     if (this.#braking?.message.runId !== message.runId) {
       this.#braking = {
         message,
+        sinceMs: clock.nowMs(),
         tellsAll,
         requests: new Map(),
         confirmedNodes: new Set([self.node]),
@@ -172,6 +179,14 @@ export class Brake {
     });
     braking.isCommitting = false;
   }
+}
+
+/** A node keeps its share until the next table takes effect, even if that table already leaves it out. */
+function sendersFrom(run: Run, runMs: number): readonly string[] {
+  if (isOver(run.phase)) return [];
+  const tables = run.tables.filter((_, at) => (run.tables[at + 1]?.fromMs ?? Infinity) > runMs);
+  const keys = tables.flatMap(({ slots }) => slots).filter((key) => byAgent(run.agents).get(key)?.final !== true);
+  return [...new Set(keys.map((key) => agentOfKey(run, key).node))];
 }
 
 const mayHaveLoad = (run: Run): boolean => !isOver(run.phase) || standbyOf(run) !== null;

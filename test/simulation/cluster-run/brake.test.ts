@@ -136,6 +136,25 @@ describe('a stop', () => {
     expect(report.run.durationMs).toBeLessThan(3_000);
   });
 
+  it('names a node that is cut off for as long as it may send, although its share has been handed on', async () => {
+    const { sim, near, far } = await running(oneLoad(rate));
+    sim.cluster.cutOff(far);
+    await sim.until(() => sim.run(near)!.tables.length > 1);
+    const stopped = stopAt(sim, near);
+    await sim.until(() => false, 2_500);
+    expect(await soFar(stopped)).toMatchObject({ unconfirmed: [far] });
+  });
+
+  it('without a majority says what it has stopped, before its client gives up', async () => {
+    const { sim, near } = await running(oneLoad(rate));
+    for (const node of others(sim, near)) sim.kill(node);
+    for (const withinMs of [2_500, 500]) {
+      const stopped = stopAt(sim, near);
+      await sim.until(() => false, withinMs);
+      expect(String(await soFar(stopped))).toContain(`stopped on ${near},`);
+    }
+  });
+
   it('counts what generators start because they read it late', async () => {
     const { sim, near } = await running(oneLoad(rate));
     sim.nodes.get(near)!.generators!.readsAfterMs = 500;
