@@ -90,6 +90,14 @@ describe('a region that fails while the others are served', () => {
     expect([outages, stalls]).toMatchObject([[{ region: 'asia' }], undefined]);
   });
 
+  it('is not one whose overloaded generator has paused for a moment', () => {
+    const input = inputOf({ asia: silent(5.4, 7.3), us: healthy });
+    const [asia] = input.nodes;
+    const usage = { ...asia!.usage!, total: { ...asia!.usage!.total, saturatedMs: 5_000 } };
+    expect(buildReport(input).outages).toHaveLength(1);
+    expect(buildReport({ ...input, nodes: input.nodes.with(0, { ...asia!, usage }) }).outages).toBeUndefined();
+  });
+
   it('explains the iterations that never ended', () => {
     const report = reportOf({ asia: silent(5, hang), us: healthy }, { config: 'gracefulStop: 3s' });
     expect(report.verdict.reasons).toContainEqual(expect.stringMatching(/still unanswered.*region asia got no/));
@@ -158,5 +166,6 @@ it('every report shows the round trip of each region beside its response times',
 });
 
 it('a round trip is never longer than the fastest response, however late the handshakes were noticed', () => {
-  expect(reportOf({ us: { ...healthy, roundTripMs: 120 } }).regions[0]!.roundTripMs).toBeCloseTo(50, 0);
+  for (const site of [healthy, failing(() => true)])
+    expect(reportOf({ us: { ...site, roundTripMs: 120 } }).regions[0]!.roundTripMs).toBeCloseTo(50, 0);
 });

@@ -29,12 +29,12 @@ function tableEvents({ agents, changes, tables }: Run): readonly RunEvent[] {
     const staying = new Set(slots);
     const before = tables[index]!;
     const gone = before.slots.filter((key) => !staying.has(key));
-    const text = `${reason}; the load was redistributed`;
     // If no node has left or joined, the table only evens out the stripes after a hand-over, which is not an event.
     if (gone.length === 0 && staying.size === new Set(before.slots).size) return [];
-    if (gone.length === 0) return { atMs, kind: 'nodeJoined', text };
+    if (gone.length === 0) return { atMs, kind: 'nodeJoined', text: `${reason}; the load was redistributed` };
     // The other nodes take over only at the horizon, but the load drops earlier, when the lost node's measurements end.
     const endsMs = gone.map((key) => ((byAgent(agents).get(key)?.lastInterval ?? Infinity) + 1) * 1_000);
+    const text = `${reason}; the others take over at ${formatRunTime(atMs)}`;
     return { atMs: Math.max(before.fromMs, Math.min(atMs, ...endsMs)), kind: 'nodeLost', text };
   });
 }

@@ -11,6 +11,8 @@ export interface RegionSeries {
   readonly scenarios: readonly number[];
   /** The usual response time of its slowest step. */
   readonly usualMs: number;
+  /** Whether its generators lacked processor time. Their pauses look like short outages. */
+  readonly wasSaturated: boolean;
   /** The time for which none of its nodes has delivered measurements. */
   readonly lost: Time | null;
 }
@@ -62,7 +64,7 @@ export function outagesOf(regions: readonly RegionSeries[], stalls: readonly Tim
     const others = regions.filter((other) => other !== own && other.scenarios.some((at) => scenarios.includes(at)));
     const failures = downTimes(own.series, others, endMs).flatMap((time) => {
       const isStall = stalls.some((stall) => overlap(stall, time));
-      if (!isStall && time.toMs - time.fromMs < minLengthMs) return [];
+      if ((!isStall || own.wasSaturated) && time.toMs - time.fromMs < minLengthMs) return [];
       return compare(own, others, time, isStall) ?? [];
     });
     if (lost === null) return failures;

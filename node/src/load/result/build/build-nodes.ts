@@ -46,7 +46,7 @@ export function roundTripOf(
   // A busy machine may notice all of its few handshakes late, but no response takes less than a round trip. The slowest
   // step sets this limit, because other steps may go to nearer hosts.
   const fastestMs = scenarios.flatMap(({ steps }) =>
-    steps.map(({ outcomes, response }) => (outcomes?.succeeded ?? response).min),
+    steps.map(({ outcomes, response }) => (outcomes?.succeeded.count ? outcomes.succeeded : response).min),
   );
   return { roundTripMs: Math.min(Math.min(...allUs) / 1_000, Math.max(0, ...fastestMs) || Infinity) };
 }

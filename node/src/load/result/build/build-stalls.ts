@@ -38,6 +38,7 @@ export function stallsAndOutages(
       series: shown(timeline.regions.find((each) => each.region === region)?.series),
       scenarios,
       usualMs: Math.max(0, ...usualMs.filter((_, step) => scenarios.includes(scenarioOf[step]!))),
+      wasSaturated: input.nodes.some((node) => node.region === region && (node.usage?.total.saturatedMs ?? 0) > 0),
       lost: lostTimeOf(region, input),
     };
   });
