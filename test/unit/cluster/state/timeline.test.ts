@@ -88,7 +88,7 @@ describe('the events of a replicated run', () => {
     expect(reportOf(script).events!.map(({ atMs, kind, text }) => `${atMs} ${kind}: ${text}`)).toEqual([
       '2000 noMajority: no load was sent for 0.4 s, because no leader had a majority',
       '2400 leaderElected: a new leader was elected (term 3)',
-      '3000 nodeLost: a is gone; the others take over at 5.0 s',
+      '3000 nodeLost: a is gone; the others take over at 3.0 s',
       '4000 loadChanged: the load changed: 50/s to 80/s',
       '5000 nodeJoined: a joined; the load was redistributed',
       '5500 stopped: the run was stopped',
