@@ -140,7 +140,9 @@ export default {
         'cluster/coordinator/run-service',
       ].map((name) => `${ours}${name}`),
     ),
-    ...['plan', 'config', 'boot'].map((folder) => pureOfPlatform(folder, infra)),
+    // A hash of its name selects the subnet of a region.
+    { ...pureOfPlatform('plan', infra), to: { dependencyTypes: ['core'], pathNot: '^crypto$' } },
+    ...['config', 'boot'].map((folder) => pureOfPlatform(folder, infra)),
     {
       name: 'infra-without-pulumi',
       comment: 'these folders are pure, so they may not import Pulumi',
