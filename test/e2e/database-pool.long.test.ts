@@ -39,7 +39,8 @@ it(
     const cluster = await clusterForTest(3);
     for (const { id } of cluster.members) cluster.startNode(id, {}, { PLAN_ENV: 'TARGET', TARGET: service.url });
     await cluster.formed();
-    await cluster.submit(poolPlan(service.url, 24), 'wiki');
+    // With this many exporters, the wait for the pool outweighs the delays of a busy machine.
+    await cluster.submit(poolPlan(service.url, 24, 14), 'wiki');
     await cluster.until('the export to begin', () => service.counts.exportedRows > 0);
     const leader = await cluster.leader();
     await cluster.processes.kill(leader, 'SIGTERM');

@@ -17,7 +17,6 @@ import { groupsOf, measuredSteps, stepsOf } from '../load/result/steps.ts';
 import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 import { outageMs } from '../load/judge/findings/outages.ts';
-import { metricIn } from './metric-charts.ts';
 
 interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response' | 'metrics'>> {
   readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
@@ -196,7 +195,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       ...period,
       stalledMs: stalledMs(report, period),
       metrics: report.metrics?.flatMap(({ name, type }) => {
-        const figures = metricIn(period, name);
+        const figures = period.metrics?.[name];
         return figures ? [{ name, type, ...figures }] : [];
       }),
     })),

@@ -30,10 +30,6 @@ export interface MetricChart {
 
 type Line = Series<Period>;
 
-/** A metric may be called `constructor`. */
-export const metricIn = ({ metrics = {} }: Period, name: string): MetricPeriod | undefined =>
-  Object.hasOwn(metrics, name) && metrics[name]!.count > 0 ? metrics[name] : undefined;
-
 const lineOf = (name: string, color: Color, unit: Line['unit'], measure: Line['measure']): Line => ({
   name,
   shortName: name,
@@ -46,11 +42,11 @@ const responseLine = (figure: 'min' | 'mean' | 'p90', name: string = figure, col
   lineOf(name, color, 'time', ({ response }) => (response.count === 0 ? null : response[figure]));
 
 function linesOf({ name, type }: MetricReport, periods: readonly Period[], judged = ''): readonly Line[] {
-  const all = periods.flatMap((period) => metricIn(period, name) ?? []);
+  const all = periods.flatMap((period) => period.metrics?.[name] ?? []);
   const of =
     (figure: keyof MetricPeriod, factor = 1): Line['measure'] =>
     (period) => {
-      const value = metricIn(period, name)?.[figure];
+      const value = period.metrics?.[name]?.[figure];
       return value === undefined ? null : value * factor;
     };
   if (all.length === 0) return [];
@@ -74,7 +70,7 @@ export function timingCharts(
   const timings = largestTimings(metrics, maxTimings).map(({ name }, at) =>
     // The first colours are left to the scenarios, whose chart stands right above.
     lineOf(name.slice(serverTimingPrefix.length), palette[(at + 3) % palette.length]!, 'time', (period) => {
-      const timing = metricIn(period, name);
+      const timing = period.metrics?.[name];
       return timing ? timing.sum / Math.max(timing.count, period.response.count) : null;
     }),
   );

@@ -46,13 +46,11 @@ export class PoolService {
   }
 
   spans(): readonly { readonly traceId: string; readonly name: string; readonly ms: number }[] {
-    return this.#exporter
-      .getFinishedSpans()
-      .map((span) => ({
-        traceId: span.spanContext().traceId,
-        name: span.name,
-        ms: hrTimeToMilliseconds(span.duration),
-      }));
+    return this.#exporter.getFinishedSpans().map((span) => ({
+      traceId: span.spanContext().traceId,
+      name: span.name,
+      ms: hrTimeToMilliseconds(span.duration),
+    }));
   }
 
   async editsInDatabase(): Promise<number> {
@@ -102,7 +100,7 @@ export class PoolService {
 }
 
 /** Readers and editors throughout, and an export in the middle third of the run. */
-export const poolPlan = (url: string, seconds: number): string => `version: '1.0'
+export const poolPlan = (url: string, seconds: number, exporters: number): string => `version: '1.0'
 metadata: { name: Wiki }
 config:
   baseUrl: \${env.TARGET}
@@ -129,7 +127,7 @@ scenarios:
         request: { method: POST, path: '/articles/\${iteration}' }
         record: { edits: response.json.rows }
   - name: export
-    load: { model: concurrent, users: 8, after: ${seconds / 3}s, duration: ${seconds / 3}s }
+    load: { model: concurrent, users: ${exporters}, after: ${seconds / 3}s, duration: ${seconds / 3}s }
     steps:
       - name: download
         request: { method: GET, path: /export }

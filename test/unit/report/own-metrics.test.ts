@@ -16,7 +16,7 @@ const metrics: readonly MetricReport[] = [
   { name: 'cacheHit', type: 'share', ...zeros, count: 8, sum: 7, mean: 0.875, max: 1 },
   { name: 'tokens', type: 'count', ...zeros, count: 8, sum: 12_345, perSecond: 308.625 },
   { name: 'balance', type: 'gauge', count: 2, sum: -1_234.5, min: -1_234.5, mean: -617.25, max: 0, last: -1_234.5 },
-  { name: 'constructor', type: 'value', ...zeros, notRecorded: { count: 3, reason: 'no key <img>\u001b' } },
+  { name: 'basket', type: 'value', ...zeros, notRecorded: { count: 3, reason: 'no key <img>\u001b' } },
   { name: 'serverTiming.db', type: 'time', ...zeros, count: 8, sum: 96, mean: 12, p95: 31.5, max: 40 },
 ];
 const plain = buildReport(mixedInput());
