@@ -40,6 +40,8 @@ spec:
   replicas: 3
   # Start all pods at once, since a single node never becomes ready.
   podManagementPolicy: Parallel
+  # A node is ready once it knows the leader. An update also waits until the other nodes have found its new address.
+  minReadySeconds: 10
   selector:
     matchLabels: { app.kubernetes.io/name: tutti }
   template:

@@ -28,7 +28,8 @@ async function prepare(
   }
   const kubernetes = started;
   const [namespace, target] = await Promise.all([createNamespace(kubernetes), startTarget(kubernetes)]);
-  context.onTestFinished(async () => void (await Promise.all([namespace.delete(), target.stop()])));
+  context.onTestFinished(() => namespace.delete());
+  context.onTestFinished(() => target.stop());
   return { kubernetes, cluster: new StandingCluster(namespace), target };
 }
 

@@ -30,7 +30,7 @@ it.each([
   ['kill', -12_500],
   ['kill', 8_000],
 ] as const)(
-  'a run goes on after a %s of all nodes, and sends nothing twice (clock off by %i ms)',
+  'a run goes on after all nodes have restarted, and sends nothing twice (%s, clock off by %i ms)',
   async (how, errorMs) => {
     const sim = await restartAll(how, 10_000, errorMs);
     const { report } = checkFinished(sim);

@@ -80,7 +80,7 @@ async function addNode(root: string): Promise<void> {
   for (const file of new Set([...files, ...libraries])) await cp(file, join(root, file), { dereference: true });
   await cp(process.execPath, join(root, 'usr/local/bin/node'));
   await symlink('usr/bin', join(root, 'bin'));
-  await mkdir(join(root, 'etc'));
+  await mkdir(join(root, 'etc/ssl/certs'), { recursive: true });
   await writeFile(join(root, 'etc/passwd'), 'root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\n');
   await writeFile(join(root, 'etc/group'), 'root:x:0:\nnode:x:1000:\n');
   await writeFile(join(root, 'etc/nsswitch.conf'), 'hosts: files dns\n');

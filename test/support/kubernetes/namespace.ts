@@ -56,6 +56,8 @@ export async function createNamespace(kubernetes: Kubernetes, rules?: readonly R
       const names = await admin('get', 'all,configmaps,secrets,pvc,pdb,networkpolicies', '--output=name');
       return names.split('\n').filter((each) => each !== '' && each !== 'configmap/kube-root-ca.crt');
     },
-    delete: async () => void (await kubernetes.admin(['delete', 'namespace', name, '--wait=false'])),
+    async delete() {
+      await kubernetes.admin(['delete', 'namespace', name, '--wait=false']);
+    },
   };
 }

@@ -42,7 +42,7 @@ it.each([
   [Infinity, Infinity, 16],
   [0.3, Infinity, 1],
   [2.5, 2_048, 2],
-  [Infinity, 512, 3],
+  [Infinity, 512, 4],
   [4, 100, 1],
 ])('on 16 cores, limits of %d cores and %d MiB give %d generators', (cores, memoryMib, generators) => {
   expect(defaultGenerators(16, { cores, memoryBytes: memoryMib * mib })).toBe(generators);

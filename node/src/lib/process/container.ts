@@ -77,7 +77,7 @@ export const generatorsFor = (cores: number): number => Math.max(1, Math.floor(c
 
 const mib = 1024 * 1024;
 /** What the processes take at a low rate, apart from the code of Node.js, which they share. */
-export const leastMemoryBytes = { node: 130 * mib, generator: 50 * mib };
+export const leastMemoryBytes = { node: 125 * mib, generator: 40 * mib };
 
 /** Returns one generator for each core that the container may use, as far as its memory leaves each room to grow. */
 export function defaultGenerators(

@@ -66,7 +66,7 @@ export class UnknownPeers {
   onConnected({ nodeId, clusterId, isLearner }: PeerIdentity, address: string): void {
     const { core, readmits, acceptsLearners = false } = this.#options;
     const { leaderId, membership } = core.status();
-    if (acceptsLearners && isLearner === true && membership !== null) return this.#dial(nodeId, address);
+    if (acceptsLearners && isLearner && membership !== null) return this.#dial(nodeId, address);
     // The log names no addresses of the founders, so a node that joined while one was away learns its address only
     // here.
     const isMember = membership !== null && memberIds(membership).includes(nodeId);
