@@ -60,6 +60,12 @@ describe('a target from the machine', () => {
   const shown = (name: string, value: string): string | undefined =>
     withShownTarget(planOf(changed('http://shop.example', `\${${name}}`)), { [name]: value }).shownTarget;
 
+  it('hides a host that came with --pass-env', () => {
+    const passed = { 'env.TARGET': 'https://hunter' };
+    const plan = planOf(changed('http://shop.example', '${env.TARGET}'));
+    expect(withShownTarget(plan, passed, passed).shownTarget).toMatch(/^\$\{env.TARGET\} \(fingerprint/);
+  });
+
   it('shows its host', () => expect(shown('env.TARGET', 'https://a.example:8443/')).toBe('https://a.example:8443'));
 
   it.for([

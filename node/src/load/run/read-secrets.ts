@@ -64,7 +64,7 @@ export async function readSecretValues(names: readonly string[], sources: Secret
 export function withSecretCheck(check: CheckPlan, readSecrets: ReadSecrets): CheckSubmission {
   return async (planText, fileName, files, passed) => {
     const checked = await check(planText, fileName, files);
-    return needsMachine(checked) ? withShownTarget(checked, await readSecrets(checked, passed)) : checked;
+    return needsMachine(checked) ? withShownTarget(checked, await readSecrets(checked, passed), passed) : checked;
   };
 }
 

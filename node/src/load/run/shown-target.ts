@@ -12,9 +12,10 @@ const fingerprintDigits = 4;
 
 /**
  * Gives a plan whose base URL uses values of the machine a name for its target. The host is shown unless a secret or a
- * credential is part of the URL. A fingerprint stands for all that stays hidden, such as the path.
+ * credential is part of the URL. A fingerprint stands for all that stays hidden, such as the path. The `passed`
+ * values count as secrets, because no node may store them.
  */
-export function withShownTarget(plan: Plan, values: SecretValues): Plan {
+export function withShownTarget(plan: Plan, values: SecretValues, passed: SecretValues = {}): Plan {
   const names = variablesOf(scanTemplate(plan.baseUrl).parts);
   const filled = withBaseUrl(plan, values);
   // An invalid URL is reported when the generators start.
@@ -22,7 +23,11 @@ export function withShownTarget(plan: Plan, values: SecretValues): Plan {
   const { origin, pathname, href } = new URL(filled.value.baseUrl);
   const secrets = new RunSecrets(filled.value, values);
   const isSecret = names.some(
-    (name) => !name.startsWith('env.') || secrets.holdsSecret(name) || name.split(/[._]/).some(isCredentialName),
+    (name) =>
+      name in passed ||
+      !name.startsWith('env.') ||
+      secrets.holdsSecret(name) ||
+      name.split(/[._]/).some(isCredentialName),
   );
   if (!isSecret && pathname === '/') return { ...plan, shownTarget: origin };
   const shown = isSecret ? new PlanValueMask().url(plan.baseUrl) : `${origin}/${hidden}`;
