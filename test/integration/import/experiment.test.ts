@@ -43,6 +43,13 @@ describe('a replay leaves the recorded items alone', () => {
     expect([differing?.difference, starred.sort()]).toEqual([undefined, ['{"star":6}', '{"star":7}', '{"star":8}']]);
   });
 
+  it('but sends a slug that has its mark', async () => {
+    const respond: Respond = ({ body }) => json(JSON.parse(body));
+    const note = { title: 'Oil the gate', slug: 'oil-the-gate' };
+    const { plays } = await recordAndReplay(respond, [postJson('/notes', note), postJson('/notes/edit', note)]);
+    expect(plays).toEqual(['runs two users at once', null]);
+  });
+
   it('or names the step whose id no response shows', async () => {
     const { suspects } = await recordAndReplay(() => ({}), [add, postJson('/notes/4/pin', {})]);
     expect(suspects).toMatchObject([{ request: { path: '/notes/4/pin' } }]);
@@ -106,9 +113,9 @@ it('a replay says what to look for after each change, and lists no call that rea
   ]);
   expect(proofsOf(imported).map(({ step, detail }) => `${step.name}: ${detail}`)).toEqual([
     'save note: look for one "Oil the gate" for each iteration',
-    'submit note: look for the "Oil the gate" of each iteration, with status=closed',
-    'approve note: check that the "Oil the gate" of each iteration ends up like the one that you recorded',
-    'delete note: check that the "Oil the gate" of each iteration is gone',
+    'submit note: look for each iteration\'s "Oil the gate" with status=closed',
+    'approve note: check that each iteration\'s "Oil the gate" ends up like the one that you recorded',
+    'delete note: check that each iteration\'s "Oil the gate" is gone',
     'renew device: look for one new or changed device for each iteration',
     'log out: check that the account has no open sessions left',
   ]);

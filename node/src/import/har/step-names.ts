@@ -88,19 +88,24 @@ function nameOfRequest(
     return `${isNavigation || title ? 'open' : 'load'} ${title ?? (place || maskIds(request.path).replace(/^\/$/, 'the start page'))}`;
   }
   if (buttonOf(request).includes(' ') && !buttonOf(request).endsWith('changes')) return buttonOf(request);
-  const own = route.at(-1)?.find((word) => formVerb.test(word) || linkVerb.test(word));
-  const subject = route.map((words) => words.filter((word) => word !== own).join(' ')).findLast(Boolean);
+  const { own, thing } = actionOf(route);
   const verb =
     own?.replace('new', 'add') ?? verbOfMethod[request.method] ?? (response.status === 201 ? 'add' : 'submit');
   const label = /^[^.!?]{1,30}$/.test(typed ?? '') ? typed : undefined;
-  const thing = subject === undefined || /(?:[vh]e|use|new|i)s$/.test(subject) ? subject : singular(subject);
   return `${verb === 'submit' && typed !== undefined ? 'save' : verb} ${thing ?? label ?? page ?? 'item'}`;
+}
+
+/** Splits a route into its own verb and the kind of item, as far as it has them. */
+export function actionOf(route: Route): Readonly<Record<'own' | 'thing', string | undefined>> {
+  const own = route.at(-1)?.find((word) => formVerb.test(word) || linkVerb.test(word));
+  const thing = route.map((words) => words.filter((word) => word !== own).join(' ')).findLast(Boolean);
+  return { own, thing: thing === undefined || /(?:[vh]e|use|new|i)s$/.test(thing) ? thing : singular(thing) };
 }
 
 type Route = readonly (readonly string[])[];
 
 /** Returns the words of each meaningful segment of a request's path, and of the route in its query or form. */
-function routeOf(request: Request, ignored: readonly string[] = []): Route {
+export function routeOf(request: Request, ignored: readonly string[] = []): Route {
   const [route = ''] =
     valuesOf({ ...request, path: '', headers: [] }).find(
       ([value, { name, parents = [] }]) =>

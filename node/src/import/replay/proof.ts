@@ -1,4 +1,4 @@
-import { isActingLink } from '../har/step-names.ts';
+import { actionOf, isActingLink, routeOf } from '../har/step-names.ts';
 import { changesSomething, graphqlOperations, type Request, rpcMethodOf, valuesOf } from '../http/request.ts';
 import { bodyOf } from '../http/response.ts';
 import type { Imported } from '../import-plan.ts';
@@ -63,12 +63,10 @@ function whatToLookFor(step: DraftStep, earlier: readonly DraftStep[]): string {
   const sent = recorded?.sends.findLast(({ isFree, isOn }) => isFree || isOn);
   const text = sent?.text ?? sentValuesOf(step).findLast(({ item }) => item)?.item;
   // Before an id, the path names the kind of item: `cart` in `/carts/${id}/pay`.
-  const subject = subjectOfRequest({
-    ...request,
-    path: request.path.replace(/\$\{[^$]*$/, '').replace(/\$\{.*\}/, ''),
-  });
+  const path = request.path.replace(/\$\{[^$]*$/, '').replace(/\$\{.*\}/, '');
+  const subject = isCall(request) ? subjectOfRequest(request) : actionOf(routeOf({ ...request, path })).thing;
   const item = text === undefined ? subject || 'item' : `"${text}"`;
-  if (request.method === 'DELETE') return `check that the ${item} of each iteration is gone`;
+  if (request.method === 'DELETE') return `check that each iteration's ${item} is gone`;
   // An edit repeats the old values, so only its other values show that it has worked.
   const old = earlier.filter((each) => each.baseName !== step.baseName).flatMap((each) => fieldsOf(each.request));
   const isEdit = sent === undefined || earlier.some((each) => mayChange(each) && each.recorded?.sends.includes(sent));
@@ -77,18 +75,20 @@ function whatToLookFor(step: DraftStep, earlier: readonly DraftStep[]): string {
         .filter((field) => !old.includes(field))
         .slice(0, 3)
     : [];
-  if (fields.length > 0) return `look for the ${item} of each iteration, with ${fields.join(', ')}`;
+  if (fields.length > 0) return `look for each iteration's ${item} with ${fields.join(', ')}`;
   if (sent !== undefined) return `look for one ${item} for each iteration`;
   if (message !== undefined && text === undefined)
     return "look for this message in the site's log, once for each iteration";
   return sentValuesOf(step).some(({ isNewId }) => isNewId)
-    ? `check that the ${item} of each iteration ends up like the one that you recorded`
+    ? `check that each iteration's ${item} ends up like the one that you recorded`
     : `look for one new or changed ${item} for each iteration`;
 }
 
+const isCall = (request: Request): boolean => rpcMethodOf(request).length + graphqlOperations(request).length > 0;
+
 /** Lists the short, fixed values of a request's body, such as `amount=57`. */
 function fieldsOf(request: Request): readonly string[] {
-  const isOfCall = rpcMethodOf(request).length + graphqlOperations(request).length > 0;
+  const isOfCall = isCall(request);
   return valuesOf({ ...request, path: '', query: [], headers: [] }).flatMap(([value, { name, keys = [] }]) =>
     /^[^$]{1,30}$/.test(value) && name !== '' && !(isOfCall && keys.length === 1) ? `${name}=${value}` : [],
   );

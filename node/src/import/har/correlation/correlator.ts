@@ -183,7 +183,7 @@ export class Correlator {
     const regenerated =
       mayBeGenerated && sources.length === 0 && !isOwn && !isTyped ? this.#regenerate(use, context) : null;
     if (regenerated !== null || !(isRandom || mayBeGenerated)) return regenerated;
-    this.#keep(use, key, isRandom ? sources : agreeing, context);
+    this.#keep(described, key, isRandom ? sources : agreeing, context);
     return null;
   }
 
@@ -195,7 +195,8 @@ export class Correlator {
     if (!this.#index.hasChange || sources.some(({ producer }) => producer.change === null)) this.#oldValues.add(key);
     const isNew = !this.#oldValues.has(key);
     const mayVary = looksLikeId(value) || isToken(value) || this.#index.sourcesOf(value)[0]?.producer.change;
-    if (isRepeated || !mayVary) return;
+    // A slug gets its mark later, so the plan does not send it as recorded.
+    if (isRepeated || !mayVary || use.isSlug) return;
     const isId = isIdName(place.name) || (role === 'id' && place.in !== 'query' && place.in !== 'header');
     const isNewId = (isNew && isId && looksLikeId(value)) || (guesses.get(key) === true && !isToken(value));
     const item = isNewId && (place.in === 'path' || isBare) ? unmarkedRowOf(sources) : undefined;
