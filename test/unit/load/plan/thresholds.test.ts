@@ -107,10 +107,7 @@ describe('a threshold', () => {
     ],
     ['{ metric: failedRequests, expect: share < 2 }', /^expect: "2" is not a share; write, for example, 1%/],
     ['{ metric: failedRequests, expect: count < 1% }', /^expect: "1%" is not a number/],
-    [
-      '{ metric: responseTimes, expect: p95 < 1s }',
-      /^metric: no metric is named.*did you mean "responseTime"/,
-    ],
+    ['{ metric: responseTimes, expect: p95 < 1s }', /^metric: no metric is named.*did you mean "responseTime"/],
     ['{ metric: failedRequests, status: 500, expect: count < 1 }', /^status: applies only to requests/],
     [
       '{ metric: requests, status: 500, error: server_error, expect: count < 1 }',

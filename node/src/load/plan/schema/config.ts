@@ -141,6 +141,6 @@ export const configSchema = z
   })
   .refine(({ traceUrl, traceparent }) => traceUrl === undefined || traceparent, {
     path: ['traceUrl'],
-    message: 'has no effect without trace ids; add "traceparent: true"',
+    error: 'has no effect without trace ids; add "traceparent: true"',
   })
   .meta({ title: 'a mapping with baseUrl and duration', description: 'Where the load goes, and for how long.' });

@@ -21,13 +21,11 @@ const windowBounds = { minMs: 0, maxMs: planLimits.durationMs };
 
 const threshold = z
   .strictObject({
-    metric: z
-      .string()
-      .meta({
-        title: `one of ${builtinMetrics.join(', ')}, a name under metrics, or serverTiming.NAME`,
-        description: 'What is judged.',
-        examples: [...builtinMetrics],
-      }),
+    metric: z.string().meta({
+      title: `one of ${builtinMetrics.join(', ')}, a name under metrics, or serverTiming.NAME`,
+      description: 'What is judged.',
+      examples: [...builtinMetrics],
+    }),
     // The syntax of the limit depends on the metric, so rules/threshold-rules.ts checks it.
     expect: checkedText(
       {

@@ -74,7 +74,13 @@ export function buildReport(input: ReportInput): RunReport {
   };
 }
 
-function conditionOf({ limit: _limit, abortOnFail: _abort, each: _each, status, ...rest }: Threshold): ThresholdCondition {
+function conditionOf({
+  limit: _limit,
+  abortOnFail: _abort,
+  each: _each,
+  status,
+  ...rest
+}: Threshold): ThresholdCondition {
   return { ...rest, ...(status && { status: describeStatus(status) }) };
 }
 
