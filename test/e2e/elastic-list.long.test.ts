@@ -44,6 +44,7 @@ it('an elastic list admits unlisted learners, lets them leave, and is never foun
     await hasMembers(voters);
   }
   await logs('d', /^left the cluster/);
+  expect(cluster.log('d').filter(({ msg }) => msg.includes('no place left'))).toEqual([]);
   start('d', 'the secret of another cluster');
   await logs('d', /secret/i, cluster.log('d').length);
   expect((await cluster.health('a')).peers).toBe(3);

@@ -88,6 +88,7 @@ async function build<Result>(
       self: { id: self.nodeId, incarnation: self.incarnation },
       priority: electionPriority,
       isPassive: options.isPassive ?? false,
+      acceptsLearners: options.acceptsLearners ?? false,
       lease: options.lease ?? null,
       listedSize,
       listedIds,

@@ -39,6 +39,8 @@ export interface RaftOptions {
   readonly priority?: number;
   /** Asks leaders for fewer messages while this node is a learner (replication/passive-learners.ts). */
   readonly isPassive?: boolean;
+  /** Whether a new node may stay connected until it is added. It counts for nothing meanwhile. */
+  readonly acceptsLearners?: boolean;
   /**
    * Lets leaders answer reads under a lease. Must be the same on every node. Without it, this node neither requests nor
    * promises leases.

@@ -22,6 +22,8 @@ export interface MembershipPolicy {
   decide(situation: Situation): readonly MemberChange[];
   /** Called about once a second with the nodes that answer but are not connected to this one. */
   onLocated?(nodes: readonly LocatedNode[]): void;
+  /** Whether to add all new learners in one entry, however few addresses there are. */
+  readonly admitsTogether?: boolean;
   close?(): void;
 }
 
@@ -59,7 +61,7 @@ export class MembershipReconciler {
     });
     this.#admissions = new Admissions({
       ...options,
-      admitsTogether: () => this.#isSparing,
+      admitsTogether: () => this.#policy.admitsTogether ?? this.#isSparing,
       decide: (situation) => this.#policy.decide(situation),
     });
     this.#prober = new AddressProber({

@@ -96,7 +96,7 @@ function admissionProblem(state: RaftState, peer: Member, clusterId: string | nu
   // A peer of this cluster that this membership does not include was added later than this log reaches, or was removed
   // and has yet to learn of it.
   const hasPlace = disk !== 'unbound' || hasUnmetPlaceFor(membership, peer.id) || membership.learners.includes(peer.id);
-  return hasPlace || clusterId !== null || wasRemoved(membership, peer)
+  return hasPlace || clusterId !== null || wasRemoved(membership, peer) || state.options.acceptsLearners === true
     ? null
     : `the cluster has no place left for it: ${oneList}, or add this node to the cluster`;
 }

@@ -12,6 +12,7 @@ import type { ListedMember } from './member-list.ts';
 
 /** CLUSTER_ELASTIC: admits the voters of the list, and every learner that has connected, and so passed the handshake. */
 export class ElasticPolicy implements MembershipPolicy {
+  readonly admitsTogether = true;
   readonly #voters: readonly ListedMember[];
   readonly #clock: Clock;
   /** When each recent member was last seen as one, by session. A learner that has just left is still connected. */
