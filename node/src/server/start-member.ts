@@ -66,7 +66,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     onBug: onFatal,
     createGenerators: createGeneratorPool({
       count: settings.generators,
-      memoryLimitBytes: ownContainer().memoryBytes,
+      memoryLimitBytes: ownContainer().fatalMemoryBytes,
       sourceAddresses: settings.sourceAddresses,
       allowMetadataAddresses: settings.allowMetadataAddresses,
       allowCode: settings.allowCode,

@@ -42,7 +42,7 @@ export async function startNode(settings: Settings, hooks: NodeHooks): Promise<R
   // Everything that may refuse the settings comes first, so that a refused start leaves nothing behind.
   checkBindAddresses(settings);
   timingsOf(settings);
-  const lackOfMemory = memoryProblem(ownContainer().memoryBytes, settings.generators);
+  const lackOfMemory = memoryProblem(ownContainer().fatalMemoryBytes, settings.generators);
   if (lackOfMemory !== null) throw new TuttiError('SETTINGS_INVALID', lackOfMemory);
   const security = peerSecurity(settings);
   const apiCertificate = apiSecurity(settings);

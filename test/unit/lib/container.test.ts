@@ -47,3 +47,8 @@ it.each([
 ])('on 16 cores, limits of %d cores and %d MiB give %d generators', (cores, memoryMib, generators) => {
   expect(defaultGenerators(16, { cores, memoryBytes: memoryMib * mib })).toBe(generators);
 });
+
+it('counts swap before it calls a memory limit fatal', () => {
+  const container = containerOf('0::/', [version2], { ...limited, '/proc/meminfo': 'SwapTotal:    1024 kB' });
+  expect([container.memoryBytes, container.fatalMemoryBytes]).toEqual([512 * mib, 513 * mib]);
+});

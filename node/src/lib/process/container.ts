@@ -5,6 +5,8 @@ import { posix } from 'node:path';
 export interface Container {
   readonly cores: number;
   readonly memoryBytes: number;
+  /** Beyond this, the kernel certainly kills a process: the memory limit, plus the swap of the machine. */
+  readonly fatalMemoryBytes: number;
   /** Returns the total length of the scheduler's periods in which the CPU limit was reached. */
   throttledMs(): number;
 }
@@ -37,9 +39,11 @@ export function readContainer(read: ReadText): Container {
   const memoryLimits = foldersOf('memory', groups, mounts).map((folder) =>
     limitOf(Number(read(`${folder}/memory.max`) || read(`${folder}/memory.limit_in_bytes`))),
   );
+  const swapKib = Number(/^SwapTotal: +(\d+)/m.exec(read('/proc/meminfo'))?.[1] ?? 0);
   return {
     cores,
     memoryBytes: Math.min(...memoryLimits),
+    fatalMemoryBytes: Math.min(...memoryLimits) + swapKib * 1024,
     throttledMs: () => Math.max(0, ...tightest.map(({ folder, periodMs }) => throttledPeriods(folder) * periodMs)),
   };
 }
@@ -82,7 +86,7 @@ export const leastMemoryBytes = { node: 125 * mib, generator: 40 * mib };
 /** Returns one generator for each core that the container may use, as far as its memory leaves each room to grow. */
 export function defaultGenerators(
   machineCores: number,
-  { cores, memoryBytes }: Omit<Container, 'throttledMs'>,
+  { cores, memoryBytes }: Pick<Container, 'cores' | 'memoryBytes'>,
 ): number {
   const fitting = (memoryBytes - leastMemoryBytes.node) / (2 * leastMemoryBytes.generator);
   return generatorsFor(Math.min(machineCores, cores, fitting));
