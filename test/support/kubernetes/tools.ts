@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { condaProgram, installOnce, outputOf } from '../../apps/support/install.ts';
 import { run } from '../../e2e/support/tutti.ts';
 import { exists, findProgram } from '../find-program.ts';
-import { Unavailable } from '../unavailable.ts';
+import { Unavailable, Unsupported } from '../unavailable.ts';
 
 const condaPackages = [
   ...['server', 'node', 'client'].map((part) => `kubernetes-${part}=1.34.3`),
@@ -18,7 +18,11 @@ export const findHelm = (): Promise<string> => condaProgram('helm', 'kubernetes-
 /** Returns the folders with the programs of Kubernetes and of Helm, if this machine can run pods. @throws Unavailable */
 export async function findKubernetes(): Promise<readonly [kubernetes: string, helm: string]> {
   const obstacle = await findObstacle();
-  if (obstacle !== null) throw new Unavailable(`this machine cannot run pods: ${obstacle}`);
+  if (obstacle !== null) throw new Unsupported(`this machine cannot run pods: ${obstacle}`);
+  for (const name of ['containerd', 'runc', 'iptables', 'ip', 'openssl', 'host-local']) {
+    if ((await findProgram(name, '/usr/sbin', '/usr/lib/cni')) === null)
+      throw new Unavailable(`this machine cannot run pods: ${name} is missing; on Debian, run .ci/prepare`);
+  }
   const helm = await findHelm();
   const installed = await installOnce('kubernetes', condaPackages.join(), (folder) => {
     const options = ['--yes', '--override-channels', '--channel=conda-forge', `--prefix=${join(folder, 'env')}`];
@@ -30,10 +34,6 @@ export async function findKubernetes(): Promise<readonly [kubernetes: string, he
 async function findObstacle(): Promise<string | null> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'that needs Linux and root';
   if (!(await exists('/sys/fs/cgroup/memory'))) return 'the Kubernetes for tests needs control groups of version 1';
-  for (const program of ['containerd', 'runc', 'iptables', 'ip', 'openssl', 'host-local']) {
-    if ((await findProgram(program, '/usr/sbin', '/usr/lib/cni')) === null)
-      return `${program} is missing; on Debian, run .ci/prepare`;
-  }
   const { code, stderr } = await run('unshare', ['--net', '--mount', '--cgroup', 'ls', '/proc/sys/net/bridge']);
   return code === 0 ? null : `that needs namespaces and the kernel module br_netfilter (${stderr.trim()})`;
 }
