@@ -57,8 +57,8 @@ describe('README.md', () => {
   it.each(commands)('%s', { timeout: 200_000 }, async (command) => {
     const { code, text } = await ended(command);
     // A busy machine may send some requests late, or skip some. The command has still worked, and says so.
-    const late = text.includes('DEGRADED') ? exitCodes.nodesLost : exitCodes.generatorLimited;
-    expect(code, text).toBe(/DEGRADED|GENERATOR-LIMITED/.test(text) ? late : exitCodes.ok);
+    const late = /DEGRADED(?! SO FAR)/.test(text) ? exitCodes.nodesLost : exitCodes.generatorLimited;
+    expect(code, text).toBe(/(DEGRADED|GENERATOR-LIMITED)(?! SO FAR)/.test(text) ? late : exitCodes.ok);
     if (!command.includes(' run ')) return;
     expect(text).toMatch(/(planned|iterations) +200\b/);
     // The README shows the result of a valid run, which ends with its headline and its verdict.

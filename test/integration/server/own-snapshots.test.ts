@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { createReplicatedState } from '../../../node/src/cluster/replicated-state.ts';
 import { silentLog } from '../../../node/src/lib/log.ts';
 import type { ClusterBootstrap, NodeContext } from '../../../node/src/server/node-context.ts';
 import { openOwnConsensus } from '../../../node/src/server/own-consensus.ts';
@@ -39,7 +40,10 @@ it.each([
     contacts: {},
     apiAddress: '',
   } as unknown as ClusterBootstrap;
-  const consensus = await openOwnConsensus(context, cluster, { stateMachine: new Ledger() } as never);
+  const consensus = await openOwnConsensus(context, cluster, {
+    ...createReplicatedState(),
+    stateMachine: new Ledger(),
+  } as never);
   try {
     await eventually('a leader', () => consensus.status().leading);
     // All at once, because the check that finds enough entries could otherwise come before the last one.

@@ -26,7 +26,10 @@ it.each([
   ['large files', 'this release', 'PEER_FAILED', large, { readable_format: 18 }],
   ['small files', 'an earlier release', 'PEER_FAILED', { 'users.csv': 'YQ==' }, {}],
 ])('a form with %s that %s refuses, in any words, fails with %s', async (_files, _node, code, files, health) => {
-  const client = await clientOf({ '/health': health, '/config': { error: { code: 'BAD_REQUEST', message: 'no' } } });
+  const client = await clientOf({
+    '/health': { node_id: 'a', ...health },
+    '/config': { error: { code: 'BAD_REQUEST', message: 'no' } },
+  });
   await expect(sendPlan(client, { displayName: 'plan', text: '', files }, 'key')).rejects.toMatchObject({ code });
 });
 

@@ -227,7 +227,7 @@ it('a flooded socket is not read until it has caught up, and other sockets do no
       .steps[0]!;
     const [parts, context] = [
       { conversations, transcript: null },
-      { measured, scope: null },
+      { measured, scope: null, messageWatcher: () => null },
     ] as [never, never];
     const socket = new OpenSocket(
       set,

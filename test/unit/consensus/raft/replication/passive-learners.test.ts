@@ -4,7 +4,7 @@ import { timingsForRung } from '../../../../../node/src/consensus/raft/timings.t
 import { Rig, sent } from '../rig.ts';
 
 const learners = ['passive', 'plain'];
-const distant = { kind: 'timings', timings: timingsForRung(320) } as const;
+const distant = { kind: 'timings', timings: timingsForRung(640) } as const;
 
 /** Returns a leader whose peers are up to date. The voter n2 also asks to be passive, which must have no effect. */
 function leader(learnerTimings = distant, absent = 0): Rig {
