@@ -54,7 +54,9 @@ export function addKubeCommand(program: Command): void {
     .option('--allow-code', 'let the plan run its own code on the nodes')
     .option('--name <name>', 'name of the Job (default: derived from the plan and this machine)', parseName)
     .addOption(waitOption('--start-timeout <time>', 'how long the pods may take to form a cluster', '10m'))
-    .addOption(waitOption('--ttl <time>', 'if this command is gone, how long the pods stay after the plan', '30m'))
+    .addOption(
+      waitOption('--ttl <time>', 'if this command is gone, how long the pods stay after the plan; at least 30s', '30m'),
+    )
     .option('--dry-run', 'print the objects, without secrets, and create nothing')
     .option('--open', 'show the live page in a browser during the run');
   addSummaryOptions(addPlanOptions(addBaselineOption(run)))

@@ -25,7 +25,12 @@ export async function waitUntilFormed(session: Session): Promise<void> {
     const { pods, problems } = await observe(session, signal);
     const { added, overdue } = tracker.update(problems, performance.now());
     if (overdue !== null) throw CommandFailure.input(overdue.text);
-    for (const { text } of added) host.say(`  ${text}`);
+    for (const { text, patienceMs } of added) {
+      const waitMs = Math.min(patienceMs, endMs - performance.now());
+      host.say(
+        `  ${text} (waiting up to ${Math.max(0, Math.round(waitMs / 1000))} s in case this passes; Ctrl-C gives up)`,
+      );
+    }
     const [running, ready] = [pods.filter(isRunning), pods.filter(isReady)];
     const current = `${running.length} of ${spec.nodes} pods running, ${ready.length} ready`;
     if (current !== state) host.say(`  ${current}`);

@@ -32,7 +32,7 @@ export class JobCluster implements TemporaryCluster {
     const { host, kubectl, spec, loaded, packTutti } = this.#request;
     const { first: signal } = host.interrupts;
     const job = this.#job;
-    const where = `Job ${spec.name} in namespace ${kubectl.namespace}${kubectl.context === null ? '' : ` of ${kubectl.context}`}`;
+    const where = `Job ${spec.name} in namespace ${kubectl.namespace}${kubectl.context === null ? '' : ` of context ${kubectl.context}`}`;
     const adopted = await job.adopt(planMsOf(loaded.plan), signal);
     host.say(
       adopted === null

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { homedir, hostname } from 'node:os';
 import type { PlanPayload } from '../../integrations/google/secrets/plan-payload.ts';
 import { TuttiError } from '../../lib/errors.ts';
@@ -79,6 +80,10 @@ function readValues(options: KubeOptions, problems: string[]): Required<PlanPayl
   const secrets = pairsOf('--secret', options.secret, problems, 'NAME=FILE');
   if (!Object.keys(secrets).every((name) => isSecretName(`secret.${name}`)))
     problems.push('--secret: a name may have only letters, digits, _ and -');
+  // What names no file may be the secret itself, so no message repeats it.
+  const secretFiles = Object.fromEntries(Object.entries(secrets).filter(([, file]) => existsSync(file)));
+  for (const name of Object.keys(secrets).filter((each) => !(each in secretFiles)))
+    problems.push(`--secret ${name}: there is no such file; give a path, or export the value and use --env`);
   const names = env.filter((name) => isSecretName(`env.${name}`));
   if (names.length < env.length)
     problems.push('--env: expected only the name of a variable; set its value in the environment');
@@ -96,7 +101,7 @@ function readValues(options: KubeOptions, problems: string[]): Required<PlanPayl
   const files = readFiles('--setting', paths, '.', problems);
   problems.push(...pemProblems(files));
   return {
-    secrets: readFiles('--secret', secrets, '.', problems),
+    secrets: readFiles('--secret', secretFiles, '.', problems),
     env: readVariables('--env', names, problems),
     settings,
     files,

@@ -63,6 +63,7 @@ export function problemsOf(wanted: number, pods: readonly Pod[], events: readonl
 const remedies: readonly (readonly [message: RegExp, remedy: string])[] = [
   [/must specify.*limits\.cpu|cpu limit|cpu.*No limit is specified/i, 'set --cpu-limit, at least as high as --cpu'],
   [/exceeded quota.*requested: (count\/)?(configmaps|secrets|services|jobs)/, 'ask for a higher quota'],
+  [/exceeded quota.*requested: limits\.cpu/, 'lower --nodes or --cpu-limit, or ask for a higher quota'],
   [/exceeded quota/, 'lower --nodes, --cpu or --memory, or ask for a higher quota'],
   [/usage per (Container|Pod)/, 'choose --cpu, --cpu-limit and --memory within the LimitRange of the namespace'],
   [/serviceaccount ".*" not found/, 'create that account, or correct --service-account'],

@@ -90,6 +90,7 @@ describe('the objects of tutti kube run', () => {
     ['--cpu 2 --cpu-limit 1', '/', 'at least --cpu'],
     ['--toleration a:Never', '/', 'KEY[=VALUE][:EFFECT]'],
     ['--env TOKEN=swordfish', '/', /^--env: expected only the name[^=]*$/],
+    ['--secret KEY=swordfish', '/', /^(?!.*swordfish).*no such file/s],
     ['--setting CLUSTER_INSECURE=true', '/', 'do not accept CLUSTER_INSECURE'],
     ['--setting GENERATORS=many', '/', 'GENERATORS'],
     ['--base-url http://localhost:8080', '/', 'each pod itself'],

@@ -6,7 +6,13 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { createClusterKeys } from '../../../../node/src/cli/kube/certificates.ts';
-import { type KubeEvent, type Pod, problemsOf, ProblemTracker } from '../../../../node/src/cli/kube/pod-problems.ts';
+import {
+  type KubeEvent,
+  type Pod,
+  problemsOf,
+  refusalProblem,
+  ProblemTracker,
+} from '../../../../node/src/cli/kube/pod-problems.ts';
 import { FileExchange, uploadFile } from '../../../../node/src/cli/kube/pod/file-exchange.ts';
 import { preparePod } from '../../../../node/src/cli/kube/pod/prepare-pod.ts';
 
@@ -79,4 +85,8 @@ it.each<readonly [string, Pod['status'], readonly KubeEvent[], boolean]>([
   const tracker = new ProblemTracker();
   expect(tracker.update(problems, 0).added.map((each) => each.text)).toEqual([expect.stringContaining(text)]);
   expect(tracker.update(problems, 120_000)).toEqual({ added: [], overdue: isFatal ? problems[0] : null });
+});
+
+it('names the flag that a quota on CPU limits concerns', () => {
+  expect(refusalProblem('exceeded quota: q, requested: limits.cpu=2').text).toContain('--cpu-limit');
 });
