@@ -26,7 +26,7 @@ describe('the preparation of a run', () => {
     expect(sim.run('n0')!.phase).toEqual({
       name: 'aborted',
       reason: expect.stringMatching(
-        /4 attempts: node n1, step 'resolve names': no such host; .*CLUSTER_CONFIG_TIMEOUT_SECS/,
+        /4 attempts: node n1, step 'resolve names': no such host; fix the cause on that node, then submit/,
       ) as string,
       endMs: 0,
       lostSpans: [],

@@ -181,3 +181,14 @@ describe('each kind of step', () => {
     expect(textOf('text', report)).toContain('step hear: received after 50.0 ms');
   });
 });
+
+it.each(formats)('blames neither the request for a call nor the target for onMessage in %s', (format) => {
+  const report = reportOf(({ page, live }) => {
+    fail(page, 'code_error', 3, 'notBuilt');
+    fail(live, 'assertion_failed', 2, 'notBuilt');
+    countExtra(live, 'failedByClose', 2);
+    countExtra(live, 'failedByMessage', 2);
+  });
+  expect(textOf(format, report)).toContain('3 in calls of code; 2 failed by onMessage');
+  expect(textOf(format, report)).not.toMatch(/not (be )?built|closed by the target/i);
+});

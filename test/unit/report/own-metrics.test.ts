@@ -2,6 +2,7 @@ import { parse } from 'csv-parse/sync';
 import { expect, it } from 'vitest';
 import { compareRuns } from '../../../node/src/load/judge/compare/compare.ts';
 import type { Comparison } from '../../../node/src/load/judge/compare/comparison.ts';
+import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
 import type { MetricReport, RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderComparisonHtml } from '../../../node/src/report/compare/render-html.ts';
@@ -73,4 +74,27 @@ it('says in a comparison that only a metric got worse', () => {
     expect(render(comparison, terminal)).toMatch(/share of \S*cacheHit\S* fell from 90.0 % to 60.0 %/);
     expect(render(comparison, terminal)).toMatch(/-30\spoints/);
   }
+});
+
+function judging(metric: string, actual: number | null, scope = {}): RunReport {
+  const condition = { metric, statistic: 'max', operator: '<', ...scope } as const;
+  return {
+    ...report,
+    verdict: { kind: 'valid', reasons: [] },
+    totals: { ...report.totals, failedRequests: 0 },
+    thresholds: [{ text: metric, condition, actual, limit: 9, unit: 'count', passed: actual !== null }],
+  };
+}
+
+it('warns in the headline if a threshold judged only part of the values', () => {
+  const { tone, reason, notes } = headlineOf(judging('basket', 1));
+  expect(tone).toBe('warning');
+  expect([reason, ...notes].join()).toMatch(/only part of the values.*3 times: no key.*in response.headers &&/);
+  for (const whole of [judging('tokens', 1), judging('basket', 1, { step: 'another' })])
+    expect(JSON.stringify(headlineOf(whole))).not.toContain('only part');
+});
+
+it('says why a threshold measured nothing', () => {
+  expect(headlineOf(judging('serverTiming.DB', null)).reason).toContain('the run has serverTiming.db');
+  expect(headlineOf(judging('basket', null)).reason).toContain('no key');
 });

@@ -71,7 +71,7 @@ export function summarizeStep(
     status ?? exchanges.at(-1)?.response?.status ?? (failure ? 'failed' : wordsOfStep(scenario, row).succeeded);
   const result = [...redirects, last].join(' → ');
   const [first] = exchanges;
-  const isUnnamed = step.name === defaultStepName(row) && first !== undefined;
+  const isUnnamed = step.name === defaultStepName(steps.slice(0, row + 1), 'steps') && first !== undefined;
   const parts = [
     `${String(row + 1).padStart(String(steps.length).length)}. ${name}${paddingOf(name, nameWidth)}`,
     colors[failure ? 'red' : 'green'](result),

@@ -169,6 +169,7 @@ const extraFormats: Readonly<Record<string, number>> = {
   eventsDropped: 23,
   endedEarly: 23,
   failedByClose: 23,
+  failedByMessage: 24,
   calls: 24,
   lateCalls: 24,
   codeBusyUs: 24,

@@ -10,6 +10,8 @@ import { maxLateShare, ofAll, sumOf, were, type VerdictInput } from './verdict-i
 const fullShare = 0.85;
 /** Code gets a note if it takes this share of the mean response time, and at least a millisecond for each request. */
 const notableShare = 0.05;
+/** A saturated generator delays even the shortest function, so code is a cause only above this share of that time. */
+const causalShare = 0.25;
 
 /** Lists what each function of a plan's code has cost. `totals` are the measurements of the first scenario. */
 export function codeUsageOf({ code }: Pick<Plan, 'code'>, totals: HasExtras): Pick<RunReport, 'code'> {
@@ -44,7 +46,8 @@ export function judgeCode(
   const perCall = worst.calls > 1 ? `, or ${formatMs(worst.blockedMs / worst.calls)} for each call` : '';
   const cause = `the code of ${worst.name} blocked the generators for ${formatMs(worst.blockedMs)}${perCall}`;
   const mayBeLate = isLate ? late.of * maxLateShare : Math.max(calls, late.of) * maxHarmlessLateShare;
-  const hasDelayed = lateCalls > mayBeLate && blockedMs > lateAboveMs;
+  const hasDelayed =
+    lateCalls > mayBeLate && blockedMs > Math.max(lateAboveMs, sumOf(judged, 'saturatedMs') * causalShare);
   if (hasDelayed || blockedMs > Math.max(1_000, sumOf(judged, 'elapsedMs')) * fullShare) {
     const effect = hasDelayed
       ? `${ofAll(lateCalls, calls)} calls ${were(lateCalls)} delayed by more than ${lateAboveMs} ms`

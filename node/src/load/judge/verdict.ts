@@ -96,7 +96,10 @@ function limitedReasons(
     fellBehind: wasSlow || held.length > 0,
     isUnpaced,
   });
+  // Generators that got little of the processor while they were behind make all else slow, so that comes first.
+  const isStarved = nodes.some(({ usage }) => isOftenSaturated(usage) && usage.cpuMs < usage.saturatedMs / 2);
   const all = [
+    ...(isStarved ? processor : []),
     ...ofCode,
     ...reasons,
     localErrors > allSteps.requests * maxMissingShare &&
@@ -107,7 +110,7 @@ function limitedReasons(
     ...held,
     lacksSockets &&
       `${formatCounted(waited, 'request')} waited for a connection because ${shortageText(judged) ?? unknownShortage}`,
-    ...processor,
+    ...(isStarved ? [] : processor),
     ...(wasSlow && processor.length === 0 && !lacksSockets && weighsDelays(judged) ? briefCauses(judged) : []),
   ].filter((reason) => reason !== false);
   const notes = processor.length === 0 ? throttlingNotes(nodes) : [];

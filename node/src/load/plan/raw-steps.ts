@@ -50,9 +50,16 @@ export const atKey = ({ path }: RawStep, keys: string | readonly string[], messa
 export const stepListKeys = ['onStart', 'steps', 'finally', 'onStop'] as const;
 export type StepListKey = (typeof stepListKeys)[number];
 
-/** Each list counts its own rows, so that adding `onStart` to a scenario renames none of its steps. */
-export const defaultStepName = (row: number, list: StepListKey = 'steps'): string =>
-  `${list === 'steps' ? 'Step' : list} ${row + 1}`;
+/**
+ * Returns the default name of the last of a list's `rows`: its function, or else its number. Each list counts its own
+ * rows, so that adding `onStart` to a scenario renames none of its steps.
+ */
+export function defaultStepName(rows: readonly unknown[], list: StepListKey): string {
+  const call = at(rows.at(-1), 'call');
+  if (typeof call !== 'string') return `${list === 'steps' ? 'Step' : list} ${rows.length}`;
+  const uses = rows.filter((row) => (at(row, 'name') ?? at(row, 'call')) === call).length;
+  return `${list === 'steps' ? '' : `${list} `}${call}${uses > 1 ? ` (${uses})` : ''}`;
+}
 export const defaultParallelName = (earlier: number, list: StepListKey = 'steps'): string =>
   `${list === 'steps' ? 'Parallel' : `${list} parallel`} ${earlier + 1}`;
 /** Names the time that all rounds of a repeated step take. */
@@ -108,7 +115,7 @@ export function reportedNames(steps: readonly RawStep[]): readonly ReportedName[
 }
 
 function namesInList(steps: readonly RawStep[], list: StepListKey): readonly ReportedName[] {
-  let rows = 0;
+  const rows: unknown[] = [];
   let parallels = 0;
   return withInnerSteps(steps).flatMap((each): readonly ReportedName[] => {
     const has = (key: string): boolean => at(each.step, key) !== undefined;
@@ -118,8 +125,8 @@ function namesInList(steps: readonly RawStep[], list: StepListKey): readonly Rep
       return [{ ...each, name: written ?? fallback, isGroup: true }];
     }
     if (!isRow(each.step)) return written === undefined ? [] : [{ ...each, name: written, isGroup: true }];
+    rows.push(each.step);
     const name = written ?? defaultStepName(rows, list);
-    rows++;
     const hasTotal = has('repeat') && !opensScope(each.step) && typeof name === 'string';
     return [
       { ...each, name, isGroup: false },

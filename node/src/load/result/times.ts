@@ -46,15 +46,25 @@ export const attemptsOf = ({ requests, notBuilt = 0, conversations }: Attempts):
  * for that. In those runs it is derived from `notBuilt`, which includes no other kind of reset.
  */
 export function failedByClose({ conversations, notBuilt = 0, errors }: StepReport): number {
+  if (conversations) return conversations.failedByClose - (conversations.failedByMessage ?? 0);
   const others =
     (errors.template_error ?? 0) + (errors.auth_error ?? 0) + (errors.assertion_failed ?? 0) + (errors.code_error ?? 0);
-  return conversations?.failedByClose ?? Math.max(0, Math.min(errors.reset_error ?? 0, notBuilt - others));
+  return Math.max(0, Math.min(errors.reset_error ?? 0, notBuilt - others));
 }
 
-/** Splits the `notBuilt` of a run into the conversations that the target closed, and the rest. */
-export function splitNotBuilt({ totals, scenarios }: RunReport): Readonly<Record<'notBuilt' | 'closed', number>> {
-  const closed = measuredSteps({ scenarios }).reduce((sum, step) => sum + failedByClose(step), 0);
-  return { notBuilt: (totals.notBuilt ?? 0) - closed, closed };
+/** Returns how many failures in a step's row belong to calls that have no row of their own. */
+export const failedCalls = ({ notBuilt = 0, errors }: StepReport): number =>
+  Math.max(0, Math.min(errors.code_error ?? 0, notBuilt - (errors.template_error ?? 0)));
+
+/** Splits the `notBuilt` of a run: conversations that the target closed or `onMessage` rejected, calls, and the rest. */
+export function splitNotBuilt(
+  report: RunReport,
+): Readonly<Record<'notBuilt' | 'closed' | 'rejected' | 'calls', number>> {
+  const sumOf = (count: (step: StepReport) => number): number =>
+    measuredSteps(report).reduce((sum, step) => sum + count(step), 0);
+  const [closed, calls] = [sumOf(failedByClose), sumOf(failedCalls)];
+  const rejected = sumOf(({ conversations }) => conversations?.failedByMessage ?? 0);
+  return { notBuilt: (report.totals.notBuilt ?? 0) - closed - rejected - calls, closed, rejected, calls };
 }
 
 export const failedShare = (counts: Attempts & { readonly failed: number }): string =>
@@ -127,6 +137,7 @@ function missingTimes(report: RunReport): readonly string[] {
   const atEnd = hasFirstRules && run.ended !== null ? books.unanswered - whenLost : 0;
   const parts = [
     [notBuilt, 'step', 'that could not be built'],
+    [splitNotBuilt(report).calls, 'failed call', 'of code, counted in the row of a neighbouring step'],
     [atEnd, 'iteration', 'unanswered at the end'],
     [whenLost, 'iteration', 'in flight on a node that was lost'],
   ] as const;

@@ -13,10 +13,12 @@ const maxContinuations = 8;
 /** A shorter part of a secret may be an ordinary word, such as the start of `password123`. */
 const minPartLength = 12;
 const base64Run = /[\w+/-]{8,}={0,2}/g;
+/** Bytes in hex, with or without spaces, or as a list of numbers. */
+const byteRun = /\b(?:[\da-f]{2}(?: ?[\da-f]{2}){3,4096}|\d{1,3}(?:,\s*\d{1,3}){3,4096})/gi;
 
 /**
- * Finds values in texts: whole or in part, in any case, in the spellings of URLs, forms, JSON and HTML, and in base64.
- * The time of a search grows with the length of the text, not with the number of values.
+ * Finds values in texts: whole or in part, in any case, in the spellings of URLs, forms, JSON and HTML, in base64
+ * and as bytes. The time of a search grows with the length of the text, not with the number of values.
  */
 export class KnownValues {
   /** The values shorter than `minPartLength`, and their lengths. */
@@ -34,7 +36,8 @@ export class KnownValues {
   add(value: string): void {
     const [, user = '', rest = value] = /^\w+:\/\/(?:([^/]*)@)?[^/?#]*(.*)/s.exec(value) ?? [];
     const password = user.slice(user.indexOf(':') + 1);
-    for (const each of new Set([password, decoded(password).text, rest, decoded(rest).text].map(inLowerCase))) {
+    const spellings = [password, rest, ...linesOf(rest)].flatMap((each) => [each, decoded(each).text]);
+    for (const each of new Set(spellings.map(inLowerCase))) {
       if (each.length < minLength) continue;
       this.#starts.add(each.slice(0, minLength));
       if (each.length < minPartLength) {
@@ -63,7 +66,15 @@ export class KnownValues {
       .filter(([run]) => /.[A-Z]/.test(run))
       .filter(([run]) => [0, 1, 2, 3].some((skip) => this.#find(fromBase64(run.slice(skip))).length > 0))
       .map(({ 0: run, index }) => original({ from: index, to: index + run.length }));
-    return [...this.#find(text), ...(plain.text === text ? [] : this.#find(plain.text).map(original)), ...inBase64];
+    const inBytes = [...text.matchAll(byteRun)]
+      .filter(([run]) => readingsOf(run).some((reading) => reading !== run && this.#find(reading).length > 0))
+      .map(({ 0: run, index }) => ({ from: index, to: index + run.length }));
+    return [
+      ...this.#find(text),
+      ...(plain.text === text ? [] : this.#find(plain.text).map(original)),
+      ...inBase64,
+      ...inBytes,
+    ];
   }
 
   #addBlock(block: string, continuation: string): void {
@@ -97,6 +108,21 @@ export class KnownValues {
         if (this.#starts.has(text.slice(from, from + minLength))) places.push({ from, to });
     return places;
   }
+}
+
+/** Lines are often printed apart. A short one counts only if it is a single word, such as the end of a key. */
+const linesOf = (value: string): readonly string[] =>
+  value.includes('\n')
+    ? value
+        .split('\n')
+        .map((line) => line.trim())
+        .filter((line) => line.length >= minPartLength || /^[\w+/=-]+$/.test(line))
+    : [];
+
+/** Reads a `byteRun` as text, and as the hex in which variables hold bytes. */
+function readingsOf(run: string): readonly string[] {
+  const bytes = run.includes(',') ? run.split(',').map(Number) : run.match(/\w\w/g)!.map((hex) => Number(`0x${hex}`));
+  return [utf8.decode(Uint8Array.from(bytes)), bytes.map((each) => each.toString(16).padStart(2, '0')).join('')];
 }
 
 /** Changes only ASCII, so that every character keeps its position. */

@@ -8,12 +8,14 @@ export const conversations: KindReport = {
   table: (steps) =>
     tableOf(
       'Closed by the target',
-      steps.flatMap(({ title, conversations: counts }) => (counts ? [{ title, ...counts }] : [])),
+      steps.flatMap(({ title, conversations: counts }) => (counts?.endedEarly ? [{ title, ...counts }] : [])),
       [titleColumn('Conversation'), figure('Ended early', (it) => formatCount(it.endedEarly))],
       'The target ended these while the user was still meant to stay. The errors show which steps failed as a result.',
     ),
-  lines: ({ conversations: counts }) => [`closed by the target: ${formatCount(counts!.endedEarly)} ended early`],
-  brief: (step) => `${formatCount(step.conversations!.endedEarly)} ended early`,
+  lines: ({ conversations: counts }) =>
+    counts!.endedEarly > 0 ? [`closed by the target: ${formatCount(counts!.endedEarly)} ended early`] : [],
+  brief: ({ conversations: counts }) =>
+    `${formatCount(counts!.endedEarly + (counts!.failedByMessage ?? 0))} ended early`,
   csvColumns: [
     { name: 'ended_early', value: (it) => it.conversations?.endedEarly ?? it.endedEarly },
     { name: 'failed_by_close', value: (it) => it.conversations?.failedByClose ?? it.failedByClose },
@@ -26,7 +28,7 @@ export const conversations: KindReport = {
     ],
     [
       'conversations_failed_by_close_total',
-      'Conversations whose opening step failed because the target closed them',
+      'Conversations whose opening step failed because the target or onMessage closed them',
       (it) => it.conversations?.failedByClose,
     ],
   ],

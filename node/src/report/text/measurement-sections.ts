@@ -42,13 +42,14 @@ export const mainTotals = (report: RunReport, _colors: Colors, width: number): T
 
 export function allTotals(report: RunReport, _colors: Colors, width: number): TextLines {
   const { totals: sum } = report;
-  const { notBuilt, closed } = splitNotBuilt(report);
+  const { notBuilt, closed, calls } = splitNotBuilt(report);
   const begun = sum.duringLoad?.begun ?? 0;
   const open = begun > sum.requests ? ` ended of ${formatCount(begun)} begun` : '';
-  const failed = failedText(sum.failedRequests - notBuilt, sum.requests);
+  const failed = failedText(sum.failedRequests - notBuilt - calls, sum.requests);
   const facts: readonly (Fact | false)[] = [
     ['requests', `${formatCount(sum.requests)}${open} (${formatRate(sum.requestsPerSecond)} per second), ${failed}`],
     notBuilt > 0 && ['not built', `${formatCounted(notBuilt, 'step')}, which failed without sending a request`],
+    calls > 0 && ['code', `${formatCounted(calls, 'call')} failed between requests`],
     closed > 0 && ['closed', `${formatCounted(closed, 'conversation')} among these failures, closed by the target`],
     ...mainFacts(report),
     sum.redirects > 0 && ['redirects', `${formatCount(sum.redirects)} followed`],

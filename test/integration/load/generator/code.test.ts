@@ -38,7 +38,7 @@ scenarios: [${lists.map((steps, at) => `{ name: s${at}, steps: [${steps}, { requ
   const ends = [];
   for (const each of plan.scenarios) ends.push(await tryScenario(plan, each, listener, { seed: 1, secrets, code }));
   const failures = ends.map(({ failure }) => failure && `${failure.category}: ${failure.reason}`);
-  return { bodies: bodies.filter(({ length }) => length > 0), printed, steps, ends, failures };
+  return { plan, bodies: bodies.filter(({ length }) => length > 0), printed, steps, ends, failures };
 }
 
 it('loads nothing without the permission', async () => {
@@ -124,4 +124,11 @@ it('masks secrets in what code returns, throws and prints, also after the call',
   for (const part of ['marmalade', '6d61726d', 'edalamram', btoa('marmalade'), ...pem.split('\n')[2]!.match(/.{12}/g)!])
     expect(shown).not.toContain(part);
   expect(ends[0]!.values.every(({ isSecret }) => isSecret)).toBe(true);
+});
+
+it('names measured calls after their function', async () => {
+  const { plan } = await play('export const f = () => 1;', [
+    '{ call: f, measured: true }, { call: f, measured: true }',
+  ]);
+  expect(plan.scenarios[0]!.steps.map(({ name }) => name)).toEqual(['f', 'f (2)', 'Step 3']);
 });

@@ -225,7 +225,7 @@ describe('the generator pool', () => {
     expect(await generators.prepare()).toEqual({
       ok: false,
       step: 'prepare',
-      message: '2 of 2 generators were not ready within 500 ms',
+      message: '2 of 2 generators were not ready within 500 ms (CLUSTER_CONFIG_TIMEOUT_SECS gives a node more time)',
     });
     expect(children(entry)).toEqual([]);
   });

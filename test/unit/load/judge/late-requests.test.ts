@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Threshold } from '../../../../node/src/load/plan/thresholds.ts';
 import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
 import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
+import { countExtra } from '../../../../node/src/load/measure/extras.ts';
 import { withUsage } from '../../../../node/src/load/measure/node-usage.ts';
 import { phases } from '../../../../node/src/load/measure/phases.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
@@ -22,6 +23,8 @@ interface Given {
   readonly thresholds?: readonly Threshold[];
   readonly usage?: Partial<Usage>;
   readonly rules?: 2 | 3;
+  /** The time for which a function ran. It is called for each request. */
+  readonly codeMs?: number;
 }
 
 function reportOf(given: Given): RunReport {
@@ -39,12 +42,17 @@ function reportOf(given: Given): RunReport {
     step.responseUs.record(latenessUs + serviceUs);
     if (number < blocked) (step.phasesUs[phases.indexOf('blocked')] ??= new SparseHistogram()).record(latenessUs);
   }
+  const { codeMs = 0 } = given;
+  const code = { functions: ['sign'], modules: [{ path: 'a.ts' }] } as never;
+  countExtra(scenario, 'calls', requests, 0);
+  countExtra(scenario, 'lateCalls', sentLate, 0);
+  countExtra(scenario, 'codeBusyUs', codeMs * 1_000, 0);
   const maxLoopDelayUs = readLate > 0 ? 300_000 : 0;
   const usage = withUsage(undefined, { ...noUsage, elapsedMs: 20_000, readLate, maxLoopDelayUs, ...given.usage })!;
   return buildReport(
     input({
       run: { ...input().run, rules },
-      plan: { ...plan, thresholds },
+      plan: { ...plan, thresholds, ...(codeMs > 0 && { code }) },
       planned: requests,
       regions: [{ region: 'eu', measurements }],
       nodes: [node('a', { fired: requests, answered: requests }, { usage })],
@@ -109,4 +117,18 @@ it.each<[RegExp, Partial<Given>]>([
     '20 of 100 requests were sent more than 100 ms after their planned start',
     expect.stringMatching(cause),
   ]);
+});
+
+it.each([
+  [500, false],
+  [8_000, true],
+])('a starved machine comes first; code that ran for %i ms is blamed too: %s', (codeMs, isBlamed) => {
+  const { reasons } = reportOf({
+    requests: 100,
+    sentLate: 20,
+    codeMs,
+    usage: { saturatedMs: 9_000, cpuMs: 1_800 },
+  }).verdict;
+  expect(reasons[0]).toMatch(/^the processor was the limit/);
+  expect(reasons.join().includes('the code of sign')).toBe(isBlamed);
 });

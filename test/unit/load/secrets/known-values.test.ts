@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+import { inspect } from 'node:util';
 import { expect, it } from 'vitest';
 import { hidePlaces, KnownValues } from '../../../../node/src/load/secrets/known-values.ts';
 
@@ -31,4 +33,18 @@ it.each([
   const shown = hide(text, ['a&b "c\\d/é']);
   expect(shown).toContain('***');
   expect(shown).not.toMatch(/[bcdé]/);
+});
+
+it('finds values as console.log prints them: line by line, or as bytes', () => {
+  const lines = ['a', 'b', 'c'].map((seed) => createHash('sha384').update(seed).digest('base64'));
+  const pem = ['-----BEGIN PRIVATE KEY-----', ...lines, 'Qx==', '-----END PRIVATE KEY-----'].join('\n');
+  const known = new KnownValues();
+  for (const value of [pem, 'hunter2', 'c0ffee0123456789']) known.add(value);
+  const print = (value: unknown): string => hidePlaces(inspect(value), known.placesIn(inspect(value)));
+  for (const value of [[pem], pem.split('\n')]) expect(print(value).replaceAll("n' +", '')).not.toMatch(/\w/);
+  for (const bytes of [Buffer.from('hunter2'), Buffer.from('c0ffee0123456789', 'hex')]) {
+    expect(print(bytes)).toBe('<Buffer ***>');
+    expect(print([...bytes])).not.toMatch(/\d/);
+  }
+  expect(print(Buffer.from('hello'))).toBe('<Buffer 68 65 6c 6c 6f>');
 });

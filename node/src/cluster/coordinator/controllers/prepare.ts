@@ -43,8 +43,7 @@ export class PrepareController implements Controller {
     });
     if (failed.length > 0) {
       const unprepared = failed.map(({ agent, step, message }) => ({ agent, reason: `step '${step}': ${message}` }));
-      const remedy = 'fix the cause on that node, or raise CLUSTER_CONFIG_TIMEOUT_SECS if the step needs more time';
-      return this.#retryOrAbort(run, unprepared, remedy);
+      return this.#retryOrAbort(run, unprepared, 'fix the cause on that node');
     }
     const attemptMs = (configTimeoutMs + readingTimeMs(run.plan)) / maxPrepareAttempts;
     const idleSinceMs = ({ node }: AgentRef): number =>

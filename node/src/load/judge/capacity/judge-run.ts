@@ -111,6 +111,8 @@ function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
     return isMainFault ? formatShare(notBuilt, attemptsOf(part)) : [];
   });
   if (share === undefined) return null;
+  if ((totals.errors.code_error ?? 0) > (totals.errors.template_error ?? 0))
+    return ['aborted', `${share} of the steps failed, mostly in calls of code; tutti try shows why`];
   return [
     'aborted',
     `${share} of the requests could not be built; check that the data has enough rows, or use tutti try`,

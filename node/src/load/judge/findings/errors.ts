@@ -4,7 +4,7 @@ import type { ErrorCategory } from '../../measure/measurements.ts';
 import { grpcStatuses, grpcStatusNames } from '../../plan/kinds/grpc/statuses.ts';
 import { httpStatuses } from '../../plan/kinds/request/statuses.ts';
 import type { RunReport, StepReport } from '../../result/schema/report.ts';
-import { failedByClose } from '../../result/times.ts';
+import { failedByClose, failedCalls } from '../../result/times.ts';
 
 /** Returns the causes of failed requests with their counts, the most frequent first. */
 export const errorsByCount = (errors: RunReport['totals']['errors']): [ErrorCategory, number][] =>
@@ -65,6 +65,8 @@ const ownMeaning = (meanings: Readonly<Record<ErrorCategory, string>>, cause: Er
 /** Returns what a category of errors means in this step. It is empty for a category that only a later release knows. */
 export function meaningFor(step: StepReport, cause: ErrorCategory): string {
   const meaning = ownMeaning(wordsOf(step).errors, cause);
+  if (cause === 'code_error' && failedCalls(step) === step.errors[cause])
+    return 'a call before or after the step failed';
   const closed = cause === 'reset_error' ? failedByClose(step) : 0;
   if (closed === 0) return meaning;
   return `closed by the target before the user was done${closed < (step.errors[cause] ?? 0) ? `, or ${meaning}` : ''}`;

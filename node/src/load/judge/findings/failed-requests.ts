@@ -22,16 +22,18 @@ export function failedRequests(report: RunReport): FailedRequests | null {
   const attempts = attemptsOf(report.totals);
   const isJudged = areFailuresJudged(report);
   const isUnjudged = isJudged === false && !isTotalFailure(report);
-  const { notBuilt, closed } = splitNotBuilt(report);
+  const { notBuilt, closed, rejected, calls } = splitNotBuilt(report);
   const share = [
     formatShare(failed, attempts),
     ...(notBuilt > 0 ? [`${formatCount(notBuilt)} not built`] : []),
     ...(closed > 0 ? [`${formatCount(closed)} closed by the target`] : []),
+    ...(calls > 0 ? [`${formatCount(calls)} in calls of code`] : []),
+    ...(rejected > 0 ? [`${formatCount(rejected)} failed by onMessage`] : []),
   ].join('; ');
   // The sentence on a total failure has already named the cause.
   const cause = isTotalFailure(report) ? null : mainCause(report);
   const parts = [
-    `${formatCount(failed)} of ${formatCounted(attempts, notBuilt + closed > 0 ? 'step' : attemptNoun(report))} failed (${share})`,
+    `${formatCount(failed)} of ${formatCounted(attempts, report.totals.notBuilt ? 'step' : attemptNoun(report))} failed (${share})`,
     ...(cause === null ? [] : [`${cause.isOnly ? 'all' : 'most often'} with ${cause.text}`]),
     ...(isUnjudged ? ['and no threshold judges that'] : []),
   ];

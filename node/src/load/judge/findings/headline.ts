@@ -7,7 +7,7 @@ import { formatCounted, formatMs, formatRunTime } from '../../../lib/text/format
 import { heldText, ratesText } from './held-text.ts';
 import { cappedIterations, iterationsText, teardownFailure } from './setup-teardown.ts';
 import { stallsText } from './stalls.ts';
-import { flatteredThresholds, metricWords, thresholdFailure } from './thresholds.ts';
+import { flatteredThresholds, metricWords, partlyJudged, thresholdFailure } from './thresholds.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
 import { clip } from '../../plan/values/units.ts';
 import { outageTexts } from './outages.ts';
@@ -26,7 +26,10 @@ export interface Headline {
 
 /** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
 export function headlineOf(report: RunReport): Headline {
-  const headline = withUnfinishedStops(withLostConnections(outcomeOf(report), report), report);
+  const headline = withUnfinishedStops(
+    withLostConnections(withMissingValues(outcomeOf(report), report), report),
+    report,
+  );
   const { baseline } = report.run;
   const more = [
     ...slowdownTexts(report),
@@ -70,6 +73,17 @@ const unmeasuredFailures = ({ scenarios }: RunReport): readonly string[] =>
     .filter(({ measured, failed }) => measured === false && failed > 0)
     .slice(0, maxScenariosNamed)
     .map(({ name, failed }) => `"${clip(name)}" counts in no total, but failed ${formatCounted(failed, 'time')}`);
+
+/** The missing values may be the very ones that would fail a threshold, so the headline is never green. */
+function withMissingValues(headline: Headline, report: RunReport): Headline {
+  const partly = partlyJudged(report);
+  if (partly === null) return headline;
+  const { tone, reason, notes } = headline;
+  const { summary, cause, remedy } = partly;
+  return tone === 'good' || tone === 'neutral'
+    ? { ...headline, tone: 'warning', reason: `${reason}, but ${summary}`, notes: [cause, remedy, ...notes] }
+    : { ...headline, notes: [...notes, `${summary}; ${cause}`, remedy] };
+}
 
 /** A run whose users were thrown out had less load than it seems, so its headline is never green. */
 function withLostConnections(headline: Headline, report: RunReport): Headline {

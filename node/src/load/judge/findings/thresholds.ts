@@ -5,7 +5,7 @@ import {
   formatRate,
   formatRunTime,
 } from '../../../lib/text/format-number.ts';
-import type { RunReport, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
+import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
 import { formatBound } from '../../result/times.ts';
 
 /** Says how many thresholds failed, as in "1 of 2 thresholds failed". */
@@ -22,12 +22,14 @@ export function thresholdFailure(report: RunReport): string | null {
 }
 
 /** Returns, for example, "the p95 response time in step "pay" was 812 ms, but must be below 500 ms". */
-export function thresholdSentence(threshold: ThresholdReport, { run }: RunReport): string {
+export function thresholdSentence(threshold: ThresholdReport, report: RunReport): string {
+  const { run } = report;
   const { condition, text, actual, limit, unit, passed, stoppedRun, atLeast } = threshold;
   const rounded = describeActual(threshold);
   if (condition === undefined) return `${text}, ${actual === null ? '' : 'measured '}${rounded}`;
   const demand = `must be ${demands.get(condition.operator) ?? condition.operator} ${exactValue(limit, unit)}`;
-  if (actual === null) return `${subjectOf(condition)} ${demand}, but nothing was measured`;
+  if (actual === null)
+    return `${subjectOf(condition)} ${demand}, but nothing was measured${whyNothing(condition, report)}`;
   const looksEqual = rounded === describeActual({ unit, passed, actual: limit });
   const value = looksEqual ? exactValue(actual, unit) : rounded.replace('≥', 'at least');
   const measured = `${subjectOf(condition)} ${run.ended === null ? 'is' : 'was'} ${value}`;
@@ -99,6 +101,51 @@ export function flatteredThresholds({ thresholds = [] }: RunReport): string | nu
   const count = thresholds.filter(({ withoutFailed }) => withoutFailed !== undefined).length;
   if (count === 0) return null;
   return `${formatCounted(count, 'threshold')} ${count === 1 ? 'passes' : 'pass'} only thanks to failed requests`;
+}
+
+/** Lists what a threshold's metric could not record in the steps, the scenario or the region that it judges. */
+function gapsOf(
+  { metric, scenario, step, region }: ThresholdCondition,
+  report: RunReport,
+): readonly NonNullable<MetricReport['notRecorded']>[] {
+  const gapsIn = (parts: readonly Pick<RunReport, 'metrics'>[]): ReturnType<typeof gapsOf> =>
+    parts.flatMap(({ metrics }) => metrics?.find(({ name }) => name === metric)?.notRecorded ?? []);
+  const all = gapsIn(region === undefined ? [report] : report.regions.filter((each) => each.region === region));
+  if (all.length === 0 || (scenario ?? step) === undefined) return all;
+  const scenarios = report.scenarios.filter(({ name }) => name === (scenario ?? name));
+  return gapsIn(
+    step === undefined ? scenarios : scenarios.flatMap(({ steps }) => steps.filter(({ name }) => name === step)),
+  );
+}
+
+function whyNothing(condition: ThresholdCondition, report: RunReport): string {
+  const [gap] = gapsOf(condition, report);
+  if (gap !== undefined) return ` (${gap.reason})`;
+  const isTiming = (name: string): boolean => name.startsWith('serverTiming.');
+  const seen = (report.metrics ?? []).flatMap(({ name, count }) => (count > 0 && isTiming(name) ? name : []));
+  if (!isTiming(condition.metric) || seen.includes(condition.metric)) return '';
+  return ` (the run has ${seen.join(', ') || 'no server timings'})`;
+}
+
+/** Says how many thresholds lack values that could not be recorded, and why the first does. Null if none does. */
+export function partlyJudged(report: RunReport): Readonly<Record<'summary' | 'cause' | 'remedy', string>> | null {
+  const causes = (report.thresholds ?? []).flatMap(({ condition, actual }) => {
+    if (condition === undefined || actual === null) return [];
+    const gaps = gapsOf(condition, report);
+    const times = formatCounted(
+      gaps.reduce((sum, { count }) => sum + count, 0),
+      'time',
+    );
+    return gaps[0] ? `${condition.metric} could not be recorded ${times}: ${gaps[0].reason}` : [];
+  });
+  if (causes[0] === undefined) return null;
+  return {
+    summary: `${formatCounted(causes.length, 'threshold')} judged only part of the values`,
+    cause: causes[0],
+    remedy:
+      'to record every value, test first for what may be missing, as in "etag" in response.headers && ..., or ' +
+      'has(response.json.total) ? response.json.total : 0; to skip a value on purpose, record null',
+  };
 }
 
 /** Explains a threshold's outcome if the measured value alone does not. Returns null otherwise. */

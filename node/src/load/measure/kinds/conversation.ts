@@ -5,19 +5,26 @@ import { requestWords } from './request.ts';
 /**
  * These counters belong to the step that opened a conversation: a socket, or a stream or a gRPC call with inner steps.
  */
-const counters = [
+const inTimeline = [
   // The target ended the conversation while the user was still meant to stay, whether or not that is a failure.
   'endedEarly',
   // The part of `notBuilt` in which such an early end failed the opening step after its inner steps.
   'failedByClose',
 ] as const;
+// `failedByMessage` is the part of `failedByClose` that `onMessage` closed.
+const counters = [...inTimeline, 'failedByMessage'] as const;
 
 function features({ count }: ExtrasReader<(typeof counters)[number]>): Features {
-  const conversations = { endedEarly: count('endedEarly'), failedByClose: count('failedByClose') };
+  const failedByMessage = count('failedByMessage');
+  const conversations = {
+    endedEarly: count('endedEarly'),
+    failedByClose: count('failedByClose'),
+    ...(failedByMessage > 0 && { failedByMessage }),
+  };
   return conversations.endedEarly + conversations.failedByClose === 0 ? {} : { conversations };
 }
 
-export const conversation = { counters, inTimeline: counters, features };
+export const conversation = { counters, inTimeline, features };
 
 /** A `send` step has a time only if it gave up waiting for a target that does not read. */
 export const sendWords: StepWords = {

@@ -52,7 +52,7 @@ class FlowBuilder {
   /** The steps that open the conversations around the current place, the innermost last. */
   readonly #openers: StepInput[] = [];
   /** The current outermost list, and what it has so far. Default names are made from these. */
-  #current = { key: 'steps' as StepListKey, rows: 0, parallels: 0 };
+  #current = { key: 'steps' as StepListKey, rows: [] as StepInput[], parallels: 0 };
 
   constructor(document: PlanDocument, data: PlanData, timeoutMs: number | undefined) {
     this.#document = document;
@@ -61,7 +61,7 @@ class FlowBuilder {
   }
 
   beginList(key: StepListKey): void {
-    this.#current = { key, rows: 0, parallels: 0 };
+    this.#current = { key, rows: [], parallels: 0 };
   }
 
   /** Leaves out the flow if it is only the sequence of all rows. */
@@ -128,7 +128,8 @@ class FlowBuilder {
     }
     if (!isRow(input)) return this.list(steps, [...path, 'steps']);
     const step = this.steps.length;
-    const defaults = { name: defaultStepName(this.#current.rows++, this.#current.key), timeoutMs: this.#timeoutMs };
+    this.#current.rows.push(input);
+    const defaults = { name: defaultStepName(this.#current.rows, this.#current.key), timeoutMs: this.#timeoutMs };
     const rowOf = (name: string): number => this.steps.findIndex((each) => each.name === name);
     const row = buildStep(input, { path, document, data: this.#data, opener: this.#openers.at(-1), rowOf }, defaults);
     // The row of a step with inner steps gets no think time, because that follows the inner steps, as in any block.

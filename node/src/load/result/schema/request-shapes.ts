@@ -142,6 +142,8 @@ const features = object({
       endedEarly: amount,
       /** The part of `notBuilt` in which such an end failed the opening step. `requests` has counted its opening. */
       failedByClose: amount,
+      /** The part of `failedByClose` that `onMessage` closed, and not the target. Omitted if there are none. */
+      failedByMessage: optional(amount),
     }),
   ),
 });

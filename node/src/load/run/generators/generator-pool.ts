@@ -111,7 +111,7 @@ class GeneratorPool implements Generators {
     const outcome = await new Promise<PrepareOutcome>((resolve) => {
       const cancel = clock.at(clock.nowMs() + prepareTimeoutMs, () => {
         const missing = count - this.#prepared.size;
-        const message = `${missing} of ${count} generators were not ready within ${prepareTimeoutMs} ms`;
+        const message = `${missing} of ${count} generators were not ready within ${prepareTimeoutMs} ms (CLUSTER_CONFIG_TIMEOUT_SECS gives a node more time)`;
         this.#settlePrepare?.({ ok: false, step: 'prepare', message });
       });
       this.#settlePrepare = (settled) => {

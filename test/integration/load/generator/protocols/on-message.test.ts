@@ -56,6 +56,8 @@ load: { model: concurrent }
 metrics: { total: { type: count } }
 scenarios: [{ name: a, steps: [{ ${step.replace('GRPC', grpc)} }] }]`;
   const { steps, failure } = await iterate(planOf(text, { 'feed.proto': btoa(proto) }));
+  expect(extraCount(steps[0]!, 'endedEarly')).toBe(0);
+  expect(extraCount(steps[0]!, 'failedByMessage')).toBe(extraCount(steps[0]!, 'failedByClose'));
   const totals = steps.map((each) => totalOf(metricsOf(each).get('total')?.sum ?? [0, 0]));
   return {
     failure,

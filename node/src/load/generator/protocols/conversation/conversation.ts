@@ -139,6 +139,7 @@ export abstract class Conversation implements Scope {
     const fails = this.#onClose !== 'allow' && (end.byTarget === 'abnormal' || (failsIfEarly && this.#isEarly));
     if (!fails && end.byTarget !== 'rejected') return null;
     countExtra(this.measured, 'failedByClose');
+    if (end.byTarget === 'rejected') countExtra(this.measured, 'failedByMessage');
     this.#isReported = true;
     return end;
   }
@@ -174,7 +175,7 @@ export abstract class Conversation implements Scope {
     this.inbox = null;
     const byTarget = this.end?.byTarget;
     const isLost = byTarget === 'abnormal' || (byTarget !== 'normal' && this.#isOutlived);
-    if (byTarget === undefined || !(isLost || this.#isReported || this.#isEarly)) return;
+    if (byTarget === undefined || byTarget === 'rejected' || !(isLost || this.#isReported || this.#isEarly)) return;
     countExtra(this.measured, 'endedEarly');
     if (!this.#isReported) this.#show?.(`ended early: ${this.end!.reason}`);
   }
