@@ -217,6 +217,7 @@ describe('recipes.md', { timeout: buildTimeoutMs }, () => {
   });
 
   it('has no recipe without a test', () => {
-    expect([...untested]).toEqual([]);
+    // code-recipes.long.test.ts runs the plans of this section.
+    expect([...untested]).toEqual(['With code']);
   });
 });
