@@ -39,7 +39,7 @@ function writeLargestPlan(directory: string, baseUrl: string, seconds: number): 
       name: `step ${step}`,
       request: {
         method: 'GET',
-        path: `/hit/\${iteration}/${step}?value=\${size(value)}${index === 0 ? '&row=${id}' : ''}`,
+        path: `/hit/\${iteration}/${step}?value=\${value.endsWith("!")}${index === 0 ? '&row=${id}' : ''}`,
       },
     })),
   });
@@ -106,9 +106,15 @@ it.for(paths)(
     cluster.startNode('late', flags);
     const result = await tuttiIn('laptop', ['result', ...fromLaptop]);
     expect(result.code, result.stderr).toBe(0);
-    const { books } = JSON.parse(result.stdout) as RunReport;
-    expect(books).toMatchObject({ planned: rate * seconds, lost: 0, notFired: 0, failed: 0, balanced: true });
-    const hits = (await target.hits()).filter(({ path }) => path.includes('value=4000000'));
+    const { books, totals } = JSON.parse(result.stdout) as RunReport;
+    expect(books, JSON.stringify(totals.errors)).toMatchObject({
+      planned: rate * seconds,
+      lost: 0,
+      notFired: 0,
+      failed: 0,
+      balanced: true,
+    });
+    const hits = (await target.hits()).filter(({ path }) => path.includes('value=true'));
     expect(hits).toHaveLength(steps * books.fired);
     expect(new Set(hits.map(({ path }) => path)).size).toBe(hits.length);
     expect(new Set(hits.map(({ region }) => region))).toEqual(new Set(first));

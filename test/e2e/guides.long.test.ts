@@ -56,7 +56,7 @@ it('every command and option that a guide names exists, also where it is not run
   const anyFlag = new Set([...commands.keys()].flatMap(flagsOf));
   const text = guides.map(readGuide).join('').replaceAll('\\\n', '');
   const code = text.match(/```[^]*?```|`[^`]+`/g)!.join('\n');
-  const lines = [...code.matchAll(/(?<=^|^\w+=\S+ |`)(tutti (?:cloud )?[a-z-]+)([^`\n]*)/gm)];
+  const lines = [...code.matchAll(/(?<=^|^\w+=\S+ |`)(tutti (?:cloud |kube )?[a-z-]+)([^`\n]*)/gm)];
   expect(lines.map(([, name]) => name)).toContain('tutti cloud destroy');
   for (const [line, name, rest] of lines) {
     expect([...commands.keys()], line).toContain(name);

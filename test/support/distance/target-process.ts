@@ -12,7 +12,11 @@ const server = createServer({ key, cert, keepAliveTimeout: 120_000 }, (request, 
   response.statusCode = Number(query.get('status') ?? 200);
   request.resume();
   const bytes = Number(query.get('bytes') ?? 2);
-  const body = JSON.stringify({ text: randomBytes(bytes).toString('base64url').slice(0, bytes) });
+  const body = JSON.stringify({
+    text: `${randomBytes(bytes)
+      .toString('base64url')
+      .slice(0, bytes - 1)}!`,
+  });
   setTimeout(() => response.end(body), Number(query.get('ms') ?? responseMs));
 });
 server.listen(443, address, () => process.send!('ready'));

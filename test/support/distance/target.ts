@@ -25,6 +25,7 @@ export interface CountingTarget {
 /**
  * Starts an HTTPS server in the region, which records every request and answers after `responseMs`. A request can choose
  * its response with the query parameters `ms`, `status` and `bytes`, the length of the random `text` in its JSON.
+ * That text ends with "!".
  */
 export async function startTarget(network: WideNetwork, region: string, responseMs: number): Promise<CountingTarget> {
   const address = network.address(region, 254);
