@@ -13,8 +13,8 @@ const maxContinuations = 8;
 /** A shorter part of a secret may be an ordinary word, such as the start of `password123`. */
 const minPartLength = 12;
 const base64Run = /[\w+/-]{8,}={0,2}/g;
-/** Bytes in hex, with or without spaces, or as a list of numbers. */
-const byteRun = /\b(?:[\da-f]{2}(?: ?[\da-f]{2}){3,4096}|\d{1,3}(?:,\s*\d{1,3}){3,4096})/gi;
+/** Bytes in hex, with a space after each or none, or as a list of numbers. */
+const byteRun = /\b(?:(?:[\da-f]{2}){4,4096}|[\da-f]{2}(?: [\da-f]{2}\b){3,4096}|\d{1,3}(?:,\s*\d{1,3}){3,4096})/gi;
 
 /**
  * Finds values in texts: whole or in part, in any case, in the spellings of URLs, forms, JSON and HTML, in base64
