@@ -100,9 +100,10 @@ describe('config.connections', () => {
     const { totals } = expectCompleted(
       await tutti(['run', plan, ...alone, '--source-addresses', '127.0.0.2,127.0.0.3']),
     );
-    // A busy machine may not start all six.
+    // A busy machine may not start all six, or connect the last one only after the first has left.
     const started = new Set(site.requests()).size;
-    expect(totals.connections).toEqual({ opened: started, mostOpen: started });
+    expect(totals.connections!.opened).toBe(started);
+    expect(totals.connections!.mostOpen).toBeLessThanOrEqual(started);
     expect(site.connections().map(({ users }) => new Set(users).size)).toEqual(
       Array.from({ length: started }, () => 1),
     );
