@@ -120,3 +120,20 @@ it('a replay says what to look for after each change, and lists no call that rea
     'log out: check that the account has no open sessions left',
   ]);
 });
+
+it('an id in a list whose body the recording lacks is found by its mark, and not made up', async () => {
+  const { notes, respond } = notebook(
+    (all) => ({ answer: `0:${JSON.stringify(all.map(({ id, title }) => ['$', 'li', id, { children: [title] }]))}` }),
+    (count) => `48226de9-2efa-45f7-92cb-944ea763407${count}`,
+  );
+  const edit = postJson('/edit', { which: '48226de9-2efa-45f7-92cb-944ea7634070' });
+  // Like the real framework, the site accepts an id that it does not know.
+  const tolerant: Respond = (request) =>
+    request.url === '/add' || notes.some(({ id }) => request.body.includes(id)) ? respond(request) : json({});
+  const { runTwo, plan } = await recordAndReplay(tolerant, [{ ...add, answer: '' }, edit]);
+  expect(await runTwo(), plan).toEqual([]);
+  expect(
+    [notes[0]!, ...notes.slice(-2)].map(({ edits }) => edits),
+    plan,
+  ).toEqual([1, 1, 1]);
+});

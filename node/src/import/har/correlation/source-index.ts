@@ -123,7 +123,23 @@ export class SourceIndex {
           (agrees(source, use) || (source.role === 'state' && source.value.length === use.value.length))
         : looksLikeId(use.value) && source.role === 'id' && source.producer.isOfChange && agrees(source, use);
     const source = this.#standIns.findLast((each) => each.value !== use.value && isAlike(each));
-    return source === undefined ? null : { source: { ...source, value: use.value }, locator: source.locators()[0]! };
+    if (source === undefined) return looksRandom(use.value) ? this.#inLostList(use.value) : null;
+    return { source: { ...source, value: use.value }, locator: source.locators()[0]! };
+  }
+
+  /** The list of a replay still has the recorded row, which shows where an id stands beside its text. */
+  #inLostList(value: string): Choice | null {
+    for (const producer of this.#producers.slice(-searchedResponses).reverse()) {
+      const { played } = producer;
+      const [response] = played;
+      if (response === undefined || producer.response.text() !== '') continue;
+      const typed = this.#marks.find(response.text()).filter(({ mark }) => this.#written.has(mark));
+      const locator = besideMarks({ response, typed, played }, value).find(({ read }) =>
+        played.every((each) => (read(each)[0] ?? value) !== value),
+      );
+      if (locator !== undefined) return { source: rawSource(producer, value), locator };
+    }
+    return null;
   }
 
   /** Returns a source for each response that may have a value without a name near a mark. */
@@ -176,7 +192,10 @@ function rawSource(producer: Producer, value: string): Source {
 }
 
 /** Returns the locators for the places where a value is near a typed text, the nearest first. */
-function besideMarks({ response, typed, played }: Producer, value: string): readonly Locator[] {
+function besideMarks(
+  { response, typed, played }: Pick<Producer, 'typed' | 'played'> & { readonly response: Producer['played'][number] },
+  value: string,
+): readonly Locator[] {
   if (typed.length === 0 || !/^[\w-]+$/.test(value)) return [];
   const text = response.text();
   const places = [...text.matchAll(new RegExp(`(?<![a-z\\d.]|\\d[:-])${value}(?![\\w-]|[.:]\\d)`, 'gi'))];
