@@ -96,14 +96,13 @@ describe('config.connections', () => {
 
   it('perUser lets a virtual user keep its connection from one iteration to the next', async () => {
     const site = await startSite();
-    const plan = site.plan('model: concurrent', 'duration: 1s, workers: 6, connections: perUser');
+    const plan = site.plan('model: concurrent', 'duration: 5s, workers: 6, connections: perUser');
     const { totals } = expectCompleted(
       await tutti(['run', plan, ...alone, '--source-addresses', '127.0.0.2,127.0.0.3']),
     );
-    // A busy machine may not start all six, or connect the last one only after the first has left.
+    // A busy machine may not start all six.
     const started = new Set(site.requests()).size;
-    expect(totals.connections!.opened).toBe(started);
-    expect(totals.connections!.mostOpen).toBeLessThanOrEqual(started);
+    expect(totals.connections).toEqual({ opened: started, mostOpen: started });
     expect(site.connections().map(({ users }) => new Set(users).size)).toEqual(
       Array.from({ length: started }, () => 1),
     );
