@@ -1,3 +1,4 @@
+import { peerReadsFormat } from '../state/formats.ts';
 import type { AgentRef, ClusterState } from '../state/state.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -75,5 +76,4 @@ export const connectedNodes = (consensus: AgentConsensus): string[] =>
 
 /** Returns whether a node is this one, or has announced that it reads the log format. */
 export const readsFormat = (consensus: AgentConsensus, node: string, format: number): boolean =>
-  node === consensus.status().nodeId ||
-  consensus.peers().some(({ identity }) => identity?.nodeId === node && (identity.readableFormat ?? 0) >= format);
+  node === consensus.status().nodeId || peerReadsFormat(consensus.peers(), node, format);

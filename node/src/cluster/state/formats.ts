@@ -213,3 +213,11 @@ export function checkReadable(format: number, what: string): void {
       'start the newer version again with this data directory',
   );
 }
+
+export interface AnnouncedPeer {
+  readonly identity: { readonly nodeId: string; readonly readableFormat?: number | null } | null;
+}
+
+/** Returns whether a peer has announced that it reads the log format. */
+export const peerReadsFormat = (peers: readonly AnnouncedPeer[], node: string, format: number): boolean =>
+  peers.some(({ identity }) => identity?.nodeId === node && (identity.readableFormat ?? 0) >= format);
