@@ -58,7 +58,7 @@ interface Server {
   readonly debianPackage?: string;
   /** Matches once in the server's output for each request that it has served over HTTP/2. */
   readonly served: RegExp;
-  /** Makes the server return the body of each request, by itself or from the backend. */
+  /** Makes the server return the body of each request, directly or through the backend. */
   readonly args: (sandbox: Sandbox, identity: string, backend: string) => readonly string[];
 }
 

@@ -159,7 +159,7 @@ export class LargeCluster {
     return new ClusterClient({ nodes: [`http://127.0.0.1:${apiPort}`], token: null, patienceMs: 60_000 });
   }
 
-  /** Asks until the answer is not false, and returns it. Rejects as soon as a process has ended by itself. */
+  /** Asks until the answer is not false, and returns it. Rejects as soon as a process exits unexpectedly. */
   until<Value>(what: string, ask: () => Promise<Value | false>): Promise<Value> {
     const askSlowly = async (): Promise<Value | false> => (await ask()) || delay(900, false as const);
     return waitFor(what, waitMs, askSlowly, this.processes.firstDead);

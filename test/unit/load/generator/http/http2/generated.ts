@@ -57,16 +57,17 @@ const harmless = [
   frame(77, 255, 9, [1]),
 ];
 const harmful = [
-  ...[
-    frames.reset(2),
-    frames.head(2),
-    frames.head(5),
-    frames.data,
-    frame(9, 4, 1),
-    frame(0, 0, 0),
-    frame(0, 8, 1, [1]),
-  ],
-  ...[frames.windowUpdate(0, 0), frames.windowUpdate(1, 2 ** 31 - 1), frame(6, 0, 0, [1]), frame(4, 0, 1)],
+  frames.reset(2),
+  frames.head(2),
+  frames.head(5),
+  frames.data,
+  frame(9, 4, 1),
+  frame(0, 0, 0),
+  frame(0, 8, 1, [1]),
+  frames.windowUpdate(0, 0),
+  frames.windowUpdate(1, 2 ** 31 - 1),
+  frame(6, 0, 0, [1]),
+  frame(4, 0, 1),
   ...[{ 2: 1 }, { 4: 2 ** 31 }, { 5: 100 }].map((values) => frames.settings(values)),
 ];
 const otherFrames = fc.array(rarely(fc.constantFrom(...harmless), fc.constantFrom(...harmful)), { maxLength: 1 });

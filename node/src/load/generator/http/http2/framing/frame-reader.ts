@@ -103,7 +103,7 @@ export class FrameReader {
       throw new ConnectionError('a CONTINUATION frame is missing or out of place');
     const isForConnection = type === frameType.settings || type === frameType.ping || type === frameType.goAway;
     if (streamId === 0 ? type <= frameType.reset : isForConnection)
-      throw new ConnectionError('a frame is on the wrong stream');
+      throw new ConnectionError('it sent a frame on the wrong stream');
   }
 
   #readPayload(bytes: Buffer, payloadStart: number, payloadEnd: number): void {

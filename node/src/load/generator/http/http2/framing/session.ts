@@ -158,7 +158,7 @@ export class Session<Listener extends StreamListener = StreamListener> implement
     if (type === frameType.pushPromise) throw new ConnectionError('it pushes a response, although push is off');
     if (streamId === 0) return this.#onConnectionFrame(frame, bytes.subarray(start, end));
     if (streamId >= this.#nextId || streamId % 2 === 0)
-      throw new ConnectionError('a frame is on a stream that was never opened');
+      throw new ConnectionError('it sent a frame on a stream that was never opened');
     // The frames of a closed stream still change the connection's window and its table of headers.
     if (type === frameType.data) this.#returnToWindow(frame.length);
     const fields = type === frameType.headers ? this.#decoder.decode(bytes, start, end) : null;
