@@ -50,10 +50,10 @@ export default {
     except(only('consensus', 'lib/'), 'consensus/discovery/'),
     // Discovery shares its clients with the plan sources and the api-server, which know nothing of consensus.
     only('consensus/discovery', 'consensus/', 'integrations/consul/', 'integrations/api-server/', 'lib/'),
-    except(only('load/plan', 'lib/'), 'load/plan/check/'),
+    except(only('load/plan', 'lib/'), 'load/validate/'),
     // The warnings work out what a run would do, without running it.
     only(
-      'load/plan/check',
+      'load/validate',
       'load/(plan|schedule|secrets|judge)/',
       'load/generator/protocols/request/request-headers',
       'load/generator/scenario/users/(logins|request-fields)',
@@ -111,7 +111,7 @@ export default {
     ),
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
     except(pureOfPlatform('load/plan'), 'load/plan/(check|expression)/'),
-    except(pureOfPlatform('load/result'), 'load/result/saved/'),
+    except(pureOfPlatform('load/result'), 'load/history/'),
     except(pureOfPlatform('report'), 'report/thread/'),
     onlyInfra(
       'plan',

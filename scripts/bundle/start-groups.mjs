@@ -7,7 +7,7 @@ import { slashed, source } from './paths.mjs';
 const stages = {
   start: ['cli/main'],
   launch: ['lib/logger', 'load/run/generators/generator-launcher'],
-  plan: ['load/plan/check/check-plan', 'load/plan/files/named-files'],
+  plan: ['load/validate/check-plan', 'load/plan/files/named-files'],
   run: ['load/run/read-secrets', 'load/run/standalone', 'outputs/configured', 'outputs/metrics-port'],
 };
 /** What one of these shares with a stage gets a chunk of its own, so that they need not load the whole stage. */

@@ -2,7 +2,7 @@
 //   scripts/with-node test/bench/timeline.ts [steps] [regions]
 import { decodeMeasurements, encodeMeasurements } from '../../node/src/load/measure/encoding/encoding.ts';
 import { createMeasurements } from '../../node/src/load/measure/merge.ts';
-import { withTimelines } from '../../node/src/load/result/build/periods.ts';
+import { withTimelines } from '../../node/src/load/aggregate/periods.ts';
 import { emptyTimeline, withSecond } from '../../node/src/load/measure/timeline/timeline.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { clientOf } from '../../node/src/cli/cluster/connect.ts';
-import { buildReport } from '../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../node/src/load/aggregate/build-report.ts';
 import { input } from '../unit/load/result/sample.ts';
 import { planFile, smallPlan } from './support/plan-file.ts';
 import { run, tutti } from './support/tutti.ts';

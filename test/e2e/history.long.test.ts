@@ -4,10 +4,10 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { ClusterClient } from '../../node/src/cli/cluster/client.ts';
 import { compareRuns } from '../../node/src/load/judge/compare/compare.ts';
 import { headlineOfComparison } from '../../node/src/report/compare/words.ts';
-import type { RunList } from '../../node/src/load/result/kept-run.ts';
+import type { RunList } from '../../node/src/load/history/kept-run.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { headlineText } from '../../node/src/load/judge/findings/headline.ts';
-import { History } from '../../node/src/load/result/saved/history.ts';
+import { History } from '../../node/src/load/history/history.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { openTarget } from '../integration/load/run/target.ts';
 import { LocalNodes } from '../integration/server/local-nodes.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { buildReport } from '../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../node/src/load/aggregate/build-report.ts';
 import { input, node } from '../unit/load/result/sample.ts';
 import { tutti } from './support/tutti.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { exitCodes } from '../../node/src/lib/exit-codes.ts';
-import { buildReport } from '../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../node/src/load/aggregate/build-report.ts';
 import type { RunProgress } from '../../node/src/load/result/progress.ts';
 import { progress, recent } from '../unit/cli/terminal/sample.ts';
 import { degradedInput } from '../unit/load/result/sample.ts';

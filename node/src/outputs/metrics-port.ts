@@ -4,7 +4,7 @@ import { hasBearerToken } from '../lib/net/bearer-token.ts';
 import { isOwnHost, ownHostNames } from '../lib/net/host-header.ts';
 import { limitConnections } from '../lib/net/limit-connections.ts';
 import { nodeHttp } from '../lib/net/node-http.ts';
-import { buildReport, type ReportInput } from '../load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../load/aggregate/build-report.ts';
 import type { Output } from '../load/run/output.ts';
 import type { Log } from '../lib/log.ts';
 

@@ -13,7 +13,7 @@ import type {
 } from '../load/result/schema/report.ts';
 import { headlineOf } from '../load/judge/findings/headline.ts';
 import { stalledMs } from '../load/judge/findings/stalls.ts';
-import { groupsOf, measuredSteps, stepsOf } from '../load/result/steps.ts';
+import { groupsOf, measuredSteps, stepsOf } from '../load/judge/figures/steps.ts';
 import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 import { outageMs } from '../load/judge/findings/outages.ts';

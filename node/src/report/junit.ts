@@ -11,7 +11,7 @@ import { assertionLines, exampleLines } from './text/failure-sections.ts';
 import { headlineOf, headlineText } from '../load/judge/findings/headline.ts';
 import { hookFacts, teardownFailure } from '../load/judge/findings/setup-teardown.ts';
 import { caveatOf, describeActual } from '../load/judge/findings/thresholds.ts';
-import { attemptsOf, differingOutcomes, timeNotes, timesText } from '../load/result/times.ts';
+import { attemptsOf, differingOutcomes, timeNotes, timesText } from '../load/judge/figures/times.ts';
 import { verdictText } from '../load/judge/findings/verdict-text.ts';
 import { isTotalFailure } from '../load/judge/total-failure.ts';
 import { exitCodeOf } from '../load/judge/exit-code.ts';

@@ -9,8 +9,8 @@ import type {
   ThresholdCondition,
   ThresholdReport,
 } from '../load/result/schema/report.ts';
-import { stepsOf } from '../load/result/steps.ts';
-import { attemptsOf } from '../load/result/times.ts';
+import { stepsOf } from '../load/judge/figures/steps.ts';
+import { attemptsOf } from '../load/judge/figures/times.ts';
 import { palette } from './activity.ts';
 import { isFiltered, type Limit, limitOf, limitsOn, type Scope } from './limits.ts';
 import type { Color } from './series-colors.ts';

@@ -6,7 +6,7 @@ import type { ListedPeer } from '../consensus/transport/transport.ts';
 import type { Log } from '../lib/log.ts';
 import type { Output } from '../load/run/output.ts';
 import type { CheckSubmission, ReadSecrets } from '../load/run/read-secrets.ts';
-import type { History } from '../load/result/saved/history.ts';
+import type { History } from '../load/history/history.ts';
 import type { Settings } from '../settings/schema.ts';
 import type { ApiCertificate } from './api/http/https.ts';
 import type { Close } from './close-all.ts';

@@ -20,8 +20,8 @@ import { deliverPlans } from './plan-source/open-source.ts';
 import { reportInput } from '../cluster/state/views.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
-import { buildReport } from '../load/result/build/build-report.ts';
-import type { History } from '../load/result/saved/history.ts';
+import { buildReport } from '../load/aggregate/build-report.ts';
+import type { History } from '../load/history/history.ts';
 import type { Consensus } from '../consensus/member/consensus.ts';
 
 const newRunId = (): string => `run-${randomBytes(5).toString('hex')}`;

@@ -1,4 +1,4 @@
-import { buildReport, type ReportInput } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../../../node/src/load/aggregate/build-report.ts';
 import type { Metric } from '../../../node/src/report/metrics/metrics-page.ts';
 import { allMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import { featureInput } from '../../../test/unit/load/result/feature-sample.ts';

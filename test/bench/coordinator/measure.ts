@@ -14,7 +14,7 @@ import { SparseHistogram } from '../../../node/src/load/measure/histogram/sparse
 import { zeroCounts, type EncodedMeasurements } from '../../../node/src/load/measure/measurements.ts';
 import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
 import { phases, type Phase } from '../../../node/src/load/measure/phases.ts';
-import { checkPlanHere } from '../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import type { GeneratorsListener } from '../../../node/src/load/run/generators/generators.ts';
 import { Relay } from '../../../node/src/load/run/generators/relay.ts';

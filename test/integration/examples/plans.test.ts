@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ShopRequest } from '../../../examples/shop/http.ts';
-import { planWarnings } from '../../../node/src/load/plan/check/warnings/plan-warnings.ts';
+import { planWarnings } from '../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { loadPlan } from '../../../node/src/cli/plan/plan-file.ts';
 import { valueAt } from '../../../node/src/load/schedule/curve.ts';
 import { example, planOf } from '../../unit/load/plan/a-plan.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { summaryOf } from '../../../node/src/cli/import/summary.ts';
-import { planWarnings } from '../../../node/src/load/plan/check/warnings/plan-warnings.ts';
+import { planWarnings } from '../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { importedHar } from './recording.ts';
 
 describe('the requests of a recording', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { byDepth } from '../../support/depth.ts';
 import { faults, strike } from './faults.ts';
 import { others, SimulatedCluster } from './simulated-cluster.ts';

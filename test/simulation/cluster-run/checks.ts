@@ -4,7 +4,7 @@ import { agentKey, type Run } from '../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { arrivalsBefore, arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
 import { ownerOf } from '../../support/stripes.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import type { IterationCounts } from '../../../node/src/load/measure/measurements.ts';
 import { countNames } from '../../../node/src/load/measure/merge.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';

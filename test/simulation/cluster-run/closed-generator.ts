@@ -1,5 +1,5 @@
 import { LoadEngine } from '../../../node/src/load/generator/engine/load-engine.ts';
-import type { IterationStart, Runner, RunnerHost } from '../../../node/src/load/generator/engine/runner.ts';
+import type { IterationStart, Runner, RunnerHost } from '../../../node/src/load/generator/scenario/runner-interface.ts';
 import type { ToGenerator } from '../../../node/src/load/generator/messages.ts';
 import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
 import type { EncodedInterval, Measurements } from '../../../node/src/load/measure/measurements.ts';

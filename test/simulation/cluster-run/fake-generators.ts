@@ -1,4 +1,4 @@
-import type { IterationStart } from '../../../node/src/load/generator/engine/runner.ts';
+import type { IterationStart } from '../../../node/src/load/generator/scenario/runner-interface.ts';
 import type { SharedValues } from '../../../node/src/load/generator/run-context.ts';
 import type { HookResult } from '../../../node/src/load/generator/single-iteration.ts';
 import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
@@ -7,7 +7,7 @@ import { zeroCounts, type EncodedInterval } from '../../../node/src/load/measure
 import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
 import { noUsage } from '../../../node/src/load/measure/usage.ts';
 import { countsByLoad } from '../../../node/src/load/plan/schedules.ts';
-import type { Hook } from '../../../node/src/load/result/build/setup-teardown.ts';
+import type { Hook } from '../../../node/src/load/aggregate/setup-teardown.ts';
 import type {
   Generators,
   GeneratorsJob,

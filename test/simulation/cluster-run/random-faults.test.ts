@@ -3,7 +3,7 @@ import { changeLoadAsLeader } from '../../../node/src/cluster/coordinator/leader
 import { TuttiError } from '../../../node/src/lib/errors.ts';
 import { agentKey } from '../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { checkFinished } from './checks.ts';
 import { faults, stop, strike } from './faults.ts';

@@ -4,7 +4,7 @@ import type { RunProgress } from '../../../node/src/cluster/coordinator/run-serv
 import { arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
 import { ownerOf } from '../../support/stripes.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { checkFinished } from './checks.ts';
 import { closedPlanText, others, runningAt, SimulatedCluster } from './simulated-cluster.ts';

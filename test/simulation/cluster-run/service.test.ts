@@ -3,7 +3,7 @@ import type { Submitted } from '../../../node/src/cluster/coordinator/run-servic
 import type { TuttiError } from '../../../node/src/lib/errors.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { checkFinished } from './checks.ts';
 import { others, planText, runningAt, SimulatedCluster } from './simulated-cluster.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
 import { agentKey } from '../../../node/src/cluster/state/state.ts';
 import { reportInput, runProgress } from '../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { byDepth } from '../../support/depth.ts';
 import { faults, stop, strike } from './faults.ts';

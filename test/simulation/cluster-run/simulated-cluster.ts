@@ -10,7 +10,7 @@ import { FakeCluster } from './fake-cluster.ts';
 import type { FakeConsensus } from './fake-consensus.ts';
 import { FakeGenerators, Witness, type SimulatedTarget } from './fake-generators.ts';
 import { MachineClock, World } from './world.ts';
-import { checkPlanHere } from '../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 
 export interface SimulatedNode {
   readonly id: string;

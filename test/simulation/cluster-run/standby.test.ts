@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { planText, SimulatedCluster } from './simulated-cluster.ts';
 
 const text = (standby: string): string => planText(30, 3).replace('scenarios:', `standby: ${standby}\nscenarios:`);

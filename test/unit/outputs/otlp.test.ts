@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
-import type { ReportInput } from '../../../node/src/load/result/build/build-report.ts';
+import type { ReportInput } from '../../../node/src/load/aggregate/build-report.ts';
 import type { RunOutput } from '../../../node/src/load/run/output.ts';
 import { credentialsFor, type PushFailure, pushByHttp } from '../../../node/src/outputs/otlp/collector.ts';
 import { otlpOutput } from '../../../node/src/outputs/otlp/otlp-output.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Assertion } from '../../../node/src/load/plan/plan.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { input, measured, plan } from '../load/result/sample.ts';
 
 /** Returns what the report says about an assertion that failed in the first step. */

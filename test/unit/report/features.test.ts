@@ -1,7 +1,7 @@
 import { parse as parseCsv } from 'csv-parse/sync';
 import { describe, expect, it } from 'vitest';
 import type { Threshold } from '../../../node/src/load/plan/thresholds.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { decodeMeasurements, encodeMeasurements } from '../../../node/src/load/measure/encoding/encoding.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { addMeasurements, clearMeasurements, createMeasurements } from '../../../node/src/load/measure/merge.ts';
@@ -11,7 +11,7 @@ import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { baselineValue } from '../../../node/src/load/judge/thresholds/baseline.ts';
-import { readResult } from '../../../node/src/load/result/saved/read-result.ts';
+import { readResult } from '../../../node/src/load/history/read-result.ts';
 import { featureInput, featurePlan, featureSecond } from '../load/result/feature-sample.ts';
 import { measured } from '../load/result/sample.ts';
 

@@ -7,10 +7,10 @@ import type { ErrorCategory, StepMeasurements } from '../../../node/src/load/mea
 import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
 import { noStatus, recordAnswer } from '../../../node/src/load/measure/statuses.ts';
 import { emptyTimeline, withSecond } from '../../../node/src/load/measure/timeline/timeline.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
-import { readResult } from '../../../node/src/load/result/saved/read-result.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
+import { readResult } from '../../../node/src/load/history/read-result.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { timeNotes, failedShare, attemptsOf } from '../../../node/src/load/result/times.ts';
+import { timeNotes, failedShare, attemptsOf } from '../../../node/src/load/judge/figures/times.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { visibleJson } from '../../../node/src/lib/escape/json.ts';
 import { visibleLines, visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { formatLogLine } from '../../../node/src/lib/log-line.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { compareRuns } from '../../../node/src/load/judge/compare/compare.ts';
 import type { Comparison } from '../../../node/src/load/judge/compare/comparison.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import type { MetricReport, RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderComparisonHtml } from '../../../node/src/report/compare/render-html.ts';
 import { renderComparisonMarkdown } from '../../../node/src/report/compare/render-markdown.ts';

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { createTimes } from '../../../node/src/load/measure/answer-times.ts';
 import { SparseHistogram } from '../../../node/src/load/measure/histogram/sparse-histogram.ts';
 import { phases } from '../../../node/src/load/measure/phases.ts';

@@ -4,7 +4,7 @@ import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { decodeMeasurements } from '../../../node/src/load/measure/encoding/encoding.ts';
 import { emptyTimeline, withSecond } from '../../../node/src/load/measure/timeline/timeline.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
-import { buildReport, type ReportInput } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderCsv } from '../../../node/src/report/csv.ts';
 import { renderHtml } from '../../../node/src/report/html/page.ts';

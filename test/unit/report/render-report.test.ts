@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Assertion } from '../../../node/src/load/plan/plan.ts';
 import { planLimits } from '../../../node/src/load/plan/limits.ts';
-import { buildReport, type ReportInput } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../../../node/src/load/aggregate/build-report.ts';
 import {
   formatBytes,
   formatCount,

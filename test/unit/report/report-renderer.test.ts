@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ReportRenderer } from '../../../node/src/report/thread/report-renderer.ts';
-import { jsonInSlices } from '../../../node/src/load/result/saved/result-json.ts';
+import { jsonInSlices } from '../../../node/src/load/history/result-json.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { ManualClock } from '../../support/manual-clock.ts';

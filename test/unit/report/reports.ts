@@ -1,4 +1,4 @@
-import { buildReport } from '../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { addMeasurements, createMeasurements } from '../../../node/src/load/measure/merge.ts';
 import type {
   Percentiles,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { checkPlanHere } from '../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 import type { RunControls } from '../../../node/src/load/run/standalone.ts';
 import { LocalRuns } from '../../../node/src/server/standalone/local-runs.ts';
 import { planText } from '../cluster/state/reducer/script.ts';

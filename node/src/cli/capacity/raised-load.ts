@@ -1,6 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { Capacity } from '../../load/judge/capacity/capacity.ts';
-import { checkPlanHere } from '../../load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../load/validate/check-plan.ts';
 import { describeIntensity } from '../../load/plan/describe-load.ts';
 import { at } from '../../load/plan/raw-values.ts';
 import { type Schedule, scheduleOf, schedulesOf } from '../../load/plan/schedules.ts';

@@ -8,7 +8,7 @@ import { resultText } from '../../report/capacity/words.ts';
 import type { Overload } from '../../load/result/schema/report.ts';
 import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
-import { formatTime } from '../../load/result/times.ts';
+import { formatTime } from '../../load/judge/figures/times.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { hasEnded, shortTime } from '../terminal/progress-text.ts';
 import { describeLoads, type SearchedPlan } from './raised-load.ts';

@@ -11,8 +11,8 @@ import { formatCount, formatCounted, formatShare } from '../../lib/text/format-n
 import { printJson, printLine } from '../output.ts';
 import { loadPlanSilently } from './plan-file.ts';
 import type { PlanOverrides } from './plan-overrides.ts';
-import { meanThinkMs } from '../../load/plan/check/warnings/load-warnings.ts';
-import { planWarnings, withWarnings } from '../../load/plan/check/warnings/plan-warnings.ts';
+import { meanThinkMs } from '../../load/validate/warnings/load-warnings.ts';
+import { planWarnings, withWarnings } from '../../load/validate/warnings/plan-warnings.ts';
 import { toStoredPlan } from '../../load/plan/stored-plan.ts';
 import { kindOf } from '../../load/plan/kinds/kinds.ts';
 import { plotLoads } from './validate-plot.ts';

@@ -1,6 +1,6 @@
 import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap } from 'yaml';
-import { checkPlanHere } from '../../load/plan/check/check-plan.ts';
-import { withWarnings } from '../../load/plan/check/warnings/plan-warnings.ts';
+import { checkPlanHere } from '../../load/validate/check-plan.ts';
+import { withWarnings } from '../../load/validate/warnings/plan-warnings.ts';
 import { describeLoad } from '../../load/plan/describe-load.ts';
 import { type BaselineThreshold, describeLimit, describeThreshold, unitOf } from '../../load/plan/thresholds.ts';
 import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
@@ -12,7 +12,7 @@ import type { LoadedPlan } from '../plan/plan-file.ts';
 import { withValue } from '../plan/apply-overrides.ts';
 import { splitByPlan, splitByRegion } from '../../load/judge/thresholds/each.ts';
 import { planLimits } from '../../load/plan/limits.ts';
-import { baselineTag } from '../../load/result/tally.ts';
+import { baselineTag } from '../../load/aggregate/tally.ts';
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see

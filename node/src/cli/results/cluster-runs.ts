@@ -1,5 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { newestFirst, type RunList } from '../../load/result/kept-run.ts';
+import { newestFirst, type RunList } from '../../load/history/kept-run.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { apiCodeOf } from '../cluster/node-request.ts';

@@ -4,7 +4,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleLines } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { Log } from '../../lib/log.ts';
-import { PlanChecker } from '../../load/plan/check/plan-checker.ts';
+import { PlanChecker } from '../../load/validate/plan-checker.ts';
 import { withSecretCheck, type ReadSecrets } from '../../load/run/read-secrets.ts';
 import { LocalRuns, type LocalPlan, type LocalRunsOptions } from '../../server/standalone/local-runs.ts';
 import { startPageServer } from '../../server/standalone/page-server.ts';

@@ -5,7 +5,7 @@ import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
 import { failedThresholdCount } from '../../load/judge/findings/thresholds.ts';
-import { formatBound, formatTime, type TimeName } from '../../load/result/times.ts';
+import { formatBound, formatTime, type TimeName } from '../../load/judge/figures/times.ts';
 import { isDoubtful, isUnlimited, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { perSecond } from '../../report/series.ts';
 

@@ -4,7 +4,7 @@ import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/t
 import { colorsFor } from '../../report/text/layout.ts';
 import { stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
-import { attemptsOf, compactTime, type TimeName } from '../../load/result/times.ts';
+import { attemptsOf, compactTime, type TimeName } from '../../load/judge/figures/times.ts';
 import { clip, shortenAll } from '../../report/text/width.ts';
 import { histograms, timeCharts } from './charts.ts';
 import { details, leastDetailsHeight } from './details.ts';

@@ -1,6 +1,6 @@
 import type { SharedValues } from '../../load/generator/run-context.ts';
 import type { Generators } from '../../load/run/generators/generators.ts';
-import { hooks, type Hook } from '../../load/result/build/setup-teardown.ts';
+import { hooks, type Hook } from '../../load/aggregate/setup-teardown.ts';
 import { agentMethods, decodeSetupValues, encodeHookEnded } from '../state/agent-messages.ts';
 import { agentKey, type HookOutcome, type Run } from '../state/state.ts';
 import { askPeers } from './ask-peers.ts';

@@ -5,7 +5,7 @@ import { withoutData } from '../../load/plan/files/without-data.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { seedOf, type Generators } from '../../load/run/generators/generators.ts';
 import type { AgentContext } from './context.ts';
-import { plainGet } from '../../load/plan/kinds/request/step.ts';
+import { plainGet } from '../../load/plan/kinds/request/request-step.ts';
 
 /**
  * How far ahead generators may send standby load. If this process is paused or loses its leader, the load pauses after

@@ -1,11 +1,11 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { travellingBytes } from '../../load/plan/files/plan-files.ts';
-import { planHash } from '../../load/plan/check/plan-hash.ts';
+import { planHash } from '../../load/validate/plan-hash.ts';
 import { withFileName } from '../../load/plan/file-name.ts';
 import { schedulesOf } from '../../load/plan/schedules.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
 import { toLiteralFields } from '../../load/plan/template/literal-text.ts';
-import { buildReport } from '../../load/result/build/build-report.ts';
+import { buildReport } from '../../load/aggregate/build-report.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { termsOf } from '../../load/schedule/load-changes.ts';

@@ -2,7 +2,7 @@ import type { EncodedSample } from '../../load/judge/thresholds/sample.ts';
 import type { EncodedMeasurements, IterationCounts, LoadCounts } from '../../load/measure/measurements.ts';
 import type { NodeUsage } from '../../load/measure/node-usage.ts';
 import type { Plan } from '../../load/plan/plan.ts';
-import type { Hook } from '../../load/result/build/setup-teardown.ts';
+import type { Hook } from '../../load/aggregate/setup-teardown.ts';
 import type { BlockRequest } from '../../load/schedule/blocks.ts';
 import type { LoadTerms } from '../../load/schedule/types.ts';
 import type { Visits } from '../../load/schedule/visits.ts';

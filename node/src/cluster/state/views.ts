@@ -1,11 +1,11 @@
 import { zeroCounts } from '../../load/measure/measurements.ts';
 import { createMeasurements, sumOfKnown, sumOfLoads } from '../../load/measure/merge.ts';
 import { countsByLoad, schedulesOf, type Schedule } from '../../load/plan/schedules.ts';
-import type { ReportInput, ReportNode } from '../../load/result/build/build-report.ts';
-import { hooks } from '../../load/result/build/setup-teardown.ts';
-import { buildLiveRun } from '../../load/result/live-run.ts';
+import type { ReportInput, ReportNode } from '../../load/aggregate/build-report.ts';
+import { hooks } from '../../load/aggregate/setup-teardown.ts';
+import { buildLiveRun } from '../../load/aggregate/live-run.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
-import { progressOf, reportInputOf, type RunTally } from '../../load/result/tally.ts';
+import { progressOf, reportInputOf, type RunTally } from '../../load/aggregate/tally.ts';
 import { arrivalsBefore } from '../../load/schedule/arrivals.ts';
 import { termsOf } from '../../load/schedule/load-changes.ts';
 import { mayEndEarly } from '../../load/schedule/pools.ts';

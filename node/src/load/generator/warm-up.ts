@@ -5,7 +5,7 @@ import { monotonicMs } from '../../lib/clock.ts';
 import { intervalToJson } from '../measure/encoding/encoding.ts';
 import { peakOf, rateOf } from '../plan/estimates.ts';
 import { withoutData } from '../plan/files/without-data.ts';
-import { plainGet } from '../plan/kinds/request/step.ts';
+import { plainGet } from '../plan/kinds/request/request-step.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { schedulesOf } from '../plan/schedules.ts';
 import { largestShareAmong } from './connection-needs.ts';

@@ -1,7 +1,7 @@
 import { isServerTiming } from '../plan/metrics.ts';
 import type { TimeSpan } from '../result/rates.ts';
 import type { Period, RunReport, Slowdown } from '../result/schema/report.ts';
-import { measuredSteps, stepsOf } from '../result/steps.ts';
+import { measuredSteps, stepsOf } from './figures/steps.ts';
 
 // Finds the steps that slowed down for a reason that the server has timed. It compares means, because they add up and
 // percentiles do not.

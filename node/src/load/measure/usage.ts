@@ -69,3 +69,11 @@ export const noUsage: Usage = {
   connectionsOpened: 0,
   mostConnections: 0,
 };
+
+/** What a client has counted since it was created. `mostConnections` covers only the time since the previous call. */
+export type ConnectionCounts = Pick<Usage, 'connectionsOpened' | 'mostConnections' | 'readLate' | 'waitedForSocket'> & {
+  /** What the machine has run out of since the previous call. */
+  readonly shortages?: readonly Shortage[];
+  /** The shortest round trip to the target. Infinity if none has been measured. */
+  readonly roundTripMs?: number;
+};

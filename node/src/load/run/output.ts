@@ -1,5 +1,5 @@
 import type { SampleBatch } from '../generator/sample-recorder.ts';
-import type { ReportInput } from '../result/build/report-input.ts';
+import type { ReportInput } from '../aggregate/report-input.ts';
 
 /** A run as an output sees it, on one machine alone or on a node of a cluster. */
 export interface ObservedRun {

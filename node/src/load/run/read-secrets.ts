@@ -1,7 +1,7 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { TuttiError } from '../../lib/errors.ts';
-import type { CheckPlan } from '../plan/check/check-plan.ts';
+import type { CheckPlan } from '../validate/check-plan.ts';
 import type { PlanFiles } from '../plan/files/plan-files.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Environment } from '../../settings/fields.ts';

@@ -9,7 +9,7 @@ import { capitalized, formatCount } from '../../lib/text/format-number.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { colorsFor, wrap, headlineLines, joinSections } from '../text/layout.ts';
 import type { TextOptions } from '../text/render-report.ts';
-import { timesText } from '../../load/result/times.ts';
+import { timesText } from '../../load/judge/figures/times.ts';
 import { clip } from '../text/width.ts';
 import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts';
 import { chartLines, type Plot, plotOf } from './chart.ts';

@@ -2,7 +2,7 @@ import { shortName } from '../../load/plan/values/units.ts';
 import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
 import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
-import { formatTime } from '../../load/result/times.ts';
+import { formatTime } from '../../load/judge/figures/times.ts';
 import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts';
 import { decisiveRuns } from '../../load/judge/capacity/search.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';

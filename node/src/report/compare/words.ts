@@ -1,7 +1,7 @@
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
-import { formatBound } from '../../load/result/times.ts';
+import { formatBound } from '../../load/judge/figures/times.ts';
 import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
 import {
   type Change,

@@ -2,8 +2,8 @@ import type { StepWords } from '../../load/measure/kinds/kind.ts';
 import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import type { RequestExample, RunReport } from '../../load/result/schema/report.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
-import { measuredSteps, type NamedStep, stepsOf } from '../../load/result/steps.ts';
-import { formatBound } from '../../load/result/times.ts';
+import { measuredSteps, type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import { formatBound } from '../../load/judge/figures/times.ts';
 
 /** Describes single requests. Their texts come from the target, so the caller must escape them. */
 

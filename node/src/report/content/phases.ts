@@ -2,8 +2,8 @@ import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import { type Phase, phases } from '../../load/measure/phases.ts';
 import type { Breakdown, PhaseReport, RunReport } from '../../load/result/schema/report.ts';
-import { type NamedStep, stepsOf } from '../../load/result/steps.ts';
-import { formatTime } from '../../load/result/times.ts';
+import { type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import { formatTime } from '../../load/judge/figures/times.ts';
 
 /** Where the time of requests went. Every medium draws these rows as stacked bars. */
 

@@ -3,7 +3,7 @@ import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
-import { hasAnswers } from '../../load/result/times.ts';
+import { hasAnswers } from '../../load/judge/figures/times.ts';
 import { liveSteps } from '../tables/live.ts';
 
 /** A step that got no response in the last seconds, although a response is overdue. */

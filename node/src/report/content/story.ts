@@ -1,6 +1,6 @@
 import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
-import { attemptNoun } from '../../load/result/steps.ts';
+import { attemptNoun } from '../../load/judge/figures/steps.ts';
 import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
 

@@ -5,7 +5,7 @@ import { factsOf, keyFigures, warningsOf } from '../content/summary.ts';
 import { titleOf } from '../title.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { headlineOf } from '../../load/judge/findings/headline.ts';
-import { timeNotes } from '../../load/result/times.ts';
+import { timeNotes } from '../../load/judge/figures/times.ts';
 import { verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { exitCodeOf } from '../../load/judge/exit-code.ts';
 import { storyMarks } from './chart.ts';

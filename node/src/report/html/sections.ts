@@ -2,7 +2,7 @@ import { type Markup, markup, markupLines } from '../../lib/escape/markup.ts';
 import type { ShownPlan } from '../formats.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatBytes, formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
-import { firstRulesNote } from '../../load/result/times.ts';
+import { firstRulesNote } from '../../load/judge/figures/times.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
 import { note, shortTable, table } from './table.ts';
 import {

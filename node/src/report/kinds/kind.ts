@@ -1,5 +1,5 @@
 import type { Features, Percentiles, Period, RunReport, StepReport } from '../../load/result/schema/report.ts';
-import type { NamedStep } from '../../load/result/steps.ts';
+import type { NamedStep } from '../../load/judge/figures/steps.ts';
 import type { Series } from '../series.ts';
 import type { Table } from '../tables/table.ts';
 

@@ -8,7 +8,7 @@ import type {
   StepReport,
   UsageReport,
 } from '../../load/result/schema/report.ts';
-import { groupsOf } from '../../load/result/steps.ts';
+import { groupsOf } from '../../load/judge/figures/steps.ts';
 import type { KindGauge, StepCounter } from '../kinds/kind.ts';
 import { kindsIn } from '../kinds/kinds.ts';
 import type { Labels, Metric, NumberMetric, Sample, TimeSample } from './metrics-page.ts';

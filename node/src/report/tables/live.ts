@@ -2,8 +2,8 @@ import { formatCount, formatRate } from '../../lib/text/format-number.ts';
 import type { ErrorCategory } from '../../load/measure/measurements.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 import type { Period } from '../../load/result/schema/report.ts';
-import type { NamedStep } from '../../load/result/steps.ts';
-import { compactTime, formatTime, type TimeName, type Times } from '../../load/result/times.ts';
+import type { NamedStep } from '../../load/judge/figures/steps.ts';
+import { compactTime, formatTime, type TimeName, type Times } from '../../load/judge/figures/times.ts';
 import { perSecond } from '../series.ts';
 import { type Counts, failedColumn, failedShareColumn, requestsColumn, roundTripColumns } from './requests.ts';
 import {

@@ -1,8 +1,8 @@
 import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { requestRateOf } from '../../load/result/rates.ts';
 import type { Breakdown, Percentiles, Period, RegionReport, RunReport } from '../../load/result/schema/report.ts';
-import { groupsOf, type NamedStep, statusesText, stepsOf } from '../../load/result/steps.ts';
-import { differingOutcomes, failedShare } from '../../load/result/times.ts';
+import { groupsOf, type NamedStep, statusesText, stepsOf } from '../../load/judge/figures/steps.ts';
+import { differingOutcomes, failedShare } from '../../load/judge/figures/times.ts';
 import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, titleColumn } from './table.ts';
 
 /** The tables that count requests and show their times, by step, group or region. */

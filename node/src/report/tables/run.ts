@@ -3,7 +3,7 @@ import { errorText, explainErrors } from '../../load/judge/findings/errors.ts';
 import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';
 import type { NodeReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
-import { stepsOf } from '../../load/result/steps.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
 import type { Moment } from '../content/story.ts';
 import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, titleColumn } from './table.ts';
 import { loadAccountingTable } from './loads.ts';

@@ -1,5 +1,5 @@
 import type { GroupReport, RunReport, ScenarioReport } from '../../load/result/schema/report.ts';
-import { groupsOf, type NamedStep, stepsOf } from '../../load/result/steps.ts';
+import { groupsOf, type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
 import { type RequestRow, requestsOfRegion, requestsOfRun } from './requests.ts';
 import type { Scope } from '../limits.ts';
 

@@ -8,7 +8,7 @@ import { clip } from './width.ts';
 import { type Cause, causesOf } from '../../load/judge/findings/causes.ts';
 import { meaningFor } from '../../load/judge/findings/errors.ts';
 import { type Colors, wrap, type TextLines } from './layout.ts';
-import { notableSteps, statusesText, stepsOf } from '../../load/result/steps.ts';
+import { notableSteps, statusesText, stepsOf } from '../../load/judge/figures/steps.ts';
 
 /** The sections of the text report that say what went wrong in each step, and which requests were the slowest. */
 

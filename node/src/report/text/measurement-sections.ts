@@ -2,7 +2,7 @@ import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
-import { splitNotBuilt, timeNotes } from '../../load/result/times.ts';
+import { splitNotBuilt, timeNotes } from '../../load/judge/figures/times.ts';
 import { lossCounters } from '../../load/measure/step-counters.ts';
 import { errorText, explainErrors } from '../../load/judge/findings/errors.ts';
 import type { Fact } from '../kinds/kind.ts';

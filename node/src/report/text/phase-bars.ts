@@ -2,7 +2,7 @@ import { type Phase, phases } from '../../load/measure/phases.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
 import { alignColumns, type Colors, type TextLines, wrap } from './layout.ts';
-import { firstRulesNote } from '../../load/result/times.ts';
+import { firstRulesNote } from '../../load/judge/figures/times.ts';
 import { paddingOf, widthOf } from './width.ts';
 import { phaseNames, type PhaseRow, phaseRowsOf, phasesIn } from '../content/phases.ts';
 

@@ -13,7 +13,7 @@ import { clip, widthOf } from './width.ts';
 import { featureTables } from '../kinds/kinds.ts';
 import { stream } from '../kinds/stream.ts';
 import type { Table } from '../tables/table.ts';
-import { stepsOf } from '../../load/result/steps.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
 import { phaseSection } from './phase-bars.ts';
 import { tableLines, withoutMinorColumns } from './table.ts';
 import { compactLoadTable } from './load-table.ts';

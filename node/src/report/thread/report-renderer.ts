@@ -5,7 +5,7 @@ import { JobThread, onceInARow, shuttingDown } from '../../lib/async/job-thread.
 import type { DerivedFormat, ShownPlan } from '../formats.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { RenderJob } from './render-worker.ts';
-import { jsonInSlices } from '../../load/result/saved/result-json.ts';
+import { jsonInSlices } from '../../load/history/result-json.ts';
 
 /** Far above what the largest reports need, even on a busy machine. */
 const timeoutMs = 60_000;

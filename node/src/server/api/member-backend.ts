@@ -11,7 +11,7 @@ import type { Consensus } from '../../consensus/member/consensus.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { renderMetrics } from '../../report/metrics/prometheus.ts';
 import { memberIds } from '../../consensus/raft/state/membership.ts';
-import { buildReport } from '../../load/result/build/build-report.ts';
+import { buildReport } from '../../load/aggregate/build-report.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { PlanDelivery } from '../plan-source/source.ts';
 import { LeaderClient } from '../../consensus/admin/leader-client.ts';

@@ -8,7 +8,7 @@ import type { Log } from '../../lib/log.ts';
 import type { Reloaded, StopRequest } from '../../cluster/coordinator/run-service.ts';
 import { newestFormat } from '../../cluster/state/formats.ts';
 import type { ApiBackend } from './backend.ts';
-import { PlanChecker } from '../../load/plan/check/plan-checker.ts';
+import { PlanChecker } from '../../load/validate/plan-checker.ts';
 import { clip } from '../../load/plan/values/units.ts';
 import type { LoadChange } from '../../load/schedule/requested-change.ts';
 import type { LiveView } from '../../load/result/progress.ts';

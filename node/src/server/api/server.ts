@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { systemClock } from '../../lib/clock.ts';
-import type { History } from '../../load/result/saved/history.ts';
+import type { History } from '../../load/history/history.ts';
 import { pageRoutes } from '../page/routes.ts';
 import type { ApiBackend } from './backend.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from './http/http-server.ts';

@@ -127,7 +127,7 @@ export class LargeFiles {
     formats: readonly DataFormat[],
     signal: AbortSignal,
   ): Promise<FileSummary> {
-    const entry = new URL(`../../load/plan/check/summary-worker${extname(import.meta.url)}`, import.meta.url);
+    const entry = new URL(`../../load/validate/summary-worker${extname(import.meta.url)}`, import.meta.url);
     const worker = new Worker(entry, { workerData: [location, formats] });
     try {
       const [summary] = (await once(worker, 'message', { signal })) as [FileSummary];

@@ -12,8 +12,8 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import { ReportRenderer } from '../../report/thread/report-renderer.ts';
-import { jsonInSlices } from '../../load/result/saved/result-json.ts';
-import { buildReport } from '../../load/result/build/build-report.ts';
+import { jsonInSlices } from '../../load/history/result-json.ts';
+import { buildReport } from '../../load/aggregate/build-report.ts';
 import { contentTypes, derivedFormats } from '../../report/formats.ts';
 import { type RetryPolicy, withRetries } from '../../integrations/google/request.ts';
 

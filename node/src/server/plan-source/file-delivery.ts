@@ -5,7 +5,7 @@ import type { ClusterState, SourceDecision } from '../../cluster/state/state.ts'
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
+import type { CheckPlan } from '../../load/validate/check-plan.ts';
 import type { Log } from '../../lib/log.ts';
 import { type PlanDelivery, type DeliveryProblem, type PlanSource, type SourcedPlan, submissionOf } from './source.ts';
 import { unlessStopped } from '../waiting.ts';

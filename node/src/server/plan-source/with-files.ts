@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { collectPlanFiles } from '../../load/plan/check/collect-files.ts';
+import { collectPlanFiles } from '../../load/validate/collect-files.ts';
 import {
   type FileSummary,
   identityOf,

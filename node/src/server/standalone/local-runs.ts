@@ -1,7 +1,7 @@
 import type { RunService, StopRequest, Submitted } from '../../cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { CheckPlan } from '../../load/plan/check/check-plan.ts';
-import { planHash } from '../../load/plan/check/plan-hash.ts';
+import type { CheckPlan } from '../../load/validate/check-plan.ts';
+import { planHash } from '../../load/validate/plan-hash.ts';
 import { fileAt, type PlanFiles } from '../../load/plan/files/plan-files.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { isStoppable, type LiveRun, type RunProgress } from '../../load/result/progress.ts';

@@ -4,7 +4,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import { ownHostNames } from '../../lib/net/host-header.ts';
 import { standaloneNode } from '../../load/run/standalone-result.ts';
-import type { History } from '../../load/result/saved/history.ts';
+import type { History } from '../../load/history/history.ts';
 import { historyRoutes } from '../api/history-routes.ts';
 import { startHttpServer, type HttpServer } from '../api/http/http-server.ts';
 import { requireRun, taking } from '../api/http/parameters.ts';

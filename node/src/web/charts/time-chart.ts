@@ -4,7 +4,7 @@ import uPlot from 'uplot';
 import type { Period, RunPeriod, Stall } from '../../load/result/schema/report.ts';
 import { formatCounted, formatCount, formatRate } from '../../lib/text/format-number.ts';
 import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
-import { formatTime, formatBound } from '../../load/result/times.ts';
+import { formatTime, formatBound } from '../../load/judge/figures/times.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';
 import { axes, binAxis, color, drawEvents, drawHeatMap, drawLimits, drawStalls, labelled } from './drawing.ts';
 import { binOf, binRange, type ChartedPeriod, clockTime, edgesOf, pointsOf, shortCount } from './plot-data.ts';

@@ -5,7 +5,7 @@ import { capitalized, formatCount, formatCounted, formatRate, formatShare } from
 import { headlineOf, headlineText, type Headline } from '../../load/judge/findings/headline.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
-import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/result/times.ts';
+import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/judge/figures/times.ts';
 import { verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clockTime, eventTone } from '../charts/plot-data.ts';
 import type { ShownRun } from '../status.ts';

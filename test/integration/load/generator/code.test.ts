@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { CodeThread } from '../../../../node/src/load/generator/code/code-thread.ts';
-import { checkPlanHere } from '../../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import { type TriedStep, tryScenario } from '../../../../node/src/load/run/trial/try-scenario.ts';
 import { RunSecrets } from '../../../../node/src/load/secrets/run-secrets.ts';
 

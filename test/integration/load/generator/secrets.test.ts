@@ -6,7 +6,7 @@ import { WebSocketServer } from 'ws';
 import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
 import { runHook } from '../../../../node/src/load/generator/single-iteration.ts';
 import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
 import { derivedFormats } from '../../../../node/src/report/formats.ts';
 import { renderAs } from '../../../../node/src/report/render.ts';

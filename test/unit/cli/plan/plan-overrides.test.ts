@@ -5,7 +5,7 @@ import { Command } from 'commander';
 import { afterAll, describe, expect, it } from 'vitest';
 import { loadPlan, type LoadedPlan } from '../../../../node/src/cli/plan/plan-file.ts';
 import { addPlanOptions } from '../../../../node/src/cli/plan/plan-overrides.ts';
-import { withWarnings } from '../../../../node/src/load/plan/check/warnings/plan-warnings.ts';
+import { withWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { planOf } from '../../load/plan/a-plan.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-overrides-'));

@@ -1,4 +1,4 @@
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import type { LiveRun, RecentFigures, RunProgress } from '../../../../node/src/load/result/progress.ts';
 import type { RunPeriod } from '../../../../node/src/load/result/schema/report.ts';
 import { input, node } from '../../load/result/sample.ts';

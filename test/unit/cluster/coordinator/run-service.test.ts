@@ -13,7 +13,7 @@ import { stopRun } from '../../../../node/src/cluster/coordinator/controllers/fi
 import { systemClock } from '../../../../node/src/lib/clock.ts';
 import { observed } from '../../../support/observed.ts';
 import { TuttiError, type ErrorCode } from '../../../../node/src/lib/errors.ts';
-import { checkPlanHere } from '../../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 
 /** Creates a node that knows no leader until it becomes the leader itself. */
 function nodeWithoutLeader(): { readonly service: ReturnType<typeof createRunService>; readonly lead: () => number } {

@@ -5,7 +5,7 @@ import { firstFormat } from '../../../../node/src/cluster/state/formats.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
 import type { AgentRef } from '../../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { asNodeUsage, usageFields } from '../../../../node/src/load/measure/node-usage.ts';
 import { noUsage } from '../../../../node/src/load/measure/usage.ts';
 import { a, b, c, interval, Script } from './reducer/script.ts';

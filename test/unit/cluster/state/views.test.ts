@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { regionsFromStart, reportInput, runProgress } from '../../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { a, agents, b, c, closedPlanText, durationMs, interval, Script } from './reducer/script.ts';
 

@@ -7,7 +7,7 @@ import { run } from '../../../../infra/src/cloud/commands/run.ts';
 import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import type { LogEntry, Logging } from '../../../../infra/src/cloud/google/logging.ts';
 import { OwnStack } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { type FakeContext, fakeContext, FakeStorage, type Parts } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';

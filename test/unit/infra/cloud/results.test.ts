@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { result } from '../../../../infra/src/cloud/commands/result.ts';
 import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
 import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { derivedFormats } from '../../../../node/src/report/formats.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { fakeContext, FakeStorage } from '../../../support/cloud/fake-context.ts';

@@ -3,7 +3,7 @@ import { status } from '../../../../infra/src/cloud/commands/status.ts';
 import type { Machine } from '../../../../infra/src/cloud/google/compute.ts';
 import type { Inventory } from '../../../../infra/src/cloud/google/inventory.ts';
 import { type CloudStatus, joinStatus, type StatusSources, statusLines } from '../../../../infra/src/cloud/status.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { allOf, fakeContext, FakeStorage, healthOf, machine } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../../node/src/lib/clock.ts';
-import { TimerHeap } from '../../../../node/src/load/generator/engine/timer-heap.ts';
+import { TimerHeap } from '../../../../node/src/load/generator/timer-heap.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import type { RequestStep } from '../../../../node/src/load/plan/kinds/request/step.ts';
+import type { RequestStep } from '../../../../node/src/load/plan/kinds/request/request-step.ts';
 
 export const aStep = (step: Partial<RequestStep> = {}): RequestStep => ({
   kind: 'request',

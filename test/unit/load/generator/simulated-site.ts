@@ -13,7 +13,7 @@ import type {
 } from '../../../../node/src/load/measure/measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
 import { encodeMeasurements, intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
-import { buildReport, type ReportInput } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import type { Usage } from '../../../../node/src/load/measure/usage.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Threshold } from '../../../../node/src/load/plan/thresholds.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
 import { countExtra } from '../../../../node/src/load/measure/extras.ts';
 import { withUsage } from '../../../../node/src/load/measure/node-usage.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseCondition, type Threshold } from '../../../../node/src/load/plan/thresholds.ts';
-import { buildReport, type ReportInput } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../../../../node/src/load/aggregate/build-report.ts';
 import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
 import type { ThresholdReport } from '../../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';

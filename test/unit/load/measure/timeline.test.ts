@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
 import { binStartMs, type RunPeriod } from '../../../../node/src/load/result/schema/report.ts';
-import { recentFigures, withTimelines } from '../../../../node/src/load/result/build/periods.ts';
+import { recentFigures, withTimelines } from '../../../../node/src/load/aggregate/periods.ts';
 import {
   emptyTimeline,
   withSecond,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildReport, type ReportInput } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport, type ReportInput } from '../../../../node/src/load/aggregate/build-report.ts';
 import { renderMarkdown } from '../../../../node/src/report/markdown/markdown.ts';
 import { renderHtml } from '../../../../node/src/report/html/page.ts';
 import type { IterationCounts } from '../../../../node/src/load/measure/measurements.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { formatOfPlan } from '../../../../node/src/cluster/state/plan-formats.ts';
-import { checkPlanHere } from '../../../../node/src/load/plan/check/check-plan.ts';
-import { collectPlanFiles } from '../../../../node/src/load/plan/check/collect-files.ts';
+import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
+import { collectPlanFiles } from '../../../../node/src/load/validate/collect-files.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import { withoutData } from '../../../../node/src/load/plan/files/without-data.ts';
 import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { JsonTemplate } from '../../../../node/src/load/generator/scenario/values/json-template.ts';
 import { Variables } from '../../../../node/src/load/generator/scenario/values/variables.ts';
-import { dataWarnings } from '../../../../node/src/load/plan/check/warnings/data-warnings.ts';
-import { urlWarnings } from '../../../../node/src/load/plan/check/warnings/url-warnings.ts';
+import { dataWarnings } from '../../../../node/src/load/validate/warnings/data-warnings.ts';
+import { urlWarnings } from '../../../../node/src/load/validate/warnings/url-warnings.ts';
 import { schedulesOf } from '../../../../node/src/load/plan/schedules.ts';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { RunSecrets } from '../../../../node/src/load/secrets/run-secrets.ts';

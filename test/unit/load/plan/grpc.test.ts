@@ -1,6 +1,6 @@
 import { parse } from 'lossless-json';
 import { describe, expect, it } from 'vitest';
-import { collectFiles } from '../../../../node/src/load/plan/check/collect-files.ts';
+import { collectFiles } from '../../../../node/src/load/validate/collect-files.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import type { PlanFiles } from '../../../../node/src/load/plan/files/plan-files.ts';
 import { encodeMessage, messageToJson } from '../../../../node/src/load/plan/grpc/json-mapping.ts';

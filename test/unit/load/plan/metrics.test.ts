@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { selectScenarios } from '../../../../node/src/cli/plan/select-scenarios.ts';
-import { planWarnings } from '../../../../node/src/load/plan/check/warnings/plan-warnings.ts';
+import { planWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
 import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/stored-plan.ts';

@@ -1,4 +1,4 @@
-import type { ReportInput } from '../../../../node/src/load/result/build/build-report.ts';
+import type { ReportInput } from '../../../../node/src/load/aggregate/build-report.ts';
 import { countExtra, recordExtra, recordGroup } from '../../../../node/src/load/measure/extras.ts';
 import type { Measurements } from '../../../../node/src/load/measure/measurements.ts';
 import { addMeasurements, createMeasurements } from '../../../../node/src/load/measure/merge.ts';

@@ -5,7 +5,7 @@ import { addCounts, addMeasurements, createMeasurements } from '../../../../node
 import { emptyTimeline, withSecond } from '../../../../node/src/load/measure/timeline/timeline.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { schedulesOf } from '../../../../node/src/load/plan/schedules.ts';
-import type { ReportInput } from '../../../../node/src/load/result/build/build-report.ts';
+import type { ReportInput } from '../../../../node/src/load/aggregate/build-report.ts';
 import { input, node } from './sample.ts';
 
 export const mixedText = (thresholds = ''): string => `version: '1.0'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { exitCodeMeanings, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { buildReport } from '../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';

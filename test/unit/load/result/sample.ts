@@ -1,5 +1,5 @@
 import { emptyTimeline } from '../../../../node/src/load/measure/timeline/timeline.ts';
-import type { ReportInput, ReportNode } from '../../../../node/src/load/result/build/build-report.ts';
+import type { ReportInput, ReportNode } from '../../../../node/src/load/aggregate/build-report.ts';
 import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
 import { zeroCounts, type IterationCounts, type Measurements } from '../../../../node/src/load/measure/measurements.ts';
 

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import type { LiveRun, RunProgress } from '../../../../node/src/load/result/progress.ts';
-import { History } from '../../../../node/src/load/result/saved/history.ts';
+import { History } from '../../../../node/src/load/history/history.ts';
 import type { ApiBackend } from '../../../../node/src/server/api/backend.ts';
 import { type ApiServer, startApi } from '../../../../node/src/server/api/server.ts';
 import type { LocalRuns } from '../../../../node/src/server/standalone/local-runs.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fastify from 'fastify';
 import { expect, it, onTestFinished } from 'vitest';
-import { History } from '../../../../node/src/load/result/saved/history.ts';
+import { History } from '../../../../node/src/load/history/history.ts';
 import { historyRoutes } from '../../../../node/src/server/api/history-routes.ts';
 
 it('tells a damaged result from a run that the history does not have', async () => {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { checkPlanHere } from '../../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import type { LiveView } from '../../../../node/src/load/result/progress.ts';
 import type { ApiBackend } from '../../../../node/src/server/api/backend.ts';
 import { planText } from '../../cluster/state/reducer/script.ts';

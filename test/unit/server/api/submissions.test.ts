@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { PlanSubmission, Submitted } from '../../../../node/src/cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
-import { checkPlanHere } from '../../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import { call, closeServers, start, yaml } from './api-server.ts';
 import { fakeBackend } from './fake-backend.ts';
 

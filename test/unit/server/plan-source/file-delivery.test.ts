@@ -9,7 +9,7 @@ import type { PlanDelivery } from '../../../../node/src/server/plan-source/sourc
 import type { PlanSource } from '../../../../node/src/server/plan-source/source.ts';
 import type { PeerStatus } from '../../../../node/src/consensus/transport/transport.ts';
 import { observed } from '../../../support/observed.ts';
-import { checkPlanHere } from '../../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import { peer as identityOf } from '../../consensus/member/test-doubles.ts';
 import { members } from '../../consensus/discovery/membership/situation.ts';
 

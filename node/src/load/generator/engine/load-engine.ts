@@ -14,7 +14,7 @@ import { IntervalRecorder } from './interval-recorder.ts';
 import { LoadGroup, type LoadGroupOptions } from './load-group.ts';
 import type { RoundTime } from './load-model.ts';
 import { RunLimits } from './run-limits.ts';
-import type { Runner, RunnerHost } from './runner.ts';
+import type { Runner, RunnerHost } from '../scenario/runner-interface.ts';
 import type { RunningLoad } from './running-load.ts';
 import type { UsageMeter } from './usage-meter.ts';
 

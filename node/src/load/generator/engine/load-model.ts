@@ -3,7 +3,7 @@ import type { Plan } from '../../plan/plan.ts';
 import type { RunNumbers } from '../../schedule/iteration-number.ts';
 import type { RowSources } from '../../schedule/row-sources.ts';
 import type { GeneratorShare, ScheduleTable } from '../../schedule/types.ts';
-import type { Runner } from './runner.ts';
+import type { Runner } from '../scenario/runner-interface.ts';
 import type { RowStock } from './stock/row-stock.ts';
 import type { UserMoves } from './user-moves.ts';
 

@@ -5,7 +5,7 @@ import { rowChoosers, type RowChooser } from '../../schedule/earlier-rows.ts';
 import { reservedRows, type RowSource } from '../../schedule/row-sources.ts';
 import type { ScheduleTable } from '../../schedule/types.ts';
 import type { EngineContext } from './load-model.ts';
-import type { IterationStart } from './runner.ts';
+import type { IterationStart } from '../scenario/runner-interface.ts';
 import type { RowStock } from './stock/row-stock.ts';
 
 /** An iteration and its user, by their numbers within their load. */

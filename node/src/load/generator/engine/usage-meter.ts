@@ -1,17 +1,8 @@
 import type { Interval } from '../../measure/measurements.ts';
-import type { Shortage } from '../../measure/shortages.ts';
-import { type StallUsage, type Usage, lateAboveMs } from '../../measure/usage.ts';
+import { type ConnectionCounts, type StallUsage, type Usage, lateAboveMs } from '../../measure/usage.ts';
 import type { EventLoop } from '../event-loop.ts';
 import { onTimeMs } from './load-shedder.ts';
 import type { StallWatch } from './stall-watch.ts';
-
-/** What a client has counted since it was created. `mostConnections` covers only the time since the previous call. */
-export type ConnectionCounts = Pick<Usage, 'connectionsOpened' | 'mostConnections' | 'readLate' | 'waitedForSocket'> & {
-  /** What the machine has run out of since the previous call. */
-  readonly shortages?: readonly Shortage[];
-  /** The shortest round trip to the target. Infinity if none has been measured. */
-  readonly roundTripMs?: number;
-};
 
 /** If a generator is behind while its event loop is less busy than this, the processor is not the bottleneck. */
 const busyShare = 0.75;

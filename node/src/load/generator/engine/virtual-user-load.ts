@@ -8,7 +8,7 @@ import type { LoadRecorder } from './interval-recorder.ts';
 import type { IterationStarter, LoadModelHost } from './iteration-starter.ts';
 import type { EngineContext, LoadModel, TimeLimits } from './load-model.ts';
 import type { IterationStock } from './stock/iteration-stock.ts';
-import { TimerHeap } from './timer-heap.ts';
+import { TimerHeap } from '../timer-heap.ts';
 import { UserRoster } from './user-roster.ts';
 
 /** The size of the queue of new users. The rest are created later, so that a million users do not delay the start. */

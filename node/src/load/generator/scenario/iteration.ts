@@ -2,7 +2,7 @@ import { type Segment, tally } from '../../measure/during-load.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
 import type { FlowKey } from '../../plan/plan.ts';
 import type { TrafficMask } from '../../secrets/traffic-mask.ts';
-import type { IterationStart } from '../engine/runner.ts';
+import type { IterationStart } from './runner-interface.ts';
 import type { FlowHost, IterationState, RunnableScenario } from './flow/iteration-state.ts';
 import type { Failure } from './flow/observer.ts';
 import { pauseBeforeGivingUpMs } from './flow/step-runner.ts';

@@ -1,8 +1,8 @@
 import type { Segment } from '../../measure/during-load.ts';
 import type { Measurements } from '../../measure/measurements.ts';
-import type { IterationStart, Runner, RunnerHost } from '../engine/runner.ts';
+import type { IterationStart, Runner, RunnerHost } from './runner-interface.ts';
 import { sliceMs } from '../event-loop.ts';
-import { TimerHeap } from '../engine/timer-heap.ts';
+import { TimerHeap } from '../timer-heap.ts';
 import type { ScenarioData } from './values/data-source.ts';
 import type { CompiledScenario } from './compile.ts';
 import type { RunnableScenario, Sleeper } from './flow/iteration-state.ts';

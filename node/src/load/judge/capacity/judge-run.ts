@@ -4,7 +4,7 @@ import type { Overload, Period, RunReport } from '../../result/schema/report.ts'
 import { formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import { teardownFailure } from '../findings/setup-teardown.ts';
 import { describeActual } from '../findings/thresholds.ts';
-import { attemptsOf } from '../../result/times.ts';
+import { attemptsOf } from '../figures/times.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
 import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn, sumOf } from './rule.ts';
 

@@ -1,7 +1,7 @@
 import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
 import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
 import { formatShare } from '../../../lib/text/format-number.ts';
-import { attemptsOf } from '../../result/times.ts';
+import { attemptsOf } from '../figures/times.ts';
 import { isMeasured } from '../../plan/metrics.ts';
 
 // Decides whether the target sustains ("holds") a rate, as described in docs/reference/capacity.md. The capacity search

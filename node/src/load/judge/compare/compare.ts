@@ -1,8 +1,8 @@
 import { requestRateOf } from '../../result/rates.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
-import { type NamedStep, stepsOf } from '../../result/steps.ts';
-import { attemptsOf } from '../../result/times.ts';
+import { type NamedStep, stepsOf } from '../figures/steps.ts';
+import { attemptsOf } from '../figures/times.ts';
 import {
   type Both,
   type Change,

@@ -1,5 +1,5 @@
 import type { ComparisonBatch, StepReport } from '../../result/schema/report.ts';
-import { isLowerBound } from '../../result/times.ts';
+import { isLowerBound } from '../figures/times.ts';
 import type { Both, Change, ComparedFigure } from './comparison.ts';
 import { type BatchPair, criticalT, logQuantile, standardError, sum } from './statistics.ts';
 

@@ -3,7 +3,7 @@ import { formatCounted } from '../../../lib/text/format-number.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
 import { clip } from '../../plan/values/units.ts';
 import type { RunReport, StepReport } from '../../result/schema/report.ts';
-import { type NamedStep, stepsOf } from '../../result/steps.ts';
+import { type NamedStep, stepsOf } from '../figures/steps.ts';
 import { errorsByCount, failingStatuses } from './errors.ts';
 
 /** The failures of one step that have the same status, the same failed assertion, or else the same category. */

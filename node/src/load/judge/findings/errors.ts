@@ -4,7 +4,7 @@ import type { ErrorCategory } from '../../measure/measurements.ts';
 import { grpcStatuses, grpcStatusNames } from '../../plan/kinds/grpc/statuses.ts';
 import { httpStatuses } from '../../plan/kinds/request/statuses.ts';
 import type { RunReport, StepReport } from '../../result/schema/report.ts';
-import { failedByClose, failedCalls } from '../../result/times.ts';
+import { failedByClose, failedCalls } from '../figures/times.ts';
 
 /** Returns the causes of failed requests with their counts, the most frequent first. */
 export const errorsByCount = (errors: RunReport['totals']['errors']): [ErrorCategory, number][] =>

@@ -2,8 +2,8 @@ import type { RunReport } from '../../result/schema/report.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { formatCount, formatCounted, formatShare } from '../../../lib/text/format-number.ts';
 import { mainCause } from './causes.ts';
-import { attemptNoun, countsByKind } from '../../result/steps.ts';
-import { attemptsOf, splitNotBuilt } from '../../result/times.ts';
+import { attemptNoun, countsByKind } from '../figures/steps.ts';
+import { attemptsOf, splitNotBuilt } from '../figures/times.ts';
 
 /** A threshold may allow more failed requests than this, but a green headline above them would mislead. */
 const maxAcceptedShare = 0.01;

@@ -1,6 +1,6 @@
 import { exitCodes } from '../../../lib/exit-codes.ts';
 import type { RunReport, Slowdown } from '../../result/schema/report.ts';
-import { attemptNoun } from '../../result/steps.ts';
+import { attemptNoun } from '../figures/steps.ts';
 import { exitCodeOf } from '../exit-code.ts';
 import { endedEarly, failedRequests, totalFailure } from './failed-requests.ts';
 import { formatCounted, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';

@@ -1,6 +1,6 @@
 import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
-import { attemptNoun } from '../../result/steps.ts';
+import { attemptNoun } from '../figures/steps.ts';
 import { outageText } from './outages.ts';
 
 /** An event of the run, a stall of its target, or an outage of a region. */

@@ -6,7 +6,7 @@ import {
   formatRunTime,
 } from '../../../lib/text/format-number.ts';
 import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
-import { formatBound } from '../../result/times.ts';
+import { formatBound } from '../figures/times.ts';
 
 /** Says how many thresholds failed, as in "1 of 2 thresholds failed". */
 export function failedThresholdCount({ run, thresholds = [] }: RunReport): string {

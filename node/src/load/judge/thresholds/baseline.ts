@@ -21,7 +21,7 @@ import type {
 } from '../../result/schema/report.ts';
 import { statusCode } from '../../measure/statuses.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
-import { attemptsOf } from '../../result/times.ts';
+import { attemptsOf } from '../figures/times.ts';
 import { choosesScenario, covers } from './each.ts';
 
 /** The value that a threshold would have measured in an earlier run, in the unit of its limit. */

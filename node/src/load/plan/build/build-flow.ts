@@ -17,7 +17,7 @@ import type { PlanInput } from '../schema/schema.ts';
 import type { StepInput } from '../schema/step.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { buildRecord } from '../schema/metrics.ts';
-import { buildCall } from '../kinds/call/syntax.ts';
+import { buildCall } from '../kinds/call/parse-call.ts';
 
 type Built = Pick<Scenario, 'steps' | 'groups' | FlowKey>;
 

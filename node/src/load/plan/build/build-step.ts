@@ -1,4 +1,4 @@
-import type { StepPlace } from '../kinds/syntax.ts';
+import type { StepPlace } from '../kinds/step-syntax.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
 import type { Assertion, Extraction, Step } from '../plan.ts';
 import type { Path } from '../problems.ts';

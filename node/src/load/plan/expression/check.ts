@@ -11,7 +11,7 @@ import { fakeKinds } from './fake.ts';
 import { extensions } from './functions.ts';
 import { methodNames } from './overloads.ts';
 import { fieldTypes } from './subject.ts';
-import { environment, literalText, usesOf, variableOf, type Call, type Reference, type Uses } from './syntax.ts';
+import { environment, literalText, usesOf, variableOf, type Call, type Reference, type Uses } from './parse-tree.ts';
 import { bytesMethods } from './text.ts';
 
 /** The place in a plan where an expression is used. */

@@ -5,7 +5,7 @@ import { current, loadFaker, type Surroundings } from './functions.ts';
 import { noOverload } from './operators.ts';
 import { functionOf } from './overloads.ts';
 import { bodyFields, fieldReader, type Subject } from './subject.ts';
-import { environment, loopVariableOf, referenceOf, testOf, usesOf, variableOf, type Reference } from './syntax.ts';
+import { environment, loopVariableOf, referenceOf, testOf, usesOf, variableOf, type Reference } from './parse-tree.ts';
 import {
   Boxed,
   double,

@@ -1,9 +1,9 @@
-import { grpc, type GrpcStep } from './grpc/step.ts';
+import { grpc, type GrpcStep } from './grpc/grpc-step.ts';
 import { noBody, type BodySpec, type RequestSpec, type StepKind, type Binding } from './kind.ts';
-import { request, type RequestStep } from './request/step.ts';
-import { websocket, type WebSocketStep } from './websocket/step.ts';
-import { receive, send, type ReceiveStep, type SendStep } from './message/step.ts';
-import { call, type CallStep } from './call/step.ts';
+import { request, type RequestStep } from './request/request-step.ts';
+import { websocket, type WebSocketStep } from './websocket/websocket-step.ts';
+import { receive, send, type ReceiveStep, type SendStep } from './message/message-step.ts';
+import { call, type CallStep } from './call/call-step.ts';
 
 /** A step that sends or receives something, and so has a row in the report. */
 export type Step = RequestStep | GrpcStep | WebSocketStep | SendStep | ReceiveStep | CallStep;

@@ -1,9 +1,9 @@
-import { grpc, grpcKeys } from './grpc/syntax.ts';
+import { grpc, grpcKeys } from './grpc/parse-grpc.ts';
 import type { Step } from './kinds.ts';
-import { request, requestKeys } from './request/syntax.ts';
-import { websocket, webSocketKeys } from './websocket/syntax.ts';
-import { receive, send, messageStepKeys } from './message/syntax.ts';
-import { call, callKeys } from './call/syntax.ts';
+import { request, requestKeys } from './request/parse-request.ts';
+import { websocket, webSocketKeys } from './websocket/parse-websocket.ts';
+import { receive, send, messageStepKeys } from './message/parse-message.ts';
+import { call, callKeys } from './call/parse-call.ts';
 
 /** The schemas of the keys that the kinds add to a step. */
 export const kindKeys = { ...requestKeys, ...grpcKeys, ...webSocketKeys, ...messageStepKeys, ...callKeys };

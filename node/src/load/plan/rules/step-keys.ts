@@ -1,12 +1,12 @@
 import { planLimits } from '../limits.ts';
 import type { Finding } from '../problems.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
-import type { OpenScope } from '../kinds/syntax.ts';
+import type { OpenScope } from '../kinds/step-syntax.ts';
 import { atKey, isRow, kindsIn, opensScope, stepsAt, type RawStep } from '../raw-steps.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
 import { variableNameProblem } from '../schema/response.ts';
 import { parseExpectedStatus } from '../values/statuses.ts';
-import { unmeasuredFindings } from '../kinds/call/syntax.ts';
+import { unmeasuredFindings } from '../kinds/call/parse-call.ts';
 
 /** Each thing that a step can do, with the keys that go with it. */
 const keysOfAction: Readonly<Record<string, readonly string[]>> = {

@@ -15,7 +15,7 @@ import { at, entriesAt, listAt, textsIn, type PlacedTemplate, type PlacedValue }
 import { branchOf, merge, type Scope } from './scope.ts';
 import type { TemplateChecker } from './step-templates.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
-import { bindingIn } from '../kinds/syntax.ts';
+import { bindingIn } from '../kinds/step-syntax.ts';
 import type { Binding } from '../kinds/kind.ts';
 import { messageEntries, recordsAt } from './metric-rules.ts';
 

@@ -4,7 +4,7 @@ import type { Finding, Path } from '../problems.ts';
 import { LineIndex } from './line-index.ts';
 import { trimSpaces } from './look-alikes.ts';
 import { planLimits } from '../limits.ts';
-import { syntaxFindings } from './syntax.ts';
+import { syntaxFindings } from './syntax-errors.ts';
 
 /** A YAML document as plain values, with the position of each value in the text. */
 export interface PlanDocument {

@@ -7,7 +7,7 @@ import { readGeneratorCode } from '../../generator/module-code.ts';
 import type { SharedValues } from '../../generator/run-context.ts';
 import type { HookResult } from '../../generator/single-iteration.ts';
 import type { EncodedInterval } from '../../measure/measurements.ts';
-import type { Hook } from '../../result/build/setup-teardown.ts';
+import type { Hook } from '../../aggregate/setup-teardown.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import { memoryProblem, throttlingMeter } from '../container-fit.ts';
 import { NodeTokens, type TokenSettings } from '../node-tokens.ts';

@@ -4,7 +4,7 @@ import type { HookResult } from '../../generator/single-iteration.ts';
 import type { EncodedInterval } from '../../measure/measurements.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { SecretValues } from '../../plan/secrets.ts';
-import type { Hook } from '../../result/build/setup-teardown.ts';
+import type { Hook } from '../../aggregate/setup-teardown.ts';
 import type { StripeTable } from '../../schedule/types.ts';
 import type { Relay } from './relay.ts';
 

@@ -3,7 +3,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import { deferred } from '../../../lib/async/deferred.ts';
 import type { HookResult } from '../../generator/single-iteration.ts';
 import type { GeneratorProcess } from './generator-process.ts';
-import type { Hook } from '../../result/build/setup-teardown.ts';
+import type { Hook } from '../../aggregate/setup-teardown.ts';
 
 /** A teardown needs a time limit: unlike a setup, it cannot be stopped, and it blocks the next run. */
 const maxTeardownMinutes = 10;

@@ -6,7 +6,7 @@ import type { ErrorReason } from '../../../lib/error-reasons.ts';
 import { type ErrorCode, TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { sourceStack } from '../../../lib/process/source-stack.ts';
-import { InvalidPlanError } from '../../../load/plan/check/check-plan.ts';
+import { InvalidPlanError } from '../../../load/validate/check-plan.ts';
 import { largeFilesRemedy } from '../../../load/plan/files/plan-files.ts';
 import type { PlanProblem } from '../../../load/plan/plan.ts';
 import type { RequestRefusal } from './access.ts';

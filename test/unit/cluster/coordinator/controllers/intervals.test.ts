@@ -9,7 +9,7 @@ import type { AgentRef } from '../../../../../node/src/cluster/state/state.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
 import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
 import { createTimes, kindOf } from '../../../../../node/src/load/measure/answer-times.ts';
-import { buildReport } from '../../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../../node/src/load/aggregate/build-report.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { tally } from '../../../../../node/src/load/measure/during-load.ts';
 import { encodeMeasurements } from '../../../../../node/src/load/measure/encoding/encoding.ts';

@@ -12,7 +12,7 @@ import {
 import { isOver } from '../../../../../node/src/cluster/state/reducer/transitions.ts';
 import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
 import { countStripe } from '../../../../support/stripes.ts';
-import { buildReport } from '../../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../../node/src/load/aggregate/build-report.ts';
 import { a, agents, durationMs, interval, Script } from './script.ts';
 
 const seconds = durationMs / 1_000;

@@ -10,7 +10,7 @@ import type { LeaderContext } from '../../../../../node/src/cluster/coordinator/
 import { IntervalCollector } from '../../../../../node/src/cluster/coordinator/controllers/interval-collector.ts';
 import { IntervalController } from '../../../../../node/src/cluster/coordinator/controllers/intervals.ts';
 import { LoadEngine } from '../../../../../node/src/load/generator/engine/load-engine.ts';
-import type { IterationStart, RunnerHost } from '../../../../../node/src/load/generator/engine/runner.ts';
+import type { IterationStart, RunnerHost } from '../../../../../node/src/load/generator/scenario/runner-interface.ts';
 import { HttpClient } from '../../../../../node/src/load/generator/http/client.ts';
 import type { Exchange } from '../../../../../node/src/load/generator/http/exchange.ts';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
@@ -20,7 +20,7 @@ import { compileScenarios } from '../../../../../node/src/load/generator/scenari
 import { ScenarioRunner, type ScenarioRunnerParts } from '../../../../../node/src/load/generator/scenario/runner.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
-import { buildReport } from '../../../../../node/src/load/result/build/build-report.ts';
+import { buildReport } from '../../../../../node/src/load/aggregate/build-report.ts';
 import { intervalToJson } from '../../../../../node/src/load/measure/encoding/encoding.ts';
 import { Histogram } from '../../../../../node/src/load/measure/histogram/histogram.ts';
 import type { Percentiles, RunReport } from '../../../../../node/src/load/result/schema/report.ts';

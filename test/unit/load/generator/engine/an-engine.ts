@@ -1,5 +1,9 @@
 import { LoadEngine } from '../../../../../node/src/load/generator/engine/load-engine.ts';
-import type { IterationStart, Runner, RunnerHost } from '../../../../../node/src/load/generator/engine/runner.ts';
+import type {
+  IterationStart,
+  Runner,
+  RunnerHost,
+} from '../../../../../node/src/load/generator/scenario/runner-interface.ts';
 import type { GeneratorShare, StripeTable } from '../../../../../node/src/load/schedule/types.ts';
 import type { Clock } from '../../../../../node/src/lib/clock.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';

@@ -5,11 +5,11 @@ import { HeaderSelection } from '../../../../../node/src/load/generator/http/hea
 import { toHttp1 } from '../../../../../node/src/load/generator/http/request.ts';
 import { seededRandom } from '../../../../../node/src/load/generator/scenario/values/random.ts';
 import { RequestTemplate } from '../../../../../node/src/load/generator/protocols/request/request-template.ts';
-import { TimerHeap } from '../../../../../node/src/load/generator/engine/timer-heap.ts';
+import { TimerHeap } from '../../../../../node/src/load/generator/timer-heap.ts';
 import type { Plan, Step } from '../../../../../node/src/load/plan/plan.ts';
 import { aPlan, aStep } from '../fixtures.ts';
 import { someVariables } from './a-response.ts';
-import type { RequestStep } from '../../../../../node/src/load/plan/kinds/request/step.ts';
+import type { RequestStep } from '../../../../../node/src/load/plan/kinds/request/request-step.ts';
 
 const parseOptions = { isHead: false, keepBody: false, keepHeaders: HeaderSelection.none };
 

@@ -4,7 +4,7 @@ import { runSearch } from '../../../../../node/src/cli/capacity/run-search.ts';
 import type { Runner } from '../../../../../node/src/cli/capacity/runners.ts';
 import type { LoadedPlan } from '../../../../../node/src/cli/plan/plan-file.ts';
 import { progressLine } from '../../../../../node/src/cli/terminal/progress-line.ts';
-import { checkPlanHere } from '../../../../../node/src/load/plan/check/check-plan.ts';
+import { checkPlanHere } from '../../../../../node/src/load/validate/check-plan.ts';
 import type { Capacity } from '../../../../../node/src/load/judge/capacity/capacity.ts';
 import type { LiveRun, RunProgress } from '../../../../../node/src/load/result/progress.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';

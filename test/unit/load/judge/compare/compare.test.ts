@@ -8,7 +8,7 @@ import { renderComparisonText } from '../../../../../node/src/report/compare/ren
 import { headlineOfComparison } from '../../../../../node/src/report/compare/words.ts';
 import { criticalT, sum } from '../../../../../node/src/load/judge/compare/statistics.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
-import { mapSteps } from '../../../../../node/src/load/result/steps.ts';
+import { mapSteps } from '../../../../../node/src/load/judge/figures/steps.ts';
 import { largestReport, reports } from '../../../report/reports.ts';
 import { simulate, type SimulatedRun } from './simulate.ts';
 

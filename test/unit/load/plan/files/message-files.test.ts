@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { collectFiles } from '../../../../../node/src/load/plan/check/collect-files.ts';
+import { collectFiles } from '../../../../../node/src/load/validate/collect-files.ts';
 import { filesNamedIn } from '../../../../../node/src/load/plan/files/named-files.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { changed, planOf } from '../a-plan.ts';

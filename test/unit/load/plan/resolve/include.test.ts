@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { collectPlanFiles } from '../../../../../node/src/load/plan/check/collect-files.ts';
-import { requestWarnings } from '../../../../../node/src/load/plan/check/warnings/request-warnings.ts';
+import { collectPlanFiles } from '../../../../../node/src/load/validate/collect-files.ts';
+import { requestWarnings } from '../../../../../node/src/load/validate/warnings/request-warnings.ts';
 import { filesNamedIn } from '../../../../../node/src/load/plan/files/named-files.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { renameInCel, renameInTemplate } from '../../../../../node/src/load/plan/resolve/parameters.ts';

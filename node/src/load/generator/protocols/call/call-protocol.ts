@@ -4,7 +4,7 @@ import { countExtra, type HasExtras } from '../../../measure/extras.ts';
 import { lateAboveMs } from '../../../measure/usage.ts';
 import { maxValueLength, type Value } from '../../../plan/expression/values.ts';
 import type { Call } from '../../../plan/flow-node.ts';
-import type { CallStep } from '../../../plan/kinds/call/step.ts';
+import type { CallStep } from '../../../plan/kinds/call/call-step.ts';
 import type { CodeThread } from '../../code/code-thread.ts';
 import type { CallOutcome } from '../../code/thread-messages.ts';
 import type { Protocol, StartCall, StartStep, StepContext, StepNeeds } from '../../scenario/step-protocol.ts';

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../../../lib/errors.ts';
 import type { MessageSpec } from '../../../plan/kinds/kind.ts';
-import type { SendStep } from '../../../plan/kinds/message/step.ts';
+import type { SendStep } from '../../../plan/kinds/message/message-step.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { systemLoop } from '../../event-loop.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';

@@ -15,7 +15,7 @@ import type { Protocol, StartStep, StepNeeds } from '../../scenario/step-protoco
 import { CallReader, grpcHeaders } from './call-reader.ts';
 import { acceptedEncodings, countDecoding } from './decode.ts';
 import { frameOf } from './framing.ts';
-import type { GrpcStep } from '../../../plan/kinds/grpc/step.ts';
+import type { GrpcStep } from '../../../plan/kinds/grpc/grpc-step.ts';
 import { ConversationProtocol } from '../conversation/conversation-protocol.ts';
 import { closingMs, compileCallEnd, openCallReader } from './open-call.ts';
 import type { ReplayTotals } from './replay-buffer.ts';

@@ -13,7 +13,7 @@ import { redirectStatuses } from '../../http/redirect.ts';
 import { RequestSender } from './request-sender.ts';
 import { RequestTemplate } from './request-template.ts';
 import { longWaitMs } from './timed-step.ts';
-import type { RequestStep } from '../../../plan/kinds/request/step.ts';
+import type { RequestStep } from '../../../plan/kinds/request/request-step.ts';
 
 /** Runs the steps that send an HTTP request. */
 export class RequestProtocol implements Protocol {

@@ -3,7 +3,7 @@ import { formFields, jsonOf, pairs, textOf } from '../../build/values.ts';
 import type { Path } from '../../problems.ts';
 import type { PlanDocument } from '../../yaml/document.ts';
 import type { BodySpec, TargetSpec } from '../kind.ts';
-import type { StepPlace } from '../syntax.ts';
+import type { StepPlace } from '../step-syntax.ts';
 import type { requestSchema } from './schema.ts';
 
 type RequestInput = z.output<typeof requestSchema>;

@@ -1,0 +1,196 @@
+import { flowKeys, nodesOf } from '../plan/flow.ts';
+import type { Assertion, FlowNode } from '../plan/plan.ts';
+import { breakdownOf, percentilesOfStep, responseTimesOf } from './breakdown.ts';
+import { withoutBodies } from '../measure/examples.ts';
+import {
+  errorCategories,
+  type FailedAssertion,
+  type Measurements,
+  type StepMeasurements,
+  countsOf,
+  type ScenarioMeasurements,
+} from '../measure/measurements.ts';
+import { percentiles } from '../measure/histogram/percentiles.ts';
+import { requestRateOf } from '../result/rates.ts';
+import type {
+  AssertionFailure,
+  RegionReport,
+  RequestExample,
+  RunReport,
+  ScenarioReport,
+  StepReport,
+  Subtotals,
+  Features,
+  GroupReport,
+} from '../result/schema/report.ts';
+import { maskFailure } from '../secrets/mask-assertion.ts';
+import { statusName } from '../measure/statuses.ts';
+import { stepCounts } from '../measure/step-counters.ts';
+import { binsOf, coarsen } from '../measure/histogram/log-histogram.ts';
+import { duringLoadOf } from './build-rates.ts';
+import type { ReportedStep, ReportInput } from './report-input.ts';
+import { extraCount, extraCounts, extraTimes } from '../measure/extras.ts';
+import { together } from '../measure/histogram/histogram.ts';
+import { featuresOfKinds, reportedKind } from '../measure/kinds/kinds.ts';
+import { mapSteps } from '../judge/figures/steps.ts';
+
+export function totalsOf(
+  scenarios: readonly ScenarioReport[],
+  allSteps: StepMeasurements,
+  durationMs: number,
+): RunReport['totals'] {
+  const duringLoad = duringLoadOf(allSteps);
+  return {
+    requests: allSteps.requests,
+    failedRequests: allSteps.failed,
+    requestsPerSecond: requestRateOf({ requests: allSteps.requests, ...duringLoad }, { durationMs }),
+    ...duringLoad,
+    iterations: scenarios.reduce((sum, { succeeded, failed }) => sum + succeeded + failed, 0),
+    failedIterations: scenarios.reduce((sum, { failed }) => sum + failed, 0),
+    resent: allSteps.resent,
+    redirects: allSteps.redirects,
+    bytesSent: allSteps.bytesSent,
+    bytesReceived: allSteps.bytesReceived,
+    response: percentilesOfStep(allSteps, 'responseUs'),
+    service: percentilesOfStep(allSteps, 'serviceUs'),
+    lateness: percentiles(allSteps.latenessUs),
+    errors: errorsOf(allSteps),
+    ...reasonsOf(allSteps),
+    histogram: binsOf(coarsen(responseTimesOf(allSteps))),
+    ...breakdownOf(allSteps),
+    ...featuresOf(allSteps),
+  };
+}
+
+export function regionTotals(allSteps: StepMeasurements): NonNullable<RegionReport['totals']> {
+  const { requests, failed } = allSteps;
+  const response = percentilesOfStep(allSteps, 'responseUs');
+  const { conversations } = featuresOf(allSteps);
+  return {
+    requests,
+    failedRequests: failed,
+    response,
+    ...duringLoadOf(allSteps),
+    ...breakdownOf(allSteps),
+    ...(conversations && { conversations }),
+  };
+}
+
+export const subtotalsOf = (steps: StepMeasurements): Subtotals => ({
+  ...regionTotals(steps),
+  service: percentilesOfStep(steps, 'serviceUs'),
+  lateness: percentiles(steps.latenessUs),
+});
+
+export function scenariosOf(plan: ReportInput['plan'], measurements: Measurements): readonly ScenarioReport[] {
+  return measurements.scenarios.map((scenario, index) => {
+    const { name, measured, steps, groups = [] } = plan.scenarios[index]!;
+    const ranges = stepRanges(flowKeys.flatMap((key) => plan.scenarios[index]![key] ?? []));
+    return {
+      name,
+      ...(measured === false && { measured }),
+      succeeded: scenario.succeeded,
+      failed: scenario.failed,
+      ...(scenario.unfinishedStops !== undefined && { unfinishedStops: scenario.unfinishedStops }),
+      duration: percentiles(scenario.durationUs),
+      ...duringLoadOf(scenario),
+      steps: scenario.steps.map((step, position) => stepOf(steps[position]!, step)),
+      ...(groups.length > 0 && {
+        groups: groups.map((group, position) => ({
+          ...groupOf(group.name, scenario, position),
+          ...ranges.get(position),
+        })),
+      }),
+    };
+  });
+}
+
+export function withExamples(
+  scenarios: readonly ScenarioReport[],
+  measurements: Measurements,
+  hasBodies: boolean,
+): readonly ScenarioReport[] {
+  const measured = measurements.scenarios.flatMap(({ steps }) => steps);
+  return mapSteps(scenarios, (step, position) => {
+    const { examples, slowest } = measured[position]!;
+    return {
+      ...step,
+      ...(examples.length > 0 && { examples: (hasBodies ? examples : withoutBodies(examples)).map(withStatusName) }),
+      ...(slowest.length > 0 && { slowest: slowest.map(withStatusName) }),
+    };
+  });
+}
+
+function withStatusName(example: RequestExample): RequestExample {
+  const { status, ...rest } = example;
+  const name = status === undefined ? status : statusName(status);
+  return typeof name === 'string' ? { ...rest, grpcStatus: name } : example;
+}
+
+function stepOf({ name, kind, stream, assertions = [] }: ReportedStep, step: StepMeasurements): StepReport {
+  const failures = [...step.failedAssertions].sort(([one], [other]) => one - other);
+  return {
+    name,
+    ...(kind && { kind: reportedKind({ kind, stream }) }),
+    requests: step.requests,
+    failed: step.failed,
+    statuses: Object.fromEntries(step.statuses),
+    errors: errorsOf(step),
+    ...reasonsOf(step),
+    assertions: {
+      passed: step.assertionsPassed,
+      failed: step.assertionsFailed,
+      ...(failures.length > 0 ? { failures: failures.map((each) => failureOf(assertions, each)) } : {}),
+    },
+    ...stepCounts((counter) => step[counter.name]),
+    response: percentilesOfStep(step, 'responseUs'),
+    service: percentilesOfStep(step, 'serviceUs'),
+    lateness: percentiles(step.latenessUs),
+    ...duringLoadOf(step),
+    ...breakdownOf(step),
+    ...featuresOf(step),
+  };
+}
+
+function failureOf(
+  assertions: readonly Assertion[],
+  [index, { count, example }]: readonly [number, FailedAssertion],
+): AssertionFailure {
+  const assertion = assertions[index];
+  const shown = assertion === undefined ? { expected: 'unknown', example } : maskFailure(assertion, example);
+  return { number: index + 1, expected: shown.expected, failed: count, example: shown.example };
+}
+
+const reasonsOf = ({ errorReasons }: StepMeasurements): Pick<StepReport, 'errorReasons'> =>
+  errorReasons.size > 0 ? { errorReasons: Object.fromEntries(errorReasons) } : {};
+
+const errorsOf = ({ errors }: StepMeasurements): StepReport['errors'] =>
+  countsOf(errorCategories, (error) => errors.get(error) ?? 0);
+
+function groupOf(name: string, scenario: ScenarioMeasurements, position: number): GroupReport {
+  const succeededUs = extraTimes(scenario, 'succeededGroups', position);
+  const failedUs = extraTimes(scenario, 'failedGroups', position);
+  const duration = percentiles(together(succeededUs, failedUs));
+  return { name, succeeded: succeededUs.count, failed: failedUs.count, duration, ...duringLoadOf(scenario, position) };
+}
+
+/** Finds the steps inside each group, by the position of the group. The steps of a group follow each other. */
+function stepRanges(flow: readonly FlowNode[]): ReadonlyMap<number, Pick<GroupReport, 'firstStep' | 'lastStep'>> {
+  return new Map(
+    nodesOf(flow).flatMap((node) => {
+      if (!('group' in node) || node.group === null) return [];
+      const inside = nodesOf(node.steps).flatMap((each) => ('step' in each ? [each.step] : []));
+      const range = { firstStep: Math.min(...inside), lastStep: Math.max(...inside) };
+      return inside.length === 0 ? [] : [[node.group, range] as const];
+    }),
+  );
+}
+
+function featuresOf(step: StepMeasurements): Features {
+  if (step.extras === undefined) return {};
+  return featuresOfKinds({
+    count: (name) => extraCount(step, name),
+    countsByKey: (name) => extraCounts(step, name),
+    timesUs: (name) => extraTimes(step, name),
+  });
+}

@@ -1,0 +1,144 @@
+import { covers } from '../judge/thresholds/each.ts';
+import type { JudgedThreshold } from '../judge/thresholds/judge.ts';
+import type { JudgedLoad, VerdictInput } from '../judge/verdict-input.ts';
+import { verdictOf } from '../judge/verdict.ts';
+import { zeroCounts, type StepMeasurements } from '../measure/measurements.ts';
+import { lateAboveMs } from '../measure/usage.ts';
+import { describeIntensity } from '../plan/describe-load.ts';
+import { perSecondOf } from '../result/rates.ts';
+import type { LoadReport, RunReport } from '../result/schema/report.ts';
+import { responseTimesOf } from './breakdown.ts';
+import { iterationsOf } from './build-nodes.ts';
+import { during } from './build-rates.ts';
+import { subtotalsOf } from './build-steps.ts';
+import { loadPeriodOf } from './periods.ts';
+import { iterationSteps, loadOf, uniqueDataOf, type ReportedLoad, type ReportInput } from './report-input.ts';
+
+interface Measured extends Pick<RunReport, 'scenarios' | 'code'> {
+  /** The measurements of all steps together, and of the steps of each load. */
+  readonly allSteps: StepMeasurements;
+  readonly stepsOfLoads: readonly StepMeasurements[];
+  readonly thresholds: readonly JudgedThreshold[];
+}
+
+/** Accounts for the run and for each of its loads, and judges them. The timelines end before the second `until`. */
+export function verdictsOf(
+  input: ReportInput,
+  measured: Measured,
+  until: number,
+): Pick<RunReport, 'verdict' | 'books' | 'loads'> {
+  const whole = verdictInputOf(input, [...input.plan.scenarios.keys()], measured);
+  if (input.loads === undefined) return { verdict: verdictOf(whole), books: whole.books };
+  const judged = input.loads.map((load, at, all): JudgedLoad => ({
+    ...verdictInputOf(partOf(input, load), load.schedule.scenarios, {
+      ...measured,
+      allSteps: measured.stepsOfLoads[at]!,
+    }),
+    ...(all.length > 1 && { name: load.schedule.name }),
+  }));
+  const loads = input.loads.map((load, at): LoadReport => {
+    const { books, allSteps, run, nodes, withoutMajority, possibleOverlaps = [] } = judged[at]!;
+    const overruns = input.nodes.reduce((sum, node) => sum + (node.loads?.[at]?.overruns ?? 0), 0);
+    return {
+      ...factsOf(input, load),
+      iterationsPerSecond: perSecondOf(books.fired, run),
+      ...('pacing' in load.schedule.load && { overruns }),
+      totals: during(subtotalsOf(allSteps), run.durationMs),
+      books,
+      // Busy machines delay every load, but a lost node or majority concerns only the loads that were on.
+      verdict: verdictOf({ ...whole, nodes, withoutMajority, possibleOverlaps }, [judged[at]!]),
+      timeline: (input.timeline.loads?.[at] ?? []).filter(({ from }) => from < until).map(loadPeriodOf),
+    };
+  });
+  const balanced = whole.books.balanced && loads.every(({ books }) => books.balanced);
+  return { verdict: verdictOf(whole, judged), books: { ...whole.books, balanced }, loads };
+}
+
+function factsOf(
+  { plan }: ReportInput,
+  { schedule, terms, fromMs, toMs }: ReportedLoad,
+): Omit<LoadReport, 'iterationsPerSecond' | 'totals' | 'books' | 'verdict' | 'timeline'> {
+  const { ratePerSecond, workers, curve } = terms;
+  const { curve: _plannedCurve, ...planned } = schedule.load;
+  const load = { ...planned, ...(ratePerSecond !== null && { ratePerSecond }), ...(curve && { curve }) };
+  return {
+    name: schedule.name,
+    scenarios: schedule.scenarios.map((at) => plan.scenarios[at]!.name),
+    load: describeIntensity({ ...schedule, load, workers }),
+    ratePerSecond,
+    users: schedule.isClosed ? workers : null,
+    hasCurve: curve !== undefined,
+    ...(load.regions && { regions: load.regions }),
+    afterMs: schedule.startMs,
+    fromMs,
+    toMs,
+    ...(load.iterations !== undefined && { plannedIterations: load.iterations }),
+  };
+}
+
+/** Narrows the counts and events of a run to one load, so that the rules for a run apply to that load. */
+function partOf(input: ReportInput, load: ReportedLoad): ReportInput {
+  const { schedule, fromMs, toMs, planned, users } = load;
+  const { plannedIterations: _ofRun, ...run } = input.run;
+  const { iterations } = schedule.load;
+  const idle = { books: zeroCounts(), inFlight: 0, lost: null };
+  return {
+    ...input,
+    run: { ...run, durationMs: toMs - fromMs, ...(iterations !== undefined && { plannedIterations: iterations }) },
+    planned,
+    users,
+    loads: [load],
+    nodes: input.nodes.map((node) => {
+      const own = node.loads?.[schedule.index] ?? idle;
+      // Iterations that were in flight on a lost node are no sign of a target that hangs.
+      const lostAfterLoad = node.lost !== null && own.inFlight > 0 ? { fromMs: toMs, toMs, arrivals: null } : null;
+      return { ...node, ...own, lost: own.lost ?? lostAfterLoad };
+    }),
+    regions: input.regions.map(({ region, measurements }) => ({
+      region,
+      measurements: { scenarios: schedule.scenarios.map((at) => measurements.scenarios[at]!) },
+    })),
+    withoutMajority: input.withoutMajority.filter((span) => span.fromMs < toMs && span.toMs > fromMs),
+    outages: (input.outages ?? []).filter((span) => span.fromMs < toMs && span.toMs > fromMs),
+    possibleOverlaps: (input.possibleOverlaps ?? []).filter(
+      ({ atMs }) => users !== null && fromMs < atMs && atMs < toMs,
+    ),
+  };
+}
+
+/** `scenarios` are the positions of the scenarios to judge. */
+function verdictInputOf(input: ReportInput, scenarios: readonly number[], measured: Measured): VerdictInput {
+  const { allSteps, thresholds } = measured;
+  return {
+    ...input,
+    ...(measured.code && { code: measured.code }),
+    books: iterationsOf(input),
+    late: { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count },
+    allSteps,
+    responseUs: responseTimesOf(allSteps),
+    thresholds: thresholds.filter(({ threshold }) =>
+      scenarios.some((at) => covers(threshold, input.plan.scenarios[at]!)),
+    ),
+    isUnpaced: scenarios.some((at) => isUnpaced(input, at)),
+    unsent: scenarios.reduce((sum, at) => sum + unsentIterations(input, at, measured), 0),
+  };
+}
+
+function isUnpaced(input: ReportInput, scenario: number): boolean {
+  const { schedule, users } = loadOf(input, scenario);
+  if (users === null || (schedule !== undefined && 'pacing' in schedule.load)) return false;
+  const sharing = input.plan.scenarios.filter((_, at) => schedule?.scenarios.includes(at) ?? true);
+  return !sharing.some((each) => iterationSteps(each).some((at) => each.steps[at]!.thinkTime));
+}
+
+/** Counts the iterations whose first request could not be built, except where unique data may have run out. */
+function unsentIterations({ nodes, plan, run }: ReportInput, at: number, { scenarios }: Measured): number {
+  // If only nodes of earlier releases measured the run, keep the verdict that they gave. They can be recognized because
+  // they report no usage.
+  if (run.rules === undefined && nodes.every(({ usage }) => usage === undefined)) return 0;
+  const scenario = plan.scenarios[at]!;
+  if (uniqueDataOf(plan, scenario).length > 0) return 0;
+  // A user's first iteration begins with `onStart`, and the others after it.
+  const first = new Set([0, iterationSteps(scenario)[0] ?? 0]);
+  return [...first].reduce((sum, step) => sum + (scenarios[at]!.steps[step]?.errors.template_error ?? 0), 0);
+}

@@ -1,0 +1,68 @@
+import { rateOf } from '../plan/estimates.ts';
+import type { Plan } from '../plan/plan.ts';
+import { periodOf } from './periods.ts';
+import type { ReportedLoad, ReportInput } from './report-input.ts';
+import type { Period, RunReport } from '../result/schema/report.ts';
+import type { Timelines, Window } from '../judge/capacity/rule.ts';
+
+export interface Activity extends Window {
+  readonly started: number;
+  readonly users: number;
+}
+
+/** The part of a run whose rate is judged: the one load that grew, or else the whole run. */
+export interface GrowingLoad extends Window {
+  /** Present if the plan has other loads. */
+  readonly name?: string;
+  readonly isClosed: boolean;
+  readonly activity: readonly Activity[];
+  /** Not in order, and periods of different scenarios overlap. */
+  readonly requests: readonly Period[];
+}
+
+/** Returns null if no load grew, either as planned or by a change during the run. */
+export function growingLoadOf(input: ReportInput, { timeline = [] }: Timelines): GrowingLoad | null {
+  const { loadChanges, loads = [], plan, run, users } = input;
+  const { load, workers = null } = plan;
+  const changesOf = (name: string): readonly Change[] =>
+    loadChanges.filter((each) => loads.length === 1 || each.load === name);
+  const growing = loads.filter(({ schedule }) => grows(schedule, changesOf(schedule.name)));
+  if (growing.length === 1) return partOf(input, growing[0]!, timeline);
+  const hasGrown = loads.length > 0 ? growing.length > 0 : load !== undefined && grows({ load, workers }, loadChanges);
+  if (!hasGrown) return null;
+  const activity = timeline.map(({ fromMs, toMs, started, inFlight }) => ({ fromMs, toMs, started, users: inFlight }));
+  return {
+    fromMs: 0,
+    toMs: run.durationMs,
+    isClosed: loads.length === 0 && users !== null,
+    activity,
+    requests: timeline,
+  };
+}
+
+type Change = Pick<RunReport['loadChanges'][number], 'ratePerSecond' | 'workers'>;
+
+function grows(planned: Pick<Plan, 'load' | 'workers'>, changes: readonly Change[]): boolean {
+  const values = [
+    ...(planned.load.curve?.points.map(({ value }) => value) ?? [rateOf(planned) ?? planned.workers ?? 0]),
+    ...changes.map((change) => change.ratePerSecond ?? change.workers ?? 0),
+  ];
+  return values.some((value, at) => at > 0 && value > values[at - 1]!);
+}
+
+function partOf(
+  { timeline }: ReportInput,
+  { schedule, fromMs, toMs }: ReportedLoad,
+  ofRun: readonly Period[],
+): GrowingLoad {
+  const { index, isClosed, name } = schedule;
+  const activity = (timeline.loads?.[index] ?? []).map(({ from, to, started, users }) => ({
+    fromMs: from * 1_000,
+    toMs: to * 1_000,
+    started,
+    users: users / (to - from),
+  }));
+  const { scenarios } = timeline;
+  const requests = scenarios ? schedule.scenarios.flatMap((at) => scenarios[at]!.map(periodOf)) : ofRun;
+  return { ...(scenarios && { name }), fromMs, toMs, isClosed, activity, requests };
+}

@@ -1,0 +1,95 @@
+import type { JudgedPlan } from '../judge/thresholds/sample.ts';
+import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
+import type { RunState } from '../judge/verdict-input.ts';
+import type { LoadCounts } from '../measure/measurements.ts';
+import type { UsageSoFar } from '../measure/node-usage.ts';
+import type { Timeline } from '../measure/timeline/timeline.ts';
+import type { Assertion, DataSet, DataTable, FlowKey, Plan, Scenario, Step } from '../plan/plan.ts';
+import type { Schedule } from '../plan/schedules.ts';
+import type { LoadTerms } from '../schedule/types.ts';
+import type { NodeReport, RunEvent, RunReport } from '../result/schema/report.ts';
+import { nodesOf } from '../plan/flow.ts';
+
+type Copied = 'missing' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | 'endedPerSecond';
+
+/** The input for a report. Standalone runs and clusters provide the same values, so that both get the same report. */
+export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardown' | Copied> {
+  /** The names of scenarios and steps, in the order of the measurements. A `Plan` has this shape. */
+  readonly plan: Pick<JudgedPlan, 'thresholds'> &
+    Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics' | 'code'>> & {
+      readonly scenarios: readonly ReportedScenario[];
+      readonly tables?: readonly DataTable[];
+    };
+  /** The most connections that several nodes had open in the same second. */
+  readonly mostConnections?: number;
+  /** The position of the threshold that stopped the run. */
+  readonly stoppedBy?: number;
+  /** The arrivals planned up to the end or the stop, or all if the run never started. Null for closed models. */
+  readonly planned: number | null;
+  /** The number of virtual users, averaged over the run if it changed. Null for open models. */
+  readonly users: number | null;
+  /** Present if the plan `countsByLoad`. `planned` is then null if it is for any load, and `users` covers all. */
+  readonly loads?: readonly ReportedLoad[];
+  /** Never modify the measurements in this list: reports cache their computations by the identity of the list. */
+  readonly regions: readonly MeasuredRegion[];
+  readonly nodes: readonly ReportNode[];
+  readonly timeline: Timeline;
+  /** How many seconds all nodes have reported. The report omits later seconds, which would look like a drop in load. */
+  readonly reportedSeconds: number;
+  readonly events: readonly RunEvent[];
+}
+
+export interface ReportedLoad {
+  readonly schedule: Schedule;
+  /** The rate or the users after all changes so far. */
+  readonly terms: LoadTerms;
+  /** The run times between which the load has been on so far. They are equal if it has not begun. */
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** As in `ReportInput`, but the users are averaged from `fromMs` to `toMs`. */
+  readonly planned: number | null;
+  readonly users: number | null;
+}
+
+/** Returns the load of the scenario at this position. A run without `loads` has one load, which is on throughout. */
+export const loadOf = (
+  { loads, run, users }: ReportInput,
+  scenario: number,
+): Partial<ReportedLoad> & Pick<ReportedLoad, 'fromMs' | 'toMs' | 'users'> =>
+  loads?.find(({ schedule }) => schedule.scenarios.includes(scenario)) ?? { fromMs: 0, toMs: run.durationMs, users };
+
+export interface ReportedScenario extends Pick<Scenario, 'name' | 'measured' | 'data' | 'sets' | FlowKey> {
+  readonly steps: readonly ReportedStep[];
+  readonly groups?: readonly { readonly name: string }[];
+}
+
+/** Returns the positions of the steps that belong to an iteration, unlike those of `onStart` and `onStop`. */
+export function iterationSteps({ steps, onStart = [], onStop = [] }: ReportedScenario): readonly number[] {
+  const ofUser = nodesOf([...onStart, ...onStop]).flatMap((node) => ('step' in node ? [node.step] : []));
+  return [...steps.keys()].filter((step) => !ofUser.includes(step));
+}
+
+/** Lists the data file and the data sets of a scenario whose rows are used only once. */
+export const uniqueDataOf = (
+  plan: ReportInput['plan'],
+  { data, sets = [] }: ReportedScenario,
+): readonly Pick<DataSet, 'table' | 'per'>[] =>
+  [...(data ? [data] : []), ...sets.map((set) => plan.sets![set]!)].filter(({ strategy }) => strategy === 'unique');
+
+export interface ReportedStep {
+  readonly name: string;
+  readonly kind?: Step['kind'];
+  readonly stream?: unknown;
+  readonly assertions?: readonly Assertion[];
+  readonly thinkTime?: Step['thinkTime'];
+}
+
+export interface ReportNode extends Omit<NodeReport, 'countedMs' | 'usage' | 'recentUsage'> {
+  readonly usage?: UsageSoFar;
+  /** The node's part in each of `ReportInput.loads`. `lost` is null if the node lost nothing of that load. */
+  readonly loads?: readonly (LoadCounts & Pick<NodeReport, 'lost'>)[];
+  /** The number of the last interval counted, or -1. Intervals are counted without gaps. */
+  readonly lastInterval: number;
+  /** The iterations in flight at the end of its last interval. */
+  readonly inFlight: number;
+}

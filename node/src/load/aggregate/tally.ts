@@ -1,0 +1,181 @@
+import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
+import { zeroCounts, type IterationCounts } from '../measure/measurements.ts';
+import { addCounts, sumOfKnown } from '../measure/merge.ts';
+import type { Timeline } from '../measure/timeline/timeline.ts';
+import { describeLoad } from '../plan/describe-load.ts';
+import type { Plan } from '../plan/plan.ts';
+import { countsByLoad, schedulesOf } from '../plan/schedules.ts';
+import { shortName } from '../plan/values/units.ts';
+import { arrivalTimeMs } from '../schedule/arrivals.ts';
+import { meanUsers } from '../schedule/load-changes.ts';
+import { latestTerms, loadChangesIn, tablesOf } from '../schedule/schedule-tables.ts';
+import type { StripeTable } from '../schedule/types.ts';
+import { PlanValueMask } from '../secrets/plan-value-mask.ts';
+import { responseProgress } from './breakdown.ts';
+import { recentFigures } from './periods.ts';
+import type { ReportedLoad, ReportInput } from './report-input.ts';
+import { hookReports, hooks, type HookReports } from './setup-teardown.ts';
+import type { RunProgress } from '../result/progress.ts';
+import type { RunReport } from '../result/schema/report.ts';
+
+/** The state of a run, in the form that standalone runs and clusters share. Reports and progress are built from it. */
+export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'submission' | 'state' | 'ended'> {
+  readonly plan: Plan;
+  readonly rules: RunReport['run']['rules'];
+  readonly startedAtUnixMs: number | null;
+  readonly tables: readonly StripeTable[];
+  /** The hooks that have begun. */
+  readonly hooks: HookReports;
+  /** The position of the threshold that stopped the run. */
+  readonly stoppedBy: number | undefined;
+  readonly regions: readonly MeasuredRegion[];
+  readonly timeline: Timeline;
+  /** As in `ReportInput`. */
+  readonly reportedSeconds: number;
+}
+
+const isOver = ({ state }: RunTally): boolean => state === 'finished' || state === 'aborted';
+
+/** The fields of `ReportInput` that follow from a tally. */
+type Tallied =
+  | 'run'
+  | 'plan'
+  | 'settled'
+  | 'planned'
+  | 'loads'
+  | 'users'
+  | 'regions'
+  | 'loadChanges'
+  | 'timeline'
+  | 'reportedSeconds';
+
+/** What only the run knows of a load: the iterations that it has planned, and when it ends. */
+type LoadOutcome = Pick<ReportedLoad, 'planned'> & { readonly endMs: number };
+
+/** Returns the iterations of all loads, or undefined unless each has a fixed number. */
+function fixedIterations(plan: Plan): number | undefined {
+  const total = schedulesOf(plan).reduce((sum, { load }) => sum + (load.iterations ?? Infinity), 0);
+  return total === Infinity ? undefined : total;
+}
+
+function reportedLoads(
+  { plan, tables }: RunTally,
+  durationMs: number,
+  outcomes: readonly LoadOutcome[],
+): readonly ReportedLoad[] {
+  const terms = latestTerms(plan, tables);
+  return schedulesOf(plan).map((schedule, index) => {
+    const { planned, endMs } = outcomes[index]!;
+    const fromMs = schedule.startMs;
+    // Two arrivals at 1/s take two seconds, however soon the second is answered.
+    const { iterations, ...unlimited } = schedule.load;
+    const nextMs =
+      schedule.isClosed || iterations === undefined
+        ? 0
+        : Math.min(schedule.endMs, arrivalTimeMs(unlimited, iterations));
+    const toMs = countsByLoad(plan) ? Math.max(fromMs, Math.min(Math.max(endMs, nextMs), durationMs)) : durationMs;
+    const users = schedule.isClosed ? meanUsers(schedule, tablesOf(plan, schedule, tables), toMs) : null;
+    return { schedule, terms: terms[index]!, fromMs, toMs, planned, users };
+  });
+}
+
+/** `--baseline` names its run in a tag that begins like this, because nodes of every release accept tags. */
+export const baselineTag = 'judged against: ';
+
+/** Completes the input of a report. `durationMs` becomes `run.durationMs`. */
+export function reportInputOf(
+  tally: RunTally,
+  durationMs: number,
+  { loads: outcomes, ...rest }: Omit<ReportInput, Tallied> & { readonly loads: readonly LoadOutcome[] },
+): ReportInput {
+  const { id, planHash, submission, state, ended, plan, rules, startedAtUnixMs, tables, stoppedBy } = tally;
+  const loads = reportedLoads(tally, durationMs, outcomes);
+  const planned = loads.map((load) => load.planned);
+  const iterations = fixedIterations(plan);
+  const baseline = plan.metadata.tags.findLast((tag) => tag.startsWith(baselineTag))?.slice(baselineTag.length);
+  return {
+    run: {
+      id,
+      planHash,
+      submission,
+      planName: plan.metadata.name,
+      ...(plan.fileName !== undefined && { planFile: plan.fileName }),
+      ...(plan.profile !== undefined && { profile: plan.profile }),
+      tenant: plan.metadata.tenant,
+      state,
+      startedAt: startedAtUnixMs === null ? null : new Date(startedAtUnixMs).toISOString(),
+      durationMs,
+      plannedDurationMs: plan.durationMs,
+      load: describeLoad(plan),
+      ...(iterations !== undefined && { plannedIterations: iterations }),
+      target: plan.shownTarget ?? new PlanValueMask().url(plan.baseUrl),
+      ...(plan.traceUrl !== undefined && { traceUrl: plan.traceUrl }),
+      ...(baseline !== undefined && { baseline }),
+      ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
+      ended,
+    },
+    plan,
+    settled: isOver(tally),
+    ...hookReports(plan, tally.hooks, ended),
+    planned: planned.includes(null) ? null : sumOfKnown(planned),
+    users: sumOfKnown(
+      loads.map(({ users, fromMs, toMs }) =>
+        users === null || durationMs === 0 ? users : users * ((toMs - fromMs) / durationMs),
+      ),
+    ),
+    ...(countsByLoad(plan) && { loads }),
+    ...(stoppedBy !== undefined && { stoppedBy }),
+    regions: tally.regions,
+    loadChanges: loadChangesIn(plan, tables),
+    timeline: tally.timeline,
+    reportedSeconds: tally.reportedSeconds,
+    ...rest,
+  };
+}
+
+type OwnProgress = 'elapsedMs' | 'durationMs' | 'iterationsPerSecond' | 'nodesFiring' | 'standbyPerSecond' | 'nodes';
+
+/** Completes the progress of a run. `counts` has an element for each node. */
+export function progressOf(
+  tally: RunTally,
+  counts: readonly { readonly books: Readonly<IterationCounts>; readonly inFlight: number }[],
+  { elapsedMs: runTimeMs, durationMs, nodes, ...rates }: Pick<RunProgress, OwnProgress>,
+): RunProgress {
+  const { plan, ended } = tally;
+  const total = zeroCounts();
+  for (const { books } of counts) addCounts(total, books);
+  const { fired, answered, failed, dropped } = total;
+  const inFlight = counts.reduce((sum, node) => sum + node.inFlight, 0);
+  const steps = tally.regions.flatMap(({ measurements }) =>
+    measurements.scenarios.flatMap((each, at) => (tally.plan.scenarios[at]!.measured === false ? [] : each.steps)),
+  );
+  const elapsedMs = Math.min(durationMs, Math.max(0, runTimeMs));
+  const iterations = fixedIterations(plan);
+  // A run with a fixed number of iterations ends with its last iteration or its duration, whichever comes first.
+  const shareDone = Math.max(
+    durationMs === 0 ? 1 : elapsedMs / durationMs,
+    (answered + failed) / (iterations ?? Infinity),
+  );
+  const stage = ended === null && hooks.find((hook) => tally.hooks[hook]?.state === 'running');
+  const recent = !isOver(tally) && recentFigures(tally.timeline.run, tally.reportedSeconds);
+  return {
+    runId: tally.id,
+    state: tally.state,
+    reason: ended,
+    planHash: tally.planHash,
+    planName: shortName(plan.metadata.name),
+    tenant: plan.metadata.tenant,
+    elapsedMs,
+    durationMs,
+    percent: shareDone * 100,
+    ...(iterations !== undefined && { plannedIterations: iterations }),
+    ...(stage && { stage }),
+    iterations: { fired, answered, failed, dropped, inFlight },
+    requests: steps.reduce((sum, step) => sum + step.requests, 0),
+    failedRequests: steps.reduce((sum, step) => sum + step.failed, 0),
+    ...rates,
+    ...responseProgress(steps),
+    nodes,
+    ...(recent && { recent }),
+  };
+}

@@ -1,0 +1,203 @@
+import { randomUUID } from 'node:crypto';
+import { mkdir, readdir, readFile, rename, rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import * as z from 'zod';
+import { TuttiError } from '../../lib/errors.ts';
+import { readBinaryFile } from '../../lib/text/read-text.ts';
+import { jsonInSlices, maxResultBytes } from './result-json.ts';
+import { type KeptRun, newestFirst, type RunList, summarize } from './kept-run.ts';
+import type { RunReport } from '../result/schema/report.ts';
+import { decompress, readResult, unreadableResult } from './read-result.ts';
+import { keptRunShape } from '../result/schema/kept-run-shape.ts';
+
+export interface HistoryLimits {
+  /** With 0, nothing is added and nothing is deleted. */
+  readonly historyMaxRuns: number;
+  readonly historyMaxMib: number;
+}
+
+const mib = 1024 * 1024;
+/** The history leaves this much disk space free, because a node's log is on the same disk and is more important. */
+const reservedMib = 256;
+const [resultEnd, summaryEnd] = ['.json.gz', '.summary'];
+/** Only files with such names are ever listed or deleted. */
+const ownName = /^(\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z-[\w-]*)(\.json\.gz|\.summary|\.[\da-f-]{36}\.tmp)$/;
+/** A temporary or orphaned file of this age is safe to delete, because no process is still writing it. */
+const abandonedMs = 3_600_000;
+
+/** `bytes` is the size of the result file. It lets a list notice that the file was truncated. */
+const summaryShape = z.object({ bytes: z.number(), run: keptRunShape });
+
+/**
+ * Stores the latest results in a folder. Each run has its result in KEY.json.gz and its entry for lists in KEY.summary.
+ * Files are written atomically and there is no index, so several processes can share the folder without a lock.
+ */
+export class History {
+  readonly folder: string;
+  readonly #limits: HistoryLimits;
+  /** Settles when all pending writes of this process have ended. */
+  #writing: Promise<unknown> = Promise.resolve();
+
+  constructor(folder: string, limits: HistoryLimits = { historyMaxRuns: 0, historyMaxMib: 0 }) {
+    this.folder = folder;
+    this.#limits = limits;
+  }
+
+  /**
+   * Saves a result under this id and time, and deletes the oldest results beyond the limits. Does not call `report` if
+   * the run is already saved, or is too old to keep. Rejects with OUTPUT_FAILED.
+   */
+  keep(id: string, atUnixMs: number, report: () => RunReport): Promise<void> {
+    const time = new Date(atUnixMs).toISOString().replaceAll(':', '');
+    const key = `${time}-${id.replace(/[^\w-]/g, '_').slice(0, 60)}`;
+    const kept = this.#writing.then(() => this.#keep(key, report));
+    this.#writing = kept.catch(() => undefined);
+    return kept.catch((cause: unknown) => {
+      const message = `the result is not kept in ${this.folder}: ${(cause as Error).message}`;
+      throw new TuttiError('OUTPUT_FAILED', message, { cause });
+    });
+  }
+
+  /** Resolves when all pending writes of this process have succeeded or failed. */
+  async settled(): Promise<void> {
+    await this.#writing;
+  }
+
+  /** Lists the saved runs. Never rejects: unreadable files are reported in `problems`. */
+  async list(): Promise<RunList> {
+    await this.#writing;
+    const [runs, problems]: [KeptRun[], string[]] = [[], []];
+    const keys = await this.#names().then(keysIn, (error: unknown) => {
+      problems.push(`${this.folder}: cannot be read: ${(error as Error).message}`);
+      return [];
+    });
+    for (const key of keys) {
+      try {
+        runs.push(await this.#summaryOf(key));
+      } catch (error) {
+        // Another process may have deleted the run in the meantime.
+        if ((await sizeOf(this.#path(key))) !== null) problems.push((error as Error).message);
+      }
+    }
+    return { runs: newestFirst(runs), problems };
+  }
+
+  /** Returns the result of a run in the list. Rejects with RESULT_UNREADABLE. */
+  async open(key: string): Promise<RunReport> {
+    return readResult(await this.#bytesOf(key), this.#path(key));
+  }
+
+  /** Like `open`, but does not parse the JSON, because that would block a node. Only gzip's checksum verifies it. */
+  async json(key: string): Promise<Uint8Array> {
+    const bytes = await this.#bytesOf(key);
+    const json = await decompress(bytes, this.#path(key));
+    // A file without gzip has no checksum, so parse it to check it.
+    if (json === bytes) await readResult(bytes, this.#path(key));
+    return json;
+  }
+
+  /** Returns why the result of the run with this id or key cannot be read, or null if there is no such problem. */
+  async problemOf(id: string): Promise<string | null> {
+    // Ignore a folder that cannot be read, because `list` reports it.
+    const keys = await this.#names().then(keysIn, () => []);
+    for (const key of keys.filter((each) => id !== '' && each.endsWith(id))) {
+      try {
+        await this.#summaryOf(key);
+      } catch (error) {
+        return (error as Error).message;
+      }
+    }
+    return null;
+  }
+
+  #path(key: string, end = resultEnd): string {
+    return join(this.folder, key + end);
+  }
+
+  #bytesOf(key: string): Promise<Uint8Array> {
+    return readBinaryFile(this.#path(key), maxResultBytes).catch((error: unknown) => {
+      throw unreadableResult(this.#path(key), `cannot be read: ${(error as Error).message}`, error);
+    });
+  }
+
+  /** Returns the names of the history's files, newest first. */
+  async #names(): Promise<readonly string[]> {
+    const names = await readdir(this.folder).catch((error: unknown) => {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+      throw error;
+    });
+    return names
+      .filter((name) => ownName.test(name))
+      .sort()
+      .reverse();
+  }
+
+  /** The summary file is only a cache. If it is missing, damaged or out of date, this reads the result instead. */
+  async #summaryOf(key: string): Promise<KeptRun> {
+    const saved = await readFile(this.#path(key, summaryEnd), 'utf8')
+      .then((json) => summaryShape.parse(JSON.parse(json)))
+      .catch(() => null);
+    if (saved?.bytes === (await sizeOf(this.#path(key)))) return { ...saved.run, key };
+    return summarize(await this.open(key), key, timeOf(key));
+  }
+
+  async #keep(key: string, build: () => RunReport): Promise<void> {
+    const { historyMaxRuns, historyMaxMib } = this.#limits;
+    if (historyMaxRuns === 0) return;
+    const keys = keysIn(await this.#names());
+    // Skip a run that is already saved or too old to keep. A node that restarts replays its log, and so tries to save
+    // old runs again.
+    if (keys.includes(key) || keys.filter((other) => other > key).length >= historyMaxRuns) return;
+    const report = build();
+    const result = await promisify(gzip)(await jsonInSlices(report));
+    if (result.length > historyMaxMib * mib) throw new Error(`it is larger than HISTORY_MAX_MIB (${historyMaxMib})`);
+    await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    const { bavail, bsize } = await statfs(this.folder);
+    if (bavail * bsize - result.length < reservedMib * mib)
+      throw new Error(`less than ${reservedMib} MiB of the disk would be left`);
+    const summary = { bytes: result.length, run: summarize(report, key, timeOf(key)) };
+    await this.#write(key, summaryEnd, JSON.stringify(summary));
+    await this.#write(key, resultEnd, result);
+    await this.#prune();
+  }
+
+  async #write(key: string, end: string, content: string | Buffer): Promise<void> {
+    const draft = this.#path(key, `.${randomUUID()}.tmp`);
+    try {
+      await writeFile(draft, content, { mode: 0o600, flush: true });
+      await rename(draft, this.#path(key, end));
+    } finally {
+      await rm(draft, { force: true });
+    }
+  }
+
+  async #prune(): Promise<void> {
+    const { historyMaxRuns, historyMaxMib } = this.#limits;
+    const names = await this.#names();
+    const keys = keysIn(names);
+    let bytes = 0;
+    for (const [newer, key] of keys.entries()) {
+      bytes += (await sizeOf(this.#path(key))) ?? 0;
+      if (newer < historyMaxRuns && bytes <= historyMaxMib * mib) continue;
+      for (const end of [resultEnd, summaryEnd]) await rm(this.#path(key, end), { force: true });
+    }
+    const leftOver = names.filter((name) => name.endsWith('.tmp') || !keys.includes(ownName.exec(name)![1]!));
+    for (const path of leftOver.map((name) => join(this.folder, name))) {
+      const found = await stat(path).catch(() => null);
+      if (found !== null && Date.now() - found.mtimeMs > abandonedMs) await rm(path, { force: true });
+    }
+  }
+}
+
+const keysIn = (names: readonly string[]): readonly string[] =>
+  names.filter((name) => name.endsWith(resultEnd)).map((name) => name.slice(0, -resultEnd.length));
+
+const timeOf = (key: string): string => key.replace(/^(.{13})(..)(.{7}).*/, '$1:$2:$3');
+
+const sizeOf = (path: string): Promise<number | null> =>
+  stat(path).then(
+    ({ size }) => size,
+    () => null,
+  );

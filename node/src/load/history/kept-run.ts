@@ -1,0 +1,98 @@
+import { TuttiError } from '../../lib/errors.ts';
+import { visibleText } from '../../lib/escape/terminal.ts';
+import { clip, shortName } from '../plan/values/units.ts';
+import { doubtAbout } from '../judge/compare/obstacles.ts';
+import type { RunReport } from '../result/schema/report.ts';
+import { headlineOf } from '../judge/findings/headline.ts';
+import { stepsOf } from '../judge/figures/steps.ts';
+import { attemptsOf } from '../judge/figures/times.ts';
+import type { KeptRun } from '../result/schema/kept-run-shape.ts';
+
+export type { KeptRun };
+
+/** The response to `GET /runs`, and the output of `tutti runs --json`. */
+export interface RunList {
+  /** The newest comes first. */
+  readonly runs: readonly KeptRun[];
+  /** A message for each file that cannot be read, with its name. */
+  readonly problems: readonly string[];
+}
+
+const maxStepsInOutline = 10;
+
+/**
+ * Identifies an unnamed plan by its file and its steps. Its hash would not work, because each baseline changes the
+ * plan's text.
+ */
+function outlineOf(report: RunReport): readonly string[] {
+  const { planFile } = report.run;
+  const steps = stepsOf(report).slice(0, maxStepsInOutline);
+  return [...(planFile === undefined ? [] : [planFile]), ...steps.map(({ scenario, name }) => `${scenario}/${name}`)];
+}
+
+/** The text stays as it is for a run without a profile or `loads`, so that its trend continues after an upgrade. */
+function seriesOf(report: RunReport): string {
+  const { planName, target, load, profile = [] } = report.run;
+  const loads = (report.loads ?? []).map((each) => [each.name, each.load, each.afterMs, each.regions]);
+  return JSON.stringify([planName ?? outlineOf(report), target, load, ...[profile].flat(), ...loads]);
+}
+
+/** Summarizes a run for a list. `fallbackAt` is the time to show if the run never started. */
+export function summarize(report: RunReport, key: string, fallbackAt: string): KeptRun {
+  const { run, totals } = report;
+  const { outcome, tone, reason } = headlineOf(report);
+  const isAsPlanned = doubtAbout(report) === null && run.ended === 'completed' && report.loadChanges.length === 0;
+  return {
+    key,
+    id: run.id,
+    at: run.startedAt ?? fallbackAt,
+    plan: (shortName(run.planName ?? run.target ?? null) ?? 'Unnamed plan') + (run.profile ? ` (${run.profile})` : ''),
+    load: run.load ?? null,
+    target: run.target ?? null,
+    series: isAsPlanned ? seriesOf(report) : null,
+    headline: { outcome, tone, reason },
+    durationMs: run.durationMs,
+    requestsPerSecond: totals.requestsPerSecond,
+    attempts: attemptsOf(totals),
+    failed: totals.failedRequests,
+    response: totals.response,
+  };
+}
+
+export const newestFirst = (runs: readonly KeptRun[]): readonly KeptRun[] =>
+  runs.toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at));
+
+/** Returns the name that selects this run on the command line: its id, or its key if other runs have the same id. */
+export const nameOf = (run: KeptRun, runs: readonly KeptRun[]): string =>
+  run.key.startsWith('gs://') || runs.some(({ id, key }) => id === run.id && key !== run.key) ? run.key : run.id;
+
+const maxRunsNamed = 5;
+
+/**
+ * Finds a run by its key, else the newest run with this id, else a run whose id begins with the name (with or without
+ * `run-`). Returns null if none matches. Throws RUN_NOT_FOUND if several ids begin with the name.
+ */
+export function findRun(runs: readonly KeptRun[], name: string): KeptRun | null {
+  const exact = runs.find(({ key }) => key === name) ?? runs.find(({ id }) => id === name);
+  if (exact !== undefined || name === '') return exact ?? null;
+  const found = runs.filter(({ id }) => id.startsWith(name) || id.startsWith(`run-${name}`));
+  const ids = [...new Set(found.map(({ id }) => id))];
+  if (ids.length <= 1) return found[0] ?? null;
+  const named = ids.slice(0, maxRunsNamed).join(', ') + (ids.length > maxRunsNamed ? ', ...' : '');
+  throw new TuttiError(
+    'RUN_NOT_FOUND',
+    visibleText(`"${clip(name)}" matches ${ids.length} runs (${named}); give more of the id`),
+  );
+}
+
+/** Runs of the same test, oldest first. */
+export type Trend = readonly [KeptRun, KeptRun, ...KeptRun[]];
+
+/** Returns a trend for each test that has at least two runs with responses. The most recently run test comes first. */
+export function trendsOf(runs: readonly KeptRun[]): readonly Trend[] {
+  const bySeries = new Map<string, readonly KeptRun[]>();
+  for (const run of runs)
+    if (run.series !== null && run.response.count > 0)
+      bySeries.set(run.series, [run, ...(bySeries.get(run.series) ?? [])]);
+  return [...bySeries.values()].filter((series): series is Trend => series.length > 1);
+}

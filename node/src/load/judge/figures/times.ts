@@ -1,0 +1,154 @@
+import { hasLoadRates } from '../../result/rates.ts';
+import type { Breakdown, Percentiles, Rank, RunReport, StepReport, Features } from '../../result/schema/report.ts';
+import { countsByKind, measuredSteps } from './steps.ts';
+import { formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
+
+// Formats response times and failure rates, and marks the values that would make the target look better than it is.
+
+export type Times = Omit<Percentiles, 'p999'>;
+export type TimeName = Exclude<Rank, 'p999'> | 'mean';
+
+/** Returns whether the value is a lower bound, because it includes requests that got no response. */
+export const isLowerBound = ({ unanswered = 0, atLeast = [] }: Times, name: TimeName): boolean =>
+  name === 'mean' ? unanswered > 0 : atLeast.includes(name);
+
+/** Formats a time, or a lower bound as "≥ 2.00 s". */
+export const formatBound = (ms: number, isAtLeast = false): string => `${isAtLeast ? '≥ ' : ''}${formatMs(ms)}`;
+
+/** Formats a percentile, or returns "-" if there were no requests. */
+export const formatTime = (times: Times | null | undefined, name: TimeName): string =>
+  times == null || times.count === 0 ? '-' : formatBound(times[name], isLowerBound(times, name));
+
+export const timesText = (times: Times): string =>
+  (['p50', 'p95', 'p99', 'max'] as const).map((each) => `${each} ${formatTime(times, each)}`).join(', ');
+
+/** Like `formatTime`, for a narrow column: 12.3ms. */
+export const compactTime = (times: Times | undefined, name: TimeName): string =>
+  formatTime(times, name).replaceAll(' ', '');
+
+export const hasAnswers = ({ count, unanswered = 0 }: Times): boolean => count > unanswered;
+
+interface Attempts {
+  readonly requests: number;
+  readonly notBuilt?: number | undefined;
+  readonly conversations?: Features['conversations'];
+}
+
+/**
+ * Returns the denominator of the failure rate: the requests, plus the steps that could not be built. A conversation
+ * that the target closed is among both, and counts once.
+ */
+export const attemptsOf = ({ requests, notBuilt = 0, conversations }: Attempts): number =>
+  requests + notBuilt - (conversations?.failedByClose ?? 0);
+
+/**
+ * Returns how often a step failed because the target closed its conversation. Runs with nodes of 0.3.0 have no counter
+ * for that. In those runs it is derived from `notBuilt`, which includes no other kind of reset.
+ */
+export function failedByClose({ conversations, notBuilt = 0, errors }: StepReport): number {
+  if (conversations) return conversations.failedByClose - (conversations.failedByMessage ?? 0);
+  const others =
+    (errors.template_error ?? 0) + (errors.auth_error ?? 0) + (errors.assertion_failed ?? 0) + (errors.code_error ?? 0);
+  return Math.max(0, Math.min(errors.reset_error ?? 0, notBuilt - others));
+}
+
+/** Returns how many failures in a step's row belong to calls that have no row of their own. */
+export const failedCalls = ({ notBuilt = 0, errors }: StepReport): number =>
+  Math.max(0, Math.min(errors.code_error ?? 0, notBuilt - (errors.template_error ?? 0)));
+
+/** Splits the `notBuilt` of a run: conversations that the target closed or `onMessage` rejected, calls, and the rest. */
+export function splitNotBuilt(
+  report: RunReport,
+): Readonly<Record<'notBuilt' | 'closed' | 'rejected' | 'calls', number>> {
+  const sumOf = (count: (step: StepReport) => number): number =>
+    measuredSteps(report).reduce((sum, step) => sum + count(step), 0);
+  const [closed, calls] = [sumOf(failedByClose), sumOf(failedCalls)];
+  const rejected = sumOf(({ conversations }) => conversations?.failedByMessage ?? 0);
+  return { notBuilt: (report.totals.notBuilt ?? 0) - closed - rejected - calls, closed, rejected, calls };
+}
+
+export const failedShare = (counts: Attempts & { readonly failed: number }): string =>
+  formatShare(counts.failed, attemptsOf(counts));
+
+/** Smaller differences are just sampling noise. */
+const minRatio = 1.25;
+const minDifferenceMs = 1;
+
+/** Returns the times of successful and of failed requests if they differ, and otherwise nothing. */
+export function differingOutcomes({
+  outcomes,
+  failed: failures,
+  notBuilt = 0,
+}: Breakdown & { readonly failed: number }): readonly (readonly [outcome: string, times: Times])[] {
+  if (outcomes === undefined || outcomes.succeeded.count === 0 || outcomes.failed.count === 0) return [];
+  const { succeeded, failed } = outcomes;
+  const differs = (name: 'p50' | 'p95'): boolean => {
+    const [low, high] = [Math.min(succeeded[name], failed[name]), Math.max(succeeded[name], failed[name])];
+    return high > low * minRatio && high - low > minDifferenceMs;
+  };
+  if (!differs('p50') && !differs('p95')) return [];
+  // Some failed requests have no time, for example after a refused connection, and requests that were still open at the
+  // end have a time but have not failed. The label says so if this row counts fewer or more requests than have failed.
+  const surplus = failed.count - (failures - notBuilt);
+  return [
+    ['succeeded', succeeded],
+    [surplus < 0 ? 'failed, with a time' : surplus > 0 ? 'failed or open' : 'failed', failed],
+  ];
+}
+
+/** Returns the notes to show next to the percentiles: which times are lower bounds, and which requests are left out. */
+export function timeNotes(report: RunReport): readonly string[] {
+  const unanswered = countsByKind(
+    report,
+    ({ response }) => response.unanswered ?? 0,
+    (words) => words.unanswered,
+  );
+  const missing = missingTimes(report);
+  return [
+    ...(unanswered.length > 0 ? [`≥ is a lower bound: ${unanswered.join(', ')}.`] : []),
+    ...(missing.length > 0 ? [`Not included in these times: ${missing.join(', ')}.`] : []),
+    ...(hasInflatedRates(report)
+      ? ['The rates are too high: by the rules of an earlier release, they include requests after the end of the load.']
+      : []),
+  ];
+}
+
+/** Returns whether earlier counting rules inflate the rates, because over 5 % of the requests came after the load. */
+function hasInflatedRates({ run, totals, timeline = [] }: RunReport): boolean {
+  const later = timeline.filter(({ fromMs }) => fromMs >= run.durationMs + 1_000);
+  return !hasLoadRates(run) && later.reduce((sum, { requests }) => sum + requests, 0) > totals.requests * 0.05;
+}
+
+function missingTimes(report: RunReport): readonly string[] {
+  const { run, totals, books, nodes } = report;
+  const notBuilt = totals.notBuilt === undefined ? (totals.errors.template_error ?? 0) : splitNotBuilt(report).notBuilt;
+  // These iterations do not count against the target: their responses may have arrived after the node was lost.
+  const whenLost = nodes
+    .filter(({ state }) => state === 'lost')
+    .reduce((sum, node) => sum + node.books.fired - node.books.answered - node.books.failed, 0);
+  // Under version 1 of the counting rules, a request without a response has no time, and a step that could not be built
+  // counts as a request.
+  const hasFirstRules = run.rules === undefined;
+  // Counts the failures that have no time. Successes without a time, such as sending a message, must not be counted.
+  const untimedFailures = ({ requests, failed, response, outcomes, errors, ...step }: StepReport): number =>
+    Math.min(requests - response.count, failed - (step.notBuilt ?? 0) - (outcomes?.failed.count ?? 0)) -
+    (hasFirstRules ? (errors.template_error ?? 0) : 0);
+  // While the run is in progress, unanswered iterations are simply in flight.
+  const atEnd = hasFirstRules && run.ended !== null ? books.unanswered - whenLost : 0;
+  const parts = [
+    [notBuilt, 'step', 'that could not be built'],
+    [splitNotBuilt(report).calls, 'failed call', 'of code, counted in the row of a neighbouring step'],
+    [atEnd, 'iteration', 'unanswered at the end'],
+    [whenLost, 'iteration', 'in flight on a node that was lost'],
+  ] as const;
+  return [
+    ...countsByKind(report, untimedFailures, ({ untimed }) => `that ${untimed}`),
+    ...parts.filter(([count]) => count > 0).map(([count, noun, rest]) => `${formatCounted(count, noun)} ${rest}`),
+  ];
+}
+
+/** Returns why a report has no phases and no examples, or null if it has them. */
+export const firstRulesNote = ({ run }: RunReport): string | null =>
+  run.rules === undefined
+    ? 'This run was counted by the rules of an earlier release, so it has no phases and no examples.'
+    : null;

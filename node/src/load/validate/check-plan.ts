@@ -1,0 +1,35 @@
+import { TuttiError } from '../../lib/errors.ts';
+import type { PlanFiles } from '../plan/files/plan-files.ts';
+import { parsePlan } from '../plan/parse.ts';
+import type { Plan, PlanParseResult, PlanProblem } from '../plan/plan.ts';
+import { describePlanProblems } from '../plan/problems.ts';
+import { withWarnings } from './warnings/plan-warnings.ts';
+
+/** Checks the text of a plan and the files that came with it, and adds its warnings. Rejects with PLAN_INVALID; see `planOrThrow`. */
+export type CheckPlan = (planText: string, fileName?: string, files?: PlanFiles) => Promise<Plan>;
+
+/** PLAN_INVALID. Its message has one line for each problem, which begins with the file name. */
+export class InvalidPlanError extends TuttiError {
+  readonly problems: readonly PlanProblem[];
+
+  constructor(fileName: string, problems: readonly PlanProblem[]) {
+    super('PLAN_INVALID', describePlanProblems(fileName, problems));
+    this.problems = problems;
+  }
+}
+
+/** Returns the plan, or throws `InvalidPlanError`. */
+export function planOrThrow(parsed: PlanParseResult, fileName = 'plan'): Plan {
+  if (!parsed.ok) throw new InvalidPlanError(fileName, parsed.problems);
+  return parsed.plan;
+}
+
+/** Like `parsePlan`, but the plan has all its warnings, and not only those that need its text. */
+export function parseAndWarn(text: string, files?: PlanFiles): PlanParseResult {
+  const parsed = parsePlan(text, files);
+  return parsed.ok ? { ok: true, plan: withWarnings(parsed.plan) } : parsed;
+}
+
+/** Checks a plan on the thread of the caller, which may take seconds. A node uses a `PlanChecker` instead. */
+export const checkPlanHere: CheckPlan = (planText, fileName, files) =>
+  Promise.resolve(planText).then((text) => planOrThrow(parseAndWarn(text, files), fileName));

@@ -1,0 +1,67 @@
+import { extname } from 'node:path';
+import type { Clock } from '../../lib/clock.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { JobThread, onceInARow } from '../../lib/async/job-thread.ts';
+import { mayNameFiles } from '../plan/files/named-files.ts';
+import { type NamedFile, noFiles } from '../plan/files/plan-files.ts';
+import type { Plan, PlanParseResult } from '../plan/plan.ts';
+import { type CheckPlan, planOrThrow } from './check-plan.ts';
+import { planHash } from './plan-hash.ts';
+import type { PlanAnswer, PlanQuestion } from './plan-worker.ts';
+
+/** Far above what the largest plans need, even on a busy machine. */
+const timeoutMs = 20_000;
+
+export interface PlanCheckerOptions {
+  readonly clock: Clock;
+  /** The module that the thread runs. Tests replace it. */
+  readonly entry?: URL;
+  /** If set, the thread starts with the first job, and ends after this time without one. */
+  readonly idleMs?: number;
+}
+
+/** Parses plans on a thread of its own, since a large one takes hundreds of milliseconds. */
+export class PlanChecker {
+  readonly #thread: JobThread<PlanQuestion, PlanAnswer>;
+  readonly #once = onceInARow<PlanAnswer>();
+
+  constructor({
+    entry = new URL(`plan-worker${extname(import.meta.url)}`, import.meta.url),
+    ...timing
+  }: PlanCheckerOptions) {
+    this.#thread = new JobThread({ entry, ...timing, timeoutMs, errors });
+  }
+
+  /** Also rejects with PLAN_INVALID if the thread fails or runs out of memory or time. */
+  readonly check: CheckPlan = async (planText, fileName, files): Promise<Plan> => {
+    const question = { planText, ...(files !== undefined && { files }) };
+    const result = await this.#once(planHash(planText, files), () => this.#thread.ask(() => question));
+    return planOrThrow(result as PlanParseResult, fileName);
+  };
+
+  /** Lists the files that a plan names. Rejects with PLAN_INVALID if that takes too long. */
+  readonly filesNamedIn = async (planText: string, files = noFiles): Promise<readonly NamedFile[]> =>
+    mayNameFiles(planText) ? ((await this.#thread.ask(() => ({ planText, files, isList: true }))) as NamedFile[]) : [];
+
+  /** Writes the choice of a profile into the text of a plan. Rejects with PLAN_INVALID if that takes too long. */
+  readonly withProfile = async (planText: string, profile: string): Promise<string> =>
+    (await this.#thread.ask(() => ({ planText, profile }))) as string;
+
+  close(): Promise<void> {
+    return this.#thread.close();
+  }
+}
+
+const makeItShorter = 'make it shorter';
+const reportIt = 'this is a bug in tutti; please report it';
+
+const errors = {
+  timedOut: () => notChecked(`it took longer than ${timeoutMs / 1000} s`, makeItShorter),
+  threw: (error: NodeJS.ErrnoException) =>
+    notChecked(error.message, error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? makeItShorter : reportIt, error),
+  ended: () => notChecked('the thread that checks plans has ended', reportIt),
+};
+
+function notChecked(why: string, remedy: string, cause?: unknown): TuttiError {
+  return new TuttiError('PLAN_INVALID', `the plan could not be checked: ${why}; ${remedy}`, { cause });
+}

@@ -1,0 +1,25 @@
+import { parentPort } from 'node:worker_threads';
+import { filesNamedIn } from '../plan/files/named-files.ts';
+import type { NamedFile, PlanFiles } from '../plan/files/plan-files.ts';
+import type { PlanParseResult } from '../plan/plan.ts';
+import { withProfile } from '../plan/yaml/edit.ts';
+import { parseAndWarn } from './check-plan.ts';
+
+/** A job for the thread of a `PlanChecker`: by default, to parse a plan. */
+export interface PlanQuestion {
+  readonly planText: string;
+  readonly files?: PlanFiles;
+  /** Only list the files that the plan names. */
+  readonly isList?: true;
+  /** Only write this profile into the text. */
+  readonly profile?: string;
+}
+
+export type PlanAnswer = PlanParseResult | readonly NamedFile[] | string;
+
+/** The main module of a thread that parses plans for a `PlanChecker`. Each message gets one answer. */
+parentPort!.on('message', ({ planText, files, isList, profile }: PlanQuestion) => {
+  if (profile !== undefined) return parentPort!.postMessage(withProfile(planText, profile));
+  const answer: PlanAnswer = isList === true ? filesNamedIn(planText, files) : parseAndWarn(planText, files);
+  parentPort!.postMessage(answer);
+});

@@ -1,0 +1,32 @@
+import { createHash } from 'node:crypto';
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
+import { indexTable } from '../plan/files/index-table.ts';
+import type { FileSummary } from '../plan/files/plan-files.ts';
+import type { DataFormat } from '../plan/plan.ts';
+
+/**
+ * Hashes a large file, and reads it as test data in each of the data formats. This blocks the thread for seconds, so a
+ * node calls it through summary-worker.ts. Throws if the file cannot be read.
+ */
+export function summarizeFile(location: string, formats: readonly DataFormat[]): FileSummary {
+  const hash = createHash('sha256');
+  if (formats.length > 0) {
+    const content = readFileSync(location);
+    const tables = formats.map((format): FileSummary['tables'][number] => {
+      const read = indexTable(content, format);
+      if (!read.ok) return { ...format, read };
+      const { columns, rowCount } = read.value;
+      return { ...format, read: { ok: true, value: { columns, rowCount } } };
+    });
+    return { bytes: content.length, sha256: hash.update(content).digest('hex'), tables };
+  }
+  const file = openSync(location, 'r');
+  try {
+    const piece = Buffer.allocUnsafe(1024 * 1024);
+    let bytes = 0;
+    for (let length; (length = readSync(file, piece)) > 0; bytes += length) hash.update(piece.subarray(0, length));
+    return { bytes, sha256: hash.digest('hex'), tables: [] };
+  } finally {
+    closeSync(file);
+  }
+}

@@ -1,0 +1,49 @@
+import { columnVariables, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
+import type { Plan, Scenario } from '../../plan/plan.ts';
+import { variablesIn } from '../../plan/template/used-variables.ts';
+import { clip } from '../../plan/values/units.ts';
+
+/** Warns where a cached step makes a run use other test data than the plan suggests, which no figure would reveal. */
+export function cacheWarnings(plan: Plan): readonly string[] {
+  return plan.scenarios.flatMap((scenario) => {
+    const login = scenario.steps.find(({ cacheMs }) => cacheMs !== undefined);
+    if (login === undefined || (scenario.data ?? scenario.sets) === undefined) return [];
+    const ofLogin = variablesOf(plan, cachedPartOf(scenario));
+    return [...pinnedColumns(plan, scenario, ofLogin), ...changingRows(plan, scenario, ofLogin)].map(
+      (effect) => `"${login.name}" of "${scenario.name}" has a cache, so ${effect}`,
+    );
+  });
+}
+
+const variablesOf = ({ setup: _setup, teardown: _teardown, ...plan }: Plan, scenario: Scenario): ReadonlySet<string> =>
+  variablesIn({ ...plan, scenarios: [scenario] });
+
+/** Keeps the cached steps, and the variables that `set` or `call` may have prepared for them. */
+function cachedPartOf(scenario: Scenario): Scenario {
+  const { name, weight, steps, auth } = scenario;
+  const nodes = nodesOf(wholeFlowOf(scenario));
+  const last = nodes.findLastIndex((node) => 'step' in node && steps[node.step]!.cacheMs !== undefined);
+  const flow = nodes.slice(0, last).filter(({ type }) => type === 'set' || type === 'call');
+  return { name, weight, steps: steps.filter(({ cacheMs }) => cacheMs !== undefined), flow, ...(auth && { auth }) };
+}
+
+function pinnedColumns(plan: Plan, scenario: Scenario, ofLogin: ReadonlySet<string>): readonly string[] {
+  if (scenario.data === undefined) return [];
+  const { name, columns, rowCount } = plan.tables![scenario.data.table]!;
+  // A column that is only compared with responses, such as the name of the account, does not change the load.
+  const sent = variablesOf(plan, { ...scenario, steps: scenario.steps.map((step) => ({ ...step, assertions: [] })) });
+  const pinned = columns.find((column) => sent.has(column) && !ofLogin.has(column));
+  if (pinned === undefined || rowCount === 1) return [];
+  return [
+    `each user keeps its row of ${clip(name, 200)} and always sends the same \${${clip(pinned)}}; ` +
+      'log in under "onStart", and replace "dataFile" with sets under "data", with "per: user" for the rows that users should keep',
+  ];
+}
+
+function changingRows(plan: Plan, { sets = [] }: Scenario, ofLogin: ReadonlySet<string>): readonly string[] {
+  return sets.flatMap((position) => {
+    const { name, per } = plan.sets![position]!;
+    if (per === 'user' || ![...columnVariables(plan, [position])].some((column) => ofLogin.has(column))) return [];
+    return `it suits only data that a user keeps, but the set "${clip(name)}" gives each iteration another row; add "per: user" to the set, or remove "cache"`;
+  });
+}

@@ -1,0 +1,43 @@
+import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
+import { clip } from '../../plan/values/units.ts';
+import { rowsOf } from './url-warnings.ts';
+import type { SequenceUses } from './variable-uses.ts';
+
+const sampledRows = 100;
+const quoted = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/g;
+/** Matches names that are compared or added, as in `a < b` or `a + b + c`. A quoted text counts as a name. */
+const operation = /(?<![\w.])[\w.]+(?:\s*(?:[<>]=?|\+)\s*[\w.]+)+/g;
+/** Digits with a leading zero are a code, such as a part of a telephone number. */
+const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
+
+/** Warns of CSV columns with numbers that are compared or added as text, which is no type error. */
+export function columnWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly string[] {
+  const numeric = new Map<DataTable, readonly string[]>();
+  const holdsNumbers = ({ data }: Scenario, name: string): boolean => {
+    const set = plan.sets?.find((each) => name.startsWith(`${each.name}.`));
+    const table = plan.tables?.[(set ?? data)?.table ?? -1];
+    const column = set === undefined ? name : name.slice(set.name.length + 1);
+    if (table?.columns.includes(column) !== true) return false;
+    if (!numeric.has(table)) numeric.set(table, numbersAsText(table, plan));
+    return numeric.get(table)!.includes(column);
+  };
+  return uses.flatMap(({ sequence, all }) => {
+    const written = new Set(all.flatMap(({ writes }) => writes));
+    return [...new Set(all.flatMap(({ placeholders }) => placeholders))]
+      .flatMap((source) => source.replace(quoted, '_').match(operation) ?? [])
+      .flatMap((found) => {
+        const names = found.split(/[^\w.]+/);
+        if (!names.every((name) => !written.has(name) && holdsNumbers(sequence, name))) return [];
+        const effect = found.includes('+') ? '9 + 10 is 910' : '9 is greater than 10';
+        return `an expression in "${sequence.name}" uses the columns ${clip(names[0]!)} and ${clip(names[1]!)} as text, where ${effect}; put int() or double() around each, or string() if you mean text`;
+      });
+  });
+}
+
+/** Lists the columns whose first rows all have text that looks like a number. */
+function numbersAsText(table: DataTable, plan: Plan): readonly string[] {
+  const rows = rowsOf(table, plan);
+  if (rows === null) return [];
+  const sample = Array.from({ length: Math.min(table.rowCount, sampledRows) }, (_, index) => rows.row(index));
+  return table.columns.filter((_, at) => sample.every((row) => row[at]?.isJson === false && number.test(row[at].text)));
+}

@@ -1,0 +1,117 @@
+import { arrivalsBefore } from '../../schedule/arrivals.ts';
+import { totalAt } from '../../schedule/curve.ts';
+import { rowSourcesOf } from '../../schedule/row-sources.ts';
+import { journeyMs } from '../../plan/extent.ts';
+import { TableRows } from '../../plan/files/table.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { scheduleOf, schedulesOf, type Schedule } from '../../plan/schedules.ts';
+import { clip } from '../../plan/values/units.ts';
+import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
+import { cacheWarnings } from './cache-warnings.ts';
+import { oddRows } from './odd-rows.ts';
+import { rowsOf } from './url-warnings.ts';
+import { looksLikeTemplate } from './variable-warnings.ts';
+
+/** Lists what is wrong with the test data of a plan. It quotes no value, since any may be a password. */
+export const dataWarnings = (plan: Plan): string[] => [
+  ...rowsThatAreNoData(plan),
+  ...templatesInRows(plan),
+  ...unusedSets(plan),
+  ...tooFewRows(plan),
+  ...cacheWarnings(plan),
+];
+
+function rowsThatAreNoData(plan: Plan): string[] {
+  return (plan.tables ?? []).flatMap((table) => {
+    const { name, rowCount } = table;
+    const rows = /\.json$/i.test(name) ? null : rowsOf(table, plan);
+    return (rows === null ? [] : oddRows({ rowCount, row: (index) => rows.row(index) })).map(
+      ({ place, looksLike }) =>
+        `the ${place} row of ${name}${place === 'first' ? ' below the header' : ''} is unlike the others and looks like ${looksLike}, but it is sent as data; remove it if it is not data`,
+    );
+  });
+}
+
+/** Reads only the first row, because a `${` further down is more likely to be real data. */
+function templatesInRows({ tables = [] }: Plan): string[] {
+  return tables
+    .filter(
+      (table) => table.large === undefined && new TableRows(table).row(0).some(({ text }) => looksLikeTemplate(text)),
+    )
+    .map(
+      ({ name }) =>
+        `test data are not templates, so the \${...} in row 1 of ${name} stays text; write it in the step instead`,
+    );
+}
+
+function unusedSets({ sets = [], scenarios }: Plan): string[] {
+  return sets
+    .filter((_, position) => !scenarios.some((each) => each.sets?.includes(position)))
+    .map(
+      ({ name }) =>
+        `no scenario uses the set "${clip(name)}"; write \${${clip(name)}.COLUMN} in a step, or remove the set`,
+    );
+}
+
+/** Warns of data files and sets with `strategy: unique` that have too few rows for the run. */
+function tooFewRows(plan: Plan): string[] {
+  const { scenarios, tables = [] } = plan;
+  const { files, sets } = rowSourcesOf(plan);
+  const isCached = (at: number): boolean => scenarios[at]!.steps.some(({ cacheMs }) => cacheMs !== undefined);
+  const sources = [
+    // A user that logs in only once, with a cached step, keeps its row of a file even under a rate.
+    ...files.flatMap((file, at) =>
+      file?.id === at
+        ? {
+            ...file,
+            table: scenarios[at]!.data!.table,
+            keepers: file.scenarios.filter((each) => file.isPerUser || isCached(each)),
+          }
+        : [],
+    ),
+    ...sets.map((set, at) => ({ ...set, table: plan.sets![at]!.table, keepers: set.isPerUser ? set.scenarios : [] })),
+  ];
+  return sources.flatMap(({ strategy, rowCount, table, scenarios: takers, keepers }) => {
+    const others = takers.filter((at) => !keepers.includes(at));
+    const needed = strategy === 'unique' ? usersOf(plan, keepers) + iterationsOf(plan, others) : 0;
+    if (rowCount >= needed) return [];
+    const who = takers.map((at) => `"${scenarios[at]!.name}"`).join(' and ');
+    return `${tables[table]!.name} has ${formatCounted(rowCount, 'row')}, but ${who} ${takers.length === 1 ? 'needs' : 'need'} about ${formatCount(needed)}, because none is used twice; add rows, or write "strategy: cycle"`;
+  });
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
+
+/** Counts the most users of the loads of some scenarios. Under a rate, it counts those that the think times alone need. */
+function usersOf(plan: Plan, takers: readonly number[]): number {
+  const counts = schedulesOf(plan).map((schedule) => {
+    const { load, workers, scenarios } = schedule;
+    const own = scenarios.filter((at) => takers.includes(at));
+    if (own.length === 0) return 0;
+    if (load.model === 'concurrent') return workers!;
+    const thinkMs = sum(own.map((at) => shareOf(plan, schedule, at) * journeyMs(plan.scenarios[at]!)));
+    const busy = Math.max(1, Math.ceil((load.ratePerSecond * thinkMs) / 1000));
+    return Math.min(busy, workers ?? Infinity, iterationsOf(plan, own));
+  });
+  return sum(counts);
+}
+
+/** Counts the iterations of some scenarios, without those whose number depends on the target. */
+function iterationsOf(plan: Plan, takers: readonly number[]): number {
+  const counts = takers.map((at) => {
+    const schedule = scheduleOf(plan, at);
+    return plannedIterations(schedule) * shareOf(plan, schedule, at);
+  });
+  return Math.round(sum(counts));
+}
+
+function plannedIterations({ load, workers, startMs, endMs }: Schedule): number {
+  if (load.model === 'rps') return arrivalsBefore(load, endMs);
+  const pacingMs = load.pacing === undefined ? 0 : (load.pacing.minMs + load.pacing.maxMs) / 2;
+  if (pacingMs === 0) return load.iterations ?? 0;
+  const userMs = load.curve === undefined ? workers! * (endMs - startMs) : totalAt(load.curve, endMs) * 1000;
+  return Math.min(userMs / pacingMs, load.iterations ?? Infinity);
+}
+
+const shareOf = ({ scenarios }: Plan, schedule: Schedule, scenario: number): number =>
+  scenarios[scenario]!.weight / sum(schedule.scenarios.map((at) => scenarios[at]!.weight));

@@ -1,0 +1,142 @@
+import { inFlightLimit } from '../../schedule/arrivals.ts';
+import { Deck } from '../../schedule/deck.ts';
+import { hasNoTimeLimit, meanPacingMs, rateOf, withFlow } from '../../plan/estimates.ts';
+import { iterationFlowOf } from '../../plan/flow.ts';
+import { timeToFinishMs } from '../../plan/graceful-stop.ts';
+import { planLimits } from '../../plan/limits.ts';
+import type { Plan, Scenario } from '../../plan/plan.ts';
+import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
+import { clip, formatDurationMs } from '../../plan/values/units.ts';
+import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
+import { gracefulStopFor, journeyMs, weightedMean } from '../../plan/extent.ts';
+
+/** Returns the mean think time of an iteration, on the shortest way through its flow. */
+export function meanThinkMs(plan: Plan): number {
+  return weightedMean(plan, journeyMs);
+}
+
+/** Warns of a load that cannot be reached, or that does not fit its iterations. */
+export function loadWarnings(whole: Plan, schedule: Schedule): readonly string[] {
+  const plan = planOf(whole, schedule);
+  const isOnlyLoad = schedulesOf(whole).length === 1;
+  const which = isOnlyLoad ? '' : `in the load of "${clip(schedule.name)}", `;
+  const ofLoad = [
+    ...tooFewWorkers(plan, schedule),
+    ...regionsWithoutUsers(schedule),
+    ...tooManyIterations(plan, schedule),
+  ];
+  return [
+    ...ofLoad.map((text) => which + text),
+    ...longJourneys(plan, schedule, isOnlyLoad && schedule.startMs === 0),
+    ...missedPacing(plan, schedule),
+    ...cutShortJourneys(plan, schedule),
+  ];
+}
+
+function tooFewWorkers(plan: Plan, schedule: Schedule): string[] {
+  const { index, workers } = schedule;
+  const rate = rateOf(schedule);
+  const thinkSeconds = meanThinkMs(plan) / 1000;
+  if (rate === null || thinkSeconds === 0) return [];
+  const limit = inFlightLimit(schedule);
+  const possible = limit / thinkSeconds;
+  if (possible >= rate) return [];
+  const who = `${formatCounted(limit, 'iteration')} at a time${workers === null ? ', the default,' : ''}`;
+  // A parsed plan does not say which of the two keys set the limit of its first load.
+  const key = index === 0 && workers !== null ? 'load.maxInFlight or config.workers' : 'load.maxInFlight';
+  const needed = Math.ceil(rate * thinkSeconds);
+  const remedy =
+    needed < planLimits.workers
+      ? `set ${key} to more than ${formatCount(needed)}, or shorten thinkTime`
+      : 'shorten thinkTime or reduce the load';
+  return [
+    `${who} with ${formatDurationMs(Math.round(thinkSeconds * 1000))} of think time allow ${Number(possible.toFixed(1))} iterations/s, not ${rate}; ${remedy}`,
+  ];
+}
+
+function tooManyIterations(plan: Plan, schedule: Schedule): string[] {
+  const { load, startMs, endMs } = schedule;
+  if (!('iterationsPerUser' in load) || hasNoTimeLimit(schedule)) return [];
+  const everyMs = Math.round(Math.max(meanThinkMs(plan), meanPacingMs(schedule)));
+  const possible = Math.ceil((endMs - startMs) / everyMs);
+  if (possible >= load.iterationsPerUser) return [];
+  return [
+    `a user starts an iteration every ${formatDurationMs(everyMs)}, so ${formatDurationMs(endMs - startMs)} is enough for only ` +
+      `${formatCount(possible)} of its ${formatCount(load.iterationsPerUser)} iterationsPerUser; ` +
+      `let the load last at least ${formatDurationMs(load.iterationsPerUser * everyMs)}, or remove the duration`,
+  ];
+}
+
+function regionsWithoutUsers({ isClosed, load: { regions }, workers }: Schedule): string[] {
+  if (!isClosed || regions === undefined) return [];
+  const deck = new Deck(
+    regions.map(({ weight }) => weight),
+    false,
+  );
+  return regions
+    .filter((_, position) => deck.countBefore(position, workers!) === 0)
+    .map(
+      ({ name }) =>
+        `the region "${clip(name)}" gets no user, because the load has only ${formatCount(workers!)}; add users, or raise its weight in load.regions`,
+    );
+}
+
+/** Warns of iterations that are too long for their load. The report has the same warning for measured iterations. */
+function longJourneys(
+  { scenarios }: Plan,
+  { isClosed, load, startMs, endMs }: Schedule,
+  isWholeRun: boolean,
+): string[] {
+  const lengthMs = endMs - startMs;
+  const [what, key] = isWholeRun ? ['a run', 'config.duration or load.duration'] : ['a load', 'its load.duration'];
+  return scenarios.flatMap((scenario) => {
+    const meanMs = journeyMs(scenario);
+    // Arrivals at a rate do not wait for each other, so a think time after the last request does not change their load.
+    const spanMs = isClosed ? meanMs : meanMs - lastThinkMs(scenario);
+    if (load.iterations !== undefined || spanMs <= lengthMs / 2) return [];
+    return (
+      `an iteration of "${scenario.name}" has ${formatDurationMs(meanMs)} of think time, so ${what} of ` +
+      `${formatDurationMs(lengthMs)} is too short to reach a steady load; ` +
+      `set ${key} to at least ${formatDurationMs(Math.ceil(meanMs / 500) * 1_000)}`
+    );
+  });
+}
+
+function missedPacing({ scenarios }: Plan, schedule: Schedule): string[] {
+  const pacingMs = Math.round(meanPacingMs(schedule));
+  return scenarios
+    .filter((scenario) => pacingMs > 0 && journeyMs(scenario) >= pacingMs)
+    .map(
+      (scenario) =>
+        `an iteration of "${scenario.name}" has ${formatDurationMs(journeyMs(scenario))} of think time, so its users ` +
+        `cannot start one every ${formatDurationMs(pacingMs)}; raise load.pacing, or shorten thinkTime`,
+    );
+}
+
+function cutShortJourneys(plan: Plan, schedule: Schedule): string[] {
+  // Without a duration, a fixed number of iterations all run to their end.
+  if (hasNoTimeLimit(schedule)) return [];
+  // The iterations of a load that ends early have the rest of the run too.
+  const allowedMs = plan.durationMs - schedule.endMs + timeToFinishMs(plan, 'completed');
+  return plan.scenarios.flatMap((scenario) => {
+    const { name, onStop } = scenario;
+    const ending = withFlow(scenario, [...iterationFlowOf(scenario), ...(onStop ?? [])]);
+    const thinkMs = journeyMs(ending);
+    const [think, allowed] = [formatDurationMs(thinkMs), formatDurationMs(allowedMs)];
+    // Without any time left, the requests of onStop get no response.
+    if (onStop === undefined ? thinkMs <= allowedMs : thinkMs < allowedMs) return [];
+    const problem =
+      onStop === undefined
+        ? `an iteration of "${name}" has ${think} of think time, but gets only ${allowed} to finish after the load, so the last ones are cut short`
+        : `the users of "${name}" get only ${allowed} for their last iteration and onStop${thinkMs > 0 ? `, which have ${think} of think time` : ''}, so onStop may not finish`;
+    return `${problem}; set config.gracefulStop to ${formatDurationMs(gracefulStopFor(ending))}`;
+  });
+}
+
+/** Returns the mean think time with which an iteration ends. */
+function lastThinkMs(scenario: Scenario): number {
+  let last = iterationFlowOf(scenario).at(-1);
+  while (last?.type === 'group') last = last.steps.at(-1);
+  const time = last?.type === 'step' ? scenario.steps[last.step]!.thinkTime : last?.type === 'pause' ? last : null;
+  return time ? (time.minMs + Math.max(time.minMs, time.maxMs)) / 2 : 0;
+}

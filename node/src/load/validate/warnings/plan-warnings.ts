@@ -1,0 +1,46 @@
+import { skippedBaselines } from '../../judge/thresholds/baseline.ts';
+import { planLimits } from '../../plan/limits.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { schedulesOf } from '../../plan/schedules.ts';
+import { columnWarnings } from './column-warnings.ts';
+import { configWarnings } from './config-warnings.ts';
+import { dataWarnings } from './data-warnings.ts';
+import { loadWarnings } from './load-warnings.ts';
+import { requestWarnings } from './request-warnings.ts';
+import { sessionWarnings } from './session-warnings.ts';
+import { thresholdWarnings } from './threshold-warnings.ts';
+import { typeWarnings } from './type-warnings.ts';
+import { urlWarnings } from './url-warnings.ts';
+import { variableUses } from './variable-uses.ts';
+import { variableWarnings } from './variable-warnings.ts';
+
+/**
+ * Lists warnings about a valid plan that will probably not work as intended, beginning with those that it already has.
+ * They end up in logs and reports, so they name steps, variables and files, but quote no value. By default it reads
+ * only as many values of each table as take about a second.
+ */
+export function planWarnings(plan: Plan, maxCells = 2_000_000): readonly string[] {
+  const uses = variableUses(plan);
+  const all = new Set([
+    ...(plan.warnings ?? []),
+    ...skippedBaselines(plan),
+    ...schedulesOf(plan).flatMap((schedule) => loadWarnings(plan, schedule)),
+    ...sessionWarnings(plan, uses),
+    ...typeWarnings(plan, uses),
+    ...columnWarnings(plan, uses),
+    ...variableWarnings(plan, uses),
+    ...configWarnings(plan),
+    ...thresholdWarnings(plan),
+    ...requestWarnings(plan),
+    ...dataWarnings(plan),
+    ...urlWarnings(plan, maxCells),
+  ]);
+  if (all.size <= planLimits.problems) return [...all];
+  return [...[...all].slice(0, planLimits.problems), 'further warnings are not listed; fix these first'];
+}
+
+/** Returns the plan with all its warnings, which commands and reports then only have to show. */
+export function withWarnings(plan: Plan, maxCells?: number): Plan {
+  const warnings = planWarnings(plan, maxCells);
+  return warnings.length === 0 ? plan : { ...plan, warnings };
+}

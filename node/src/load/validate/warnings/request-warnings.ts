@@ -1,0 +1,212 @@
+import { unpack } from '../../../lib/packed.ts';
+import { asUtf8 } from '../../../lib/text/decode-unicode.ts';
+import { generalHeaders, headerNamesOf } from '../../generator/protocols/request/request-headers.ts';
+import { sequencesOf, sharedVariables, variablesSetIn } from '../../plan/flow.ts';
+import type { NameValue, Plan, Scenario, Step } from '../../plan/plan.ts';
+import { planLimits } from '../../plan/limits.ts';
+import { functionNames } from '../../plan/template/expression-text.ts';
+import { isSecretName } from '../../plan/template/template.ts';
+import { credentialHeader } from '../../secrets/traffic-mask.ts';
+import { bodyOf, requestOf } from '../../plan/kinds/kinds.ts';
+import type { RequestSpec } from '../../plan/kinds/kind.ts';
+
+type Known = Pick<ReadonlySet<string>, 'has'>;
+
+/** Warns of valid requests that are sent differently than users of other tools expect. */
+export function requestWarnings(plan: Plan): readonly string[] {
+  const hasContentType = plan.headers.some(isContentType);
+  const variablesInFile = bodyFileCheck(plan);
+  return sequencesOf(plan).flatMap((sequence) =>
+    sequence.steps.flatMap((step) => {
+      // Listing the variables of each step takes seconds in a large plan, and few steps need them.
+      let names: ReadonlySet<string> | undefined;
+      const known: Known = {
+        has: (name) =>
+          (names ??= new Set([...sharedVariables(plan, sequence), ...variablesSetIn(plan, sequence, step)])).has(name),
+      };
+      const request = requestOf(step);
+      if (request === null) return withoutBraces(step, known);
+      return [
+        ...typographicQuote(step.name, request),
+        ...withoutBraces(step, known),
+        ...(step.kind === 'grpc' ? idleMetadata(step.name, request) : []),
+        ...mislabelledJson(plan, step),
+        ...mislabelledEncoding(plan, step),
+        ...changingUuids(plan, sequence, step),
+        ...(hasContentType ? [] : withoutContentType(step.name, request)),
+        ...variablesInFile(step.name, request, known),
+        ...credentialsElsewhere(plan, step),
+        ...unencodedBasic(step.name, request),
+      ];
+    }),
+  );
+}
+
+/** YAML treats typographic quotes as text. Only paths get a warning, because elsewhere the quotes may be intended. */
+function typographicQuote(name: string, { path }: RequestSpec): string[] {
+  if (!/^[“”„‘’‚]/.test(path)) return [];
+  return [`the path of "${name}" begins with a typographic quote, which is sent; write " or no quotes`];
+}
+
+function idleMetadata(step: string, { headers }: RequestSpec): string[] {
+  return headers.flatMap(({ name, value }) => {
+    if (/^grpc-timeout$/i.test(name))
+      return `"${step}" does not send the grpc-timeout of its metadata; remove it, and set "timeout", which is the deadline of a call without steps`;
+    if (!/^grpc-encoding$/i.test(name) || /^(?:gzip|deflate|identity)$|\$\{/.test(value)) return [];
+    return `"${step}" sends its messages uncompressed, because its grpc-encoding is not supported; write gzip or deflate`;
+  });
+}
+
+function mislabelledJson({ headers }: Plan, step: Step): string[] {
+  if (step.kind !== 'request' || step.content?.type !== 'json' || headerNamesOf(step).has('content-type')) return [];
+  if (!/xml|form-/i.test(headers.find(isContentType)?.value ?? '')) return [];
+  return [
+    `"${step.name}" sends JSON with the Content-Type of customHeaders, which is that of XML or a form; give the step its own Content-Type`,
+  ];
+}
+
+/** Only a file can hold a body that is already compressed. */
+function mislabelledEncoding(plan: Plan, step: Step): string[] {
+  if (step.kind !== 'request' || step.content?.type === 'file' || (!step.content && !step.body && !step.bodyBytes))
+    return [];
+  const isGeneral = plan.headers.some(claimsCompression) && !headerNamesOf(step).has('content-encoding');
+  if (!isGeneral && !step.headers.some(claimsCompression)) return [];
+  return [
+    `"${step.name}" has a Content-Encoding, but tutti sends its body uncompressed; remove the header, or send a compressed file as "bodyFile"`,
+  ];
+}
+
+const claimsCompression = ({ name, value }: NameValue): boolean =>
+  /^content-encoding$/i.test(name) && /^(?:(?:x-)?gzip|deflate|br|zstd|compress|snappy)\b/i.test(value);
+
+export const hasNewUuid = (template: string): boolean => /(?<!\$)\$\{(?:uuid|newUuid)\}/.test(template);
+
+/** Warns where two requests are meant to have the same UUID. */
+function changingUuids({ tables }: Plan, { steps, retry, data }: Scenario, step: Step): string[] {
+  if (data !== undefined && tables![data.table]!.columns.includes('uuid')) return [];
+  const { method, path, headers } = requestOf(step)!;
+  const remedy = 'give a variable the UUID with "set", and use that variable';
+  if (retry !== undefined && headers.some(({ name, value }) => /idempoten/i.test(name) && hasNewUuid(value)))
+    return [
+      `each retry of "${step.name}" has a new idempotency key, so the target takes it for another request; ${remedy}`,
+    ];
+  if (!hasNewUuid(path.split('?', 1)[0]!)) return [];
+  // PUT and POST may well create another item.
+  const creator = /^(?:PUT|POST)$/.test(method)
+    ? undefined
+    : steps.slice(0, steps.indexOf(step)).find((each) => createsItemAt(each, path));
+  if (creator !== undefined)
+    return [
+      `the path of "${step.name}" does not have the id that "${creator.name}" sends in its body, because a UUID is new at each use; ${remedy}`,
+    ];
+  const first = steps.find((each) => requestOf(each)?.path === path)!;
+  if (requestOf(first)!.method === method) return [];
+  return [`"${first.name}" and "${step.name}" have different paths, because a UUID is new at each use; ${remedy}`];
+}
+
+/** Returns whether the step sends a new UUID as an id to a path such as `/orders`, while `itemPath` is `/orders/${uuid}`. */
+function createsItemAt(step: Step, itemPath: string): boolean {
+  if (step.kind !== 'request') return false;
+  const { path, body, content } = step;
+  const collection = path.split('?', 1)[0]!.replace(/\/?$/, '/');
+  if (!itemPath.startsWith(collection) || !hasNewUuid(itemPath.slice(collection.length).split('/', 1)[0]!))
+    return false;
+  if (content?.type === 'form') return content.fields.some(({ name, value }) => /id$/i.test(name) && hasNewUuid(value));
+  return /id"?\s*[:=>]\s*"?\$\{(?:uuid|newUuid)\}/i.test(content?.type === 'json' ? content.text : (body ?? ''));
+}
+
+/** Returns a check that warns of a `bodyFile` with variables, and reads each file once. */
+function bodyFileCheck({
+  files = [],
+  sets = [],
+}: Plan): (step: string, request: RequestSpec, known: Known) => string[] {
+  const namesByFile = new Map<number, readonly string[]>();
+  return (step, { content }, known) => {
+    if (content?.type !== 'file' || files[content.file]!.large !== undefined) return [];
+    const file = files[content.file]!;
+    const names = namesByFile.get(content.file) ?? namesInFile(unpack(file.content));
+    namesByFile.set(content.file, names);
+    const found = names.find(
+      (name) =>
+        known.has(name) ||
+        known.has(name.split('.')[0]!) ||
+        sets.some((set) => name.startsWith(`${set.name}.`)) ||
+        isSecretName(name) ||
+        functionNames.includes(name),
+    );
+    if (found === undefined) return [];
+    return [
+      `"${step}" sends ${file.name} as it is, so \${${found}} in it stays text; to replace variables, write "bodyTemplate" instead of "bodyFile"`,
+    ];
+  };
+}
+
+/** Lists the names with which the `${...}` of a text file begin. */
+function namesInFile(bytes: Buffer): readonly string[] {
+  const text = asUtf8(bytes, null)?.toString() ?? '';
+  return [...new Set(text.match(/(?<=\$\{)[A-Za-z_][\w.-]{0,100}/g))].slice(0, planLimits.expressions);
+}
+
+function unencodedBasic(name: string, { headers }: RequestSpec): string[] {
+  const isPlain = headers.some((each) => /^authorization$/i.test(each.name) && /^Basic [^(]*:/i.test(each.value));
+  if (!isPlain) return [];
+  return [
+    `"${name}" sends a user and a password after "Basic" without base64; write "auth: { type: basic, user: ..., password: ... }" in its scenario`,
+  ];
+}
+
+/** Warns of `$name` without braces, which the Rust tool replaces and tutti does not. */
+function withoutBraces(step: Step, known: Known): string[] {
+  const { path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
+  const { body } = bodyOf(step);
+  // GraphQL's variables also look like `$name`, but they belong to the query and get no warning.
+  const texts = [
+    path,
+    ...[...queryParams, ...headers].map(({ value }) => value),
+    /"query"/.test(body ?? '') ? '' : body,
+  ];
+  // In OData's `$top=5`, the dollar sign belongs to the name of the parameter.
+  const found = texts.flatMap((text) =>
+    [...(text ?? '').matchAll(/(?<!\$)\$([A-Za-z_]\w*)\b(?!=)/g)].map((match) => match[1]!),
+  );
+  return [...new Set(found)]
+    .filter((variable) => known.has(variable))
+    .map(
+      (variable) => `"${step.name}" sends the text $${variable}; for the value of the variable, write \${${variable}}`,
+    );
+}
+
+/** Warns of credentials sent to another host. Unlike a redirect, a step sends all `customHeaders` there. */
+function credentialsElsewhere(plan: Plan, step: Step): string[] {
+  const [own, base] = [originOf(requestOf(step)!.path), originOf(plan.baseUrl)];
+  if (own === null || own === base || !plan.headers.some(isCredential)) return [];
+  const names = generalHeaders(plan, step)
+    .filter(isCredential)
+    .map(({ name }) => name);
+  if (names.length === 0) return [];
+  const verb = `${own}${base}`.includes('${') ? 'may send' : 'sends';
+  const without = names.map((name) => `${name}: null`).join(', ');
+  return [
+    `"${step.name}" ${verb} ${names.join(', ')} of customHeaders to a different origin than baseUrl; write "headers: { ${without} }" in its request, or, if that is intended, repeat the value there`,
+  ];
+}
+
+const isCredential = ({ name }: { readonly name: string }): boolean => credentialHeader.test(name.toLowerCase());
+
+/** Returns the origin of a URL, as a template if it has variables. Returns null for a relative path. */
+function originOf(template: string): string | null {
+  const [start, variable = ''] = /^https?:\/\/[^/?]*|^\$\{([^}]*)\}/i.exec(template) ?? [];
+  if (start === undefined || (variable !== '' && !isSecretName(variable))) return null;
+  return start.includes('${') ? start : (URL.parse(start)?.origin ?? start);
+}
+
+function withoutContentType(name: string, { body, headers, withoutHeaders = [] }: RequestSpec): string[] {
+  if (body === null || headers.some(isContentType) || withoutHeaders.includes('content-type')) return [];
+  const [kind, key] = /^\s*[{[]/.test(body) ? ['JSON', 'json'] : /^[^\s=&<]+=\S*$/.test(body) ? ['a form', 'form'] : [];
+  if (kind === undefined) return [];
+  return [
+    `"${name}" sends ${kind} without a Content-Type, which many servers refuse; write it under "${key}" instead of "body", or add the header`,
+  ];
+}
+
+const isContentType = ({ name }: { readonly name: string }): boolean => name.toLowerCase() === 'content-type';

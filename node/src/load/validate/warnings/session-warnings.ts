@@ -1,0 +1,126 @@
+import { accountField, loginWords, sendsAccount } from '../../generator/scenario/users/logins.ts';
+import { requestFieldsOf, type RequestFields } from '../../generator/scenario/users/request-fields.ts';
+import { credentialHeader } from '../../secrets/traffic-mask.ts';
+import { nodesOf } from '../../plan/flow.ts';
+import { requestOf } from '../../plan/kinds/kinds.ts';
+import type { Plan, Scenario, Step } from '../../plan/plan.ts';
+import { schedulesOf } from '../../plan/schedules.ts';
+import { readsIn, type SequenceUses } from './variable-uses.ts';
+
+/**
+ * Warns of steps that run in another session than the plan suggests. Such a run often passes, because a site responds
+ * to a stranger with its login page and status 200.
+ */
+export function sessionWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly string[] {
+  const sessions = new Map(uses.map((each) => [each.sequence, sessionOf(plan, each)]));
+  const ofUsers = schedulesOf(plan)
+    .filter(({ isClosed }) => isClosed)
+    .map(({ scenarios }) => scenarios.map((at) => sessions.get(plan.scenarios[at]!)!));
+  return [
+    ...cookiesOfSetup(plan, sessions),
+    ...ofUsers.flatMap(borrowedSessions),
+    ...ofUsers.flat().flatMap(uncachedForm),
+  ];
+}
+
+interface Request extends RequestFields {
+  readonly step: Step;
+}
+
+interface Session {
+  readonly sequence: Scenario;
+  readonly requests: readonly Request[];
+  readonly login: Request | undefined;
+  /** Whether it sends `auth`, or a header such as Authorization or Cookie. */
+  readonly hasCredentials: boolean;
+  readonly reads: ReadonlySet<string>;
+}
+
+const sessionWords = /auth(?!or)|session/i;
+const tokenWords = /token|jwt|session|sid$|key|auth|ticket|cookie/i;
+const csrfWords = /[cx]srf|authenticity/i;
+
+function sessionOf(plan: Plan, { sequence, all }: SequenceUses): Session {
+  // Finding out which general headers each step sends is slow, and they do not make it a login.
+  const { auth: ofPlan, ...barePlan } = { ...plan, headers: [] };
+  const { auth = ofPlan, ...bareSequence } = sequence;
+  const requests = sequence.steps.map((step) => ({ step, ...requestFieldsOf(barePlan, bareSequence, step) }));
+  const headers = [...plan.headers, ...sequence.steps.flatMap((step) => requestOf(step)?.headers ?? [])];
+  const hasCredentials =
+    auth !== undefined ||
+    headers.some(({ name }) => credentialHeader.test(name.toLowerCase()) && !csrfWords.test(name));
+  return { sequence, requests, login: requests.findLast(isLogin), hasCredentials, reads: readsIn(all) };
+}
+
+function isLogin(request: Request): boolean {
+  const words = `${request.step.name} ${request.path}`;
+  if (loginWords.test(words)) return request.method === 'POST' || sendsAccount(request);
+  return sessionWords.test(words) && !/register|sign[-_ ]?up/i.test(words) && sendsAccount(request);
+}
+
+const isAnonymous = ({ login, hasCredentials, requests }: Session): boolean =>
+  login === undefined && !hasCredentials && !requests.some(sendsAccount);
+
+function cookiesOfSetup(plan: Plan, sessions: ReadonlyMap<Scenario, Session>): readonly string[] {
+  const setup = plan.setup && sessions.get(plan.setup);
+  if (setup?.login === undefined || setup.hasCredentials) return [];
+  const { login, requests } = setup;
+  const later = requests.slice(requests.indexOf(login) + 1);
+  const tokens = [login, ...later]
+    .flatMap(({ step }) =>
+      step.extract.filter((each) => each.type === 'cookie' || tokenWords.test(JSON.stringify(each))),
+    )
+    .filter((each) => !csrfWords.test(JSON.stringify(each)));
+  const lacksSession = (sequence: Scenario): boolean => {
+    const session = sessions.get(sequence)!;
+    return isAnonymous(session) && !tokens.some(({ name }) => session.reads.has(name));
+  };
+  // A setup that goes on to write, or a plan of new visitors, logs in only to prepare the data.
+  const isForItself = later.some(({ method }) => method !== 'GET') || plan.scenarios.every(({ cookies }) => cookies);
+  const problem = `the setup logs in with "${login.step.name}", but its cookies do not reach`;
+  const byHeader = 'extract the cookie with "type: cookie" and send it in a Cookie header';
+  return [
+    ...(!isForItself && plan.scenarios.every(lacksSession)
+      ? [`${problem} the scenarios, so their users are not logged in; log in under "onStart", or ${byHeader}`]
+      : []),
+    ...(plan.teardown !== undefined && lacksSession(plan.teardown)
+      ? [`${problem} the teardown; log in there again, or ${byHeader}`]
+      : []),
+  ];
+}
+
+const guestWords = /anonym|guest|(?:logged|signed)[-_ ]?out|unauthenticated/i;
+
+/** A scenario without a login may well be meant to use the only account of its load, unless its name says otherwise. */
+function borrowedSessions(ofLoad: readonly Session[]): readonly string[] {
+  const sharing = ofLoad.filter(({ sequence, hasCredentials }) => sequence.cookies === undefined && !hasCredentials);
+  const loggedIn = sharing.filter(({ login }) => login !== undefined);
+  if (loggedIn.length === 0) return [];
+  const accounts = new Set(loggedIn.map(({ login }) => accountOf(login!)));
+  const owners = loggedIn.some(logsInEachTime) ? loggedIn.filter(logsInEachTime) : loggedIn;
+  const names = owners.slice(0, 2).map(({ sequence }) => `"${sequence.name}"`);
+  return sharing
+    .filter((each) => isAnonymous(each) && each.sequence.onStart === undefined)
+    .filter(({ sequence }) => (accounts.size > 1 && owners.length > 1) || guestWords.test(sequence.name))
+    .map(
+      ({ sequence }) =>
+        `"${sequence.name}" has no login, so a user runs it in the session of ${names.join(' or ')} once it has logged in there; give it a login, its own "load", or "cookies: perIteration"`,
+    );
+}
+
+const accountOf = ({ fields }: Request): string | undefined =>
+  fields.find(({ name }) => accountField.test(name))?.value;
+
+const logsInEachTime = ({ login, sequence: { onStart = [], steps } }: Session): boolean =>
+  login!.step.cacheMs === undefined &&
+  !nodesOf(onStart).some((node) => 'step' in node && steps[node.step] === login!.step);
+
+function uncachedForm({ sequence, requests, login, hasCredentials }: Session): readonly string[] {
+  if (sequence.cookies === undefined || sequence.onStart || hasCredentials || login?.step.cacheMs === undefined)
+    return [];
+  const form = requests.slice(0, requests.indexOf(login)).findLast(({ path }) => path === login.path);
+  if (form === undefined || form.step.cacheMs !== undefined) return [];
+  return [
+    `with "cookies: perIteration", the cached "${login.step.name}" restores only its own cookies, so a session that "${form.step.name}" opens is not logged in after the first iteration; give that step the same "cache"`,
+  ];
+}

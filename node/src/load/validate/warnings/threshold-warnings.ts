@@ -1,0 +1,92 @@
+import { sequencesOf } from '../../plan/flow.ts';
+import type { Assertion, Plan, Step } from '../../plan/plan.ts';
+import { schedulesOf } from '../../plan/schedules.ts';
+import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
+import { acceptsStatus } from '../../plan/values/statuses.ts';
+import { originsOf } from './config-warnings.ts';
+import { isServerTiming, mayRecord, metricsRecordedIn } from '../../plan/metrics.ts';
+
+/** Warns of thresholds and assertions that pass although the target does what they are meant to catch. */
+export const thresholdWarnings = (plan: Plan): readonly string[] => [
+  ...unmeasuredHandshakes(plan),
+  ...unjudgedFailures(plan),
+  ...unrecordedMetrics(plan),
+  ...sequencesOf(plan).flatMap(({ steps }) => steps.flatMap(unseenRedirects)),
+];
+
+function unrecordedMetrics(plan: Plan): readonly string[] {
+  const { metrics = [], thresholds = [], scenarios, setup, teardown } = plan;
+  const isRecorded = ({ metric, scenario, step }: Pick<Threshold, 'metric' | 'scenario' | 'step'>): boolean =>
+    scenarios.some((each) => (scenario ?? each.name) === each.name && mayRecord(plan, metric, each, step));
+  const ofHooks = [setup ?? [], teardown ?? []].flat().flatMap((hook) => metricsRecordedIn(hook));
+  return [
+    ...metrics
+      .filter(({ name }) => !isRecorded({ metric: name }))
+      .map(({ name }) => {
+        const why = ofHooks.includes(name) ? ', and the setup and the teardown count in no figures' : '';
+        return `no scenario records the metric ${name}${why}; add "record" to a step, or remove the metric`;
+      }),
+    ...thresholds
+      .filter(({ type, metric }) => type !== undefined && !isServerTiming(metric) && isRecorded({ metric }))
+      .filter((each) => !isRecorded(each))
+      .map(
+        ({ metric, scenario, step }) =>
+          `the threshold on ${metric} will fail, because "${step ?? scenario!}" does not record it; name a step that does`,
+      ),
+  ];
+}
+
+function unmeasuredHandshakes(plan: Plan): readonly string[] {
+  const { thresholds = [], connections, pool, scenarios } = plan;
+  const opensConnections =
+    (connections ?? pool.maxLifetimeMs) !== undefined ||
+    pool.maxIdlePerHost === 0 ||
+    pool.idleTimeoutMs === 0 ||
+    schedulesOf(plan).some(({ load, startMs }) => load.curve !== undefined || startMs > 0) ||
+    scenarios.some(({ steps }) => steps.some((step) => step.kind === 'websocket' || 'stream' in step));
+  const metrics = new Set(thresholds.map(({ metric }) => metric));
+  return (['lookup', 'connect', 'tls'] as const).flatMap((metric) => {
+    if (!metrics.has(metric)) return [];
+    if (metric === 'tls' && originsOf(plan, scenarios)?.every(({ protocol }) => protocol === 'http:'))
+      return 'the threshold on tls has nothing to judge, because no step uses https://; change the address, or remove the threshold';
+    if (opensConnections) return [];
+    return `the threshold on ${metric} may pass with nothing to judge, because shared connections open before the start; set config.connections to perUser or perRequest`;
+  });
+}
+
+function unjudgedFailures(plan: Plan): readonly string[] {
+  const { thresholds = [], baselineThresholds } = plan;
+  const hasOnlyRates = schedulesOf(plan).every(({ isClosed }) => !isClosed);
+  const ignoresFailures = (threshold: Threshold): boolean => {
+    const { metric, statistic, status, outcome, error } = threshold;
+    if (metric === 'responseTime' || metric === 'serviceTime') return (status ?? outcome) !== undefined;
+    const countsStarts =
+      metric === 'requests' && statistic === 'perSecond' && (status ?? outcome ?? error) === undefined;
+    return hasOnlyRates && countsStarts && !isUpperLimit(threshold);
+  };
+  if (thresholds.length === 0 || baselineThresholds !== undefined || !thresholds.every(ignoresFailures)) return [];
+  return [
+    'the thresholds pass even if most requests get no response, because "status" and "outcome" leave those out and perSecond counts what was sent; add a threshold on failedRequests',
+  ];
+}
+
+function unseenRedirects(step: Step): readonly string[] {
+  if (step.kind !== 'request' || step.followRedirects === false || step.extract.some(isOnLocation)) return [];
+  // An assertion that accepts a redirect makes the step see it.
+  if (step.assertions.some((each) => !each.not && isOnRedirect(each))) return [];
+  const position = step.assertions.findIndex((each) =>
+    each.type === 'expression'
+      ? !each.not && /response\.status\s*!=\s*30[12378]\b/.test(each.expect)
+      : each.not && isOnRedirect(each),
+  );
+  if (position === -1) return [];
+  return [
+    `assertion ${position + 1} of "${step.name}" rules out a redirect, but sees only the response at its end; add "followRedirects: false" to the step`,
+  ];
+}
+
+const isOnLocation = (each: Step['extract'][number]): boolean =>
+  each.type === 'header' && /^location$/i.test(each.header);
+
+const isOnRedirect = (each: Assertion): boolean =>
+  each.type === 'statusCode' && [301, 302, 303, 307, 308].some((status) => acceptsStatus(each.expected, status));

@@ -1,0 +1,53 @@
+import { childrenOf, columnVariables, iterationFlowOf, resultsOf, sequencesOf } from '../../plan/flow.ts';
+import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
+import { variablesOf } from '../../plan/template/template.ts';
+import { placeholdersAt } from '../../plan/template/used-variables.ts';
+
+/** What one node of a flow does with variables. Each value of a `set` counts as a node of its own. */
+export interface Use {
+  readonly node: FlowNode;
+  readonly step: Step | null;
+  /** Its conditions, and the names and expressions in its templates. */
+  readonly placeholders: readonly string[];
+  readonly reads: readonly string[];
+  readonly writes: readonly string[];
+  readonly isInLoop: boolean;
+}
+
+/** The uses in a scenario, the setup or the teardown, in the order of the document. */
+export interface SequenceUses {
+  readonly sequence: Scenario;
+  readonly onStart: readonly Use[];
+  readonly iteration: readonly Use[];
+  readonly all: readonly Use[];
+}
+
+/** Finds where the setup, the scenarios and the teardown read and write variables. */
+export function variableUses(plan: Plan): readonly SequenceUses[] {
+  const columns = columnVariables(plan);
+  return sequencesOf(plan).map((sequence) => {
+    const usesIn = (flow: readonly FlowNode[] = [], isInLoop = false): readonly Use[] =>
+      flow.flatMap(splitSet).flatMap((node) => {
+        const step = 'step' in node ? sequence.steps[node.step]! : null;
+        const placeholders = placeholdersAt(sequence, node);
+        const reads = variablesOf(
+          placeholders.map((variable) => ({ variable })),
+          columns,
+        );
+        const inner = usesIn(childrenOf(node), isInLoop || node.type === 'repeat' || node.type === 'forEach');
+        return [{ node, step, placeholders, reads, writes: writesOf(node, step), isInLoop }, ...inner];
+      });
+    const [onStart, iteration] = [usesIn(sequence.onStart), usesIn(iterationFlowOf(sequence))];
+    return { sequence, onStart, iteration, all: [...onStart, ...iteration, ...usesIn(sequence.onStop)] };
+  });
+}
+
+export const readsIn = (uses: readonly Use[]): ReadonlySet<string> => new Set(uses.flatMap(({ reads }) => reads));
+
+const splitSet = (node: FlowNode): readonly FlowNode[] =>
+  node.type === 'set' ? node.values.map((value) => ({ ...node, values: [value] })) : [node];
+
+function writesOf(node: FlowNode, step: Step | null): readonly string[] {
+  if (node.type === 'forEach') return [node.as];
+  return node.type === 'set' ? node.values.map(({ name }) => name) : resultsOf(step ?? node);
+}

@@ -1,0 +1,87 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { summarizeFile } from '../../../../node/src/load/validate/summarize-file.ts';
+import { dataWarnings } from '../../../../node/src/load/validate/warnings/data-warnings.ts';
+import { packTable } from '../../../../node/src/load/plan/files/table.ts';
+import type { DataStrategy, Plan } from '../../../../node/src/load/plan/plan.ts';
+import { aPlan, aStep } from '../generator/fixtures.ts';
+import { planOf } from '../plan/a-plan.ts';
+
+const warnings = (rowCount: number, strategy: DataStrategy, plan: Partial<Plan> = {}, cacheMs?: number): number => {
+  const step = aStep(cacheMs === undefined ? {} : { cacheMs });
+  const common = { name: 'a', weight: 1 };
+  const scenarios = [
+    { ...common, steps: [step, aStep()], data: { table: 0, strategy } },
+    { ...common, name: 'b', steps: [aStep()] },
+  ];
+  const rows = Array.from({ length: rowCount }, () => [{ text: '1', isJson: false }]);
+  const tables = [packTable('users.csv', { columns: ['id'], rows })];
+  return dataWarnings(aPlan({ scenarios, tables, ...plan })).length;
+};
+
+it('warns if the rows of a unique file will not suffice', () => {
+  // Half of 1,000 arrivals.
+  expect([499, 500].map((rows) => warnings(rows, 'unique'))).toEqual([1, 0]);
+  expect(warnings(1, 'cycle')).toBe(0);
+  const users = { load: { model: 'concurrent' }, workers: 7 } as const;
+  expect([6, 7].map((rows) => warnings(rows, 'unique', users, 1000))).toEqual([1, 0]);
+  expect(warnings(1, 'unique', users)).toBe(0);
+});
+
+describe('a row that is no data', () => {
+  const text = `version: '1.0'
+config: { baseUrl: 'http://127.0.0.1', duration: 1s }
+load: { model: rps, target: 1 }
+scenarios: [{ name: s, dataFile: { path: d.csv }, steps: [{ request: { method: GET, path: / } }] }]`;
+  const summary = (plan: Plan): string =>
+    dataWarnings(plan)
+      .map((warning) => /^the (\w+) row of d\.csv.* looks like (.+?),/.exec(warning)!.slice(1).join(' '))
+      .join(', ');
+  /** Rows are separated by ` / `. */
+  const found = (csv: string): string =>
+    summary(planOf(text, { 'd.csv': Buffer.from(csv.replaceAll(' / ', '\n')).toString('base64') }));
+  const items = 'tea,2,1.50 / jam,7,2.25 / oil,4,10.00';
+
+  it.each([
+    [`item,count,price / ,pcs,EUR / ${items}`, 'first units'],
+    [`item,count,price / name,Anzahl,Preis / ${items}`, 'first units'],
+    ['id,weight / -,[kg] / 1,70 / 2,80', 'first units'],
+    [`item,count,price / ${items} / Total,13,13.75`, 'last totals'],
+    [`item,count,price / ${items} / Grand total:,,`, 'last totals'],
+    [`item,count,price / ${items} / ,,13.75`, 'last totals'],
+    [`item,count,price / ${items} / Yhteensä,13,13.75`, 'last totals'],
+    [`item,count,price / Total,13,13.75 / ${items}`, 'first totals'],
+    [`item,count,price / ${items} / Source: the shop,,`, 'last a note'],
+    [`item,count,price / ${items} / (3 rows),,`, 'last a note'],
+    [`item,count,price / ----,-----,----- / ${items}`, 'first a dividing line'],
+    ['item;price / ;€ / tea;1.000,50 / jam;2,25 / oil;3 / Summe;1.005,75', 'first units, last totals'],
+  ])('is named in %s', (csv, expected) => {
+    expect(found(csv)).toBe(expected);
+  });
+
+  it.each([
+    `item,count,price / ${items}`,
+    `item,count,price / ${items} / salt,12,n/a`,
+    `item,count,price / gift,, / ${items}`,
+    'user,pin / admin,secret / ann,1234 / bob,2345 / cy,3456',
+    'user,zip,phone / ann,SW1A 1AA,+44 20 7946 0000 / bob,10115,301234 / cy,75001,331234 / di,10001,121234',
+    'term / shoes / socks / hats / total',
+    'brand,stations / Shell,900 / Aral,700 / Esso,500 / Total,600',
+    'id,price / 1,100 / 2,200 / 3,300 / 4,600',
+    'id,size / 1,M / 2,38 / 3,40 / 4,42',
+    'id / 1 / 2 / 3',
+  ])('is not suspected in %s', (csv) => {
+    expect(found(csv)).toBe('');
+  });
+
+  it('is named in a file that is too large to travel', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'tutti-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const location = join(folder, 'd.csv');
+    writeFileSync(location, `item,weight\n,kg\n${'tea,2\n'.repeat(10_000)}Total,20000\n`);
+    const plan = planOf(text, { 'd.csv': summarizeFile(location, [{ format: 'csv', encoding: null }]) });
+    expect(summary({ ...plan, largeFiles: [{ ...plan.largeFiles![0]!, location }] })).toBe('first units, last totals');
+  });
+});

@@ -1,0 +1,239 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { compileSet } from '../../../../node/src/load/generator/scenario/values/expressions.ts';
+import { planWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
+import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
+import { someVariables } from '../generator/scenario/a-response.ts';
+import { minimal, planOf } from '../plan/a-plan.ts';
+
+const get = (path = '/', more = ''): string => `{request: {method: GET, path: '${path}'}, ${more}}`;
+const logIn = (user = 'ann', more = ''): string =>
+  `{request: {method: POST, path: /login, form: {user: '${user}', password: hunter2}}, ${more}}`;
+const extract = (name: string, path = '$.a'): string =>
+  `extract: [{type: jsonPath, name: ${name}, jsonPath: '${path}'}]`;
+
+type Parts = Partial<Record<'steps' | 'scenario' | 'others' | 'config' | 'top', string>>;
+
+const textOf = ({ steps = get(), scenario = '', others = '', config = '', top = '' }: Parts): string => `version: '1.0'
+config: {baseUrl: 'http://shop.example', duration: 1m, ${config}}
+load: {model: concurrent}
+scenarios: [{name: look, steps: [${steps}], ${scenario}}, ${others}]
+${top}`;
+
+const warningsOf = (parts: Parts): readonly string[] => planWarnings(planOf(textOf(parts)));
+
+const cached = 'cache: {ttl: 5m}';
+const rows = 'rows: [{name: hunter2}, {name: bob}]';
+const member = (name: string, user = name): string => `{name: ${name}, onStart: [${logIn(user)}], steps: [${get()}]}`;
+const computing = (value: string, expression: string): Parts => ({
+  steps: `{set: {t0: '${value}'}}, ${get(`/\${${expression}}`)}`,
+});
+const oauth = (value: string): Parts => ({
+  config: `auth: {type: oauth2, tokenUrl: 'http://a.example', clientId: a, form: {n: '${value}'}}`,
+});
+const create = "{request: {method: POST, path: /orders, json: {id: '${uuid}'}}}";
+const noRedirect = 'assertions: [{type: statusCode, expected: 302, not: true}]';
+const quickSuccess = '{metric: responseTime, outcome: succeeded, expect: p95 < 1s}';
+
+/** Each row has a part of the warning, a plan that gets it, and changes that each make the plan sound. */
+const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: Parts[]])[] = [
+  [
+    'cookies do not reach the scenarios',
+    { top: `setup: [${logIn()}]` },
+    { scenario: `onStart: [${logIn()}]` },
+    { config: 'cookies: perIteration' },
+    { top: `setup: [${logIn()}, {request: {method: POST, path: /products}}]` },
+    { top: `setup: [${logIn('ann', extract('token'))}]`, steps: get('/?t=${token}') },
+    {
+      top: `setup: [${logIn('ann', 'extract: [{type: cookie, name: s, cookie: s}]')}]`,
+      config: "customHeaders: {Cookie: 's=${s}'}",
+    },
+  ],
+  [
+    'cookies do not reach the teardown',
+    { steps: logIn(), top: `setup: [${logIn()}]\nteardown: [${get()}]` },
+    { top: `setup: [${logIn()}]\nteardown: [${logIn()}]` },
+  ],
+  [
+    'in the session of "ann" or "bob"',
+    { others: `${member('ann')}, ${member('bob')}` },
+    { scenario: 'config: {cookies: perIteration}' },
+    { others: `${member('ann')}, ${member('bob', 'ann')}` },
+  ],
+  [
+    '"guest" has no login',
+    { steps: logIn(), others: `{name: guest, steps: [${get()}]}` },
+    { scenario: 'load: {model: concurrent, users: 1}' },
+  ],
+  [
+    'restores only its own cookies',
+    { config: 'cookies: perIteration', steps: `${get('/login')}, ${logIn('ann', cached)}` },
+    { config: '' },
+  ],
+  [
+    "set it to '${int(timestamp)}'",
+    computing('${timestamp}', 'timestamp - t0'),
+    computing('${int(timestamp)}', 'timestamp - t0'),
+    computing('${timestamp}', 'timestamp - int(t0)'),
+    computing('${timestamp}', '"at" + t0'),
+  ],
+  ["set it to '${int(user)}'", computing('${user}', 'vars.t0 == 0'), computing('${user}', 't0 == null')],
+  ["set it to '${int(iteration)}'", computing('${iteration}', 't0 % 2')],
+  [
+    'write timestamp(t0)',
+    computing('${now()}', 'now() - t0 < duration("1s")'),
+    computing('${now()}', 'now() - timestamp(t0) < duration("1s")'),
+  ],
+  ['write int(t0)', computing('${env.PAGES}', 't0 + 1')],
+  ['write int(t0)', computing('${formatDate(now(), "unixMs")}', 'timestamp - t0')],
+  ['write int(n)', { top: "variables: {n: '5'}", steps: get('/${randomInt(1, n)}') }, { top: 'variables: {n: 5}' }],
+  [
+    'getMilliseconds',
+    computing('${now()}', '(now() - timestamp(t0)).getMilliseconds()'),
+    computing('a', 'now().getMilliseconds()'),
+  ],
+  ['sends the text $top', { top: 'variables: {top: 5}', steps: get('/?n=$top') }, { steps: get('/?$top=${top}') }],
+  [
+    '9 is greater than 10',
+    { top: 'data: {d: {content: "a,b\\n9,10"}}', steps: get('/', 'if: d.a < d.b') },
+    { steps: get('/', 'if: int(d.a) < int(d.b)') },
+    { steps: get('/', 'if: string(d.a) < string(d.b)') },
+    { top: 'data: {d: {content: "a,b\\nx,y"}}' },
+    { top: 'data: {d: {rows: [{a: 9, b: 10}]}}' },
+  ],
+  [
+    '9 + 10 is 910',
+    { scenario: 'dataFile: {content: "a,b\\n9,10"}', steps: get('/${a + b}') },
+    { steps: get('/${"n" + a + b}') },
+  ],
+  [
+    'sends its body uncompressed',
+    { config: 'customHeaders: {Content-Encoding: gzip}', steps: '{request: {method: POST, path: /, json: {}}}' },
+    { config: 'customHeaders: {Content-Encoding: identity}' },
+    { steps: '{request: {method: POST, path: /, json: {}, headers: {Content-Encoding: null}}}' },
+    { steps: get() },
+  ],
+  [
+    'sends in its body',
+    { steps: `${create}, ${get('/orders/${uuid}')}` },
+    { steps: `${create}, ${get('/missing/${uuid}')}` },
+    { steps: `${create}, {request: {method: PUT, path: '/orders/\${uuid}'}}` },
+  ],
+  ['in id stays text', { top: "variables: {id: 'hunter2-${uuid}'}" }, { top: "variables: {id: '${price}'}" }],
+  ['test data are not templates', { scenario: "dataFile: {rows: [{a: '${env.hunter2}'}]}" }],
+  ['so it stays text', { config: "customHeaders: {X-Key: 'a${hunter2}b'}" }],
+  [
+    'hides the variable name',
+    { top: 'variables: {name: a}', scenario: `dataFile: {${rows}}`, steps: get('/${name}') },
+    { others: `{name: b, steps: [${get('/${name}')}]}` },
+  ],
+  [
+    'changes ${n}',
+    { top: 'variables: {n: 0}', steps: `{set: {n: '\${n + 1}'}}, ${get('/${n}')}` },
+    { scenario: 'onStart: [{set: {n: 0}}]' },
+  ],
+  [
+    'changes ${next}',
+    { top: 'variables: {next: a}', steps: get('/${next}', extract('next')) },
+    { steps: get('/${next}', `${extract('next')}, repeat: {times: 3}`) },
+  ],
+  [
+    'add "per: user"',
+    { top: `data: {a: {${rows}}}`, scenario: `onStart: [${logIn('${a.name}')}]`, steps: get('/${a.name}') },
+    { top: `data: {a: {${rows}, per: user}}` },
+  ],
+  [
+    'replace "dataFile"',
+    { scenario: `dataFile: {${rows}}, onStart: [${logIn('${name}')}]`, steps: get('/${name}') },
+    { steps: get() },
+  ],
+  ['add "pick: first"', { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/${id}', 'if: has(vars.id)')}` }],
+  [
+    '"auth" of config is never sent',
+    { config: 'auth: {type: bearer, token: hunter2}', steps: get('https://shop.example/') },
+    { steps: get('http://shop.example:80/') },
+    { steps: get('${env.URL}') },
+  ],
+  [
+    'no step sends If-None-Match',
+    { config: "customHeaders: {If-None-Match: '${tag}'}", steps: get('/', extract('tag')) },
+    { scenario: 'onStart: [{set: {tag: none}}]' },
+  ],
+  ['every request fetches a new token', oauth('${uuid}'), oauth('${user}')],
+  ['use bodySize', { steps: get('/${randomString(200000)}') }, { steps: get('/${randomString(20)}') }],
+  ['not valid base64', { steps: "{websocket: {path: /}, steps: [{send: {base64: 'hi!'}}]}" }],
+  ['means HTTP/1.1', { config: 'httpVersion: auto' }, { steps: get('https://shop.example/') }],
+  [
+    'resolveTargetAddr',
+    { config: "resolveTargetAddr: 'www.shop.example:127.0.0.1:80'" },
+    { steps: get('http://www.shop.example/') },
+  ],
+  [
+    'its own Content-Type',
+    { config: 'customHeaders: {Content-Type: text/xml}', steps: '{request: {method: POST, path: /, json: {}}}' },
+    { config: 'customHeaders: {Content-Type: application/ld+json}' },
+  ],
+  [
+    'a UUID is new at each use',
+    { steps: `{request: {method: PUT, path: '/\${uuid}'}}, ${get('/${uuid}')}` },
+    { scenario: 'dataFile: {rows: [{uuid: a}]}' },
+  ],
+  [
+    'a new idempotency key',
+    {
+      scenario: 'config: {retryCount: 1}',
+      steps: "{request: {method: POST, path: /, headers: {Idempotency-Key: '${uuid}'}}}",
+    },
+    { scenario: '' },
+  ],
+  [
+    'rules out a redirect',
+    { steps: get('/', noRedirect) },
+    { steps: get('/', `${noRedirect}, followRedirects: false`) },
+  ],
+  [
+    'shared connections open before',
+    { top: 'thresholds: [{metric: connect, expect: p95 < 1s}]' },
+    { config: 'connections: perUser' },
+  ],
+  ['no step uses https', { top: 'thresholds: [{metric: tls, expect: p95 < 1s}]' }],
+  [
+    'add a threshold on failedRequests',
+    { top: `thresholds: [${quickSuccess}]` },
+    { top: `thresholds: [${quickSuccess}, {metric: failedRequests, expect: share < 1%}]` },
+  ],
+];
+
+it.for(mistakes)('warns only of the mistake, and quotes no value: %s', ([warning, plan, ...remedies]) => {
+  const warnings = warningsOf(plan);
+  expect(warnings).toEqual([expect.stringContaining(warning)]);
+  expect(warnings[0]).not.toContain('hunter2');
+  for (const remedy of remedies) expect(warningsOf({ ...plan, ...remedy }), JSON.stringify(remedy)).toEqual([]);
+});
+
+it.each([
+  ["'${timestamp}'", 't0', false],
+  ['${timestamp}', 't0', true],
+  ["'${int(timestamp)}'", 't0', true],
+  ["{order: {at: ['${timestamp}']}}", 't0.order.at[0]', false],
+  ["{order: {at: ['${timestamp}']}}", 'int(t0.order.at[0])', true],
+  ["{at: '${int(timestamp)}', by: '${user}'}", 't0.at + t0.by.size()', true],
+  ["\n            by: ${user}\n            at: '${timestamp}'", 'vars.t0.at', false],
+])('warns of t0: %s exactly if subtracting %s fails', (value, operand, isNumber) => {
+  const plan = planOf(`${minimal}      - set:\n          t0: ${value}\n          took: '\${timestamp - ${operand}}'\n`);
+  const values = plan.scenarios[0]!.flow!.flatMap((node) => (node.type === 'set' ? node.values : []));
+  expect(compileSet(values)(someVariables({}))).toBe(isNumber);
+  expect(planWarnings(plan)).toHaveLength(isNumber ? 0 : 1);
+});
+
+it('has nothing to say against the plans of the manual', () => {
+  const pages = ['docs/guides', 'docs/reference'].flatMap((folder) =>
+    readdirSync(folder).map((name) => `${folder}/${name}`),
+  );
+  const plans = ['README.md', ...pages]
+    .flatMap((page) => readFileSync(page, 'utf8').match(/(?<=```yaml.*\n)[^`]+/g) ?? [])
+    .map((block) => parsePlan(block.startsWith('- ') ? minimal + block.replaceAll(/^/gm, '      ') : block))
+    .flatMap((parsed) => (parsed.ok ? [parsed.plan] : []));
+  expect(plans.length).toBeGreaterThan(10);
+  expect(plans.flatMap((plan) => planWarnings(plan)).filter((text) => !/baseline|a run of 10s/.test(text))).toEqual([]);
+});
