@@ -32,6 +32,9 @@ const onlyInfra = (folder, ...allowed) => ({
   },
 });
 
+/** Each folder of load/ may import only those before it. */
+const loadLayers = 'plan schedule result measure secrets generator judge validate aggregate history run'.split(' ');
+
 export default {
   forbidden: [
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
@@ -50,34 +53,23 @@ export default {
     except(only('consensus', 'lib/'), 'consensus/discovery/'),
     // Discovery shares its clients with the plan sources and the api-server, which know nothing of consensus.
     only('consensus/discovery', 'consensus/', 'integrations/consul/', 'integrations/api-server/', 'lib/'),
-    except(only('load/plan', 'lib/'), 'load/validate/'),
-    // The warnings work out what a run would do, without running it.
-    only(
-      'load/validate',
-      'load/(plan|schedule|secrets|judge)/',
-      'load/generator/protocols/request/request-headers',
-      'load/generator/scenario/users/(logins|request-fields)',
-      'lib/',
+    ...loadLayers.map((folder, at) =>
+      only(
+        `load/${folder}`,
+        ...loadLayers.slice(0, at).map((name) => `load/${name}/`),
+        'lib/',
+        ...(folder === 'run' ? ['settings/'] : []),
+      ),
     ),
     only('load/schedule', 'load/plan/(plan|schedules|limits|describe-load)', 'lib/'),
-    only('load/measure', 'load/plan/', 'load/result/schema/', 'lib/'),
-    only('load/secrets', 'load/(plan|measure)/', 'load/result/schema/', 'lib/'),
-    only('load/judge', 'load/(plan|measure|result)/', 'lib/'),
-    only('load/result', 'load/(plan|schedule|measure|secrets|judge)/', 'lib/'),
     // Scenarios know protocols only by their interface, and the HTTP client knows nothing of scenarios.
     only(
       'load/generator/scenario',
-      'load/generator/(engine/|event-loop|response|http/cookie-jar)',
+      'load/generator/(timer-heap|event-loop|response|http/cookie-jar)',
       'load/(plan|measure|secrets)/',
       'lib/',
     ),
-    only(
-      'load/generator/http',
-      'load/generator/(engine/|event-loop|queue|response)',
-      'load/(plan|measure|secrets)/',
-      'lib/',
-    ),
-    only('load/generator', 'load/(plan|schedule|measure|secrets)/', 'load/result/schema/', 'lib/'),
+    only('load/generator/http', 'load/generator/(event-loop|queue|response)', 'load/(plan|measure|secrets)/', 'lib/'),
     only('load', 'settings/', 'lib/'),
     only('report', 'load/(plan|measure|secrets|judge|result)/', 'lib/'),
     only('cluster/state', 'load/(plan|schedule|measure|secrets|judge|result)/', 'lib/'),
@@ -106,12 +98,11 @@ export default {
         dependencyTypesNot: ['type-only'],
       },
     },
-    ...['consensus/raft', 'load/(schedule|measure|judge|secrets)', 'cluster/state'].map((folder) =>
+    ...['consensus/raft', 'load/(schedule|result|measure|judge|secrets|aggregate)', 'cluster/state'].map((folder) =>
       pureOfPlatform(folder),
     ),
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
-    except(pureOfPlatform('load/plan'), 'load/plan/(check|expression)/'),
-    except(pureOfPlatform('load/result'), 'load/history/'),
+    except(pureOfPlatform('load/plan'), 'load/plan/expression/'),
     except(pureOfPlatform('report'), 'report/thread/'),
     onlyInfra(
       'plan',

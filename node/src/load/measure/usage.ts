@@ -1,4 +1,4 @@
-import type { ShortageUsage } from './shortages.ts';
+import type { Shortage, ShortageUsage } from './shortages.ts';
 
 /**
  * A request is late if it was sent this long after its planned start. On an idle machine, timers are about 1 ms late

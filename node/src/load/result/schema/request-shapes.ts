@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { ReportedKind } from '../../plan/kinds/kinds.ts';
-import type { Phase } from '../../measure/phases.ts';
+import type { phaseMetrics } from '../../plan/thresholds.ts';
 import type { ErrorCategory } from '../../plan/error-categories.ts';
 import {
   amount,
@@ -104,7 +104,7 @@ const breakdown = object({
   /** The response times by outcome. Unanswered requests count as failed. Omitted if no failed request has a time. */
   outcomes: optional(object(each(percentiles, 'succeeded', 'failed'))),
   /** Where the time went. Omits the phases that no request had. */
-  phases: optional(z.partialRecord(openEnum<Phase>(), phase)),
+  phases: optional(z.partialRecord(openEnum<(typeof phaseMetrics)[number]>(), phase)),
 });
 /** The details behind the figures of a step, a region or the run. A run without `rules` has none of these fields. */
 export type Breakdown = TypeOf<typeof breakdown>;
