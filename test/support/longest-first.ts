@@ -10,6 +10,7 @@ const longest = [
   'simulation/known-bugs.long.test.ts',
   'simulation/whole/session-mutants.long.test.ts',
   'simulation/cluster-run/random-faults.test.ts',
+  'simulation/cluster-run/mixed-loads.test.ts',
   'e2e/rehearse-compose.long.test.ts',
   'e2e/rehearse-cloud.long.test.ts',
   'e2e/upgrade.long.test.ts',
@@ -18,7 +19,15 @@ const longest = [
   'e2e/windows.long.test.ts',
   'e2e/live-page.long.test.ts',
   'e2e/cluster.test.ts',
-  'e2e/readme.test.ts',
+  'e2e/try.test.ts',
+  'e2e/distant-bytes.long.test.ts',
+  'e2e/kube-run.long.test.ts',
+  'e2e/rehearse-cloud.soak.test.ts',
+  'e2e/install-from-git.soak.test.ts',
+  'e2e/consul-discovery.soak.test.ts',
+  'e2e/killed-hosts.soak.test.ts',
+  'e2e/gce-hosts.soak.test.ts',
+  'apps/conversations.soak.test.ts',
 ];
 
 export class LongestFirst extends BaseSequencer {

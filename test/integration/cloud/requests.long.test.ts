@@ -30,7 +30,7 @@ async function requestsOfUnitTests(): Promise<readonly SentRequest[]> {
   await outputOf([process.execPath, 'node_modules/vitest/vitest.mjs', 'run', '--maxWorkers=1', ...files], {
     NODE_OPTIONS: `--import=${pathToFileURL('test/cloud/proof/record-requests.ts').href}`,
     RECORDED_REQUESTS: join(folder, 'requests'),
-    TUTTI_TEST_DEPTH: 'quick',
+    TUTTI_TEST_DEPTH: 'all',
   });
   const lines = new Set(readFileSync(join(folder, 'requests'), 'utf8').trim().split('\n'));
   return [...lines].map((line) => JSON.parse(line) as SentRequest);

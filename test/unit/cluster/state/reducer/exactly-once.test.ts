@@ -11,6 +11,7 @@ import {
 } from '../../../../../node/src/cluster/state/state.ts';
 import { isOver } from '../../../../../node/src/cluster/state/reducer/transitions.ts';
 import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
+import { byDepth } from '../../../../support/depth.ts';
 import { countStripe } from '../../../../support/stripes.ts';
 import { buildReport } from '../../../../../node/src/load/aggregate/build-report.ts';
 import { a, agents, durationMs, interval, Script } from './script.ts';
@@ -213,7 +214,7 @@ describe('commands from several leaders, in any order and repeated at will', () 
         expect(report.totals.response.count).toBe(fired);
         expect(report.books).toMatchObject({ fired, balanced: true });
       }),
-      { numRuns: 300 },
+      { numRuns: byDepth({ quick: 60, all: 300, soak: 300 }) },
     );
   });
 
