@@ -68,7 +68,8 @@ async function test(): Promise<void> {
   const reportDirectory = mkdtempSync(join(tmpdir(), 'tutti-test-'));
   try {
     const reportFile = join(reportDirectory, 'report.json');
-    const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=default', '--reporter=json'];
+    const reporters = ['default', 'json', './scripts/lib/failure-reporter.ts'].map((name) => `--reporter=${name}`);
+    const vitest = ['node_modules/vitest/vitest.mjs', 'run', ...reporters];
     const exitCode = await run([...fairToGenerators, process.execPath, ...vitest, `--outputFile.json=${reportFile}`], {
       TUTTI_TEST_DEPTH: depth,
     });

@@ -20,7 +20,7 @@ export interface TestReport {
 }
 
 /** The log has longer messages, such as counterexamples, in full where the test failed. */
-const messageLength = 3000;
+export const messageLength = 3000;
 
 /** Returns each failed test, and each file that did not load, with the beginning of its message. */
 export function failuresOf(report: TestReport): string[] {
