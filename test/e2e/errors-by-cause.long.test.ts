@@ -24,7 +24,7 @@ describe('a target that refuses connections', () => {
     ]);
     expect(ended.stderr).toBe('');
     const report = JSON.parse(ended.stdout) as RunReport;
-    expectEndedAsJudged(ended.code, report);
+    expectEndedAsJudged(ended.code, report, 99);
     const { books, totals } = report;
     expect(books.planned).toBe(5);
     const { fired } = books;

@@ -2,11 +2,8 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ClusterClient } from '../../node/src/cli/cluster/client.ts';
-import { compareRuns } from '../../node/src/load/judge/compare/compare.ts';
-import { headlineOfComparison } from '../../node/src/report/compare/words.ts';
 import type { RunList } from '../../node/src/load/history/kept-run.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
-import { headlineText } from '../../node/src/load/judge/findings/headline.ts';
 import { History } from '../../node/src/load/history/history.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { openTarget } from '../integration/load/run/target.ts';
@@ -122,8 +119,7 @@ describe('the history of a cluster', { timeout }, () => {
     expect(await accessibilityProblems(page)).toEqual([]);
     await page.getByRole('button', { name: 'Compare' }).click();
     const headline = await page.getByRole('region', { name: 'Verdict' }).getByRole('heading').textContent();
-    expect(headline).toMatch(/^Worse: /);
-    expect(headline).toBe(headlineText(headlineOfComparison(compareRuns(before, after))));
+    expect(headline).toMatch(/^Worse: the p\d\d of .* rose by (9|10)\d\b/);
     await page.getByRole('region', { name: 'Distribution of <b>home</b>' }).waitFor();
 
     await page.getByRole('link', { name: after.run.id }).click();

@@ -110,7 +110,6 @@ describe('a cluster whose leader goes during a run', () => {
     const earlier = (await recorder.hits()).numbers.length;
     await startRun('stopped');
     const leader = await cluster.leader();
-    const linesBefore = cluster.log(leader).length;
     // systemd signals the generators as well, and timeout(1) signals the node twice.
     const pid = cluster.processes.pidOf(leader);
     const { stdout } = spawnSync('ps', ['-o', 'pid=', '--ppid', String(pid)], { encoding: 'utf8' });
@@ -120,15 +119,9 @@ describe('a cluster whose leader goes during a run', () => {
     await takeoverFrom(leader);
     const report = await reportBeyondHorizon();
     expect(report.stripeChanges.map(({ reason }) => reason)).toContain(`${leader} is shutting down`);
-    const losing = report.nodes.filter(({ lost }) => lost !== null).map(({ node }) => node);
-    // A node warns when it has to end before the cluster has everything from it, which a busy machine can cause.
-    const hasWarned = cluster.log(leader).some(({ level }, line) => line >= linesBefore && level === 'warn');
-    // It may also warn of other things, such as the new stripes if it still leads then.
-    expect(losing.filter((node) => node !== leader || !hasWarned)).toEqual([]);
-    if (losing.length === 0)
-      expect(await expectFiredOnce(cluster, recorder, await expectPlannedUntilStop(cluster, ratePerSecond))).toBe(
-        earlier,
-      );
+    expect(report.nodes.filter(({ lost }) => lost !== null).map(({ node }) => node)).toEqual([]);
+    const planned = await expectPlannedUntilStop(cluster, ratePerSecond);
+    expect(await expectFiredOnce(cluster, recorder, planned)).toBe(earlier);
   });
 
   it('names the node in every line of the log, and the term in every line about a run', () => {

@@ -2,9 +2,6 @@ import { readFileSync } from 'node:fs';
 import type { Download, Page } from 'playwright-core';
 import { expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
-import { formatCount } from '../../node/src/lib/text/format-number.ts';
-import { eventsOf } from '../../node/src/load/judge/findings/stalls.ts';
-import { verdictText } from '../../node/src/load/judge/findings/verdict-text.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { accessibilityProblems, clippedTexts, browserTimeoutMs } from '../support/browser.ts';
 import { TestCluster } from './support/cluster.ts';
@@ -161,11 +158,14 @@ it(
     // Only a request with the token gets the plan.
     expect(await download(page, 'HTML')).toContain('dataFile');
     expect(report.run.ended).toBe('stopped');
-    expect(await events.getByRole('listitem').count()).toBe(eventsOf(report).length);
+    const listed = (await events.getByRole('listitem').allTextContents()).join('\n');
+    for (const { text } of report.events!) expect(listed).toContain(text);
     const verdict = await region(page, 'Verdict').textContent();
     expect(verdict).toContain('1 of 1 threshold failed');
-    expect(verdict).toContain(verdictText(report).meaning);
-    expect(await region(page, 'Figures').textContent()).toContain(`Requests${formatCount(report.totals.requests)}`);
+    expect(verdict).toContain('part of the load or of the measurements is missing');
+    expect(await region(page, 'Figures').textContent()).toContain(
+      `Requests${report.totals.requests.toLocaleString('en-US')}`,
+    );
     expect(await accessibilityProblems(page)).toEqual([]);
     await page.setViewportSize({ width: 390, height: 800 });
     await cluster.until('the page to fit a phone', () => page.evaluate<boolean>('document.body.scrollWidth <= 390'));

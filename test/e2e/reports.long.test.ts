@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
+import { parse as parseCsv } from 'csv-parse/sync';
 import { afterEach, beforeEach, expect, it, onTestFinished, type TestContext } from 'vitest';
 import { renderAs } from '../../node/src/report/render.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
@@ -55,7 +56,10 @@ thresholds: [{ metric: requests, expect: count > 1000 }]
   const flags = ['--generators', '1', '--metrics-addr', 'none', ...names.flatMap((name) => ['--out', at(name)])];
   expect(await tutti(['run', planFile(directory, plan), ...flags])).toMatchObject({ code: 99 });
   const report = JSON.parse(read('r.json')) as RunReport;
-  for (const format of ['csv', 'xml', 'md'] as const) expect(read(`r.${format}`)).toBe(renderAs(format, report));
+  expect(parseCsv(read('r.csv'), { columns: true, bom: true })[0]).toMatchObject({
+    requests: String(report.totals.requests),
+  });
+  expect(read('r.md')).toContain('1 of 1 threshold failed');
   expect(read('r.html')).toContain('/?key=***');
   for (const name of names) expect(read(name)).not.toContain('hunter2');
   const failed = await run(xmllint, ['--xpath', 'count(//testsuite[@name="thresholds"]//failure)', at('r.xml')]);

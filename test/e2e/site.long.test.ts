@@ -64,7 +64,8 @@ describe('against an HTTPS site, the report agrees with what the site counted', 
     expect(new Set(site.requests()).size).toBe(books.fired);
     expect(totals.requests).toBe(site.requests().length);
     // A busy machine may not send everything, but then the verdict says so.
-    if (verdict.kind === 'valid') expect(books.fired).toBeGreaterThanOrEqual(1_799);
+    expect(books.fired + books.dropped + books.notFired).toBe(1_800);
+    expect(books.fired).toBeGreaterThanOrEqual(verdict.kind === 'valid' ? 1_799 : 1);
     expect(totals.service.min).toBeGreaterThan(responseMs - 2);
     expect(nodes.map(({ usage }) => usage!.cpuMs > 0)).toEqual(where === 'alone' ? [true] : [true, true, true]);
     // The site misses connections whose handshake the end of the run cuts short.

@@ -76,7 +76,7 @@ function expectTruth(report: RunReport, byTrace: ReadonlyMap<string, Truth>): vo
   expect(phases!.firstByte!.perRequest * response.count).toBeGreaterThan(served.reduce((sum, ms) => sum + ms));
   expect(report.thresholds).toMatchObject([{ passed: false, atLeast: true }, { passed: false }]);
   expect(report.timeline!.some(({ response: { atLeast } }) => atLeast?.includes('p99'))).toBe(true);
-  if (report.totals.service.p50 < 1_000) expect(report.stalls).not.toHaveLength(0);
+  expect(report.stalls).not.toHaveLength(0);
 
   const fates = { server_error: 'shed', reset_error: 'reset' } as const;
   for (const [cause, fate] of Object.entries(fates)) {

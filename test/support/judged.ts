@@ -1,12 +1,17 @@
 import { expect } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
-import { exitCodeOf } from '../../node/src/load/judge/exit-code.ts';
 
 /**
- * Expects a complete run and the exit code of its verdict. On a busy machine the code may not be 0: one late request of
- * twenty is already more than one in a hundred.
+ * Expects the exit code that the manual gives for the verdict of a run without failed thresholds. Beside other tests, any
+ * of these verdicts can be right; sound-run.long.test.ts has the machine to itself, and requires `valid`.
  */
-export function expectEndedAsJudged(code: number | null, report: RunReport): void {
+export function expectCodeOfVerdict(code: number | null, { verdict }: RunReport, codeIfValid = 0): void {
+  const allowed = [`valid ${codeIfValid}`, 'generator-limited 120', 'degraded 121'];
+  expect(allowed, verdict.reasons.join('; ')).toContain(`${verdict.kind} ${code}`);
+}
+
+/** Expects a complete run that lost nothing, and the exit code of its verdict. */
+export function expectEndedAsJudged(code: number | null, report: RunReport, codeIfValid = 0): void {
   expect(report).toMatchObject({ run: { state: 'finished', ended: 'completed' }, books: { lost: 0, balanced: true } });
-  expect(code, report.verdict.reasons.join('; ')).toBe(exitCodeOf(report));
+  expectCodeOfVerdict(code, report, codeIfValid);
 }

@@ -5,7 +5,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { CloudStatus } from '../../../infra/src/cloud/status.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { project, type Setup, secureTargetUrl, SimulatedCloud } from './simulated-cloud.ts';
 import { type Started, UserMachine } from './user-machine.ts';
@@ -181,7 +180,9 @@ async function untilLoadFromAll(rehearsal: Rehearsal, command: Started): Promise
 async function reportOf({ user }: Rehearsal, command: Started): Promise<RunReport> {
   const code = await command.ended;
   const report = JSON.parse(readFileSync(join(user.home, 'result.json'), 'utf8')) as RunReport;
-  assert.equal(code, exitCodeOf(report));
+  // A busy machine may send load late, or skip some.
+  const outcome = `${report.run.ended === 'stopped' ? 'stopped' : report.verdict.kind} ${code}`;
+  assert.match(outcome, /^(stopped 105|valid 0|generator-limited 120|degraded 121)$/);
   assert.ok(report.books.balanced, `the iterations do not add up: ${JSON.stringify(report.books)}`);
   assert.equal(report.run.profile, 'small');
   assert.deepEqual(

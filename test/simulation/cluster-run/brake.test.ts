@@ -57,7 +57,12 @@ async function resultOf(sim: SimulatedCluster, exitCode = 105) {
   expect([report.books.balanced, exitCodeOf(report)]).toEqual([true, exitCode]);
   const { iterations } = sim.witness;
   expect(new Set(iterations.map(({ number }) => number)).size).toBe(iterations.length);
-  if (report.verdict.kind === 'valid') expect(report.books.fired).toBe(iterations.length);
+  for (const { node, session, books, lost } of report.nodes) {
+    const seen = iterations.filter(({ slot }) => slot === `${node}/${session}`).length;
+    // Only the target knows what a lost node sent after its last report.
+    if (lost === null) expect(seen, node).toBe(books.fired);
+    else expect(seen, node).toBeGreaterThanOrEqual(books.fired);
+  }
   return report;
 }
 

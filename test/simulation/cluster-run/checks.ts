@@ -104,6 +104,7 @@ function lostAreNamed(sim: SimulatedCluster, run: Run, report: RunReport): void 
     const own = fired.filter((arrival) => sim.witness.firedBy.get(arrival)![0] === slot).length;
     const progress = run.agents.find((each) => agentKey(each.agent) === slot)!;
     // Only the target knows what a dying generator fired after its last report.
-    if (progress.books.lost === 0) expect(progress.books.fired).toBe(own);
+    expect(own).toBeGreaterThanOrEqual(progress.books.fired);
+    expect(own).toBeLessThanOrEqual(progress.books.fired + progress.books.lost);
   }
 }

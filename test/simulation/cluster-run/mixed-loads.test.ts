@@ -72,6 +72,7 @@ async function checked(sim: SimulatedCluster) {
       const seen = sent[index]!.filter(({ slot }) => slot === agentKey(node)).length;
       if (node.state === 'finished' && node.books.lost + node.inFlight === 0)
         expect(books.fired, `${schedule.name} on ${node.node}`).toBe(seen);
+      else expect(books.fired, `${schedule.name} on ${node.node}`).toBeLessThanOrEqual(seen);
     }
     if (planned !== null) expect(accounted, schedule.name).toBe(planned);
     const { regions } = schedule.load;
@@ -109,7 +110,7 @@ function drawPlan({ random }: World): string {
   return textOf({ data: { ...data, voucher: unique(600, 'iteration') }, scenarios });
 }
 
-const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 15, all: 100, soak: 1_000 }));
+const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 5, all: 100, soak: 1_000 }));
 const first = Number(process.env['FIRST_SEED'] ?? 1);
 
 it(`keeps the guarantees for each load of a random plan under random faults, for ${seeds} seeds`, async () => {

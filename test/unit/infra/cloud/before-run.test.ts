@@ -7,20 +7,8 @@ import { chooseStack } from '../../../../infra/src/cloud/stacks/choose.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { OwnStack } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
 import { settingKinds } from '../../../../node/src/cli/temporary/setting-kinds.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { fakeContext, type Parts } from '../../../support/cloud/fake-context.ts';
-import {
-  failed,
-  flags,
-  folder,
-  own,
-  planFile,
-  planText,
-  report,
-  start,
-  storage,
-  useFakeProject,
-} from './fake-project.ts';
+import { failed, flags, folder, own, planFile, planText, start, storage, useFakeProject } from './fake-project.ts';
 
 useFakeProject();
 
@@ -120,7 +108,7 @@ describe('run, before it starts the plan,', () => {
       /--member=serviceAccount:tutti-dev-\w+-1@my-project.iam.gserviceaccount.com --role=roles\/run.invoker/;
     expect(progress.filter((line) => grant.test(line))).toHaveLength(3);
     expect(progress).toContainEqual(expect.stringContaining('replace SERVICE, PROJECT and REGION'));
-    expect(await start({}, { setting: [setting] }).code).toBe(exitCodeOf(report));
+    expect(await start({}, { setting: [setting] }).code).toBe(0);
   });
 
   it('on Cloud Run, shows what responses cost, and warns of too many connections, before it asks', async () => {

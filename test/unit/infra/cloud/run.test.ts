@@ -10,7 +10,6 @@ import { issueCertificate, makeAuthority } from '../../../../infra/src/cloud/key
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { leftoverWarnings, ownStacksIn } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
 import { planCluster } from '../../../../infra/src/plan/cluster-plan.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { allOf, fakeContext, healthOf, machine, type Parts } from '../../../support/cloud/fake-context.ts';
 import {
   failed,
@@ -54,7 +53,7 @@ describe('run', () => {
     };
     const out = join(folder, 'result.json');
     const { code, done, progress } = start({ engine: { up: up as never } }, { out: [out] });
-    expect(await code).toBe(exitCodeOf(report));
+    expect(await code).toBe(0);
     expect(saved).toMatchObject({ config: { 'gcp:project': 'my-project', 'tutti:runtime': { maxRunMinutes: 31 } } });
     expect(progress).toContainEqual(expect.stringMatching(/^nodes +about 0\.07 USD for this run/));
     expect(JSON.parse(readFileSync(out, 'utf8'))).toMatchObject({ run: { submission } });
@@ -71,7 +70,7 @@ describe('run', () => {
     nodes.run = { ...nodes.run, runId: report.run.id, outputs: { done: true, problems: ['could not push metrics'] } };
     const setting = ['OTLP_ENABLED=true', 'OTEL_EXPORTER_OTLP_ENDPOINT=https://collector.example'];
     const { code, progress } = start({}, { setting });
-    expect(await code).toBe(exitCodeOf(report));
+    expect(await code).toBe(0);
     expect(progress).toContain('warning: could not push metrics');
   });
 
@@ -106,7 +105,7 @@ describe('run', () => {
     const errors = ['Error 400: Service account a@my-project.iam.gserviceaccount.com does not exist., badRequest'];
     const up: Engine['up'] = () => (errors.length > 0 ? failed(errors.pop()!)() : Promise.resolve({}));
     const { code, progress } = start({ engine: { up } });
-    expect(await code).toBe(exitCodeOf(report));
+    expect(await code).toBe(0);
     expect(progress).toContainEqual(expect.stringContaining('continuing in 20 s'));
   });
 
@@ -222,7 +221,7 @@ describe('run', () => {
       ...interruptedDuringRun(),
       engine: { destroy: (_tell, signal) => (aborted.push(signal.aborted), Promise.resolve({})) },
     });
-    expect(await code).toBe(exitCodeOf(report));
+    expect(await code).toBe(0);
     expect([tokens, aborted]).toEqual([['Bearer the-token'], [false]]);
   });
 
@@ -241,7 +240,7 @@ describe('run', () => {
       tunnels: { ...nodes.tunnels, open },
       pause: () => delay(60_000, undefined, { signal }),
     });
-    expect(await code).toBe(exitCodeOf(report));
+    expect(await code).toBe(0);
   });
 
   it('deletes the stack if the stopped run has no result, but keeps results that the user has not got', async () => {
@@ -267,7 +266,7 @@ describe('run', () => {
     let nowMs = 0;
     const pause = (): Promise<void> => Promise.resolve((nowMs += 60_000) === 28 * 60_000 ? putResult() : undefined);
     const { code, progress } = start({ nowMs: () => nowMs, pause });
-    expect(await code).toBe(exitCodeOf(report));
+    expect(await code).toBe(0);
     expect(progress).toContainEqual(expect.stringContaining('stop by themselves after 51 min'));
   });
 

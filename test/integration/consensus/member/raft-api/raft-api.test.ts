@@ -10,7 +10,17 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../support/ports.ts';
 import { TestAuthority } from '../../transport/support/certificates.ts';
 import { eventually } from '../eventually.ts';
-import { closeMembersAfterEach, hasEnded, leader, type Node, nodes, open, write } from '../open-members.ts';
+import {
+  asLeader,
+  closeMembersAfterEach,
+  hasEnded,
+  leader,
+  type Node,
+  nodes,
+  open,
+  stop,
+  write,
+} from '../open-members.ts';
 
 const { status } = grpc;
 const raftProto = fileURLToPath(new URL('../../../../../proto/tutti/raft/v1/raft_api.proto', import.meta.url));
@@ -175,8 +185,10 @@ describe('the health service', () => {
   }
 
   it('reports every change to a client that watches it, for longer than a handshake may take', async () => {
-    await openThree();
-    const { id, consensus } = await leader();
+    // Without b there is no majority, so no election can change the status during the wait.
+    ports = await freePorts(4);
+    const [id, list] = ['a', `a=${at('a')},b=${at('b')}`];
+    const { consensus } = await open(id, list, 'grpc');
     const reports: unknown[] = [];
     const stream = watch(id);
     stream.on('data', ({ status: reported }: Answer) => reports.push(reported));
@@ -185,9 +197,12 @@ describe('the health service', () => {
     // A later connection that proves nothing is closed at the time limit.
     const silent = net.connect(portOf(id), '127.0.0.1');
     await once(silent, 'close');
-    await consensus.transferLeadership();
-    await eventually('another report', () => reports.length > 1);
-    expect(reports).toEqual(['SERVING', 'NOT_SERVING']);
+    const other = await open('b', list, 'grpc');
+    await asLeader(async (leading) => leading === consensus || leading.transferLeadership(id));
+    await eventually('a second report', () => reports.length > 1);
+    await stop(other);
+    await eventually('a third report', () => reports.length > 2);
+    expect(reports.slice(0, 3)).toEqual(['NOT_SERVING', 'SERVING', 'NOT_SERVING']);
   });
 
   it('ends a call with thousands of empty messages, and lets a client send 16 KiB beyond its message', async () => {
