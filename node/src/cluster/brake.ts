@@ -3,7 +3,7 @@ import { type AgentContext, connectedNodes, readsFormat } from './agent/context.
 import type { RunService, Stopped, StopRequest } from './coordinator/run-service.ts';
 import { agentMethods, decodeBrake, encodeBrake, type BrakeMessage } from './state/agent-messages.ts';
 import { agentOfKey, byAgent } from './state/by-agent.ts';
-import { brakeFormat } from './state/formats.ts';
+import { brakeFormat } from './state/compat/formats.ts';
 import { isOver, isStopped } from './state/reducer/transitions.ts';
 import { standbyOf } from './state/standby.ts';
 import { agentKey, type Run } from './state/state.ts';

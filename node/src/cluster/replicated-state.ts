@@ -1,5 +1,5 @@
 import type { CommandResult } from './state/commands.ts';
-import { firstFormat, newestFormat } from './state/formats.ts';
+import { firstFormat, newestFormat } from './state/compat/formats.ts';
 import { apply, decodeCommand, initialState } from './state/reducer/reducer.ts';
 import { decodeSnapshot, snapshotPieces } from './state/snapshot.ts';
 import type { ClusterState } from './state/state.ts';

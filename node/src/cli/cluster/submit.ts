@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { passedValuesFormat } from '../../cluster/state/formats.ts';
+import { passedValuesFormat } from '../../cluster/state/compat/formats.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { hasLoadRates } from '../../load/result/rates.ts';

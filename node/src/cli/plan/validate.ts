@@ -13,7 +13,7 @@ import { loadPlanSilently } from './plan-file.ts';
 import type { PlanOverrides } from './plan-overrides.ts';
 import { meanThinkMs } from '../../load/validate/warnings/load-warnings.ts';
 import { planWarnings, withWarnings } from '../../load/validate/warnings/plan-warnings.ts';
-import { toStoredPlan } from '../../load/plan/stored-plan.ts';
+import { toStoredPlan } from '../../load/plan/compat/stored-plan.ts';
 import { kindOf } from '../../load/plan/kinds/kinds.ts';
 import { plotLoads } from './validate-plot.ts';
 

@@ -2,7 +2,7 @@ import { encodeMeasurements } from '../../load/measure/encoding/encoding.ts';
 import { zeroCounts, type EncodedInterval, type LoadCounts } from '../../load/measure/measurements.ts';
 import { accountedIn, createMeasurements, loadsAfter, loadsOf, sumOfLoads } from '../../load/measure/merge.ts';
 import { countsByLoad, schedulesOf } from '../../load/plan/schedules.ts';
-import { brakeFormat } from '../state/formats.ts';
+import { brakeFormat } from '../state/compat/formats.ts';
 import { heldStripes } from '../state/reducer/held-stripes.ts';
 import { plannedEndMs } from '../state/reducer/settle.ts';
 import { isStopped } from '../state/reducer/transitions.ts';

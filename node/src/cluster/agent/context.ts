@@ -1,4 +1,4 @@
-import { peerReadsFormat } from '../state/formats.ts';
+import { peerReadsFormat } from '../state/compat/formats.ts';
 import type { AgentRef, ClusterState } from '../state/state.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import type { Clock } from '../../lib/clock.ts';

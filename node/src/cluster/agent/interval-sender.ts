@@ -1,5 +1,5 @@
 import { agentMethods, encodeInterval } from '../state/agent-messages.ts';
-import { handOverFormat } from '../state/formats.ts';
+import { handOverFormat } from '../state/compat/formats.ts';
 import type { StartQuality } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { EncodedInterval } from '../../load/measure/measurements.ts';

@@ -2,7 +2,7 @@ import type { SharedValues } from '../../load/generator/run-context.ts';
 import { brakeLeadMs, timeToFinishMs } from '../../load/plan/graceful-stop.ts';
 import type { Generators, GeneratorsListener } from '../../load/run/generators/generators.ts';
 import { byAgent } from '../state/by-agent.ts';
-import { withoutExtrasOfFormat23 } from '../state/formats.ts';
+import { withoutExtrasOfFormat23 } from '../state/compat/formats.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
 import { tracksVisits } from '../state/reducer/visits.ts';
 import { agentKey, type Run, type StartQuality } from '../state/state.ts';

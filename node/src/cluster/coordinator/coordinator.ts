@@ -17,7 +17,7 @@ import { isOver } from '../state/reducer/transitions.ts';
 import { agentKey, type AgentRef, type ClusterState } from '../state/state.ts';
 import { Transfers } from './transfers.ts';
 import type { LeaderContext } from './context.ts';
-import { checkAllCanRead, type FormatReader } from './format-readers.ts';
+import { checkAllCanRead, type FormatReader } from '../state/compat/format-readers.ts';
 import { LeaderControllers } from './leader-controllers.ts';
 import { memberNames, whenAllConnected } from './missing-members.ts';
 import { Presence } from './presence.ts';

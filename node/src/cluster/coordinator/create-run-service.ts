@@ -2,7 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { isStoppable } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { CheckSubmission } from '../../load/run/read-secrets.ts';
-import { earlierRulesWarning } from './format-readers.ts';
+import { earlierRulesWarning } from '../state/compat/format-readers.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
 import {
   adjustLoadAsLeader,

@@ -1,4 +1,4 @@
-import { firstFormat, newestFormat } from '../state/formats.ts';
+import { firstFormat, newestFormat } from '../state/compat/formats.ts';
 import { agentKey, type AgentRef } from '../state/state.ts';
 import type { Consensus, ConsensusEvent } from '../../consensus/member/consensus.ts';
 import type { Clock } from '../../lib/clock.ts';

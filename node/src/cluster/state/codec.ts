@@ -1,10 +1,10 @@
 import { z } from 'zod';
 import { invariant } from '../../lib/invariant.ts';
-import { loadCurve, planShape, type StoredPlan } from '../../load/plan/plan-shape.ts';
-import { fromStoredPlan, toStoredPlan } from '../../load/plan/stored-plan.ts';
+import { loadCurve, planShape, type StoredPlan } from '../../load/plan/shape/plan-shape.ts';
+import { fromStoredPlan, toStoredPlan } from '../../load/plan/compat/stored-plan.ts';
 import type { Command } from './commands.ts';
-import { checkReadable, firstFormat, formatOf } from './formats.ts';
-import { packUsage, unpackUsage } from './usage-in-log.ts';
+import { checkReadable, firstFormat, formatOf } from './compat/formats.ts';
+import { packUsage, unpackUsage } from './compat/usage-in-log.ts';
 
 const whole = z.number().int().nonnegative();
 /** A run time: never negative, possibly fractional. */

@@ -5,12 +5,12 @@ import type { EncodedStep, StepMeasurements } from '../../load/measure/measureme
 import { decodeSample, encodeSample } from '../../load/judge/thresholds/sample.ts';
 import { emptyTimeline } from '../../load/measure/timeline/timeline.ts';
 import type { EncodedRegion } from './commands.ts';
-import { checkReadable, firstFormat } from './formats.ts';
+import { checkReadable, firstFormat } from './compat/formats.ts';
 import { jsonPieces } from './json-pieces.ts';
-import { readPlan, writePlan } from './literal-fields.ts';
+import { readPlan, writePlan } from './compat/literal-fields.ts';
 import type { ClusterState, Run } from './state.ts';
-import { fromStoredPlan, toStoredPlan } from '../../load/plan/stored-plan.ts';
-import type { StoredPlan } from '../../load/plan/plan-shape.ts';
+import { fromStoredPlan, toStoredPlan } from '../../load/plan/compat/stored-plan.ts';
+import type { StoredPlan } from '../../load/plan/shape/plan-shape.ts';
 
 type EncodedRun = Omit<Run, 'plan' | 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
   Partial<Pick<Run, 'timeline' | 'elections'>> & {

@@ -1,4 +1,4 @@
-import { type AnnouncedPeer, peerReadsFormat } from './formats.ts';
+import { type AnnouncedPeer, peerReadsFormat } from './compat/formats.ts';
 
 /** An agent tells the leader with this request that a large transfer is advancing. */
 export const transferNoticeMethod = 'agent.transferring';

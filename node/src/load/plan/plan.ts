@@ -2,7 +2,7 @@
 import type { FlowNode } from './flow-node.ts';
 import type { RequestSpec } from './kinds/kind.ts';
 import type { Step } from './kinds/kinds.ts';
-import type { StoredPlan } from './plan-shape.ts';
+import type { StoredPlan } from './shape/plan-shape.ts';
 import type { BaselineThreshold } from './thresholds.ts';
 
 export type { FlowNode, Step };

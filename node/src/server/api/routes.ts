@@ -6,7 +6,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleJson } from '../../lib/escape/json.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Reloaded, StopRequest } from '../../cluster/coordinator/run-service.ts';
-import { newestFormat } from '../../cluster/state/formats.ts';
+import { newestFormat } from '../../cluster/state/compat/formats.ts';
 import type { ApiBackend } from './backend.ts';
 import { PlanChecker } from '../../load/validate/plan-checker.ts';
 import { clip } from '../../load/plan/values/units.ts';

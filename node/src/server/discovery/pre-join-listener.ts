@@ -1,4 +1,4 @@
-import { newestFormat } from '../../cluster/state/formats.ts';
+import { newestFormat } from '../../cluster/state/compat/formats.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { ClientServices } from '../../consensus/member/raft-api/client-services.ts';
 import { PreJoinListener } from '../../consensus/transport/peers/pre-join-listener.ts';

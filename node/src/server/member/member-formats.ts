@@ -1,7 +1,7 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { firstFormat } from '../../cluster/state/formats.ts';
+import { firstFormat } from '../../cluster/state/compat/formats.ts';
 import type { Consensus } from '../../consensus/member/consensus.ts';
 import { wasRemoved, wasRemovedWhileAway } from '../../consensus/raft/membership/removed-members.ts';
 import { boundIncarnation } from '../../consensus/raft/state/membership.ts';

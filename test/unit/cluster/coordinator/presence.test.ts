@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { firstFormat, newestFormat } from '../../../../node/src/cluster/state/formats.ts';
+import { firstFormat, newestFormat } from '../../../../node/src/cluster/state/compat/formats.ts';
 import { agentKey } from '../../../../node/src/cluster/state/state.ts';
 import type { ConsensusEvent, ObservedEvent } from '../../../../node/src/consensus/member/consensus.ts';
 import { Presence } from '../../../../node/src/cluster/coordinator/presence.ts';

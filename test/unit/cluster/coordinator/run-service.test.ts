@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { CommandBody, CommandResult } from '../../../../node/src/cluster/state/commands.ts';
 import type { Consensus, ObservedEvent } from '../../../../node/src/consensus/member/consensus.ts';
 import type { LeaderContext } from '../../../../node/src/cluster/coordinator/context.ts';
-import { formatOf } from '../../../../node/src/cluster/state/formats.ts';
+import { formatOf } from '../../../../node/src/cluster/state/compat/formats.ts';
 import { differInLoadAlone } from '../../../../node/src/cluster/state/reducer/load-change.ts';
 import { minimal, planOf } from '../../load/plan/a-plan.ts';
 import { stopAsLeader, submitAsLeader } from '../../../../node/src/cluster/coordinator/leader-runs.ts';

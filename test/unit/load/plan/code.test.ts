@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { formatOfPlan } from '../../../../node/src/cluster/state/plan-formats.ts';
+import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import { collectPlanFiles } from '../../../../node/src/load/validate/collect-files.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import { withoutData } from '../../../../node/src/load/plan/files/without-data.ts';
-import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
+import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../../../node/src/load/plan/secrets.ts';
-import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/stored-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
 
 /** Collects the files as commands and plan sources do, and checks the plan. */
 async function check(step: string, disk: Readonly<Record<string, string>>, code = 'code: index.ts'): Promise<Plan> {

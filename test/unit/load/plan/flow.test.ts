@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { toLiteralFields } from '../../../../node/src/load/plan/template/literal-text.ts';
-import { planShape } from '../../../../node/src/load/plan/plan-shape.ts';
-import { formatOfPlan } from '../../../../node/src/cluster/state/plan-formats.ts';
+import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
+import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { secretsIn } from '../../../../node/src/load/plan/secrets.ts';
 import { templateExpressions } from '../../../../node/src/load/plan/template/used-variables.ts';
 import { changed, minimal, planOf, problemsOf } from './a-plan.ts';
-import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/stored-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
 
 const get = 'request: { method: GET, path: / }';
 const inStream = (step: string, keys = ''): string =>

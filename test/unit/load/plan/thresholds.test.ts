@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { formatOfPlan } from '../../../../node/src/cluster/state/plan-formats.ts';
+import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { describeThreshold, type Threshold } from '../../../../node/src/load/plan/thresholds.ts';
 import { aPlan } from '../generator/fixtures.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { rowChoosers } from '../../../../node/src/load/schedule/earlier-rows.ts';
+import { rowChoosers } from '../../../../node/src/load/schedule/compat/earlier-rows.ts';
 import type { StripeTable } from '../../../../node/src/load/schedule/types.ts';
 import type { DataStrategy, Plan, Scenario } from '../../../../node/src/load/plan/plan.ts';
 import { seededRandom } from '../../../../node/src/load/generator/scenario/values/random.ts';

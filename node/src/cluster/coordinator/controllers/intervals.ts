@@ -3,7 +3,7 @@ import { agentOfKey, byAgent } from '../../state/by-agent.ts';
 import type { CommandResult } from '../../state/commands.ts';
 import { agentKey, type Run } from '../../state/state.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import { withoutNewerFields } from '../../state/newer-fields.ts';
+import { withoutNewerFields } from '../../state/compat/newer-fields.ts';
 import { assignedAgents, type Controller, type LeaderContext } from '../context.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval, IntervalCollector } from './interval-collector.ts';

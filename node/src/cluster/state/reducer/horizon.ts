@@ -1,5 +1,5 @@
 import { regionsNamedIn } from '../../../load/plan/schedules.ts';
-import { sharesOutRows } from '../../../load/schedule/earlier-rows.ts';
+import { sharesOutRows } from '../../../load/schedule/compat/earlier-rows.ts';
 import type { StripeTable } from '../../../load/schedule/types.ts';
 import { agentOfKey } from '../by-agent.ts';
 import type { Run } from '../state.ts';

@@ -1,6 +1,6 @@
 import { schedulesOf, type Schedule } from '../../../load/plan/schedules.ts';
 import type { Command } from '../commands.ts';
-import { firstFormat } from '../formats.ts';
+import { firstFormat } from '../compat/formats.ts';
 import { standbyOf } from '../standby.ts';
 import { agentKey, type ClusterState, type DrainOrder, type LostSpan, type Run } from '../state.ts';
 import {

@@ -1,8 +1,8 @@
 import { emptyTimeline } from '../../../load/measure/timeline/timeline.ts';
 import { refuse, type ApplyResult, type CommandOf } from './apply-result.ts';
 import type { CommandResult } from '../commands.ts';
-import { firstFormat } from '../formats.ts';
-import { readPlan } from '../literal-fields.ts';
+import { firstFormat } from '../compat/formats.ts';
+import { readPlan } from '../compat/literal-fields.ts';
 import type { ClusterState, Run, SourceDecision, Submission } from '../state.ts';
 import { isOver } from './transitions.ts';
 

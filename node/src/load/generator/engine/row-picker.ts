@@ -1,7 +1,7 @@
 import type { Plan } from '../../plan/plan.ts';
 import type { Schedule } from '../../plan/schedules.ts';
 import { hash, type ScenarioDealer } from '../../schedule/choose-scenario.ts';
-import { rowChoosers, type RowChooser } from '../../schedule/earlier-rows.ts';
+import { rowChoosers, type RowChooser } from '../../schedule/compat/earlier-rows.ts';
 import { reservedRows, type RowSource } from '../../schedule/row-sources.ts';
 import type { ScheduleTable } from '../../schedule/types.ts';
 import type { EngineContext } from './load-model.ts';

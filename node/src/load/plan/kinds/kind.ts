@@ -1,5 +1,5 @@
 import type { StatusCodes } from '../error-categories.ts';
-import type { StoredStep } from '../plan-shape.ts';
+import type { StoredStep } from '../shape/plan-shape.ts';
 
 /** The keys that steps of all kinds have. */
 export type StepBase = Pick<

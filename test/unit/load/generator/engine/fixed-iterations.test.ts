@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { drawScenario } from '../../../../../node/src/load/schedule/choose-scenario.ts';
-import { rowChoosers } from '../../../../../node/src/load/schedule/earlier-rows.ts';
+import { rowChoosers } from '../../../../../node/src/load/schedule/compat/earlier-rows.ts';
 import { planOf } from '../../plan/a-plan.ts';
 
 it('iterations that are dealt again, and so start out of order, use each unique row once', () => {

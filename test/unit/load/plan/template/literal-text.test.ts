@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formatOf } from '../../../../../node/src/cluster/state/formats.ts';
+import { formatOf } from '../../../../../node/src/cluster/state/compat/formats.ts';
 import { differInLoadAlone } from '../../../../../node/src/cluster/state/reducer/load-change.ts';
 import { apply, initialState } from '../../../../../node/src/cluster/state/reducer/reducer.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
@@ -12,7 +12,7 @@ import { shortName } from '../../../../../node/src/load/plan/values/units.ts';
 import { agents } from '../../../cluster/state/reducer/script.ts';
 import { aResponse, someVariables } from '../../generator/scenario/a-response.ts';
 import { changed, inStep, minimal, planOf, problemsOf } from '../a-plan.ts';
-import { toStoredPlan } from '../../../../../node/src/load/plan/stored-plan.ts';
+import { toStoredPlan } from '../../../../../node/src/load/plan/compat/stored-plan.ts';
 
 const afterLogin = (assertion: string): string => `${inStep('extract: [{type: jsonPath, name: token, jsonPath: $.a}]')}\
       - request: {method: GET, path: /}

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { requestWarnings } from '../../../../../node/src/load/validate/warnings/request-warnings.ts';
 import { compileHeaders } from '../../../../../node/src/load/generator/protocols/request/request-headers.ts';
 import { maskPlan } from '../../../../../node/src/load/secrets/mask-plan.ts';
-import { formatOfPlan } from '../../../../../node/src/cluster/state/plan-formats.ts';
+import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { changed, planOf, problemsOf } from '../a-plan.ts';
 
 const planWith = (general: string, request = 'path: /'): string =>

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { errorCategories } from './error-categories.ts';
-import type { FlowNode } from './flow-node.ts';
+import { errorCategories } from '../error-categories.ts';
+import type { FlowNode } from '../flow-node.ts';
 import {
   countMetrics,
   metricTypes,
@@ -9,7 +9,7 @@ import {
   streamMetrics,
   timeMetrics,
   type Threshold,
-} from './thresholds.ts';
+} from '../thresholds.ts';
 
 /**
  * The stored form of a parsed plan, as the log, snapshots and `tutti validate --json` have it. The types in plan.ts

@@ -1,6 +1,6 @@
-import { fromLiteralFields, toLiteralFields } from '../../load/plan/template/literal-text.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import type { Run } from './state.ts';
+import { fromLiteralFields, toLiteralFields } from '../../../load/plan/template/literal-text.ts';
+import type { Plan } from '../../../load/plan/plan.ts';
+import type { Run } from '../state.ts';
 
 /** Before this log format, general headers, assertions on the body and JSONPaths are plain text, not templates. */
 export const templatesFormat = 10;

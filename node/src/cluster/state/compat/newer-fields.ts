@@ -1,4 +1,4 @@
-import type { EncodedMeasurements, EncodedStep } from '../../load/measure/measurements.ts';
+import type { EncodedMeasurements, EncodedStep } from '../../../load/measure/measurements.ts';
 
 /** The log format that added each field of a step's measurements. Null means that every version can read the field. */
 const stepFormats = {

@@ -1,15 +1,22 @@
-import type { StoredPlan, StoredStep } from '../../load/plan/plan-shape.ts';
-import { formOf, type Assertion, type Extraction, type Part, type Plan, type Scenario } from '../../load/plan/plan.ts';
-import { toStoredPlan } from '../../load/plan/stored-plan.ts';
-import { strictOnlyFunctions } from '../../load/plan/template/expression-text.ts';
+import type { StoredPlan, StoredStep } from '../../../load/plan/shape/plan-shape.ts';
+import {
+  formOf,
+  type Assertion,
+  type Extraction,
+  type Part,
+  type Plan,
+  type Scenario,
+} from '../../../load/plan/plan.ts';
+import { toStoredPlan } from '../../../load/plan/compat/stored-plan.ts';
+import { strictOnlyFunctions } from '../../../load/plan/template/expression-text.ts';
 import {
   functionsCalledIn,
   messageFieldsReadIn,
   responseFieldsReadIn,
-} from '../../load/plan/template/used-variables.ts';
-import { phaseMetrics, streamMetrics, type Threshold } from '../../load/plan/thresholds.ts';
-import { commonMethods } from '../../load/plan/values/methods.ts';
-import { nodesOf, sequencesOf } from '../../load/plan/flow.ts';
+} from '../../../load/plan/template/used-variables.ts';
+import { phaseMetrics, streamMetrics, type Threshold } from '../../../load/plan/thresholds.ts';
+import { commonMethods } from '../../../load/plan/values/methods.ts';
+import { nodesOf, sequencesOf } from '../../../load/plan/flow.ts';
 
 /** Returns the log format that the keys of a plan need, or 0 if every version knows them all. */
 export function formatOfPlan(plan: Plan): number {

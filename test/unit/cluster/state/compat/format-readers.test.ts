@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
-import type { CommandBody } from '../../../../node/src/cluster/state/commands.ts';
-import { firstFormat } from '../../../../node/src/cluster/state/formats.ts';
-import { checkAllCanRead, type FormatReader } from '../../../../node/src/cluster/coordinator/format-readers.ts';
-import { planOf, planText } from '../state/reducer/script.ts';
+import type { CommandBody } from '../../../../../node/src/cluster/state/commands.ts';
+import { firstFormat } from '../../../../../node/src/cluster/state/compat/formats.ts';
+import { checkAllCanRead, type FormatReader } from '../../../../../node/src/cluster/state/compat/format-readers.ts';
+import { planOf, planText } from '../reducer/script.ts';
 
 const plan = planOf(planText.replace('/items', '"/${newUuid}"'));
 const newer = { kind: 'submitRun', plan } as unknown as CommandBody;

@@ -1,13 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { command } from '../../../../node/src/cluster/state/codec.ts';
-import type { Command } from '../../../../node/src/cluster/state/commands.ts';
-import { firstFormat, formatOf, laterFormats, newestFormat } from '../../../../node/src/cluster/state/formats.ts';
-import { decodeCommand, encodeCommand, initialState } from '../../../../node/src/cluster/state/reducer/reducer.ts';
-import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
-import type { ClusterState } from '../../../../node/src/cluster/state/state.ts';
-import { createReplicatedState } from '../../../../node/src/cluster/replicated-state.ts';
-import { a, agents, planOf, planText, Script } from './reducer/script.ts';
+import { command } from '../../../../../node/src/cluster/state/codec.ts';
+import type { Command } from '../../../../../node/src/cluster/state/commands.ts';
+import {
+  firstFormat,
+  formatOf,
+  laterFormats,
+  newestFormat,
+} from '../../../../../node/src/cluster/state/compat/formats.ts';
+import { decodeCommand, encodeCommand, initialState } from '../../../../../node/src/cluster/state/reducer/reducer.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
+import type { ClusterState } from '../../../../../node/src/cluster/state/state.ts';
+import { createReplicatedState } from '../../../../../node/src/cluster/replicated-state.ts';
+import { a, agents, planOf, planText, Script } from '../reducer/script.ts';
 
 const withNewUuid = planText.replace('/items', '"/items/${newUuid}"');
 const bytes = (json: object): Buffer => Buffer.from(JSON.stringify(json));

@@ -1,7 +1,7 @@
-import { formatOf, type LogFormat } from '../state/formats.ts';
-import type { CommandBody } from '../state/commands.ts';
-import type { ClusterState } from '../state/state.ts';
-import { TuttiError } from '../../lib/errors.ts';
+import { formatOf, type LogFormat } from './formats.ts';
+import type { CommandBody } from '../commands.ts';
+import type { ClusterState } from '../state.ts';
+import { TuttiError } from '../../../lib/errors.ts';
 
 /** The log format that a run needs in order to be counted by the newest rules. */
 const newestRulesFormat = 24;

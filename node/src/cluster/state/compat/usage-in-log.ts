@@ -1,13 +1,13 @@
 import { z } from 'zod';
-import { invariant } from '../../lib/invariant.ts';
+import { invariant } from '../../../lib/invariant.ts';
 import {
   byUsageField,
   type NodeUsage,
   optionalFields,
   optionalUsage,
   usageFields,
-} from '../../load/measure/node-usage.ts';
-import type { Command } from './commands.ts';
+} from '../../../load/measure/node-usage.ts';
+import type { Command } from '../commands.ts';
 
 /**
  * Every run reports usage. If usage needed a new log format, you could not downgrade after the first run. So the log

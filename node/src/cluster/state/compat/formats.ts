@@ -1,11 +1,11 @@
-import { TuttiError } from '../../lib/errors.ts';
-import { hasTemplatesInLenientFields } from '../../load/plan/template/literal-text.ts';
-import { secretsIn } from '../../load/plan/secrets.ts';
-import { templateExpressions, variablesIn } from '../../load/plan/template/used-variables.ts';
+import { TuttiError } from '../../../lib/errors.ts';
+import { hasTemplatesInLenientFields } from '../../../load/plan/template/literal-text.ts';
+import { secretsIn } from '../../../load/plan/secrets.ts';
+import { templateExpressions, variablesIn } from '../../../load/plan/template/used-variables.ts';
 import { newerFields } from './newer-fields.ts';
-import type { ExtraCounter, ExtraTime } from '../../load/measure/extras.ts';
-import type { EncodedMeasurements, EncodedStep } from '../../load/measure/measurements.ts';
-import type { CommandBody } from './commands.ts';
+import type { ExtraCounter, ExtraTime } from '../../../load/measure/extras.ts';
+import type { EncodedMeasurements, EncodedStep } from '../../../load/measure/measurements.ts';
+import type { CommandBody } from '../commands.ts';
 import { formatOfPlan, hasNewerExpressions } from './plan-formats.ts';
 
 /** A version of what the log and snapshots may contain. */

@@ -1,9 +1,9 @@
-import type { Plan, Scenario } from '../plan/plan.ts';
-import { schedulesOf } from '../plan/schedules.ts';
-import { drawScenario, hash, isOpenEnded } from './choose-scenario.ts';
-import { concurrencyOf, termsAt } from './load-changes.ts';
-import { keepsRows } from './row-sources.ts';
-import type { StripeTable } from './types.ts';
+import type { Plan, Scenario } from '../../plan/plan.ts';
+import { schedulesOf } from '../../plan/schedules.ts';
+import { drawScenario, hash, isOpenEnded } from '../choose-scenario.ts';
+import { concurrencyOf, termsAt } from '../load-changes.ts';
+import { keepsRows } from '../row-sources.ts';
+import type { StripeTable } from '../types.ts';
 
 // How runs choose rows before version 4 of the rules. A node must do exactly this while an older one takes part.
 

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { decodeInterval, encodeInterval } from '../../../../node/src/cluster/state/agent-messages.ts';
-import type { CountedInterval } from '../../../../node/src/cluster/state/commands.ts';
-import { firstFormat } from '../../../../node/src/cluster/state/formats.ts';
-import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
-import type { AgentRef } from '../../../../node/src/cluster/state/state.ts';
-import { reportInput } from '../../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
-import { asNodeUsage, usageFields } from '../../../../node/src/load/measure/node-usage.ts';
-import { noUsage } from '../../../../node/src/load/measure/usage.ts';
-import { a, b, c, interval, Script } from './reducer/script.ts';
+import { decodeInterval, encodeInterval } from '../../../../../node/src/cluster/state/agent-messages.ts';
+import type { CountedInterval } from '../../../../../node/src/cluster/state/commands.ts';
+import { firstFormat } from '../../../../../node/src/cluster/state/compat/formats.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
+import type { AgentRef } from '../../../../../node/src/cluster/state/state.ts';
+import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
+import { buildReport } from '../../../../../node/src/load/aggregate/build-report.ts';
+import { asNodeUsage, usageFields } from '../../../../../node/src/load/measure/node-usage.ts';
+import { noUsage } from '../../../../../node/src/load/measure/usage.ts';
+import { a, b, c, interval, Script } from '../reducer/script.ts';
 
 const withOpen = (agent: AgentRef, number: number, mostConnections: number): CountedInterval => ({
   ...interval(agent, number),
