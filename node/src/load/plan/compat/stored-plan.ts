@@ -2,8 +2,10 @@ import type { FlowNode } from '../flow-node.ts';
 import { flowKeys } from '../flow.ts';
 import { noBody } from '../kinds/kind.ts';
 import { requestOf, stepKinds } from '../kinds/kinds.ts';
-import { step as stepShape, type StoredFlowNode, type StoredPlan, type StoredStep } from '../shape/plan-shape.ts';
+import type { StoredPlan, StoredStep } from '../shape/plan-shape.ts';
 import type { FlowKey, Plan, Scenario, Step } from '../plan.ts';
+import type { StoredFlowNode } from '../shape/scenario-shape.ts';
+import { step as stepShape } from '../shape/step-shape.ts';
 
 type StoredScenario = StoredPlan['scenarios'][number];
 

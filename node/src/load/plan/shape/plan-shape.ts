@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { errorCategories } from '../error-categories.ts';
-import type { FlowNode } from '../flow-node.ts';
 import {
   countMetrics,
   metricTypes,
@@ -10,6 +9,9 @@ import {
   timeMetrics,
   type Threshold,
 } from '../thresholds.ts';
+import { load } from './load-shape.ts';
+import { auth, scenario, strategy } from './scenario-shape.ts';
+import { expectedStatus, nameValues, textOrNone } from './step-shape.ts';
 
 /**
  * The stored form of a parsed plan, as the log, snapshots and `tutti validate --json` have it. The types in plan.ts
@@ -20,265 +22,6 @@ import {
 type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
 export type StoredPlan = DeepReadonly<z.output<typeof planShape>>;
 export type StoredStep = StoredPlan['scenarios'][number]['steps'][number];
-export type StoredFlowNode = FlowNode<'websocket' | 'request' | 'grpc'>;
-
-const nameValue = z.strictObject({ name: z.string(), value: z.string() });
-const nameValues = z.array(nameValue);
-const textOrNone = z.string().nullable();
-
-/**
- * A rate or a number of users that changes with the run time. It follows straight lines from point to point, and keeps
- * the value of the last point after it.
- */
-export const loadCurve = z.strictObject({
-  /** The model as the plan names it. */
-  model: z.enum(['ramp', 'dailytraffic', 'stages']),
-  /**
-   * In order of time, from 0 on. Two points at the same time are a jump. `total` is the area under the curve up to the
-   * point: iterations, or seconds that users spend.
-   */
-  points: z.array(z.strictObject({ atMs: z.number(), value: z.number(), total: z.number() })).min(1),
-  /** The curve starts again at the time of its last point. */
-  repeats: z.literal(true).exactOptional(),
-  /** The run time from which the times of the points count. */
-  afterMs: z.number().exactOptional(),
-});
-
-/**
- * A time that is uniformly distributed in [minMs, maxMs]. If an `expression` in CEL computes it instead, the two
- * figures are only estimates for warnings, and 0 if there is no estimate.
- */
-const pause = z.strictObject({ minMs: z.number(), maxMs: z.number(), expression: z.string().exactOptional() });
-
-const anyLoad = {
-  curve: loadCurve.exactOptional(),
-  /** The load ends after this many iterations, or after `durationMs` (the maximum, if the plan sets no duration). */
-  iterations: z.number().exactOptional(),
-  /** The run times at which the load begins and ends. Each is absent if it is that of the run. */
-  afterMs: z.number().exactOptional(),
-  untilMs: z.number().exactOptional(),
-  regions: z.array(z.strictObject({ name: z.string(), weight: z.number() })).exactOptional(),
-};
-
-/** Rates are in iterations per second, across the cluster. With a curve, `workers` or the rate is its highest value. */
-const load = z.discriminatedUnion('model', [
-  z.strictObject({
-    model: z.literal('concurrent'),
-    ...anyLoad,
-    /** If present, `iterations` is the total of all users. */
-    iterationsPerUser: z.number().exactOptional(),
-    /** The time from the start of a user's iteration to the start of its next one. */
-    pacing: pause.exactOptional(),
-  }),
-  z.strictObject({ model: z.literal('rps'), ratePerSecond: z.number().positive(), ...anyLoad }),
-]);
-
-const statusRanges = z.array(z.strictObject({ from: z.number(), to: z.number() }));
-const expectedStatus = z.union([z.number(), statusRanges]);
-
-const negatable = { not: z.literal(true).exactOptional() };
-
-/** Texts other than the names of headers are templates (for `regex`, see `scanRegexTemplate`). */
-const assertion = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.literal('statusCode'), expected: expectedStatus, ...negatable }),
-  z.strictObject({ type: z.literal('responseTime'), maxMs: z.number(), ...negatable }),
-  // Without `expected`, the path or the header only has to exist.
-  z.strictObject({ type: z.literal('jsonPath'), path: z.string(), expected: textOrNone, ...negatable }),
-  z.strictObject({ type: z.literal('xpath'), path: z.string(), expected: textOrNone, ...negatable }),
-  z.strictObject({ type: z.literal('bodyContains'), text: z.string(), ...negatable }),
-  z.strictObject({ type: z.literal('bodyMatches'), regex: z.string(), ...negatable }),
-  z.strictObject({
-    type: z.literal('headerExists'),
-    header: z.string(),
-    expected: z.string().exactOptional(),
-    ...negatable,
-  }),
-  // A condition in CEL.
-  z.strictObject({ type: z.literal('expression'), expect: z.string(), ...negatable }),
-]);
-
-/** The value if the response has none: a template of JSON, like that of a body. */
-const withDefault = { default: z.string().exactOptional() };
-/** Which of several matches is taken. */
-const withChoice = { ...withDefault, pick: z.enum(['first', 'last', 'random', 'all']).exactOptional() };
-
-/** Takes a value from a response and sets the variable `name`. The expressions may contain variables themselves. */
-const extraction = z.discriminatedUnion('type', [
-  // RFC 9535. Without `pick`, it must match exactly one node.
-  z.strictObject({ type: z.literal('jsonPath'), name: z.string(), jsonPath: z.string(), ...withChoice }),
-  // The first match in the body: its first group, or all of it if there are no groups.
-  z.strictObject({ type: z.literal('regex'), name: z.string(), regex: z.string(), ...withChoice }),
-  // An attribute, or else the text, of the first element that matches.
-  z.strictObject({ type: z.literal('css'), name: z.string(), css: z.string(), attribute: textOrNone, ...withChoice }),
-  z.strictObject({ type: z.literal('xpath'), name: z.string(), xpath: z.string(), ...withChoice }),
-  z.strictObject({ type: z.literal('header'), name: z.string(), header: z.string(), ...withChoice }),
-  z.strictObject({ type: z.literal('cookie'), name: z.string(), cookie: z.string(), ...withDefault }),
-  // The URL where the redirects ended.
-  z.strictObject({ type: z.literal('url'), name: z.string(), ...withDefault }),
-]);
-
-/** A part of a multipart form. All texts but the content type are templates. */
-const part = nameValue.extend({
-  /** Makes the part a file. */
-  filename: z.string().exactOptional(),
-  contentType: z.string().exactOptional(),
-  /** Sends this file instead of `value`: its position in `files` of the plan. */
-  file: z.number().exactOptional(),
-});
-
-const content = z.discriminatedUnion('type', [
-  // Its texts are templates, and `${name}` can also stand in place of a value, without quotes.
-  z.strictObject({ type: z.literal('json'), text: z.string() }),
-  // URL-encoded. Names and values are templates.
-  z.strictObject({ type: z.literal('form'), fields: nameValues }),
-  z.strictObject({ type: z.literal('multipart'), parts: z.array(part) }),
-  // The position of the file in `files` of the plan.
-  z.strictObject({ type: z.literal('file'), file: z.number() }),
-]);
-
-/** A message that a conversation sends by itself. It has the same keys as a `send` step. */
-const automaticMessage = z.strictObject({
-  body: textOrNone,
-  bodyBytes: z.number().nullable(),
-  content: content.exactOptional(),
-  binary: z.literal(true).exactOptional(),
-});
-
-const call = z.strictObject({ function: z.string(), with: z.string(), as: z.string().exactOptional() });
-
-/** Every kind of step is stored with the keys of a request; stored-plan.ts converts between that form and `Step`. */
-export const step = z.strictObject({
-  name: z.string(),
-  method: z.string(),
-  /** A template. Either relative to baseUrl or a complete http(s) URL. */
-  path: z.string(),
-  /** Values are templates, percent-encoded after substitution. */
-  queryParams: nameValues,
-  /** Values are templates. */
-  headers: nameValues,
-  /** General and default headers that the step does not send, in lower case. */
-  withoutHeaders: z.array(z.string()).exactOptional(),
-  /** A template. */
-  body: textOrNone,
-  /** The size of a body of random letters and digits, new for each request. Never combined with `body`. */
-  bodyBytes: z.number().nullable(),
-  /** Any other kind of body. Never combined with `body` or `bodyBytes`. */
-  content: content.exactOptional(),
-  extract: z.array(extraction),
-  assertions: z.array(assertion),
-  /** The pause after the step succeeds. */
-  thinkTime: pause.nullable(),
-  followRedirects: z.literal(false).exactOptional(),
-  /** How long a user reuses the result of the step instead of sending it again. */
-  cacheMs: z.number().exactOptional(),
-  /** From the step or its scenario. Absent if the timeout of the plan applies. */
-  timeoutMs: z.number().exactOptional(),
-  onFailure: z.literal('continue').exactOptional(),
-  /** Absent for a request. */
-  kind: z.enum(['grpc', 'websocket', 'send', 'receive', 'call']).exactOptional(),
-  stream: z.enum(['sse', 'lines']).exactOptional(),
-  until: z.string().exactOptional(),
-  subprotocols: z.array(z.string()).exactOptional(),
-  binary: z.literal(true).exactOptional(),
-  proto: z.number().exactOptional(),
-  hasSteps: z.literal(true).exactOptional(),
-  where: z.string().exactOptional(),
-  since: z.number().exactOptional(),
-  takesEvents: z.literal(true).exactOptional(),
-  replies: z.array(automaticMessage.extend({ when: z.string() })).exactOptional(),
-  heartbeat: automaticMessage.extend({ everyMs: z.number() }).exactOptional(),
-  onClose: z.enum(['fail', 'allow']).exactOptional(),
-  call: call.exactOptional(),
-  /** The names of metrics, each with an expression. */
-  record: nameValues.exactOptional(),
-  onMessage: z
-    .array(
-      z.strictObject({
-        when: z.string().exactOptional(),
-        record: nameValues.exactOptional(),
-        fail: z.string().exactOptional(),
-      }),
-    )
-    .exactOptional(),
-});
-
-const flow: z.ZodType<readonly StoredFlowNode[]> = z.lazy(() => z.array(flowNode));
-const flowNode = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.literal('step'), step: z.number() }),
-  z.strictObject({ type: z.literal('set'), values: nameValues }),
-  z.strictObject({ type: z.literal('record'), values: nameValues }),
-  z.strictObject({ type: z.literal('call'), call, timeoutMs: z.number().exactOptional() }),
-  z.strictObject({ type: z.literal('pause'), ...pause.shape }),
-  z.strictObject({ type: z.literal('if'), condition: z.string(), steps: flow, else: flow }),
-  z.strictObject({
-    type: z.literal('forEach'),
-    in: z.string(),
-    as: z.string(),
-    max: z.number(),
-    parallel: z.number().exactOptional(),
-    steps: flow,
-  }),
-  z.strictObject({
-    type: z.literal('repeat'),
-    group: z.number().nullable(),
-    until: textOrNone,
-    everyMs: z.number(),
-    max: z.number(),
-    steps: flow,
-  }),
-  z.strictObject({ type: z.literal('group'), group: z.number(), steps: flow }),
-  z.strictObject({ type: z.literal('parallel'), group: z.number(), steps: flow }),
-  z.strictObject({ type: z.enum(['websocket', 'request', 'grpc']), step: z.number(), steps: flow }),
-]);
-
-/** All texts are templates. */
-const auth = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.literal('basic'), user: z.string(), password: z.string() }),
-  z.strictObject({ type: z.literal('bearer'), token: z.string() }),
-  z.strictObject({ type: z.literal('google'), audience: z.string() }),
-  // The password grant if there is a user, and client credentials otherwise.
-  z.strictObject({
-    type: z.literal('oauth2'),
-    tokenUrl: z.string(),
-    clientId: z.string(),
-    clientSecret: textOrNone,
-    scope: textOrNone,
-    user: textOrNone,
-    password: textOrNone,
-    /** Further fields of the request for a token. Their names are not templates. */
-    form: nameValues.exactOptional(),
-  }),
-]);
-
-const strategy = z.enum(['sequential', 'cycle', 'random', 'unique']);
-
-const scenario = z.strictObject({
-  name: z.string(),
-  weight: z.number(),
-  /** In the order of the document. A step in a loop is listed once. */
-  steps: z.array(step),
-  /** Gives each iteration a row of a table, by its position in `tables`. */
-  data: z.strictObject({ table: z.number(), strategy }).exactOptional(),
-  /** Absent if the steps simply follow each other. */
-  flow: flow.exactOptional(),
-  /** The parts of the flow that have a total time. */
-  groups: z.array(z.strictObject({ name: z.string(), kind: z.enum(['group', 'parallel', 'repeat']) })).exactOptional(),
-  retry: z.strictObject({ count: z.number(), delayMs: z.number() }).exactOptional(),
-  /** Takes precedence over `auth` of the plan. */
-  auth: auth.exactOptional(),
-  /** From the `config` of the scenario, or else of the plan. Absent if a virtual user keeps its cookies. */
-  cookies: z.literal('perIteration').exactOptional(),
-  /** Absent if the scenario shares the load of the plan. `workers` means what it means for that load. */
-  load: load.exactOptional(),
-  workers: z.number().exactOptional(),
-  /** The data sets that the scenario uses, by their position in `sets` of the plan. */
-  sets: z.array(z.number()).exactOptional(),
-  /** The steps of these flows are in `steps` too, so a scenario that has one of them also has a `flow`. */
-  onStart: flow.exactOptional(),
-  finally: flow.exactOptional(),
-  onStop: flow.exactOptional(),
-  measured: z.literal(false).exactOptional(),
-});
 
 const threshold = z.strictObject({
   metric: z.union([z.enum([...timeMetrics, ...countMetrics]), z.enum(phaseMetrics), z.enum(streamMetrics), z.string()]),
@@ -414,6 +157,6 @@ export const planShape = z.strictObject({
   code: z.strictObject({ modules: z.array(codeModule).min(1), functions: z.array(z.string()) }).exactOptional(),
   /** The name of the profile that chose the variables. */
   profile: z.string().exactOptional(),
-  /** What will probably not work as intended (check/warnings). Reports show these texts, so they quote no values. */
+  /** What will probably not work as intended (validate/warnings). Reports show these texts, so they quote no values. */
   warnings: z.array(z.string()).exactOptional(),
 });

@@ -2,8 +2,11 @@
 // do not load zod.
 export type { Bins, Percentiles, Rank } from './values.ts';
 export type * from './metric-shapes.ts';
+export type * from './node-shapes.ts';
 export type * from './request-shapes.ts';
 export type * from './result-shape.ts';
+export type * from './timeline-shapes.ts';
+export type * from './verdict-shapes.ts';
 
 /** Returns the shortest response time in a bin of `Bins`. The previous bin ends there. */
 export const binStartMs = (bin: number): number => 2 ** (bin / 4) / 1_000;

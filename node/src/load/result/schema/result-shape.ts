@@ -1,7 +1,10 @@
 import * as z from 'zod';
-import { period, region, requestFigures, scenario, subtotals } from './request-shapes.ts';
+import { region, requestFigures, scenario, subtotals } from './request-shapes.ts';
 import { amount, bins, each, list, object, openEnum, optional, runMs, span, text, type TypeOf } from './values.ts';
 import { metric } from './metric-shapes.ts';
+import { connections, iterations, node, withoutMajority } from './node-shapes.ts';
+import { event, loadPeriod, outage, runPeriod, slowdown, stall } from './timeline-shapes.ts';
+import { held, threshold, verdict } from './verdict-shapes.ts';
 
 const run = object({
   ...each(text, 'id', 'planHash'),
@@ -47,27 +50,6 @@ const run = object({
   bodies: optional(z.enum(['shown', 'terminal', 'withheld'])),
 });
 
-const verdict = object({
-  kind: z.enum(['valid', 'running', 'generator-limited', 'degraded', 'aborted']),
-  reasons: list(text),
-  /** Present if a run is generator-limited only by the limit on iterations in flight, or only by a stalled target. */
-  limitedBy: optional(openEnum<'inFlight' | 'stall'>()),
-  /** Present with `limitedBy` if the outages of these regions are the cause, and not the target. */
-  regions: optional(list(text)),
-  /** Delays that do not count against the run. Omitted if there are none. */
-  notes: optional(list(text)),
-});
-/**
- * Says how far the measurements can be trusted (docs/reference/thresholds.md, "The verdict"):
- *
- * - valid: the load was sent as planned. In a stopped run, this applies up to the stop.
- * - running: the run is in progress, and nothing has gone wrong yet.
- * - generator-limited: the generators could not keep up with the schedule.
- * - degraded: part of the load or of the measurements is missing.
- * - aborted: the run ended before its start, so there are no measurements.
- */
-export type Verdict = TypeOf<typeof verdict>;
-
 const hook = object({
   state: openEnum<'pending' | 'running' | 'succeeded' | 'failed' | 'skipped'>(),
   node: optional(text),
@@ -77,176 +59,6 @@ const hook = object({
 });
 /** How the setup or the teardown went. */
 export type HookReport = TypeOf<typeof hook>;
-
-const condition = object({
-  ...each(text, 'metric', 'statistic', 'operator'),
-  ...each(optional(text), 'type', 'scenario', 'step', 'region', 'status', 'outcome', 'error'),
-  ...each(optional(runMs), 'fromMs', 'toMs'),
-});
-/** What a threshold judges, in the terms of the plan. */
-export type ThresholdCondition = TypeOf<typeof condition>;
-
-const threshold = object({
-  /** The parts of `text`. Results of release 0.4.0 and earlier lack them. */
-  condition: optional(condition),
-  /** The condition in the words of the plan, as in `responseTime p95 < 500ms (step Log in)`. */
-  text,
-  /** The unit of `limit` and `actual`. A share is a fraction of 1. A count is any plain number, even -0.5. */
-  unit: z.enum(['ms', 'count', 'share', 'perSecond']),
-  limit: z.number(),
-  /** Null if nothing was measured. */
-  actual: z.number().nullable(),
-  /**
-   * Present if `actual` is a lower bound, because requests got no response. Such a percentile fails every upper limit.
-   * A mean is a lower bound if any request got no response, but fails for that reason only if more than 1 % got none.
-   */
-  atLeast: optional(z.literal(true)),
-  /**
-   * Present if the threshold passes only thanks to failed requests. This is the value for the successful requests
-   * alone, or null if none succeeded.
-   */
-  withoutFailed: optional(z.number().nullable()),
-  /** Null if there is nothing to judge, because the run has not reached the time window or ended before it. */
-  passed: z.boolean().nullable(),
-  /** Present if the threshold counts failures, and covers a step that has failures. */
-  judgesFailures: optional(z.boolean()),
-  /** Present if the run was stopped because this threshold failed (`abortOnFail`). */
-  stoppedRun: optional(z.boolean()),
-});
-/** A condition of the plan on the merged result. */
-export type ThresholdReport = TypeOf<typeof threshold>;
-
-const overload = object({
-  cause: openEnum<'failures' | 'growth' | 'drops' | 'threshold'>(),
-  /** A clause such as "response times kept growing". */
-  text,
-});
-/** Why the target could not sustain a rate. */
-export type Overload = TypeOf<typeof overload>;
-
-const held = object({
-  /** The load that grew, if the plan has several and only one of them did. The rates are its own. */
-  load: optional(text),
-  /** Iterations per second. Null if the target sustained no rate; `limit` is then the only other field. */
-  ratePerSecond: amount.nullable(),
-  requestsPerSecond: optional(amount),
-  /** The virtual users at that time. Omitted for open models. */
-  users: optional(amount),
-  /** The part of the run in which the target sustained the rate. */
-  ...each(optional(runMs), 'fromMs', 'toMs'),
-  /** The problem that appeared under more load. Omitted if there was none. */
-  limit: optional(overload),
-});
-/** The highest rate that the target sustained under a growing load (docs/reference/capacity.md). */
-export type HeldLoad = TypeOf<typeof held>;
-
-/** `IterationCounts` explains these fields. */
-const iterationCounts = object(
-  each(amount, 'fired', 'dropped', 'notFired', 'lost', 'answered', 'failed', 'heldUserMs'),
-);
-const iterations = iterationCounts.extend({
-  /** The arrivals planned up to the end or the stop, or all if the run never started. Null for closed load models. */
-  planned: amount.nullable(),
-  /** The number of users times the duration. `heldUserMs` is a part of this time. Null for open load models. */
-  plannedUserMs: amount.nullable(),
-  /** The iterations that were in flight at the last measurement of their node. */
-  unanswered: amount,
-  /**
-   * The `unanswered` iterations for which the target is not to blame: the time to finish ran out while the user was
-   * thinking, was holding a socket or a stream, or had only just sent a request. Present if `run.rules` is 3 or more.
-   */
-  cutShort: optional(amount),
-  /** Whether the counts add up. If not, the run has not ended, or tutti has a bug. */
-  balanced: z.boolean(),
-});
-export type IterationReport = TypeOf<typeof iterations>;
-
-const connections = object({
-  opened: amount,
-  /** The most connections that were open in the same second. It adds up the generators' peaks, so it may be high. */
-  mostOpen: amount,
-});
-export type Connections = TypeOf<typeof connections>;
-
-const usage = object({
-  ...each(amount, 'generators', 'elapsedMs'),
-  /** Processor time. A generator can use about one core, so `cpuMs / elapsedMs` tells how busy the generators were. */
-  cpuMs: amount,
-  /** The time in which a generator had more work than it could do. */
-  saturatedMs: amount,
-  /** Present if the node's container reached its CPU limit: that limit, and the time in which it was reached. */
-  throttling: optional(object(each(amount, 'limitCores', 'throttledMs'))),
-  /** The cores that the planned load would have kept fully busy in its most demanding second. */
-  peakDemandCores: amount,
-  /** How long work that was due waited for the event loop of a generator. */
-  loopDelay: object(each(amount, 'mean', 'max')),
-  /** Responses that may have waited more than 100 ms to be read. */
-  readLate: amount,
-  /** The part of `books.dropped` that a generator was too far behind to send. */
-  shed: amount,
-  /** The virtual users that were still waiting for a busy generator to start them when the run ended. */
-  usersNotStarted: amount,
-  /** Requests that waited for a connection, because the machine had run out of file descriptors or ports. */
-  waitedForSocket: amount,
-  connections,
-});
-/** The resources that a node's generators used. `elapsedMs`, `cpuMs` and `saturatedMs` are sums over the generators. */
-export type UsageReport = TypeOf<typeof usage>;
-
-const node = object({
-  ...each(text, 'node', 'session', 'region'),
-  /** The number of intervals counted. Intervals continue after the end of the load while iterations are in flight. */
-  intervals: amount,
-  /** How much of the run the measurements of this node cover, at most `run.durationMs`. */
-  countedMs: runMs,
-  /** `aborted` means that the run ended before this node's last interval. The field `lost` shows what is missing. */
-  state: openEnum<'finished' | 'running' | 'lost' | 'aborted'>(),
-  lost: object({ ...span, arrivals: amount.nullable() }).nullable(),
-  /**
-   * For a lost node, the data files with the strategy `unique`. No other node takes over the rows of a lost node.
-   * `atMost` is the number of these rows, or null if the number is unknown, as it is for virtual users.
-   */
-  lostRows: optional(list(object({ file: text, atMost: amount.nullable() }))),
-  ...each(z.number().nullable(), 'clockErrorMs', 'startedLateMs'),
-  /** The iteration counts of this node. They do not include `lost.arrivals`, which were lost with the node itself. */
-  books: iterationCounts,
-  /** Omitted for older nodes. */
-  usage: optional(usage),
-  /** The usage in the node's last second. Present while the node is running and its measurements arrive. */
-  recentUsage: optional(usage),
-});
-export type NodeReport = TypeOf<typeof node>;
-
-const withoutMajority = object({
-  /** The last time at which the cluster is known to have had a majority. */
-  agreedMs: z.number(),
-  /** The time from which iterations could no longer start. */
-  fromMs: z.number(),
-  toMs: z.number(),
-  /** The arrivals of all nodes that were planned between `fromMs` and `toMs`. Null for closed load models. */
-  arrivals: amount.nullable(),
-});
-/** A span of run time in which no iterations could start, because the cluster had no leader with a majority. */
-export type WithoutMajority = TypeOf<typeof withoutMajority>;
-
-const runPeriod = period.extend({
-  started: amount,
-  /** Not started, because too many iterations were in flight, or because a generator could not keep up. */
-  dropped: amount,
-  /** The iterations in flight at the end of a second, averaged over the period. This includes think time. */
-  inFlight: amount,
-  histogram: bins,
-});
-/** A period of the whole run, with its iterations. */
-export type RunPeriod = TypeOf<typeof runPeriod>;
-
-const loadPeriod = object({
-  ...span,
-  ...each(amount, 'started', 'dropped'),
-  /** The iterations in flight and the active users at the end of a second, averaged over the period. */
-  ...each(amount, 'inFlight', 'users'),
-});
-export type LoadPeriod = TypeOf<typeof loadPeriod>;
 
 const load = object({
   /** The names of its scenarios, joined by commas. */
@@ -276,42 +88,6 @@ const load = object({
 });
 /** One load of a plan. */
 export type LoadReport = TypeOf<typeof load>;
-
-const event = object({
-  atMs: z.number(),
-  kind: openEnum<'nodeLost' | 'nodeJoined' | 'leaderElected' | 'noMajority' | 'loadChanged' | 'stopped'>(),
-  /** A sentence without a full stop, such as "the load changed: 50/s to 80/s". */
-  text,
-});
-export type RunEvent = TypeOf<typeof event>;
-
-const stall = object({ ...span, longestWaitMs: amount });
-/** A span of run time in which at least a tenth of the requests got no response for much longer than usual. */
-export type Stall = TypeOf<typeof stall>;
-
-const outage = object({
-  region: text,
-  ...span,
-  /** The region got no responses, or only responses that failed, or all of its nodes were out of contact. */
-  kind: openEnum<'unanswered' | 'failed' | 'lost'>(),
-  /** The regions that got successful responses meanwhile. */
-  served: list(text),
-});
-/** A span of run time in which one region failed, while the target served others. */
-export type Outage = TypeOf<typeof outage>;
-
-const rise = each(z.number(), 'usualMs', 'slowMs');
-const slowdown = object({
-  ...each(text, 'scenario', 'step'),
-  ...span,
-  /** The mean response time while the step was not slow, and within the span. */
-  ...rise,
-  /** The same means of the server timing that explains more than half of the difference. */
-  timing: object({ name: text, ...rise }),
-  /** The other loads that were active mainly within the span. */
-  during: list(text),
-});
-export type Slowdown = TypeOf<typeof slowdown>;
 
 export const resultShape = object({
   schema: z.literal('tutti.report/1'),

@@ -1,0 +1,58 @@
+import * as z from 'zod';
+import { amount, bins, each, list, object, openEnum, span, text, type TypeOf } from './values.ts';
+import { period } from './request-shapes.ts';
+
+export const runPeriod = period.extend({
+  started: amount,
+  /** Not started, because too many iterations were in flight, or because a generator could not keep up. */
+  dropped: amount,
+  /** The iterations in flight at the end of a second, averaged over the period. This includes think time. */
+  inFlight: amount,
+  histogram: bins,
+});
+/** A period of the whole run, with its iterations. */
+export type RunPeriod = TypeOf<typeof runPeriod>;
+
+export const loadPeriod = object({
+  ...span,
+  ...each(amount, 'started', 'dropped'),
+  /** The iterations in flight and the active users at the end of a second, averaged over the period. */
+  ...each(amount, 'inFlight', 'users'),
+});
+export type LoadPeriod = TypeOf<typeof loadPeriod>;
+
+export const event = object({
+  atMs: z.number(),
+  kind: openEnum<'nodeLost' | 'nodeJoined' | 'leaderElected' | 'noMajority' | 'loadChanged' | 'stopped'>(),
+  /** A sentence without a full stop, such as "the load changed: 50/s to 80/s". */
+  text,
+});
+export type RunEvent = TypeOf<typeof event>;
+
+export const stall = object({ ...span, longestWaitMs: amount });
+/** A span of run time in which at least a tenth of the requests got no response for much longer than usual. */
+export type Stall = TypeOf<typeof stall>;
+
+export const outage = object({
+  region: text,
+  ...span,
+  /** The region got no responses, or only responses that failed, or all of its nodes were out of contact. */
+  kind: openEnum<'unanswered' | 'failed' | 'lost'>(),
+  /** The regions that got successful responses meanwhile. */
+  served: list(text),
+});
+/** A span of run time in which one region failed, while the target served others. */
+export type Outage = TypeOf<typeof outage>;
+
+const rise = each(z.number(), 'usualMs', 'slowMs');
+export const slowdown = object({
+  ...each(text, 'scenario', 'step'),
+  ...span,
+  /** The mean response time while the step was not slow, and within the span. */
+  ...rise,
+  /** The same means of the server timing that explains more than half of the difference. */
+  timing: object({ name: text, ...rise }),
+  /** The other loads that were active mainly within the span. */
+  during: list(text),
+});
+export type Slowdown = TypeOf<typeof slowdown>;

@@ -1,0 +1,85 @@
+import * as z from 'zod';
+import { amount, each, list, object, openEnum, optional, runMs, text, type TypeOf } from './values.ts';
+
+export const verdict = object({
+  kind: z.enum(['valid', 'running', 'generator-limited', 'degraded', 'aborted']),
+  reasons: list(text),
+  /** Present if a run is generator-limited only by the limit on iterations in flight, or only by a stalled target. */
+  limitedBy: optional(openEnum<'inFlight' | 'stall'>()),
+  /** Present with `limitedBy` if the outages of these regions are the cause, and not the target. */
+  regions: optional(list(text)),
+  /** Delays that do not count against the run. Omitted if there are none. */
+  notes: optional(list(text)),
+});
+/**
+ * Says how far the measurements can be trusted (docs/reference/thresholds.md, "The verdict"):
+ *
+ * - valid: the load was sent as planned. In a stopped run, this applies up to the stop.
+ * - running: the run is in progress, and nothing has gone wrong yet.
+ * - generator-limited: the generators could not keep up with the schedule.
+ * - degraded: part of the load or of the measurements is missing.
+ * - aborted: the run ended before its start, so there are no measurements.
+ */
+export type Verdict = TypeOf<typeof verdict>;
+
+const condition = object({
+  ...each(text, 'metric', 'statistic', 'operator'),
+  ...each(optional(text), 'type', 'scenario', 'step', 'region', 'status', 'outcome', 'error'),
+  ...each(optional(runMs), 'fromMs', 'toMs'),
+});
+/** What a threshold judges, in the terms of the plan. */
+export type ThresholdCondition = TypeOf<typeof condition>;
+
+export const threshold = object({
+  /** The parts of `text`. Results of release 0.4.0 and earlier lack them. */
+  condition: optional(condition),
+  /** The condition in the words of the plan, as in `responseTime p95 < 500ms (step Log in)`. */
+  text,
+  /** The unit of `limit` and `actual`. A share is a fraction of 1. A count is any plain number, even -0.5. */
+  unit: z.enum(['ms', 'count', 'share', 'perSecond']),
+  limit: z.number(),
+  /** Null if nothing was measured. */
+  actual: z.number().nullable(),
+  /**
+   * Present if `actual` is a lower bound, because requests got no response. Such a percentile fails every upper limit.
+   * A mean is a lower bound if any request got no response, but fails for that reason only if more than 1 % got none.
+   */
+  atLeast: optional(z.literal(true)),
+  /**
+   * Present if the threshold passes only thanks to failed requests. This is the value for the successful requests
+   * alone, or null if none succeeded.
+   */
+  withoutFailed: optional(z.number().nullable()),
+  /** Null if there is nothing to judge, because the run has not reached the time window or ended before it. */
+  passed: z.boolean().nullable(),
+  /** Present if the threshold counts failures, and covers a step that has failures. */
+  judgesFailures: optional(z.boolean()),
+  /** Present if the run was stopped because this threshold failed (`abortOnFail`). */
+  stoppedRun: optional(z.boolean()),
+});
+/** A condition of the plan on the merged result. */
+export type ThresholdReport = TypeOf<typeof threshold>;
+
+const overload = object({
+  cause: openEnum<'failures' | 'growth' | 'drops' | 'threshold'>(),
+  /** A clause such as "response times kept growing". */
+  text,
+});
+/** Why the target could not sustain a rate. */
+export type Overload = TypeOf<typeof overload>;
+
+export const held = object({
+  /** The load that grew, if the plan has several and only one of them did. The rates are its own. */
+  load: optional(text),
+  /** Iterations per second. Null if the target sustained no rate; `limit` is then the only other field. */
+  ratePerSecond: amount.nullable(),
+  requestsPerSecond: optional(amount),
+  /** The virtual users at that time. Omitted for open models. */
+  users: optional(amount),
+  /** The part of the run in which the target sustained the rate. */
+  ...each(optional(runMs), 'fromMs', 'toMs'),
+  /** The problem that appeared under more load. Omitted if there was none. */
+  limit: optional(overload),
+});
+/** The highest rate that the target sustained under a growing load (docs/reference/capacity.md). */
+export type HeldLoad = TypeOf<typeof held>;
