@@ -19,6 +19,7 @@ import { kindOf } from '../load/measure/answer-times.ts';
 import { SparseHistogram } from '../load/measure/histogram/sparse-histogram.ts';
 import { noUsage } from '../load/measure/usage.ts';
 import { createReplicatedState } from './replicated-state.ts';
+import { newestRules } from '../load/result/compat/counting-rules.ts';
 
 const name = 'warm-up';
 const agent: AgentRef = { node: name, session: name, region: '' };
@@ -90,7 +91,7 @@ function untilStarted(plan: Plan): readonly CommandBody[] {
   const acknowledgement = { agent, attempt: 1, outcome: { ok: true, generators: 1 } } as const;
   const start = { leader: name, term: 1, leaderMs: 0 };
   return [
-    { kind: 'submitRun', runId, ...labels, source: null, plan, rules: 4, expected: [agent], missing: [] },
+    { kind: 'submitRun', runId, ...labels, source: null, plan, rules: newestRules, expected: [agent], missing: [] },
     { kind: 'acknowledge', runId, acknowledgement },
     { kind: 'scheduleStart', runId, start, startedAtUnixMs: 0, slots: [agentKey(agent)], horizonMs: 1_500 },
     { kind: 'markRunning', runId },

@@ -17,6 +17,7 @@ import { groupsOf, measuredSteps, stepsOf } from '../load/judge/figures/steps.ts
 import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 import { outageMs } from '../load/judge/findings/outages.ts';
+import { unmeasuredColumns } from './compat/figures.ts';
 
 interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response' | 'metrics'>> {
   readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
@@ -66,7 +67,7 @@ function rateOf(row: CsvRow, run: RunReport['run']): number | null {
   return durationMs > 0 ? rounded(requestRateOf(row, { durationMs })) : null;
 }
 
-/** Add new columns after those of the metrics, so that the columns of earlier releases keep their positions. */
+/** Add new columns after those of the metrics, so that the existing columns keep their positions. */
 const columns: readonly Column[] = [
   ['run_id', (_row, { id }) => id],
   ['scope', ({ scope }) => scope],
@@ -85,8 +86,8 @@ const columns: readonly Column[] = [
   ...causeColumns.slice(0, firstReleaseCauses),
   ['target', (_row, { target }) => target],
   ['outcome', ({ outcome }) => outcome],
-  ['not_built', ({ notBuilt = 0 }, { rules }) => rules && notBuilt],
-  ['unanswered', ({ response }, { rules }) => rules && (response?.unanswered ?? 0)],
+  ['not_built', ({ notBuilt = 0 }) => notBuilt],
+  ['unanswered', ({ response }) => response?.unanswered ?? 0],
   ['lower_bounds', ({ response }) => response?.atLeast?.join(' ')],
   ...timeColumns('succeeded', ({ outcomes }) => outcomes?.succeeded),
   ...timeColumns('failed', ({ outcomes }) => outcomes?.failed),
@@ -94,13 +95,13 @@ const columns: readonly Column[] = [
     `${phase.replace(/[A-Z]/, (letter) => `_${letter.toLowerCase()}`)}_ms`,
     (row) => rounded(row.phases?.[phase]?.perRequest),
   ]),
-  ['stalled_ms', (row, { rules }) => rules && rounded(row.stalledMs)],
+  ['stalled_ms', (row) => rounded(row.stalledMs)],
   ...causeColumns.slice(firstReleaseCauses, newerCauses),
   ...kindColumns
     .toSpliced(heldPosition, 0, ['held_iterations_per_second', (row) => rounded(row.heldPerSecond)])
     .toSpliced(profilePosition, 0, ['profile', (_row, { profile }) => profile]),
   ['round_trip_ms', (row) => rounded(row.roundTripMs)],
-  ['outage_ms', (row, { rules = 1 }) => (rules >= 4 ? rounded(row.outageMs) : null)],
+  ['outage_ms', (row) => rounded(row.outageMs)],
   ['measured', ({ measured }) => (measured === false ? 'false' : null)],
   ['baseline', ({ scope }, { baseline }) => (scope === 'run' ? baseline : null)],
   ...causeColumns.slice(newerCauses),
@@ -145,9 +146,11 @@ export function renderCsv(report: RunReport): string {
   const rows = rowsOf(report).map((row) =>
     row.scenario === undefined ? row : { ...row, ...timeOfScenario(report, row.scenario) },
   );
+  const unmeasured = unmeasuredColumns(report.run);
+  const cells = columns.map(([name, cellOf]) => (unmeasured.includes(name) ? null : cellOf));
   const lines = [
     header,
-    ...rows.map((row) => header.map((_, at) => columns[at]?.[1](row, report.run) ?? null)),
+    ...rows.map((row) => header.map((_, at) => cells[at]?.(row, report.run) ?? null)),
     ...rows.flatMap((row) => (row.metrics ?? []).map((metric) => metricCells(metric, row, report.run))),
   ].map(csvLine);
   const text = `${lines.join('\n')}\n`;

@@ -5,8 +5,11 @@ import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { decodeMeasurements, encodeMeasurements } from '../../../node/src/load/measure/encoding/encoding.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { addMeasurements, clearMeasurements, createMeasurements } from '../../../node/src/load/measure/merge.ts';
-import { formatOfMeasurements, withoutExtrasOfFormat23 } from '../../../node/src/cluster/state/compat/formats.ts';
-import { withoutNewerFields } from '../../../node/src/cluster/state/compat/newer-fields.ts';
+import {
+  formatOfMeasurements,
+  sendableUnder,
+  withoutNewerFields,
+} from '../../../node/src/cluster/state/compat/newer-fields.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
@@ -31,7 +34,7 @@ describe('the measurements of groups, retries, streams and WebSockets', () => {
   it('need a newer format only where they are used', () => {
     const encoded = encodeMeasurements(featureSecond(0));
     expect(formatOfMeasurements(encoded)).toBe(23);
-    expect(formatOfMeasurements(withoutExtrasOfFormat23(encoded))).toBe(22);
+    expect(formatOfMeasurements(sendableUnder(2, encoded))).toBe(22);
     expect(formatOfMeasurements([{ ...encoded[0]!, steps: [] }])).toBe(20);
     expect(formatOfMeasurements(withoutNewerFields(encoded))).toBe(0);
     expect(JSON.stringify(encodeMeasurements(measured(1)))).not.toContain('extras');

@@ -8,6 +8,7 @@ import { plannedEndMs } from '../state/reducer/settle.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
 import { agentKey, type Run } from '../state/state.ts';
 import { type AgentContext, readsFormat } from './context.ts';
+import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 
 type AgentInterval = EncodedInterval & { readonly brakedAtMs?: number };
 
@@ -45,7 +46,8 @@ export class BrakedIntervals {
     const { leaderId } = consensus.status();
     if (leaderId === null) return;
     // An older leader ignores the brake, and would report this node as lost unless it accounts up to the horizon.
-    const endsAtBrake = isStopped(run.phase) && (run.rules === 4 || readsFormat(consensus, leaderId, brakeFormat));
+    const endsAtBrake =
+      isStopped(run.phase) && (rulesOf(run).hasBrakes || readsFormat(consensus, leaderId, brakeFormat));
     const endMs = Math.min(plannedEndMs(run), endsAtBrake ? this.brakedAtMs! : Infinity);
     const notFired = schedulesOf(run.plan).map((schedule) => {
       const owned = heldStripes(run, schedule, endMs).get(agentKey(self))?.arrivals ?? 0;

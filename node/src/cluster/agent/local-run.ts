@@ -2,7 +2,6 @@ import type { SharedValues } from '../../load/generator/run-context.ts';
 import { brakeLeadMs, timeToFinishMs } from '../../load/plan/graceful-stop.ts';
 import type { Generators, GeneratorsListener } from '../../load/run/generators/generators.ts';
 import { byAgent } from '../state/by-agent.ts';
-import { withoutExtrasOfFormat23 } from '../state/compat/formats.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
 import { tracksVisits } from '../state/reducer/visits.ts';
 import { agentKey, type Run, type StartQuality } from '../state/state.ts';
@@ -16,6 +15,7 @@ import { RunTimeSync } from './run-time-sync.ts';
 import { HookRunner } from './setup-teardown.ts';
 import { UnsentIntervalSaver } from './unsent-interval-saver.ts';
 import { VisitReporter } from './visit-reporter.ts';
+import { sendableUnder } from '../state/compat/newer-fields.ts';
 
 /**
  * The longest time for which a node keeps sending load once it begins to shut down. The leader commits the hand-over
@@ -139,10 +139,7 @@ export class LocalRun {
       onStarted: (lateMs) => (this.#startedLateMs = Math.max(this.#startedLateMs ?? 0, lateMs)),
       onInterval: (interval) => {
         const final = interval.final && !this.#unsentSaver.hasStoppedGenerators;
-        // If the run is counted by earlier rules, a node of an earlier release may lead now or later, so leave out the
-        // measurements that it would refuse.
-        const measurements =
-          (this.#rules ?? 1) >= 3 ? interval.measurements : withoutExtrasOfFormat23(interval.measurements);
+        const measurements = sendableUnder(this.#rules, interval.measurements);
         this.#intervals.add({ ...interval, final, measurements });
         scheduleReconcile();
       },

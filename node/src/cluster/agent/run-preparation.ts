@@ -16,6 +16,7 @@ import {
   type GeneratorsListener,
   type PrepareOutcome,
 } from '../../load/run/generators/generators.ts';
+import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 
 /**
  * The leader commits an acknowledgement within a round trip or two. After this time, the acknowledgement counts as lost
@@ -128,7 +129,7 @@ export class RunPreparation {
       plan: {
         ...run.plan,
         ...(this.#files && { largeFiles: this.#files.largeFiles }),
-        ...((run.rules ?? 1) < 4 && { hasEarlierRules: true as const }),
+        ...(!rulesOf(run).dealsIterations && { hasEarlierRules: true as const }),
       },
       passed: this.#context.passedValues.of(run.id),
       seed: seedOf(run.id),

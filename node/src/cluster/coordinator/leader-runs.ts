@@ -1,10 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { travellingBytes } from '../../load/plan/files/plan-files.ts';
 import { planHash } from '../../load/validate/plan-hash.ts';
-import { withFileName } from '../../load/plan/file-name.ts';
 import { schedulesOf } from '../../load/plan/schedules.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
-import { toLiteralFields } from '../../load/plan/template/literal-text.ts';
 import { buildReport } from '../../load/aggregate/build-report.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
@@ -12,8 +10,7 @@ import { termsOf } from '../../load/schedule/load-changes.ts';
 import { changedLoads, type LoadChange } from '../../load/schedule/requested-change.ts';
 import { termFields } from '../../load/schedule/schedule-tables.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
-import { formatOf, passedValuesFormat } from '../state/compat/formats.ts';
-import { templatesFormat } from '../state/compat/literal-fields.ts';
+import { passedValuesFormat } from '../state/compat/formats.ts';
 import { mayChangeLoad } from '../state/reducer/horizon.ts';
 import { currentTerms, differInLoadAlone } from '../state/reducer/load-change.ts';
 import { isOver } from '../state/reducer/transitions.ts';
@@ -22,10 +19,10 @@ import type { ClusterState, Run } from '../state/state.ts';
 import { countedSeconds, liveRun, reportInput, runProgress } from '../state/views.ts';
 import { missingRegions, type LeaderContext } from './context.ts';
 import { hastenEnd, stopRun } from './controllers/finish.ts';
-import { checkAllKnow, lossBy } from '../state/compat/format-readers.ts';
+import { checkAllKnow } from '../state/compat/format-readers.ts';
 import type { PlanSubmission, RunProgress, Submitted } from './run-service.ts';
 import { goneAfterMs } from './timings.ts';
-import type { Plan } from '../../load/plan/plan.ts';
+import { proposeRun } from '../state/compat/proposals.ts';
 
 /** A larger plan would delay the horizon of a run in progress, which travels in the same log. */
 const largePlanBytes = 32 * 1024;
@@ -75,13 +72,7 @@ export async function submitAsLeader(
   const advice = context.timingsAdvice();
   const allWarnings = advice === null ? warnings : [advice, ...(warnings ?? [])];
   const forReports = { ...(allWarnings && { warnings: allWarnings }), ...(shownTarget && { shownTarget }) };
-  const result = await proposeRun(context, command, fileName, forReports).catch((thrown: unknown) => {
-    if (warnings === undefined || !(thrown instanceof TuttiError) || thrown.code !== 'UPGRADE_NEEDED') throw thrown;
-    // Nodes of version 0.1.0 cannot read the escapes that the parser has added, but run the plan as it was written.
-    const asWritten = { ...command, plan: toLiteralFields(plan) };
-    if ((formatOf(asWritten)?.number ?? 0) >= templatesFormat) throw thrown;
-    return context.propose(asWritten);
-  });
+  const result = await proposeRun(context, command, { fileName, forReports, hasWarnings: warnings !== undefined });
   const accepted = runIdOrThrow(result);
   const created = accepted === runId;
   if (created && missing.length > 0)
@@ -109,28 +100,6 @@ async function sharePassedValues(context: LeaderContext, runId: string, passed: 
   checkAllKnow({ number: passedValuesFormat, feature: 'a run with --pass-env' }, context.state(), context.readers);
   const peers = context.members().flatMap(({ node }) => (node === context.self.node ? [] : [node]));
   await context.shareValues(runId, passed, peers);
-}
-
-/** Proposes the run with the newest counting rules that every member knows. Members before version 0.4 get no file name either. */
-function proposeRun(
-  { log, propose }: LeaderContext,
-  command: Extract<CommandBody, { kind: 'submitRun' }>,
-  fileName: string | undefined,
-  forReports: Pick<Plan, 'warnings' | 'shownTarget'>,
-): Promise<CommandResult> {
-  const named = { ...command, plan: withFileName(command.plan, fileName) };
-  let proposal = propose({ ...named, plan: { ...named.plan, ...forReports }, rules: 4 });
-  for (const rules of [3, 2, undefined] as const) {
-    proposal = proposal.catch(async (thrown: unknown) => {
-      const { code, message: why } = TuttiError.from(thrown);
-      if (code !== 'UPGRADE_NEEDED') throw thrown;
-      const result = await propose({ ...(rules === 3 ? named : command), ...(rules && { rules }) });
-      if (result.ok && result.runId === command.runId)
-        log.warn({ run: command.runId, why }, `counting the run by the old rules: ${lossBy(rules)}`);
-      return result;
-    });
-  }
-  return proposal;
 }
 
 /**

@@ -34,7 +34,7 @@ export function responseProgress(
   return { responseMsP50: p50, responseMsP99: p99, ...(atLeast && { responseAtLeast: atLeast }) };
 }
 
-/** Returns the times by outcome and by phase. Under version 1 of the counting rules, the result is empty. */
+/** Returns the times by outcome and by phase. The result is empty if they were not measured. */
 export function breakdownOf(step: StepMeasurements): Breakdown {
   const { notBuilt, answers, unanswered, broken, responseUs } = step;
   const failedUs = answers.of(step, isFailedKind).responseUs;

@@ -3,6 +3,7 @@ import { addCounts } from '../measure/merge.ts';
 import { usageReport } from '../measure/node-usage.ts';
 import type { IterationReport, NodeReport, RegionReport, RunReport } from '../result/schema/report.ts';
 import { loadOf, uniqueDataOf, type ReportInput, type ReportNode } from './report-input.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 
 /**
  * Adds up the iterations of all nodes. `unanswered` is counted separately instead of being derived from the other
@@ -26,7 +27,7 @@ export function iterationsOf(input: ReportInput): IterationReport {
   const plannedUserMs = users === null ? null : users * run.durationMs;
   const scenarios = regions.flatMap(({ measurements }) => measurements.scenarios);
   const cutShort = scenarios.reduce((sum, scenario) => sum + scenario.cutShort, 0);
-  return { ...counts, planned, plannedUserMs, unanswered, ...((run.rules ?? 1) >= 3 && { cutShort }), balanced };
+  return { ...counts, planned, plannedUserMs, unanswered, ...(rulesOf(run).countsCutShort && { cutShort }), balanced };
 }
 
 export function connectionsOf({ nodes, mostConnections = 0 }: ReportInput): Pick<RunReport['totals'], 'connections'> {

@@ -86,7 +86,7 @@ export function tooShortFor(input: ReportInput, scenarios: readonly ScenarioRepo
   return names.length === 0 ? {} : { tooShortFor: names };
 }
 
-/** Names the scenarios that never began an iteration. Before version 3 of the counting rules, that is unknown. */
+/** Names the scenarios that never began an iteration. Without `duringLoad`, that is unknown. */
 export function neverRan({ settled }: ReportInput, scenarios: readonly ScenarioReport[]): Pick<RunReport, 'neverRan'> {
   const idle = scenarios.filter(
     ({ duringLoad, succeeded, failed }) => duringLoad?.begun === 0 && succeeded + failed === 0,

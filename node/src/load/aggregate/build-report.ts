@@ -18,6 +18,7 @@ import { withMetrics } from './build-metrics.ts';
 import { choosesScenario } from '../judge/thresholds/each.ts';
 import { slowdownsOf } from '../judge/slowdowns.ts';
 import { codeUsageOf } from '../judge/code-limit.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -140,7 +141,7 @@ function summaryOf({ plan, regions, run, loads = [] }: ReportInput): Summary {
     totals: regionTotals(regions.length === 1 ? allSteps : sumOf(all, measurements)),
   }));
   const counted = byRegion.length === 1 ? byRegion[0]!.scenarios : scenariosOf(plan, whole);
-  const hasSubtotals = (run.rules ?? 1) >= 4 && counted.length > 1;
+  const hasSubtotals = rulesOf(run).hasSubtotals && counted.length > 1;
   const scenarios = withExamples(counted, whole, hasBodies).map((scenario, at) =>
     hasSubtotals ? { ...scenario, totals: subtotalsOf(sumOf([at])) } : scenario,
   );

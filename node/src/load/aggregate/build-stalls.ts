@@ -3,6 +3,7 @@ import { stallsOf } from '../measure/timeline/stalls.ts';
 import type { Series } from '../measure/timeline/timeline.ts';
 import type { Outage, Stall } from '../result/schema/report.ts';
 import { loadOf, type ReportInput } from './report-input.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 
 /** A stall is timed by when its requests were sent, and an outage by whole seconds without a response. */
 const marginMs = 2_000;
@@ -26,8 +27,7 @@ export function stallsAndOutages(
   }));
   const stallsIn = (series: Series): readonly Stall[] => stallsOf(series, steps, run.durationMs);
   const stalls = stallsIn(shown(timeline.run));
-  // The last run of an earlier release keeps its verdict after an upgrade.
-  if ((run.rules ?? 1) < 4 || input.regions.length < 2) return { stalls, outages: [] };
+  if (!rulesOf(run).findsOutages || input.regions.length < 2) return { stalls, outages: [] };
 
   const regions = input.regions.map(({ region, measurements }): RegionSeries => {
     const scenarios = measurements.scenarios.flatMap((scenario, at) =>

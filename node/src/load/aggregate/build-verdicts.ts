@@ -13,6 +13,7 @@ import { during } from './build-rates.ts';
 import { subtotalsOf } from './build-steps.ts';
 import { loadPeriodOf } from './periods.ts';
 import { iterationSteps, loadOf, uniqueDataOf, type ReportedLoad, type ReportInput } from './report-input.ts';
+import { ignoresUnsent } from '../result/compat/missing-fields.ts';
 
 interface Measured extends Pick<RunReport, 'scenarios' | 'code'> {
   /** The measurements of all steps together, and of the steps of each load. */
@@ -133,9 +134,7 @@ function isUnpaced(input: ReportInput, scenario: number): boolean {
 
 /** Counts the iterations whose first request could not be built, except where unique data may have run out. */
 function unsentIterations({ nodes, plan, run }: ReportInput, at: number, { scenarios }: Measured): number {
-  // If only nodes of earlier releases measured the run, keep the verdict that they gave. They can be recognized because
-  // they report no usage.
-  if (run.rules === undefined && nodes.every(({ usage }) => usage === undefined)) return 0;
+  if (ignoresUnsent(run, nodes)) return 0;
   const scenario = plan.scenarios[at]!;
   if (uniqueDataOf(plan, scenario).length > 0) return 0;
   // A user's first iteration begins with `onStart`, and the others after it.

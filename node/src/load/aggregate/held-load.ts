@@ -18,6 +18,7 @@ import {
   type Window,
   within,
 } from '../judge/capacity/rule.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 
 const minWindowSeconds = 5;
 /** These limits bound the work for a long run. */
@@ -33,8 +34,8 @@ interface Judged {
 
 /** Returns the highest rate that held, if the run has ended, its load grew, and it was long enough to tell. */
 export function heldLoadOf(input: ReportInput, timelines: Timelines): Pick<RunReport, 'held'> {
-  // Version 1 of the counting rules leaves out the requests that got no response, which are the sign of overload.
-  if (!input.settled || input.run.rules === undefined) return {};
+  // Requests that got no response are the sign of overload.
+  if (!input.settled || !rulesOf(input.run).timesUnanswered) return {};
   const load = growingLoadOf(input, timelines);
   if (load === null) return {};
   const windows = windowsOf(load).flatMap((window) => judge(input, timelines, load, window));

@@ -11,12 +11,12 @@ import {
   plannedOf,
   reasonsOf,
   sumOf,
-  weighsDelays,
   were,
   type JudgedLoad,
   type VerdictInput,
 } from './verdict-input.ts';
 import { unansweredText } from './findings/outages.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 
 /**
  * In a short run, one pause of the machine exceeds `maxLateShare`. Up to this higher share, late requests count against
@@ -58,7 +58,7 @@ function delaysOf(judged: VerdictInput, loads: readonly JudgedLoad[], read: numb
         'read them, so the target may be faster than the times suggest',
   ].filter((text) => text !== false);
   const isHarmless =
-    weighsDelays(judged) &&
+    rulesOf(judged.run).weighsDelays &&
     texts.length > 0 &&
     Math.max(sent, read) <= Math.max(1, late.of * maxHarmlessLateShare) &&
     !changesPercentiles(own, judged.responseUs) &&

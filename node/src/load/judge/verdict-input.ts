@@ -5,6 +5,7 @@ import type { NodeUsage, UsageSoFar } from '../measure/node-usage.ts';
 import type { IterationReport, NodeReport, Outage, RunReport } from '../result/schema/report.ts';
 import type { JudgedThreshold } from './thresholds/judge.ts';
 import { clip } from '../plan/values/units.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 
 /** If a smaller share of the requests is late, p99 still describes the target. Few people look beyond p99. */
 export const maxLateShare = 0.01;
@@ -78,12 +79,6 @@ export const reasonsOf = (
       .map((reason) => (load.name === undefined ? reason : `load "${clip(load.name)}": ${reason}`)),
   );
 
-/**
- * Returns whether the verdict weighs the cause and effect of delays. It does not for earlier counting rules, so that
- * the verdict of a node's last run stays the same after an upgrade.
- */
-export const weighsDelays = ({ run }: VerdictInput): boolean => (run.rules ?? 1) >= 3;
-
 /** Returns the usage of each node, with the name to use for it in a sentence. */
 export function usagesOf(judged: VerdictInput): readonly { readonly name: string; readonly usage: NodeUsage }[] {
   return judged.nodes.flatMap(({ node, usage }) =>
@@ -95,7 +90,7 @@ export const sumOf = (judged: VerdictInput, field: keyof NodeUsage): number =>
   usagesOf(judged).reduce((sum, { usage }) => sum + (usage[field] ?? 0), 0);
 
 export const afterStall = (judged: VerdictInput, field: 'lateAfterStall' | 'shedAfterStall'): number =>
-  weighsDelays(judged) ? sumOf(judged, field) : 0;
+  rulesOf(judged.run).weighsDelays ? sumOf(judged, field) : 0;
 
 export const longestLoopDelayMs = (judged: VerdictInput): number =>
   Math.max(0, ...usagesOf(judged).map(({ usage }) => usage.maxLoopDelayUs / 1_000));

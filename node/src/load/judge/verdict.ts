@@ -18,12 +18,12 @@ import {
   reasonsOf,
   sumOf,
   usagesOf,
-  weighsDelays,
   were,
   type JudgedLoad,
   type VerdictInput,
 } from './verdict-input.ts';
 import { judgeCode } from './code-limit.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 
 /**
  * Judges whether the measurements describe the load that the plan asks for. Missing data takes precedence over late
@@ -40,7 +40,7 @@ export function verdictOf(judged: VerdictInput, loads: readonly JudgedLoad[] = [
   const notes = texts.length > 0 && { notes: texts };
   if (missing.length > 0) return { kind: 'degraded', reasons: [...missing, ...limited], ...notes };
   if (limited.length === 0) return { kind: judged.run.ended === null ? 'running' : 'valid', reasons: [], ...notes };
-  const isInFlight = judged.run.rules !== undefined && isOnlyInFlight;
+  const isInFlight = rulesOf(judged.run).hasDetails && isOnlyInFlight;
   const limitedBy: Verdict['limitedBy'] = own.length === 0 ? 'stall' : isInFlight ? 'inFlight' : undefined;
   const regions = limitedBy === 'stall' ? regionsBehindStall(judged) : regionsBehindDrops(judged, loads);
   const cause = limitedBy && { limitedBy, ...(regions.length > 0 && { regions }) };
@@ -77,7 +77,7 @@ function limitedReasons(
   const { books, allSteps, isUnpaced } = judged;
   const localErrors = allSteps.errors.get('local_error') ?? 0;
   const nodes = usagesOf(judged).map(({ name, usage }) => {
-    const excusedMs = weighsDelays(judged) ? (usage.saturatedAfterStallMs ?? 0) : 0;
+    const excusedMs = rulesOf(judged.run).weighsDelays ? (usage.saturatedAfterStallMs ?? 0) : 0;
     return { name, usage: { ...usage, saturatedMs: usage.saturatedMs - excusedMs } };
   });
   const waited = sumOf(judged, 'waitedForSocket');
@@ -111,7 +111,9 @@ function limitedReasons(
     lacksSockets &&
       `${formatCounted(waited, 'request')} waited for a connection because ${shortageText(judged) ?? unknownShortage}`,
     ...(isStarved ? [] : processor),
-    ...(wasSlow && processor.length === 0 && !lacksSockets && weighsDelays(judged) ? briefCauses(judged) : []),
+    ...(wasSlow && processor.length === 0 && !lacksSockets && rulesOf(judged.run).weighsDelays
+      ? briefCauses(judged)
+      : []),
   ].filter((reason) => reason !== false);
   const notes = processor.length === 0 ? throttlingNotes(nodes) : [];
   return { reasons: all, notes, isOnlyInFlight: overLimit.length > 0 && all.length === overLimit.length };
@@ -128,7 +130,7 @@ function shortageText(judged: VerdictInput): string | null {
   return texts.length === 0 ? null : texts.join(', and ');
 }
 
-/** Nodes of earlier releases do not report what they ran out of. */
+/** The cause to give if no node reported what it ran out of. */
 const unknownShortage =
   'a generating machine ran out of open files or ports (for files, raise ulimit -n; for ports, set SOURCE_ADDRESSES)';
 
@@ -236,10 +238,9 @@ function missingIterationReasons(judged: VerdictInput): readonly string[] {
   const inFlight = nodes.reduce((sum, node) => sum + (node.lost === null ? node.inFlight : 0), 0);
   const givenUp = settled ? inFlight - (books.cutShort ?? 0) : 0;
   if (givenUp > books.fired * maxMissingShare) {
-    const effect =
-      run.rules === undefined
-        ? 'their times are missing, so the percentiles look better than they should'
-        : 'their open requests count with the time that they had waited';
+    const effect = !rulesOf(run).timesUnanswered
+      ? 'their times are missing, so the percentiles look better than they should'
+      : 'their open requests count with the time that they had waited';
     const { regions, count } = inOutages(judged, (node) => (node.lost === null ? node.inFlight : 0));
     const cause =
       count >= givenUp

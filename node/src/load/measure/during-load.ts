@@ -17,7 +17,7 @@ export interface HasTallies {
   /**
    * Counts the requests or iterations that began while the load was on, no matter when they ended. The `from` and `to`
    * of rate thresholds divide a run into segments, and the key is the first second of the segment in which they began.
-   * Undefined before version 3 of the counting rules (`RunReport.run.rules`).
+   * Undefined if the run does not measure them (`CountingRules.hasLoadRates`).
    */
   duringLoad?: Map<number, Tally> | undefined;
 }

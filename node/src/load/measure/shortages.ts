@@ -29,7 +29,7 @@ export type Shortage = keyof typeof shortages;
 
 export const shortageNames = Object.keys(shortages) as readonly Shortage[];
 
-/** In how many intervals a generator had each shortage. Values of 0 are omitted, and earlier releases omit all. */
+/** In how many intervals a generator had each shortage. Values of 0 are omitted. */
 export type ShortageUsage = Readonly<Partial<Record<Shortage, number>>>;
 
 /** Returns the shortage that the code of a failure to connect stands for, or null if this machine is not to blame. */

@@ -44,7 +44,7 @@ export interface Usage extends StallUsage, ShortageUsage {
 
 /**
  * The delays and drops that a stalled target caused: during a stall, each arrival needs a new connection. Values of 0
- * are omitted, and nodes of earlier releases omit all of these fields.
+ * are omitted.
  */
 export interface StallUsage {
   /** Requests that were sent more than `lateAboveMs` late. */

@@ -29,6 +29,7 @@ import { changedLoads, describeChange, maxLoadChanges, type LoadChange } from '.
 import { latestTerms, planWithChanges, termFields } from '../schedule/schedule-tables.ts';
 import type { LoadTerms, StripeTable } from '../schedule/types.ts';
 import { StandalonePools } from './standalone-pools.ts';
+import { newestRules } from '../result/compat/counting-rules.ts';
 
 /** The status of a standalone run. In a cluster, the phase of the run contains the same information. */
 export interface RunStatus {
@@ -161,7 +162,7 @@ export class StandaloneResult {
       state,
       ended: state === 'finished' || state === 'aborted' ? ended : null,
       plan: this.#plan,
-      rules: 4,
+      rules: newestRules,
       startedAtUnixMs: this.startedAtUnixMs,
       tables: this.#tables.filter(({ fromMs }) => fromMs <= endMs),
       hooks: this.hooks,

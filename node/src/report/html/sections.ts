@@ -2,18 +2,9 @@ import { type Markup, markup, markupLines } from '../../lib/escape/markup.ts';
 import type { ShownPlan } from '../formats.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatBytes, formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
-import { firstRulesNote } from '../../load/judge/figures/times.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
 import { note, shortTable, table } from './table.ts';
-import {
-  errorChart,
-  lineChart,
-  metricChart,
-  olderRateChart,
-  requestChart,
-  responseChart,
-  type TimeAxis,
-} from './time-charts.ts';
+import { errorChart, lineChart, metricChart, requestChart, responseChart, type TimeAxis } from './time-charts.ts';
 import { chartsOf } from '../series-choice.ts';
 import { series } from '../series.ts';
 import { accountingTable, nodeTable, thresholdTable } from '../tables/run.ts';
@@ -27,12 +18,14 @@ import { stepTable } from './step-table.ts';
 import { limitsOn } from '../limits.ts';
 import { type MetricChart, metricCharts, thresholdCharts } from '../metric-charts.ts';
 import { metricProblems, metricTable } from '../tables/metrics.ts';
+import { missingDetailsNote } from '../../load/result/compat/notes.ts';
+import { chartWithoutTimeline } from '../compat/figures.ts';
 
 /** The sections of the HTML report. Each returns null if it has nothing to show. */
 
 export function charts(report: RunReport, axis: TimeAxis): Markup | null {
-  const { timeline, totals, firedPerSecond } = report;
-  if (timeline === undefined) return firedPerSecond.length === 0 ? null : olderRateChart(axis, report);
+  const { timeline, totals } = report;
+  if (timeline === undefined) return chartWithoutTimeline(axis, report);
   const shows = chartsOf(report);
   const duringLoad = timeline.filter(({ fromMs }) => fromMs < axis.loadEndMs);
   const overTime = [
@@ -156,7 +149,7 @@ export function accounting(report: RunReport): Markup {
     ...(totals.redirects > 0 ? [`Redirects followed: ${formatCount(totals.redirects)}.`] : []),
     ...(totals.resent > 0 ? [`Requests sent again: ${formatCount(totals.resent)}.`] : []),
   ];
-  return markup`${table(accountingTable(report))}${note(sentences.join(' '))}${note(firstRulesNote(report))}`;
+  return markup`${table(accountingTable(report))}${note(sentences.join(' '))}${note(missingDetailsNote(report))}`;
 }
 
 export function plan(shown: ShownPlan, { loadChanges }: RunReport): Markup {

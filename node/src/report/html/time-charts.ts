@@ -1,5 +1,5 @@
 import type { Markup } from '../../lib/escape/markup.ts';
-import type { Period, RunReport, StepReport } from '../../load/result/schema/report.ts';
+import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { hasResponses, isSparse } from '../series-choice.ts';
 import { formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { errorsByCount } from '../../load/judge/findings/errors.ts';
@@ -7,7 +7,6 @@ import { boxes, chart, dots, line, type Mark, sparkline, type Tip, xOf, yOf, typ
 import { type Column, columnsOf, valueOver } from '../columns.ts';
 import { countLabel, highest, linearScale, logScale, type Scale, timeScale } from './scales.ts';
 import {
-  counted,
   errorSeries,
   isSigned,
   signedText,
@@ -127,19 +126,6 @@ export function responseChart(axis: TimeAxis, periods: readonly Period[], limits
 
 export const metricChart = (axis: TimeAxis, { title, periods, lines, ...options }: MetricChart): Markup =>
   lineChart(axis, periods, title, lines, options);
-
-/** Draws the iterations per second, which are the only values over time in the report of an older node. */
-export function olderRateChart(axis: TimeAxis, { firedPerSecond, endedPerSecond }: RunReport): Markup {
-  const seconds = Array.from({ length: Math.max(firedPerSecond.length, endedPerSecond.length) }, (_, second) => ({
-    fromMs: second * 1_000,
-    toMs: (second + 1) * 1_000,
-    started: firedPerSecond[second] ?? 0,
-    ended: endedPerSecond[second] ?? 0,
-  }));
-  const ended = counted('Iterations ended', 'ended', 'blue', (it: (typeof seconds)[number]) => it.ended);
-  const note = 'This result has no response times over time, because an older version of tutti measured it.';
-  return lineChart(axis, seconds, 'Iterations per second', [series.started, ended], { note });
-}
 
 /** Draws p95 over time for a row of a table, from 0 to its own highest value. Returns null without responses. */
 export function responseSparkline({ endMs }: TimeAxis, periods: readonly Period[]): Markup | null {

@@ -14,6 +14,7 @@ import { kindsIn } from '../kinds/kinds.ts';
 import type { Labels, Metric, NumberMetric, Sample, TimeSample } from './metrics-page.ts';
 import { type Measured, measuredMetrics } from './measured-metrics.ts';
 import { customMetrics } from './custom-metrics.ts';
+import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 
 /** Plans limit the tenant and the run id to this length, but a cluster may still hold a run from before that limit. */
 const maxLabelLength = 200;
@@ -44,8 +45,8 @@ export function runMetrics(report: RunReport, measured?: Measured): readonly Met
     ...usageGauges.map(([name, help, valueOf]) => gauge(name, help, byNode(report, 'recentUsage', valueOf))),
     ...timeGauges.map((each) => gaugeOf(report, each)),
     ...runInfo(report),
-    // The newer metrics come last, so that a page that is too large keeps the metrics of earlier releases.
-    ...(report.run.rules === undefined ? [] : explanations(report)),
+    // Add new metrics last, because a page that is too large loses its end, and dashboards rely on the others.
+    ...(rulesOf(report.run).hasDetails ? explanations(report) : []),
     ...groupMetrics(report),
     ...kinds.flatMap(({ counters }) => counters).map((each) => stepCounter(report, each)),
     ...kinds.flatMap(({ gauges = [] }) => gauges).map((each) => gaugeOf(report, each)),

@@ -10,7 +10,7 @@ import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumn
 export interface Requests extends Breakdown {
   readonly requests: number;
   readonly failed: number;
-  /** Null if an older node made the report and did not compute percentiles for these requests. */
+  /** Null if the result has no percentiles for these requests. */
   readonly response: Percentiles | null;
   /** Only a region has one. */
   readonly roundTripMs?: number | undefined;
@@ -50,7 +50,7 @@ export function requestsOfRegion(region: RegionReport): Requests {
   return {
     ...region.totals,
     roundTripMs: region.roundTripMs,
-    // Older results have no totals, and the live view has no steps.
+    // The totals are optional, and the live view has no steps.
     requests: region.totals?.requests ?? steps.reduce((sum, step) => sum + step.requests, 0),
     failed: region.totals?.failedRequests ?? steps.reduce((sum, step) => sum + step.failed, 0),
     response: region.totals?.response ?? null,

@@ -2,9 +2,9 @@ import { type Phase, phases } from '../../load/measure/phases.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
 import { alignColumns, type Colors, type TextLines, wrap } from './layout.ts';
-import { firstRulesNote } from '../../load/judge/figures/times.ts';
 import { paddingOf, widthOf } from './width.ts';
 import { phaseNames, type PhaseRow, phaseRowsOf, phasesIn } from '../content/phases.ts';
+import { missingDetailsNote } from '../../load/result/compat/notes.ts';
 
 /** Draws the phases of requests as bars of characters. */
 
@@ -31,7 +31,7 @@ export function phaseBar(msOf: (phase: Phase) => number, columnsPerMs: number): 
 
 /** Returns the section "time by phase" of the text report, for the slowest steps. All bars have the same scale. */
 export function phaseSection(report: RunReport, colors: Colors, width: number, maxSteps: number): TextLines {
-  const note = firstRulesNote(report);
+  const note = missingDetailsNote(report);
   if (note !== null) return wrap(note, width, '').map(colors.dim);
   const rows = phaseRowsOf(report, maxSteps);
   if (rows.length === 0) return [];

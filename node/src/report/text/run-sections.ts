@@ -7,6 +7,7 @@ import { figure, tableOf } from '../tables/table.ts';
 import { shorten } from './width.ts';
 import { usageTable } from '../tables/usage.ts';
 import { tableLines } from './table.ts';
+import { impliedLoadEvents } from '../compat/events.ts';
 
 /** The sections of the text report that show how the run went: timeline, iterations, nodes and events. */
 
@@ -150,11 +151,9 @@ export function usage(report: RunReport, colors: Colors, width: number): TextLin
 /** The JSON result lists them all. */
 const maxEventsShown = 30;
 
-/** Lists the events of the run. Older nodes report only when the load was changed or redistributed. */
+/** Lists the events of the run. */
 export function events(report: RunReport, colors: Colors, width: number): TextLines {
-  const all = report.events
-    ? eventsOf(report)
-    : report.stripeChanges.map(({ fromMs, reason }) => ({ atMs: fromMs, text: reason }));
+  const all = [...eventsOf(report), ...impliedLoadEvents(report)];
   if (all.length === 0) return [];
   const lines = all
     .slice(0, maxEventsShown)

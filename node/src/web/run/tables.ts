@@ -51,7 +51,7 @@ function Errors({ run: { report, progress } }: Props): ComponentChild {
   return h(TableCard<CauseCount>, { table, draw: { Cause: described } });
 }
 
-/** Shows whether the generators limited the load, and is folded unless they did. Older nodes do not report their usage. */
+/** Shows whether the generators limited the load, and is folded unless they did. */
 function Usage({ report }: { readonly report: RunReport }): ComponentChild {
   const { connections } = report.totals;
   if (connections === undefined) return null;

@@ -5,6 +5,7 @@ import { sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { runAgainst, type SimulatedRun, type Site } from './simulated-site.ts';
+import { countedUnder } from '../../../../node/src/cluster/state/compat/newer-fields.ts';
 
 const hang = 1e9;
 const get = (path: string, more = ''): string => `{ request: { method: GET, path: "${path}" }, ${more} }`;
@@ -72,7 +73,7 @@ describe('a request without an answer', () => {
     expect(report.totals).toMatchObject({ requests: 500, failedRequests: 100, errors: { timeout_error: 100 } });
     expect(report.timeline!.reduce((sum, { requests }) => sum + requests, 0)).toBe(500);
     expect(report.thresholds).toMatchObject([{ actual: 0.2 }, { actual: 0.2 }, { passed: false, atLeast: true }]);
-    const { requests, failed, errors } = sumOfSteps(decodeMeasurements(run.encoded, 1));
+    const { requests, failed, errors } = sumOfSteps(decodeMeasurements(countedUnder(undefined, run.encoded)));
     expect([requests, failed, errors.size]).toEqual([400, 0, 0]);
   });
 

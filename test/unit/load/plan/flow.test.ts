@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
-import { toLiteralFields } from '../../../../node/src/load/plan/template/literal-text.ts';
+import { toLiteralFields } from '../../../../node/src/load/plan/compat/literal-fields.ts';
 import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
 import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { secretsIn } from '../../../../node/src/load/plan/secrets.ts';

@@ -1,14 +1,13 @@
 import { sleep } from '../../../lib/clock.ts';
 import { agentOfKey, byAgent } from '../../state/by-agent.ts';
-import type { CommandResult } from '../../state/commands.ts';
 import { agentKey, type Run } from '../../state/state.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import { withoutNewerFields } from '../../state/compat/newer-fields.ts';
 import { assignedAgents, type Controller, type LeaderContext } from '../context.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval, IntervalCollector } from './interval-collector.ts';
 import { mergeBatch, type MergedBatch } from './merge-batch.ts';
 import { batchIntervalMs, commandGapMs, maxIntervalsPerBatch, maxSteps, widenAgainAfterMs } from '../timings.ts';
+import { proposeIntervals } from '../../state/compat/proposals.ts';
 
 /**
  * Proposes the intervals of all agents in batches, one at a time, with the measurements merged by second and region.
@@ -77,7 +76,7 @@ export class IntervalController implements Controller {
     for (const command of commands) {
       while (nodes.some((node) => transfers.isBacklogged(node))) await sleep(clock, commandGapMs);
       if (failures.length > 0) break;
-      const proposal = this.#proposeReadable(command).then(
+      const proposal = proposeIntervals(this.#context, command).then(
         (result) => {
           if (result.ok) return;
           log.warn({ run: run.id, why: result.message }, 'a batch of intervals was refused; retrying with a new one');
@@ -91,21 +90,6 @@ export class IntervalController implements Controller {
     }
     await Promise.all(proposals);
     if (failures.length > 0) throw failures[0];
-  }
-
-  /** Proposes the batch. If an older member cannot read its newer fields, drops them rather than delay the rest. */
-  async #proposeReadable(command: MergedBatch['commands'][number]): Promise<CommandResult> {
-    const { propose } = this.#context;
-    try {
-      return await propose(command);
-    } catch (thrown) {
-      if (TuttiError.from(thrown).code !== 'UPGRADE_NEEDED') throw thrown;
-      const regions = command.regions.map(({ region, measurements }) => ({
-        region,
-        measurements: withoutNewerFields(measurements),
-      }));
-      return propose({ ...command, regions });
-    }
   }
 }
 

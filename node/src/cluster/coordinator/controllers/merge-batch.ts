@@ -9,6 +9,7 @@ import { encodeSample } from '../../../load/judge/thresholds/sample.ts';
 import { addToWindows, createWindows, type MeasuredRegion } from '../../../load/judge/thresholds/windows.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval } from './interval-collector.ts';
+import { countedUnder } from '../../state/compat/newer-fields.ts';
 
 type CountIntervals = Extract<CommandBody, { kind: 'countIntervals' }>;
 
@@ -66,9 +67,7 @@ interface Part {
 function add(merged: MeasuredRegion, { plan, rules }: Run, { interval }: CollectedInterval): string | null {
   let measurements: Measurements;
   try {
-    // Newer nodes always send all their measurements. Under earlier counting rules the newer fields are dropped,
-    // because older nodes do not measure them and could not store them.
-    measurements = decodeMeasurements(interval.measurements, rules ?? 1);
+    measurements = decodeMeasurements(countedUnder(rules, interval.measurements));
   } catch (thrown) {
     return TuttiError.from(thrown).message;
   }

@@ -1,10 +1,8 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { hasTemplatesInLenientFields } from '../../../load/plan/template/literal-text.ts';
+import { hasTemplatesInLenientFields } from '../../../load/plan/compat/literal-fields.ts';
 import { secretsIn } from '../../../load/plan/secrets.ts';
 import { templateExpressions, variablesIn } from '../../../load/plan/template/used-variables.ts';
-import { newerFields } from './newer-fields.ts';
-import type { ExtraCounter, ExtraTime } from '../../../load/measure/extras.ts';
-import type { EncodedMeasurements, EncodedStep } from '../../../load/measure/measurements.ts';
+import { formatOfMeasurements } from './newer-fields.ts';
 import type { CommandBody } from '../commands.ts';
 import { formatOfPlan, hasNewerExpressions } from './plan-formats.ts';
 
@@ -31,6 +29,9 @@ export const passedValuesFormat = 24;
 
 /** A node of this format also takes a brake from its peers, and as the leader it records when each agent braked. */
 export const brakeFormat = 24;
+
+/** The first log format whose nodes understand notices of progress. */
+export const noticesFormat = 24;
 
 /**
  * Every later format, oldest first. Add a row for a new command or a new field: the leader then proposes it only once
@@ -148,60 +149,6 @@ function declaredFormat(command: CommandBody): number {
   if (command.kind === 'submitRun') return formatOfPlan(command.plan);
   if (command.kind !== 'countIntervals') return 0;
   return formatOfMeasurements(command.regions.flatMap(({ measurements }) => measurements));
-}
-
-/** The log format that added each measurement that only some plans have (load/measure/extras.ts). */
-const extraFormats: Readonly<Record<string, number>> = {
-  retries: 20,
-  retriedSteps: 20,
-  succeededGroups: 20,
-  failedGroups: 20,
-  httpVersions: 22,
-  events: 22,
-  firstEvent: 22,
-  noFirstEvent: 22,
-  eventGap: 22,
-  messagesSent: 22,
-  messagesReceived: 22,
-  messagesDropped: 22,
-  closeCodes: 22,
-  openWebSockets: 22,
-  eventsDropped: 23,
-  endedEarly: 23,
-  failedByClose: 23,
-  failedByMessage: 24,
-  calls: 24,
-  lateCalls: 24,
-  codeBusyUs: 24,
-  uncaughtErrors: 24,
-  metrics: 24,
-  timingsLeftOut: 24,
-} satisfies Record<ExtraCounter | ExtraTime | 'metrics', number>;
-
-/**
- * Returns the measurements without the extras of format 23. A plan of an older format can produce them too, but an
- * older leader refuses a whole interval if it has an unknown extra.
- */
-export function withoutExtrasOfFormat23(scenarios: EncodedMeasurements): EncodedMeasurements {
-  const olderStep = ({ extras = {}, stragglers, ...step }: EncodedStep): EncodedStep => {
-    const kept = Object.entries(extras).filter(([name]) => extraFormats[name]! < 23);
-    return {
-      ...step,
-      ...(kept.length > 0 && { extras: Object.fromEntries(kept) }),
-      ...(stragglers && {
-        stragglers: Object.fromEntries(Object.entries(stragglers).map(([second, each]) => [second, olderStep(each)])),
-      }),
-    };
-  };
-  return scenarios.map((scenario) => ({ ...scenario, steps: scenario.steps.map(olderStep) }));
-}
-
-/** Returns the oldest log format that has all fields of the measurements, or 0 if every version has them. */
-export function formatOfMeasurements(scenarios: EncodedMeasurements): number {
-  const steps = scenarios.flatMap((scenario) => scenario.steps);
-  const ofFields = [...newerFields].map(([field, format]) => (steps.some((step) => field in step) ? format : 0));
-  const extras = new Set([...scenarios, ...steps].flatMap((each) => Object.keys(each.extras ?? {})));
-  return Math.max(0, ...ofFields, ...[...extras].map((name) => extraFormats[name] ?? 0));
 }
 
 /** Throws DATA_TOO_NEW if this version cannot read the format. `what` names the log entry or the snapshot. */

@@ -1,4 +1,4 @@
-import { fromLiteralFields, toLiteralFields } from '../../../load/plan/template/literal-text.ts';
+import { fromLiteralFields, toLiteralFields } from '../../../load/plan/compat/literal-fields.ts';
 import type { Plan } from '../../../load/plan/plan.ts';
 import type { Run } from '../state.ts';
 

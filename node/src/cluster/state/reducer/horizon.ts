@@ -6,6 +6,7 @@ import type { Run } from '../state.ts';
 import { changePhase, wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';
 import { plannedEndMs } from './settle.ts';
 import { mayStart } from './setup-teardown.ts';
+import { rulesOf } from '../../../load/result/compat/counting-rules.ts';
 
 /**
  * Limits the size of the state. In each standstill the horizon did not move for at least 1.5 s, so a run reaches this
@@ -128,7 +129,7 @@ export function handOver(run: Run, { agent, heir, fromMs, reason }: CommandOf<'h
 /** Returns whether the agent has a stripe between `fromMs` and the horizon that an heir could send. */
 export function canHandOver(run: Run, agent: string, fromMs: number): boolean {
   const untilMs = Math.min(run.horizonMs, plannedEndMs(run));
-  if (fromMs >= untilMs || ((run.rules ?? 1) < 4 && sharesOutRows(run.plan))) return false;
+  if (fromMs >= untilMs || (!rulesOf(run).dealsIterations && sharesOutRows(run.plan))) return false;
   const first = run.tables.findLastIndex((table) => table.fromMs <= fromMs);
   return run.tables.slice(first).some((table) => table.fromMs < untilMs && table.slots.includes(agent));
 }

@@ -42,7 +42,7 @@ export class IntervalRecorder {
     this.#running = new Set(schedulesOf(plan));
     this.#countsByLoad = countsByLoad(plan);
     this.measurements = createMeasurements(plan);
-    // The tallies must exist even when empty: they show that these measurements follow version 3 of the counting rules.
+    // The tallies must exist even when empty: they show that beginnings were measured.
     for (const scenario of this.measurements.scenarios)
       for (const each of [scenario, ...scenario.steps]) each.duringLoad = new Map();
     this.#emit = emit;

@@ -1,7 +1,9 @@
-import { hasLoadRates } from '../../result/rates.ts';
 import type { Breakdown, Percentiles, Rank, RunReport, StepReport, Features } from '../../result/schema/report.ts';
 import { countsByKind, measuredSteps } from './steps.ts';
 import { formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
+import { rulesOf } from '../../result/compat/counting-rules.ts';
+import { uncountedCloses } from '../../result/compat/missing-fields.ts';
+import { inflatedRateNotes } from '../../result/compat/notes.ts';
 
 // Formats response times and failure rates, and marks the values that would make the target look better than it is.
 
@@ -41,15 +43,10 @@ interface Attempts {
 export const attemptsOf = ({ requests, notBuilt = 0, conversations }: Attempts): number =>
   requests + notBuilt - (conversations?.failedByClose ?? 0);
 
-/**
- * Returns how often a step failed because the target closed its conversation. Runs with nodes of 0.3.0 have no counter
- * for that. In those runs it is derived from `notBuilt`, which includes no other kind of reset.
- */
-export function failedByClose({ conversations, notBuilt = 0, errors }: StepReport): number {
-  if (conversations) return conversations.failedByClose - (conversations.failedByMessage ?? 0);
-  const others =
-    (errors.template_error ?? 0) + (errors.auth_error ?? 0) + (errors.assertion_failed ?? 0) + (errors.code_error ?? 0);
-  return Math.max(0, Math.min(errors.reset_error ?? 0, notBuilt - others));
+/** Returns how often a step failed because the target closed its conversation. */
+export function failedByClose(step: StepReport): number {
+  const { conversations } = step;
+  return conversations ? conversations.failedByClose - (conversations.failedByMessage ?? 0) : uncountedCloses(step);
 }
 
 /** Returns how many failures in a step's row belong to calls that have no row of their own. */
@@ -107,16 +104,8 @@ export function timeNotes(report: RunReport): readonly string[] {
   return [
     ...(unanswered.length > 0 ? [`≥ is a lower bound: ${unanswered.join(', ')}.`] : []),
     ...(missing.length > 0 ? [`Not included in these times: ${missing.join(', ')}.`] : []),
-    ...(hasInflatedRates(report)
-      ? ['The rates are too high: by the rules of an earlier release, they include requests after the end of the load.']
-      : []),
+    ...inflatedRateNotes(report),
   ];
-}
-
-/** Returns whether earlier counting rules inflate the rates, because over 5 % of the requests came after the load. */
-function hasInflatedRates({ run, totals, timeline = [] }: RunReport): boolean {
-  const later = timeline.filter(({ fromMs }) => fromMs >= run.durationMs + 1_000);
-  return !hasLoadRates(run) && later.reduce((sum, { requests }) => sum + requests, 0) > totals.requests * 0.05;
 }
 
 function missingTimes(report: RunReport): readonly string[] {
@@ -126,15 +115,13 @@ function missingTimes(report: RunReport): readonly string[] {
   const whenLost = nodes
     .filter(({ state }) => state === 'lost')
     .reduce((sum, node) => sum + node.books.fired - node.books.answered - node.books.failed, 0);
-  // Under version 1 of the counting rules, a request without a response has no time, and a step that could not be built
-  // counts as a request.
-  const hasFirstRules = run.rules === undefined;
+  const { timesUnanswered } = rulesOf(run);
   // Counts the failures that have no time. Successes without a time, such as sending a message, must not be counted.
   const untimedFailures = ({ requests, failed, response, outcomes, errors, ...step }: StepReport): number =>
     Math.min(requests - response.count, failed - (step.notBuilt ?? 0) - (outcomes?.failed.count ?? 0)) -
-    (hasFirstRules ? (errors.template_error ?? 0) : 0);
+    (timesUnanswered ? 0 : (errors.template_error ?? 0));
   // While the run is in progress, unanswered iterations are simply in flight.
-  const atEnd = hasFirstRules && run.ended !== null ? books.unanswered - whenLost : 0;
+  const atEnd = !timesUnanswered && run.ended !== null ? books.unanswered - whenLost : 0;
   const parts = [
     [notBuilt, 'step', 'that could not be built'],
     [splitNotBuilt(report).calls, 'failed call', 'of code, counted in the row of a neighbouring step'],
@@ -146,9 +133,3 @@ function missingTimes(report: RunReport): readonly string[] {
     ...parts.filter(([count]) => count > 0).map(([count, noun, rest]) => `${formatCounted(count, noun)} ${rest}`),
   ];
 }
-
-/** Returns why a report has no phases and no examples, or null if it has them. */
-export const firstRulesNote = ({ run }: RunReport): string | null =>
-  run.rules === undefined
-    ? 'This run was counted by the rules of an earlier release, so it has no phases and no examples.'
-    : null;

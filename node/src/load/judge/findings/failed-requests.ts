@@ -4,6 +4,7 @@ import { formatCount, formatCounted, formatShare } from '../../../lib/text/forma
 import { mainCause } from './causes.ts';
 import { attemptNoun, countsByKind } from '../figures/steps.ts';
 import { attemptsOf, splitNotBuilt } from '../figures/times.ts';
+import { rulesOf } from '../../result/compat/counting-rules.ts';
 
 /** A threshold may allow more failed requests than this, but a green headline above them would mislead. */
 const maxAcceptedShare = 0.01;
@@ -63,9 +64,9 @@ export function totalFailure(report: RunReport): string | null {
   return cause === null ? what : `${what}, ${cause.isOnly ? '' : 'mostly '}because of ${cause.text}`;
 }
 
-/** Returns whether a threshold on failures covers a step that has failures, or null if the result is too old to say. */
+/** Returns whether a threshold on failures covers a step that has failures, or null if the result does not say. */
 function areFailuresJudged({ run, thresholds = [] }: RunReport): boolean | null {
   if (thresholds.some(({ judgesFailures, passed }) => judgesFailures && (passed !== null || run.ended === null)))
     return true;
-  return run.rules === undefined && thresholds.some(({ unit }) => unit !== 'ms') ? null : false;
+  return !rulesOf(run).hasDetails && thresholds.some(({ unit }) => unit !== 'ms') ? null : false;
 }

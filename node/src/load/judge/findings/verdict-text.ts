@@ -2,6 +2,7 @@ import type { RunReport, Verdict } from '../../result/schema/report.ts';
 import { formatRunTime } from '../../../lib/text/format-number.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { unansweredText } from './outages.ts';
+import { rulesOf } from '../../result/compat/counting-rules.ts';
 
 /**
  * The verdict in words. It describes the measurements and not the target, so it has no colour of its own. The texts
@@ -37,9 +38,9 @@ export function runTimeText(run: RunReport['run']): string {
 /** Returns whether this is the duration of a plan that sets none, and ends with its last iteration. */
 export const isUnlimited = (durationMs: number): boolean => durationMs >= planLimits.durationMs;
 
-/** Says why iterations hit the limit on those in flight. Plans of earlier releases have only `workers` for that limit. */
-export function inFlightCause({ rules = 2 }: RunReport['run'], hasSeveralLoads: boolean): string {
-  const key = hasSeveralLoads ? 'maxInFlight' : rules >= 4 ? 'maxInFlight or workers' : 'workers';
+/** Says why iterations hit the limit on those in flight. */
+export function inFlightCause(run: RunReport['run'], hasSeveralLoads: boolean): string {
+  const key = hasSeveralLoads ? 'maxInFlight' : rulesOf(run).hasMaxInFlight ? 'maxInFlight or workers' : 'workers';
   return `the target responds too slowly for this rate, or ${key} is too low`;
 }
 

@@ -9,7 +9,7 @@ import {
   unitOf,
   type TimeStatistic,
 } from '../../plan/thresholds.ts';
-import { activeMs, hasLoadRates, perSecondOf, timeOfScenario } from '../../result/rates.ts';
+import { activeMs, perSecondOf, timeOfScenario } from '../../result/rates.ts';
 import type {
   DuringLoad,
   MetricReport,
@@ -23,6 +23,7 @@ import { statusCode } from '../../measure/statuses.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../figures/times.ts';
 import { choosesScenario, covers } from './each.ts';
+import { baselineRatesProblem } from '../../result/compat/notes.ts';
 
 /** The value that a threshold would have measured in an earlier run, in the unit of its limit. */
 export interface BaselineValue {
@@ -70,8 +71,8 @@ export function baselineValue(threshold: BaselineThreshold, report: RunReport): 
         : (scenarios[0] ?? {});
     return timeIn(chosenTimes(threshold, scenarios, threshold.step === undefined ? totals : undefined), statistic);
   }
-  if (statistic === 'perSecond' && !hasLoadRates(report.run))
-    return 'the baseline has the rates of an earlier release, which include what began after the end of the load';
+  const problem = statistic === 'perSecond' ? baselineRatesProblem(report.run) : null;
+  if (problem !== null) return problem;
   const counts = chosenCounts(threshold, scenarios);
   const matching = counts.reduce((sum, [each]) => sum + each, 0);
   const all = counts.reduce((sum, [, each]) => sum + each, 0);

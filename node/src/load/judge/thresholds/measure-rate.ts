@@ -7,7 +7,7 @@ import { choosesScenario } from './each.ts';
 
 /**
  * Returns whether the threshold counts requests or iterations by when they began, instead of when they ended. Rates do
- * so from version 3 of the counting rules on.
+ * so if the beginnings were measured.
  */
 export const countsBeginnings = ({ statistic }: Threshold, { scenarios }: Measurements): boolean =>
   statistic === 'perSecond' && scenarios.some(({ duringLoad }) => duringLoad !== undefined);

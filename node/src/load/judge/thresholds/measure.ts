@@ -73,7 +73,7 @@ function addIterations(into: Sample, threshold: Threshold, scenario: ScenarioMea
   for (const step of steps) {
     if (step.givenUpUs !== null) for (const us of [into.timesUs, into.failedUs]) us.add(step.givenUpUs);
     if (step.failedIterationsUs !== null) into.failedUs.add(step.failedIterationsUs);
-    // Under version 1 of the counting rules, `unanswered` is null, and a timeout does not count as a lower bound.
+    // A timeout counts as a lower bound only if unanswered requests were timed.
     if (step.unanswered !== null) into.unanswered += step.errors.get('timeout_error') ?? 0;
     addOverdue(into, threshold, step);
   }

@@ -83,9 +83,9 @@ function encodeFailed(failed: StepMeasurements['failedAssertions']): NonNullable
 
 /**
  * Decodes what `encodeMeasurements` returned. The input comes from the network, so this throws INTERNAL with the
- * position of the first error. Ignores the fields that this version of the counting `rules` does not have.
+ * position of the first error.
  */
-export function decodeMeasurements(encoded: unknown, rules: 1 | 2 | 3 | 4 = 3): Measurements {
+export function decodeMeasurements(encoded: unknown): Measurements {
   return {
     scenarios: list(encoded, 'measurements').map((each, index) => {
       const at = `scenario ${index}`;
@@ -93,19 +93,18 @@ export function decodeMeasurements(encoded: unknown, rules: 1 | 2 | 3 | 4 = 3): 
       return {
         succeeded: count(scenario.ok, at),
         failed: count(scenario.failed, at),
-        cutShort: rules >= 3 ? count(scenario.cutShort ?? 0, at) : 0,
+        cutShort: count(scenario.cutShort ?? 0, at),
         ...(scenario.unfinishedStops !== undefined && { unfinishedStops: count(scenario.unfinishedStops, at) }),
         durationUs: histogram(scenario.duration, at),
-        steps: list(scenario.steps, at).map((step, position) => decodeStep(step, `${at}, step ${position}`, rules)),
+        steps: list(scenario.steps, at).map((step, position) => decodeStep(step, `${at}, step ${position}`)),
         ...(scenario.extras !== undefined && { extras: decodeExtras(scenario.extras, at) }),
-        duringLoad: rules >= 3 ? decodeTallies(scenario.duringLoad, at) : undefined,
+        duringLoad: decodeTallies(scenario.duringLoad, at),
       };
     }),
   };
 }
 
-function decodeStep(encoded: unknown, at: string, rules: number): StepMeasurements {
-  const keepsDetails = rules >= 2;
+function decodeStep(encoded: unknown, at: string): StepMeasurements {
   const step: Unchecked<EncodedStep> = record(encoded, at);
   const [passed, failed] = list(step.assertions, at);
   const [sent, received] = list(step.bytes, at);
@@ -114,7 +113,7 @@ function decodeStep(encoded: unknown, at: string, rules: number): StepMeasuremen
   const known = errorCategories.filter((error) => error in errors);
   if (known.length !== Object.keys(errors).length) throw unreadable(at, 'unknown error category');
   const times = { responseUs: histogram(step.response, at), serviceUs: histogram(step.service, at) };
-  const details = decodeDetails(keepsDetails ? step : {}, times, at);
+  const details = decodeDetails(step, times, at);
   const givenUp = details.givenUpUs?.count ?? 0;
   return {
     requests: count(count(step.n, at) - details.notBuilt, at) + givenUp,
@@ -141,13 +140,13 @@ function decodeStep(encoded: unknown, at: string, rules: number): StepMeasuremen
     givenUpUs: details.givenUpUs,
     failedIterationsUs: details.failedIterationsUs,
     overdue: details.overdue,
-    stragglers: keepsDetails ? decodeByNumber(step.stragglers, at, (each) => decodeStep(each, at, rules)) : null,
+    stragglers: decodeByNumber(step.stragglers, at, (each) => decodeStep(each, at)),
     longWaitsUs: details.longWaitsUs,
     examples: details.examples,
     slowest: details.slowest,
     ...stepCounts(({ name, isAlwaysEncoded }) => count(isAlwaysEncoded ? step[name] : (step[name] ?? 0), at)),
     extras: decodeExtras(step.extras, at),
-    duringLoad: rules >= 3 ? decodeTallies(step.duringLoad, at) : undefined,
+    duringLoad: decodeTallies(step.duringLoad, at),
   };
 }
 

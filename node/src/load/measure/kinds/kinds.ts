@@ -7,6 +7,7 @@ import { stream, streamWords } from './stream.ts';
 import { webSocket, webSocketWords } from './websocket.ts';
 import type { ReportedKind } from '../../plan/kinds/kinds.ts';
 import { callWords, code } from './call.ts';
+import { guessedKind } from '../../result/compat/missing-fields.ts';
 
 /** The kinds of step that have measurements of their own. Their order is the order of the fields in JSON. */
 const kinds = [request, stream, webSocket, conversation, code] as const;
@@ -45,13 +46,3 @@ export const wordsOfKind = (kind: ReportedKind): StepWords => (Object.hasOwn(wor
 
 /** Returns the words for a step of a result. */
 export const wordsOf = (step: StepReport): StepWords => wordsOfKind(step.kind ?? guessedKind(step));
-
-/** Results of 0.3.0 and earlier lack the kind, but the figures of a step that has ever succeeded give it away. */
-function guessedKind(step: StepReport): ReportedKind {
-  const statuses = Object.keys(step.statuses);
-  if (step.webSocket !== undefined) return 'websocket';
-  if (statuses.some((status) => Number.isNaN(Number(status)))) return 'grpc';
-  if (step.stream !== undefined) return 'stream';
-  if (statuses.length > 0 || step.requests + (step.notBuilt ?? 0) <= step.failed) return 'request';
-  return (step.outcomes?.succeeded ?? step.response).count > 0 ? 'receive' : 'send';
-}

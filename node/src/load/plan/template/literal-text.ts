@@ -37,7 +37,7 @@ function openingAt(text: string, open: number, following: string, brace: string 
 }
 
 /** Older nodes misread `$${` in a JSONPath, but every version understands a Unicode escape in a JSONPath string. */
-const escapes = { text: '$${', regex: '$${', jsonPath: '\\u0024{' } as const;
+export const escapes = { text: '$${', regex: '$${', jsonPath: '\\u0024{' } as const;
 const openings = /\$\$\{|\$\{(?=([^}$]*)(\}?))/g;
 const openingsInRegex = new RegExp(`\\\\[^]|${openings.source}`, 'g');
 const quotedStrings = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g;
@@ -126,60 +126,23 @@ function literalWarning(where: string, name: string | null): string {
   return `${where} has \${${shown}}, which is not a variable, so it stays text; ${remedy}if that is intended, write $\${${shown}}`;
 }
 
-/** Returns whether a lenient field has a variable or an escape, which version 0.1.0 would both take literally. */
-export function hasTemplatesInLenientFields(plan: Plan): boolean {
-  return someLenientField(plan, (text, { syntax, isVariable }) => {
-    const hasEscape = syntax !== 'jsonPath' && unescape(text, syntax) !== text;
-    return hasEscape || hasOpening(text, syntax, ({ name }) => name !== null && isVariable(name));
-  });
-}
-
-/**
- * Converts a plan whose lenient fields are plain text, as in version 0.1.0, so that the text keeps its meaning. Returns
- * null if there is nothing to convert.
- */
-export function fromLiteralFields(plan: Plan): Plan | null {
-  // If `$${` is all that the plan has, leave it alone: the plan may come from version 0.2.0, where `$${` already was an
-  // escape.
-  if (!someLenientField(plan, (text, { syntax }) => hasOpening(text, syntax, () => true))) return null;
-  return mapLenientFields(plan, (text, { syntax }) =>
-    text.replace(syntax === 'regex' ? /\\[^]|\$\{/g : /\$\{/g, (found) => (found === '${' ? escapes[syntax] : found)),
-  );
-}
-
-/** The reverse of `fromLiteralFields`, for a plan without variables in its lenient fields. */
-export const toLiteralFields = (plan: Plan): Plan =>
-  mapLenientFields(plan, (text, { syntax }) => unescape(text, syntax));
-
-function unescape(text: string, syntax: LenientSyntax): string {
-  const escaped = { text: /\$\$\{/g, regex: /\\[^]|\$\$\{/g, jsonPath: /\\u0024\{|\\[^]/g }[syntax];
-  return text.replace(escaped, (found) => (found === escapes[syntax] ? '${' : found));
-}
-
-function hasOpening(text: string, syntax: LenientSyntax, matches: (opening: Opening) => boolean): boolean {
+/** Returns whether the text has an unescaped `${` that matches. */
+export function hasOpening(text: string, syntax: LenientSyntax, matches: (opening: Opening) => boolean): boolean {
   return [...text.matchAll(syntax === 'regex' ? openingsInRegex : openings)].some(
     ({ 0: found, 1: following = '', 2: brace, index }) =>
       found === '${' && matches(openingAt(text, index, following, brace)),
   );
 }
 
-interface LenientField {
+export interface LenientField {
   readonly syntax: LenientSyntax;
   /** Names the field in warnings. */
   readonly where: string;
   readonly isVariable: (name: string) => boolean;
 }
 
-function someLenientField(plan: Plan, matches: (text: string, field: LenientField) => boolean): boolean {
-  let isFound = false;
-  mapLenientFields(plan, (text, field) => {
-    isFound ||= matches(text, field);
-    return text;
-  });
-  return isFound;
-}
-
-function mapLenientFields(plan: Plan, change: (text: string, field: LenientField) => string): Plan {
+/** Returns the plan with the text of each lenient field changed. */
+export function mapLenientFields(plan: Plan, change: (text: string, field: LenientField) => string): Plan {
   const variablesOf = (each: Scenario): readonly string[] => [
     ...sharedVariables(plan, each),
     ...variablesSetIn(plan, each),

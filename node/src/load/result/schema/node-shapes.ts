@@ -71,7 +71,6 @@ export const node = object({
   ...each(z.number().nullable(), 'clockErrorMs', 'startedLateMs'),
   /** The iteration counts of this node. They do not include `lost.arrivals`, which were lost with the node itself. */
   books: iterationCounts,
-  /** Omitted for older nodes. */
   usage: optional(usage),
   /** The usage in the node's last second. Present while the node is running and its measurements arrive. */
   recentUsage: optional(usage),

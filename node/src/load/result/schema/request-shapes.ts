@@ -59,7 +59,7 @@ const comparisonBatch = object({
 });
 /**
  * The requests that ended in one of eight equal parts of a run. A comparison needs these batches to tell a change from
- * noise. Only a run that has ended has them, and reports of older nodes lack them.
+ * noise. Only a run that has ended has them.
  */
 export type ComparisonBatch = TypeOf<typeof comparisonBatch>;
 
@@ -202,7 +202,6 @@ export type AssertionFailure = TypeOf<typeof assertionFailure>;
 
 const step = object({
   name: text,
-  /** Results of release 0.3.0 and earlier lack this field. */
   kind: optional(openEnum<ReportedKind>()),
   ...requestFigures,
   /** Includes `notBuilt`. */
@@ -239,7 +238,7 @@ const passes = object({
 const group = passes.extend({
   /**
    * The positions in `steps` of the scenario, counted from 0, of the first and the last step inside the group. Omitted
-   * if it has no steps, and in results of release 0.3.0.
+   * if it has no steps.
    */
   ...each(optional(amount), 'firstStep', 'lastStep'),
 });
@@ -275,10 +274,10 @@ export type ScenarioReport = TypeOf<typeof scenario>;
 
 export const region = object({
   region: text,
-  /** The fastest TCP handshake with the host of `baseUrl`. Omitted behind a proxy, and by older nodes. */
+  /** The fastest TCP handshake with the host of `baseUrl`. Omitted behind a proxy. */
   roundTripMs: optional(amount),
   scenarios: list(scenario),
-  /** The requests of all steps. Reports of older nodes lack this field. */
+  /** The requests of all steps. */
   totals: optional(regionTotals),
   metrics: optional(list(metric)),
   /** The region over time. Omitted if this is the only region: use the timeline of the run then. */

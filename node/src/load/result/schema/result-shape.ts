@@ -24,9 +24,9 @@ const run = object({
   plannedDurationMs: runMs,
   /** Present if the plan has a fixed number of iterations. `plannedDurationMs` is then a cap, by default 24 days. */
   plannedIterations: optional(amount),
-  /** The load of the plan in words, such as "ramp from 10 to 200 iterations/s". Reports of older nodes lack it. */
+  /** The load of the plan in words, such as "ramp from 10 to 200 iterations/s". */
   load: optional(text),
-  /** The base URL of the plan, without credentials. Reports of older nodes lack it. */
+  /** The base URL of the plan, without credentials. */
   target: optional(text),
   /** `config.traceUrl` of the plan. */
   traceUrl: optional(text),
@@ -99,7 +99,7 @@ export const resultShape = object({
   ...each(optional(hook), 'setup', 'teardown'),
   /** In the order of the plan, with an element for each part that `each` names. Omitted if the plan has none. */
   thresholds: optional(list(threshold)),
-  /** Present only after a run whose load grew. Reports of older nodes lack it. */
+  /** Present only after a run whose load grew. */
   held: optional(held),
   /** Only after the run. The slowdown that cost the most time comes first. Omitted if there are none. */
   slowdowns: optional(list(slowdown)),
@@ -114,7 +114,7 @@ export const resultShape = object({
     /** The requests that began while the load was on, divided by that time. */
     requestsPerSecond: amount,
     ...each(amount, 'iterations', 'failedIterations', 'bytesSent', 'bytesReceived'),
-    /** The distribution of all response times. Reports of older nodes lack it. */
+    /** The distribution of all response times. */
     histogram: optional(bins),
     /** The connections of all nodes that report their `usage`. Omitted if none does. */
     connections: optional(connections),
@@ -153,9 +153,9 @@ export const resultShape = object({
     }),
   ),
   ...each(list(amount), 'firedPerSecond', 'endedPerSecond'),
-  /** The run over time. Reports of older nodes lack it. */
+  /** The run over time. */
   timeline: optional(list(runPeriod)),
-  /** The events of the run, in chronological order. Reports of older nodes lack them. */
+  /** The events of the run, in chronological order. */
   events: optional(list(event)),
   /** In chronological order. Omitted if there are none. */
   stalls: optional(list(stall)),
@@ -164,6 +164,7 @@ export const resultShape = object({
 });
 /**
  * The result of a run, from `GET /result`, `tutti result --json` and `tutti run`. It is the same for standalone runs
- * and clusters. Times are in milliseconds, with fractions.
+ * and clusters. Times are in milliseconds, with fractions. ../compat/missing-fields.ts lists the fields that the
+ * results of earlier releases lack.
  */
 export type RunReport = TypeOf<typeof resultShape>;

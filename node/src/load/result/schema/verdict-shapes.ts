@@ -31,7 +31,7 @@ const condition = object({
 export type ThresholdCondition = TypeOf<typeof condition>;
 
 export const threshold = object({
-  /** The parts of `text`. Results of release 0.4.0 and earlier lack them. */
+  /** The parts of `text`. */
   condition: optional(condition),
   /** The condition in the words of the plan, as in `responseTime p95 < 500ms (step Log in)`. */
   text,

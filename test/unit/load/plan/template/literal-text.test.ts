@@ -5,7 +5,7 @@ import { apply, initialState } from '../../../../../node/src/cluster/state/reduc
 import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
 import type { ClusterState } from '../../../../../node/src/cluster/state/state.ts';
 import { compileAssertion } from '../../../../../node/src/load/generator/scenario/response/assertion.ts';
-import { toLiteralFields } from '../../../../../node/src/load/plan/template/literal-text.ts';
+import { toLiteralFields } from '../../../../../node/src/load/plan/compat/literal-fields.ts';
 import type { Assertion, Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../../../../node/src/load/plan/secrets.ts';
 import { shortName } from '../../../../../node/src/load/plan/values/units.ts';

@@ -1,0 +1,76 @@
+import { TuttiError } from '../../../lib/errors.ts';
+import { withFileName } from '../../../load/plan/file-name.ts';
+import { toLiteralFields } from '../../../load/plan/compat/literal-fields.ts';
+import type { CommandBody, CommandResult } from '../commands.ts';
+import { formatOf } from './formats.ts';
+import { templatesFormat } from './literal-fields.ts';
+import { lossBy } from './format-readers.ts';
+import type { Plan } from '../../../load/plan/plan.ts';
+import { withoutNewerFields } from './newer-fields.ts';
+import { newestRules } from '../../../load/result/compat/counting-rules.ts';
+import type { Log } from '../../../lib/log.ts';
+
+// Proposes commands in the newest form that every member can read.
+
+type Submission = Extract<CommandBody, { kind: 'submitRun' }>;
+
+interface Proposer {
+  readonly log: Log;
+  /** Rejects with UPGRADE_NEEDED if a member could not read the command. */
+  readonly propose: (command: CommandBody) => Promise<CommandResult>;
+}
+
+interface RunDetails {
+  /** Members before version 0.4 cannot read it. */
+  readonly fileName: string | undefined;
+  /** Members before version 0.5 cannot read them. */
+  readonly forReports: Pick<Plan, 'warnings' | 'shownTarget'>;
+  /** Whether the plan itself has warnings, as it does whenever the parser has escaped literal text. */
+  readonly hasWarnings: boolean;
+}
+
+const needsUpgrade = (thrown: unknown): boolean => TuttiError.from(thrown).code === 'UPGRADE_NEEDED';
+
+/** Proposes a run with the newest rules that every member knows. Rejects with UPGRADE_NEEDED if its plan is too new. */
+export function proposeRun(
+  { log, propose }: Proposer,
+  command: Submission,
+  { fileName, forReports, hasWarnings }: RunDetails,
+): Promise<CommandResult> {
+  const named = { ...command, plan: withFileName(command.plan, fileName) };
+  let proposal = propose({ ...named, plan: { ...named.plan, ...forReports }, rules: newestRules });
+  for (const rules of [3, 2, undefined] as const) {
+    proposal = proposal.catch(async (thrown: unknown) => {
+      const { code, message: why } = TuttiError.from(thrown);
+      if (code !== 'UPGRADE_NEEDED') throw thrown;
+      const result = await propose({ ...(rules === 3 ? named : command), ...(rules && { rules }) });
+      if (result.ok && result.runId === command.runId)
+        log.warn({ run: command.runId, why }, `counting the run by the old rules: ${lossBy(rules)}`);
+      return result;
+    });
+  }
+  return proposal.catch((thrown: unknown) => {
+    if (!hasWarnings || !needsUpgrade(thrown)) throw thrown;
+    // Nodes of version 0.1.0 cannot read the escapes that the parser has added, but run the plan as it was written.
+    const asWritten = { ...command, plan: toLiteralFields(command.plan) };
+    if ((formatOf(asWritten)?.number ?? 0) >= templatesFormat) throw thrown;
+    return propose(asWritten);
+  });
+}
+
+/** Proposes a batch of intervals. If a member cannot read its newer fields, drops them rather than delay the rest. */
+export async function proposeIntervals(
+  { propose }: Proposer,
+  command: Extract<CommandBody, { kind: 'countIntervals' }>,
+): Promise<CommandResult> {
+  try {
+    return await propose(command);
+  } catch (thrown) {
+    if (!needsUpgrade(thrown)) throw thrown;
+    const regions = command.regions.map(({ region, measurements }) => ({
+      region,
+      measurements: withoutNewerFields(measurements),
+    }));
+    return propose({ ...command, regions });
+  }
+}
