@@ -1,8 +1,7 @@
-import { TuttiError } from '../../lib/errors.ts';
 import { newestFirst, type RunList } from '../../load/history/kept-run.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
-import { apiCodeOf } from '../cluster/node-request.ts';
+import { explainMissingRuns } from '../compat/old-nodes.ts';
 
 const listTimeoutMs = 3_000;
 /** Results may have megabytes. */
@@ -15,15 +14,9 @@ const resultTimeoutMs = 30_000;
 export async function clusterRuns(client: ClusterClient): Promise<RunList> {
   const answers = await client.everyNode<RunList>('/runs', listTimeoutMs);
   // If no node responded, `get` retries for the client's patience, and explains a failure.
-  const lists = answers.length > 0 ? answers : [await client.get<RunList>('/runs').catch(explainOlderNode)];
+  const lists = answers.length > 0 ? answers : [await client.get<RunList>('/runs').catch(explainMissingRuns)];
   const byKey = new Map(lists.flatMap(({ runs }) => runs).map((run) => [run.key, run]));
   return { runs: newestFirst([...byKey.values()]), problems: [...new Set(lists.flatMap(({ problems }) => problems))] };
-}
-
-function explainOlderNode(thrown: unknown): never {
-  if (apiCodeOf(TuttiError.from(thrown)) !== 'NOT_FOUND') throw thrown;
-  const message = 'the node runs an older version of tutti, which keeps no runs; tutti result shows its last one';
-  throw new TuttiError('UPGRADE_NEEDED', message, { cause: thrown });
 }
 
 /** Returns the result of a run from any node that has an intact copy. Rejects with the first node's error. */

@@ -9,6 +9,7 @@ import type { ClusterClient } from '../cluster/client.ts';
 import { clientOf, type ConnectionOptions, namesCluster } from '../cluster/connect.ts';
 import { clusterResult, clusterRuns } from './cluster-runs.ts';
 import { ownHistory } from './own-history.ts';
+import { asEmptyRunList } from '../compat/old-nodes.ts';
 
 const noRuns: RunList = { runs: [], problems: [] };
 const looksLikeFile = /[/\\]|\.(?:json|gz)$/i;
@@ -37,26 +38,18 @@ async function openRun(name: string, client: ClusterClient | null): Promise<RunR
   const history = ownHistory();
   const own = await history.list();
   const isHere = own.runs.some(({ id, key }) => id === name || key === name);
-  const remote = client === null || isHere ? noRuns : await clusterRuns(client).catch(nullForOlderNode);
-  const run = findRun([...own.runs, ...(remote?.runs ?? [])], name);
+  const remote: RunList & { readonly whyNotFound?: string } =
+    client === null || isHere ? noRuns : await clusterRuns(client).catch(asEmptyRunList);
+  const run = findRun([...own.runs, ...remote.runs], name);
   if (run !== null) return own.runs.includes(run) ? history.open(run.key) : clusterResult(client!, run.key);
   // The cluster's replicated state has the current or last run, even before any history has it.
   const current = await client?.get<RunReport>(`/result?run_id=${encodeURIComponent(name)}`).catch(() => undefined);
   if (current?.run.id === name) return current;
-  const damaged = [...own.problems, ...(remote?.problems ?? [])].find(
-    (each) => name !== '' && each.includes(`-${name}`),
-  );
+  const damaged = [...own.problems, ...remote.problems].find((each) => name !== '' && each.includes(`-${name}`));
   if (damaged !== undefined) throw new TuttiError('RESULT_UNREADABLE', damaged);
   const where =
     client === null
       ? 'this machine keeps no such run; tutti runs lists its runs, and --node or TUTTI_NODES names a cluster'
-      : remote === null
-        ? 'this machine keeps no such run; the node runs an older version of tutti, which has only its last run: tutti result shows it'
-        : 'neither this machine nor the cluster keeps such a run; tutti runs lists them';
+      : (remote.whyNotFound ?? 'neither this machine nor the cluster keeps such a run; tutti runs lists them');
   throw unreadableResult(name, `there is no such file, and ${where}`);
-}
-
-function nullForOlderNode(thrown: unknown): null {
-  if (TuttiError.from(thrown).code !== 'UPGRADE_NEEDED') throw thrown;
-  return null;
 }
