@@ -15,6 +15,7 @@ if (!existsSync(compiler)) {
     process.exit(1);
   }
 } else {
+  await import('./native-parts.mjs');
   for (const args of [
     ['scripts/bundle.mjs', 'node/dist'],
     [compiler, '-p', 'node/tsconfig.build.json'],

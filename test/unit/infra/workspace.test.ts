@@ -10,7 +10,6 @@ const manifest = JSON.parse(read('infra/package.json')) as { readonly dependenci
 interface Locked {
   readonly version?: string;
   readonly resolved?: string;
-  readonly engines?: object;
   readonly hasInstallScript?: boolean;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
@@ -41,12 +40,6 @@ describe('the workspace of the Pulumi program', () => {
     expect([...installedFor('infra')]).toContain('node_modules/@pulumi/gcp');
   });
 
-  it('has the dependencies of tutti, whose code it contains when it is packed', () => {
-    const { dependencies } = JSON.parse(read('node/package.json')) as typeof manifest;
-    expect(manifest.dependencies).toMatchObject(dependencies);
-    expect(JSON.parse(read('package.json'))).toMatchObject({ devDependencies: dependencies });
-  });
-
   it('pins its dependencies, and docs/dependencies.md lists them', () => {
     for (const [name, version] of Object.entries(manifest.dependencies)) {
       expect(version).toMatch(/^\d+\.\d+\.\d+$/);
@@ -66,12 +59,15 @@ describe('package-lock.json', () => {
     });
   });
 
-  // npm leaves out an optional package whose `engines` exclude the system's Node.js, although the tools run on the project's own.
-  it('lets every Node.js install the native parts of the bundler, the linter and the formatter', () => {
-    const native = Object.keys(locked).filter((path) => /@(rolldown|oxlint|oxfmt)\/binding-/.test(path));
-    expect(native).toContain('node_modules/@rolldown/binding-linux-x64-gnu');
-    const restricted = native.filter((path) => locked[path]!.engines !== undefined);
-    expect(restricted, 'delete `engines` from these entries of package-lock.json').toEqual([]);
+  it('has each dependency from one package.json, in the folder where all workspaces find it', () => {
+    const names = ['.', 'node', 'infra'].flatMap((folder) => {
+      const lists = JSON.parse(read(`${folder}/package.json`)) as Record<string, object | undefined>;
+      return ['dependencies', 'devDependencies', 'optionalDependencies'].flatMap((key) =>
+        Object.keys(lists[key] ?? {}),
+      );
+    });
+    expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
+    expect(Object.keys(locked).filter((path) => path.startsWith('node/'))).toEqual([]);
   });
 
   it('contains no package whose install script package.json does not forbid', () => {
