@@ -1,5 +1,6 @@
 # Runs a load test, and compares it with the last run of the main branch. Save this as .github/workflows/load-test.yml, set
-# PLAN, and put the address of tutti's Git repository into the repository variable TUTTI_REPOSITORY.
+# PLAN, and set two repository variables: TUTTI_URL to the address of a release's tutti-VERSION.tgz, and TUTTI_SHA256 to
+# its checksum.
 # To send the load from a cluster, also set the variable TUTTI_NODES and the secret API_AUTH_TOKEN.
 name: Load test
 
@@ -24,16 +25,16 @@ jobs:
         with:
           node-version: 24
 
-      # tutti is in no package registry. Add --branch to stay with one version.
+      # The package "tutti" in npm's public registry is somebody else's.
       - name: Install tutti
         env:
-          TUTTI_REPOSITORY: ${{ vars.TUTTI_REPOSITORY }}
+          TUTTI_URL: ${{ vars.TUTTI_URL }}
+          TUTTI_SHA256: ${{ vars.TUTTI_SHA256 }}
         run: |
-          git clone --depth 1 "$TUTTI_REPOSITORY" "$RUNNER_TEMP/tutti"
-          cd "$RUNNER_TEMP/tutti"
-          npm ci
-          npm pack
-          npm install --global ./tutti-*.tgz
+          archive=$(mktemp -d)/tutti.tgz
+          curl -fsSL --retry 3 --output "$archive" "${TUTTI_URL:?}"
+          echo "${TUTTI_SHA256:?}  $archive" | sha256sum --check
+          npm install --global "$archive"
 
       # Start or deploy your site here.
 

@@ -1,5 +1,5 @@
 # Runs a load test, and compares it with the last run of the default branch. Add this job to .gitlab-ci.yml, set PLAN, and
-# put the address of tutti's Git repository into the CI/CD variable TUTTI_REPOSITORY.
+# set two CI/CD variables: TUTTI_URL to the address of a release's tutti-VERSION.tgz, and TUTTI_SHA256 to its checksum.
 # To send the load from a cluster, also set TUTTI_NODES and API_AUTH_TOKEN.
 load-test:
   image: node:24
@@ -23,9 +23,11 @@ load-test:
     # A run that failed becomes the baseline too. Otherwise a slowdown that you accept would fail every later run.
     when: always
   before_script:
-    # tutti is in no package registry. Add --branch to stay with one version.
-    - git clone --depth 1 "$TUTTI_REPOSITORY" /tmp/tutti
-    - (cd /tmp/tutti && npm ci && npm pack && npm install --global ./tutti-*.tgz)
+    # The package "tutti" in npm's public registry is somebody else's.
+    - archive=$(mktemp -d)/tutti.tgz
+    - curl -fsSL --retry 3 --output "$archive" "${TUTTI_URL:?}"
+    - echo "${TUTTI_SHA256:?}  $archive" | sha256sum --check
+    - npm install --global "$archive"
     # Start or deploy your site here.
   script:
     # When you cancel the job, this shell must stay until tutti has stopped the run.

@@ -2,6 +2,8 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, wri
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
+import { version as ownVersion } from '../../node/src/cli/version.ts';
+import { parse } from 'yaml';
 import { serveCatalog } from '../../examples/shop/grpc.ts';
 import { FakeGoogleCloud } from '../support/cloud/fake-google-cloud.ts';
 import { freePorts } from '../support/ports.ts';
@@ -214,4 +216,30 @@ it('installed with --global, tutti runs', { timeout: installTimeoutMs }, async (
   const prefix = join(directory, 'global');
   await run('npm', ['install', '--global', '--prefix', prefix, tarball]);
   await expectToRun(join(prefix, 'bin/tutti'), oldest);
+});
+
+describe('the sample pipelines', () => {
+  const sample = (name: string): unknown => parse(readFileSync(`examples/pipelines/${name}.yml`, 'utf8'));
+  const github = sample('github-actions') as { jobs: { 'load-test': { steps: { name?: string; run: string }[] } } };
+  const gitlab = sample('gitlab-ci') as { 'load-test': { before_script: string[] } };
+
+  it.each([
+    ['GitHub', github.jobs['load-test'].steps.find(({ name }) => name === 'Install tutti')!.run],
+    ['GitLab', gitlab['load-test'].before_script.join('\n')],
+  ])('install the tarball on %s, unless its checksum differs', async (name, script) => {
+    const prefix = emptyProject(name);
+    const install = (checksum: string): Promise<Ended> =>
+      ended('bash', ['-ec', script], {
+        variables: {
+          TUTTI_URL: `file://${tarball}`,
+          TUTTI_SHA256: checksum,
+          npm_config_prefix: prefix,
+          TMPDIR: prefix,
+        },
+      });
+    expect(await install('0'.repeat(64))).toMatchObject({ code: 1 });
+    expect(existsSync(join(prefix, 'bin'))).toBe(false);
+    expect(await install((await run('sha256sum', [tarball])).slice(0, 64))).toMatchObject({ code: 0 });
+    expect(await run(join(prefix, 'bin/tutti'), ['--version'])).toContain(ownVersion);
+  });
 });
