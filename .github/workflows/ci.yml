@@ -1,0 +1,49 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 75
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The tests build earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
+      - name: Make room for the tools of the tests
+        run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet
+
+      # .ci/run needs root and Debian's packages, so it runs in a container, on a copy of the checkout that root owns.
+      # The tests create namespaces, control groups and loop devices. They also start a Docker engine, which needs
+      # volumes because its files cannot lie on the container's overlay file system.
+      - name: Run .ci/run
+        run: |
+          docker run --rm --init --privileged --cgroupns host \
+            --sysctl net.ipv6.conf.all.disable_ipv6=0 --ulimit nofile=1048576 \
+            --volume /dev:/dev --volume /lib/modules:/lib/modules:ro \
+            --volume /root --volume /tmp --volume /var/tmp \
+            --volume "$(go env GOROOT):/usr/local/go:ro" \
+            --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
+            --volume "$GITHUB_WORKSPACE:/checkout:ro" \
+            node:24-bookworm \
+            sh -c 'cp -R /checkout /srv/tutti && PATH=/usr/local/go/bin:$PATH exec /srv/tutti/.ci/run'
