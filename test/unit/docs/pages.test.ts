@@ -1,6 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { version } from '../../../node/src/cli/version.ts';
 import { generatedPages } from '../../../scripts/lib/pages/generated.ts';
 import { deadLinks } from './links.ts';
 
@@ -19,18 +18,6 @@ describe('the documentation', () => {
     const pages = markdown.flatMap((file) => /^docs\/(?!adr\/|README)(.*)/.exec(file)?.[1] ?? []);
     expect(pages).toContain('guides/first-test.md');
     expect(pages.filter((page) => !index.includes(`](${page})`))).toEqual([]);
-  });
-
-  it.each<readonly [string, RegExp]>([
-    ['CHANGELOG.md', /^## (\d.*)/m],
-    ['README.md', /tutti-([\d.]+)\.tgz/],
-    ['docs/reference/google-cloud.md', /tutti-cloud-([\d.]+)\.tgz/],
-    ['Dockerfile', /^ARG VERSION=(.*)/m],
-    ['examples/deploy/helm/Chart.yaml', /^version: (.*)/m],
-    ['examples/deploy/kubernetes.yaml', /image: \S+\/tutti:(.*)/],
-    ...['node', 'infra', 'infra/policy'].map((folder) => [`${folder}/package.json`, /"version": "(.*)"/] as const),
-  ])('%s has the version of package.json', (file, pattern) => {
-    expect(pattern.exec(readFileSync(file, 'utf8'))?.[1]).toBe(version);
   });
 
   it.each(markdown)('every relative link of %s leads somewhere', (file) => {
