@@ -30,13 +30,14 @@ export interface ClusterNodes {
   portProblem(selfIndex: number): string | null;
 }
 
-/** Reads CLUSTER_NODES and resolves the host names in it. Rejects with SETTINGS_INVALID. */
-export async function readClusterNodes(settings: Settings): Promise<ClusterNodes> {
+/** Reads CLUSTER_NODES and, if needed to check this node's entry, resolves its names. Rejects with SETTINGS_INVALID. */
+export async function readClusterNodes(settings: Settings, resolveName = addressesOf): Promise<ClusterNodes> {
   const given = parseClusterNodes(settings.nodes ?? '');
   const listed = settings.elastic ? withSelf(given, settings) : given;
   // A list with learners is checked here, before anything is opened.
   if (settings.elastic || listed.some(({ isLearner }) => isLearner === true)) membersOf(listed, 'CLUSTER_NODES');
-  const resolved = await resolveHosts(listed);
+  // A name server may not know a new pod yet, and would repeat that answer to the pod's peers from its cache.
+  const resolved = await resolveHosts(isListedByIdAndPort(listed, settings) ? [] : listed, resolveName);
   const own = {
     bind: settings.bindAddress,
     advertise: advertisedAddress(settings),
@@ -66,6 +67,11 @@ export async function readClusterNodes(settings: Settings): Promise<ClusterNodes
     },
     portProblem: (selfIndex) => portProblem(listed[selfIndex]!, own),
   };
+}
+
+function isListedByIdAndPort(listed: readonly ListedPeer[], settings: Settings): boolean {
+  const own = advertisedAddress(settings) ?? settings.bindAddress;
+  return listed.some(({ id, port }) => id !== null && id === settings.nodeId && port === own.port);
 }
 
 /** Adds this node as a learner, unless the list names it. */
@@ -101,9 +107,12 @@ export function portProblem(listed: ListedPeer, own: Omit<OwnAddresses, 'nodeId'
   );
 }
 
-async function resolveHosts(listed: readonly ListedPeer[]): Promise<ReadonlyMap<string, readonly string[]>> {
+async function resolveHosts(
+  listed: readonly ListedPeer[],
+  resolveName: typeof addressesOf,
+): Promise<ReadonlyMap<string, readonly string[]>> {
   const names = [...new Set(listed.map(({ host }) => host))].filter((host) => isIP(host) === 0);
-  const answers = await Promise.all(names.map(async (name) => [name, await addressesOf(name)] as const));
+  const answers = await Promise.all(names.map(async (name) => [name, await resolveName(name)] as const));
   return new Map(answers);
 }
 

@@ -42,7 +42,7 @@ export function decideJoin({ self, founders, list, located, awaitsAll = false }:
   if (member !== undefined) return { kind: 'join', founding: { founders, clusterId: member.clusterId } };
   const names = founders.map(({ id }) => id).join(', ');
   if (!founders.some(({ id }) => id === self.nodeId)) {
-    return wait(`the cluster's founders are ${names}; waiting for its leader to admit this node`);
+    return wait(`cannot reach a cluster of ${names} yet; waiting for its leader to admit this node`);
   }
   const gone = founders.filter(({ id }) => !list.some((entry) => entry.id === id && !entry.isLearner));
   if (gone.length > 0) {

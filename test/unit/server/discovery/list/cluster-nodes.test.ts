@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest';
-import { portProblem } from '../../../../../node/src/server/discovery/list/cluster-nodes.ts';
+import { expect, it, vi } from 'vitest';
+import { portProblem, readClusterNodes } from '../../../../../node/src/server/discovery/list/cluster-nodes.ts';
+import { readSettings } from '../../../../../node/src/settings/read.ts';
 
 const own = (port: number, advertisedPort?: number): Parameters<typeof portProblem>[1] => ({
   bind: { host: '0.0.0.0', port },
@@ -22,4 +23,20 @@ it('it does not warn if the entry has the address of another machine, or if CLUS
   expect(portProblem(listed('10.0.0.9'), own(7013))).toBeNull();
   expect(portProblem(listed('unknown.local'), own(7013))).toBeNull();
   expect(portProblem(listed('10.0.0.3'), own(7013, 7003))).toBeNull();
+});
+
+it('a node looks up its own name only if it must, because name servers cache that a new pod is unknown', async () => {
+  const lookup = vi.fn(() => Promise.resolve(['127.0.0.1']));
+  const read = (more: Record<string, string>): ReturnType<typeof readClusterNodes> =>
+    readClusterNodes(
+      readSettings({ CLUSTER_NODES: 'a=a.tutti:7000', CLUSTER_BIND_ADDR: '0.0.0.0:7000', ...more }),
+      lookup,
+    );
+  await read({ CLUSTER_NODE_ID: 'a' });
+  await read({ CLUSTER_NODE_ID: 'b', CLUSTER_ELASTIC: 'true', CLUSTER_SELF_ADDR: 'b.tutti:7000' });
+  expect(lookup).not.toHaveBeenCalled();
+
+  expect((await read({})).listedIdHere()).toBe('a');
+  const onWrongPort = await read({ CLUSTER_NODE_ID: 'a', CLUSTER_BIND_ADDR: '0.0.0.0:7010' });
+  expect(onWrongPort.portProblem(0)).toContain('listens on 0.0.0.0:7010');
 });
