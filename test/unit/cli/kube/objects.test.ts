@@ -1,12 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { parse } from 'yaml';
 import { addKubeCommand } from '../../../../node/src/cli/kube/command.ts';
 import { jobSpecOf } from '../../../../node/src/cli/kube/job-spec.ts';
 import { dependentsOf, type JobSpec, previewOf } from '../../../../node/src/cli/kube/objects.ts';
 import type { KubeOptions } from '../../../../node/src/cli/kube/options.ts';
+import { roleRules } from '../../../../node/src/cli/kube/rights.ts';
 import { loadPlan } from '../../../../node/src/cli/plan/plan-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'tutti-kube-'));
@@ -98,4 +100,8 @@ describe('the objects of tutti kube run', () => {
   ])('are refused for "%s" and the path %s', async (flags, path, message) => {
     await expect(specOf(flags, path)).rejects.toThrow(message);
   });
+});
+
+it('the example Role grants exactly the rights that the command checks', () => {
+  expect(parse(readFileSync('examples/deploy/kube-role.yaml', 'utf8'))).toHaveProperty('rules', roleRules);
 });
