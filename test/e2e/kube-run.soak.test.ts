@@ -52,7 +52,8 @@ describe('tutti kube run', { timeout: kubeTimeoutMs }, () => {
     expect((await healthOf(user, command)).node_id).not.toBe(behindTunnel);
     await awaitSenders(user, 4);
     command.signalGroup('SIGINT');
-    expect(await user.expectResult(command)).toMatchObject({ run: { ended: 'stopped' }, books: { lost: 0 } });
+    expect(await user.expectResult(command, 105)).toMatchObject({ run: { ended: 'stopped' }, books: { lost: 0 } });
+    expect(command.stderr).toMatch(/^stopping the run[^]*^stopped run-[^]*^deleting Job/m);
     expect(command.stderr.match(/uploading/g)).toHaveLength(1);
   });
 
@@ -69,7 +70,7 @@ describe('tutti kube run', { timeout: kubeTimeoutMs }, () => {
     await command.says('is now the leader');
     await awaitSenders(user, 5, (await user.hits()).length);
     command.signalGroup('SIGINT');
-    const { books } = await user.expectResult(command);
+    const { books } = await user.expectResult(command, 105);
     expect(books.lost).toBeGreaterThan(0);
   });
 
@@ -86,11 +87,10 @@ describe('tutti kube run', { timeout: kubeTimeoutMs }, () => {
     await expect.poll(async () => (await user.hits()).some(({ path }) => /\/29\d\b/.test(path)), patiently).toBe(true);
     const again = user.start([...flags, '--setting=LOG_LEVEL=debug']);
     await again.says('keeps its earlier values of LOG_LEVEL;');
-    expect(await user.expectResult(again)).toMatchObject({
+    expect(await user.expectResult(again, 99)).toMatchObject({
       run: { ended: 'completed' },
       books: { planned: 300, lost: 0 },
     });
-    expect(await again.closed).not.toBe(0);
   });
 
   it('leaves it to Kubernetes to delete everything if the command never returns', async (context) => {
@@ -129,7 +129,7 @@ describe('tutti kube run', { timeout: kubeTimeoutMs }, () => {
     ['a quota', 'requests.cpu=100m', [], /exceeded quota.*lower --nodes/],
     ['a quota on limits', 'limits.cpu=4', [], /must specify limits.cpu.*set --cpu-limit/],
     ['a quota on objects', 'configmaps=3', [], /exceeded quota.*ask for a higher quota/],
-    ['an invalid label', null, ['--label=a b=c'], /is invalid[^]*correct the flag/],
+    ['an invalid label', null, ['--label=a b=c'], /is invalid[^]*?correct the flag/],
     ['an unknown image', null, ['--image=localhost/none:1'], /cannot pull its image.*--image/],
   ] as const)('explains %s, and leaves nothing', async ([, quota, flags, message], context) => {
     const { kubernetes, namespace, writePlan, start } = await newUser(context);
@@ -137,6 +137,7 @@ describe('tutti kube run', { timeout: kubeTimeoutMs }, () => {
     writePlan('5s');
     const command = start([...smallPods, '--nodes=1', ...flags]);
     expect([await command.closed, command.stderr]).toEqual([104, expect.stringMatching(message)]);
+    expect(command.stderr.split(message)).toHaveLength(2);
     expect(await namespace.objects()).toEqual([]);
   });
 

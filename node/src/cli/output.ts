@@ -9,7 +9,8 @@ import { renderReport, type TextOptions } from '../report/text/render-report.ts'
 import type { PlanOrigin } from './results/out/report-plan.ts';
 import type * as Writer from './results/out/write-reports.ts';
 
-const exitCodeOfError: Partial<Record<ErrorCode, ExitCode>> = {
+/** The exit codes of errors. Any other error exits with 1. */
+export const exitCodeOfError: Partial<Record<ErrorCode, ExitCode>> = {
   PLAN_INVALID: exitCodes.invalidInput,
   KEY_REUSED: exitCodes.invalidInput,
   SETTINGS_INVALID: exitCodes.invalidInput,

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, expect, type TestContext } from 'vitest';
 import { roleRules } from '../../../node/src/cli/kube/rights.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { availableOrSkip } from '../../support/available.ts';
+import { expectCodeOfVerdict } from '../../support/judged.ts';
 import { type Kubernetes, startKubernetes } from '../../support/kubernetes/cluster.ts';
 import { createNamespace, type Namespace, type Rule } from '../../support/kubernetes/namespace.ts';
 import { type Hit, startTarget, type Target } from '../../support/kubernetes/target.ts';
@@ -34,8 +34,8 @@ export interface KubeUser {
   readonly start: (args: readonly string[], variables?: readonly string[]) => Started;
   /** The requests that the target has got from this test. */
   readonly hits: () => Promise<readonly Hit[]>;
-  /** Waits for the command, and expects the exit code of its result, no request twice, and an empty namespace. */
-  readonly expectResult: (command: Started) => Promise<RunReport>;
+  /** Waits for the command, and expects this exit code or its verdict's, no request twice, and an empty namespace. */
+  readonly expectResult: (command: Started, expectedCode?: number) => Promise<RunReport>;
 }
 
 /** Returns a function that gives a test a user with only the documented rights, in a new namespace. */
@@ -90,12 +90,13 @@ export function useKubernetes(): (context: TestContext, rules?: readonly Rule[])
         });
         return command;
       },
-      async expectResult(command) {
+      async expectResult(command, expectedCode) {
         const code = await command.closed;
         const report = JSON.parse(readFileSync(join(folder, 'result.json'), 'utf8')) as RunReport;
         const { fired, lost } = report.books;
         const paths = (await hits()).map(({ path }) => path);
-        expect(code).toBe(exitCodeOf(report));
+        if (expectedCode === undefined) expectCodeOfVerdict(code, report);
+        else expect(code).toBe(expectedCode);
         expect(report.books).toMatchObject({ balanced: true, failed: 0 });
         expect(new Set(paths).size).toBe(paths.length);
         expect(fired).toBeGreaterThan(0);

@@ -2,7 +2,7 @@ import { exitCodes } from '../../lib/exit-codes.ts';
 import type { ClusterHealth } from '../../server/api/health.ts';
 import { CommandFailure } from '../temporary/cluster.ts';
 import { nodeIdsOf } from './objects.ts';
-import { isReady, isRunning, type Pod, ProblemTracker } from './pod-problems.ts';
+import { isReady, isRunning, type Pod, type PodProblem, ProblemTracker } from './pod-problems.ts';
 import { uploadFile } from './pod/file-exchange.ts';
 import { ports } from './pod/layout.ts';
 import { observe, type Session } from './session.ts';
@@ -21,10 +21,12 @@ export async function waitUntilFormed(session: Session): Promise<void> {
   const upload = uploader(session);
   let endMs = performance.now() + options.startTimeout;
   let state = '';
+  let lastSaid: PodProblem | undefined;
   for (;;) {
     const { pods, problems } = await observe(session, signal);
     const { added, overdue } = tracker.update(problems, performance.now());
-    if (overdue !== null) throw CommandFailure.input(overdue.text);
+    if (overdue !== null) throw CommandFailure.input(withoutRepeating(overdue, lastSaid));
+    lastSaid = added.at(-1) ?? lastSaid;
     for (const { text, patienceMs } of added) {
       const waitMs = Math.min(patienceMs, endMs - performance.now());
       host.say(
@@ -46,7 +48,8 @@ export async function waitUntilFormed(session: Session): Promise<void> {
         running.length < spec.nodes
           ? 'raise --start-timeout'
           : `a NetworkPolicy must allow DNS, and ports ${ports.raft} and ${ports.files} between the pods`;
-      const why = problems[0]?.text ?? uploaded.problem ?? tunnels.problem ?? guess;
+      const why =
+        (problems[0] && withoutRepeating(problems[0], lastSaid)) ?? uploaded.problem ?? tunnels.problem ?? guess;
       throw new CommandFailure(
         `no cluster after ${options.startTimeout / 1000} s (${state}); ${why}`,
         exitCodes.noCluster,
@@ -54,6 +57,12 @@ export async function waitUntilFormed(session: Session): Promise<void> {
     }
     await host.pause(pollMs, signal);
   }
+}
+
+/** Returns the text of a problem, or refers to the line that has it. A final problem may have a new cause. */
+function withoutRepeating({ kind, text, patienceMs }: PodProblem, lastSaid: PodProblem | undefined): string {
+  const isSaid = kind === lastSaid?.kind && (patienceMs > 0 || text === lastSaid.text);
+  return isSaid ? 'the problem above persists' : text;
 }
 
 /** Returns a function that makes sure that one of the running pods has the large files. */

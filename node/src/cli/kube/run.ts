@@ -2,9 +2,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { stringify } from 'yaml';
+import { TuttiError } from '../../lib/errors.ts';
 import { visibleLines } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { checkOutputFiles, printJson } from '../output.ts';
+import { checkOutputFiles, exitCodeOfError, printJson } from '../output.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
 import { withBaseline } from '../results/baseline-option.ts';
 import { CommandFailure, type CommandHost, listenForInterrupts } from '../temporary/cluster.ts';
@@ -32,9 +33,9 @@ export async function runOnKubernetes(file: string, options: KubeOptions): Promi
   }
   await checkOutputFiles(options.out);
   const interrupts = listenForInterrupts();
-  let lastLine = '';
-  const say = (line: string): void => console.error(visibleLines((lastLine = line)));
+  const say = (line: string): void => console.error(visibleLines(line));
   const host: CommandHost = { interrupts, say, pause: (ms, signal) => delay(ms, undefined, { signal }) };
+  let isFailurePrinted = false;
   try {
     const kubectl = await Kubectl.connect(options, interrupts.first);
     const { mayLimitEvictions } = await checkRights(kubectl, interrupts.first);
@@ -43,11 +44,15 @@ export async function runOnKubernetes(file: string, options: KubeOptions): Promi
       say('warning: you may not create poddisruptionbudgets, so draining a machine with two voters would end the run');
     const granted = { ...spec, limitsEvictions: spec.limitsEvictions && mayLimitEvictions };
     const cluster = new JobCluster({ host, kubectl, spec: granted, loaded, options, packTutti });
+    // `runOnce` prints a failure itself, before it deletes the Job.
+    isFailurePrinted = true;
     process.exitCode = await runOnce(host, cluster, loaded, options);
   } catch (thrown) {
     if (interrupts.first.aborted) process.exit(exitCodes.interrupted);
+    if (isFailurePrinted && thrown instanceof TuttiError && thrown.code !== 'INTERNAL')
+      process.exit(exitCodeOfError[thrown.code] ?? exitCodes.unexpected);
     if (!(thrown instanceof CommandFailure)) throw thrown;
-    if (!lastLine.endsWith(thrown.message)) say(`tutti kube: ${thrown.message}`);
+    if (!isFailurePrinted) say(`tutti kube: ${thrown.message}`);
     process.exit(thrown.exitCode);
   }
 }

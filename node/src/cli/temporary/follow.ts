@@ -29,12 +29,19 @@ export async function followToResult(
 ): Promise<RunReport> {
   const { first, second } = host.interrupts;
   const stop = { isDone: false };
+  const announceStop = (): void => {
+    const text = 'stopping the run; to skip its result: Ctrl-C again';
+    if (line.drawsCharts) line.say(text);
+    else host.say(text);
+  };
+  // This listener comes first, so the user sees the message before the cluster answers.
+  if (first.aborted) announceStop();
+  else first.addEventListener('abort', announceStop);
   try {
     await run.awaitStart?.();
     return await follow(host, run, line, () => (stop.isDone = true));
   } catch (interruption) {
     if (!first.aborted) throw interruption;
-    host.say('stopping the run; to skip its result: Ctrl-C again');
     try {
       if (stop.isDone || (await stopThroughAnyNode(host, run)))
         return await run.awaitResult(second, host.say, stoppingMs);
@@ -43,6 +50,8 @@ export async function followToResult(
       if (!second.aborted) host.say(`no result of the stopped run: ${(thrown as Error).message}`);
     }
     throw interruption;
+  } finally {
+    first.removeEventListener('abort', announceStop);
   }
 }
 
