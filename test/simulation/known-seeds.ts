@@ -19,6 +19,7 @@ export const knownSeeds: readonly KnownSeed[] = [
   },
   { seed: 500104, showed: 'a removed member whose log began after its removal never learned of it' },
   { seed: 1565, showed: 'the simulator took a membership change during a full queue for an excess proposal' },
+  { seed: 15_877, showed: 'a snapshot of a later term was acknowledged to the leader of an earlier one' },
 ];
 
 /** The same for whole members (`--whole`). */

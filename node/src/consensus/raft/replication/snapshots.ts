@@ -1,5 +1,6 @@
 import { invariant } from '../../../lib/invariant.ts';
 import type { RaftInput, RaftOptions, SentSnapshot } from '../core.ts';
+import { becomeFollower } from '../leadership/roles.ts';
 import { RaftLog } from '../state/log.ts';
 import type { Progress } from '../state/progress.ts';
 import { type RaftState, announceMembership, commitTo, saveBase, send } from '../state/state.ts';
@@ -108,6 +109,8 @@ function retainedBehind(
  */
 export function installSnapshot(state: RaftState, snapshot: SnapshotMetadata): void {
   const { index, term } = snapshot;
+  // The leader of an earlier term would take an acknowledgement for one of its own entry at that index.
+  if (term > state.term) becomeFollower(state, term, null, `a snapshot shows that term ${term} has begun`);
   // A leader's log has everything that a snapshot can cover, and the leader will soon commit it by counting
   // acknowledgements.
   const isStale = index <= state.commitIndex || state.leadership !== null;

@@ -22,6 +22,15 @@ describe('a snapshot that a follower installs', () => {
     expect(sent(rig.append('n2', 3, [7, 2], [3], 8), 'appendResponse')).toMatchObject([{ success: true, index: 8 }]);
   });
 
+  it('of a later term is not acknowledged to the old leader, whose own entry at that index may differ', () => {
+    const rig = follower({ log: [1, 1] }, 3);
+    const effects = rig.step({ kind: 'snapshotInstalled', snapshot: snapshotAt(7, 4) });
+    expect(sent(effects, 'appendResponse')).toEqual([]);
+    expect(effects.persist).toMatchObject({ hardState: { term: 4, votedFor: null }, base: { index: 7, term: 4 } });
+    rig.persist();
+    expect(sent(rig.append('n2', 3, [2, 1], [3]), 'appendResponse')).toMatchObject([{ success: false, term: 4 }]);
+  });
+
   it('replaces a log that disagrees with its last entry, and is not requested again and again (S1)', () => {
     const rig = follower({ log: [1, 1, 2, 2, 2] }, 3);
     const { persist } = rig.step({ kind: 'snapshotInstalled', snapshot: snapshotAt(4, 3) });
