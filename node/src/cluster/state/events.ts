@@ -33,9 +33,12 @@ function tableEvents({ agents, changes, tables }: Run): readonly RunEvent[] {
     if (gone.length === 0 && staying.size === new Set(before.slots).size) return [];
     if (gone.length === 0) return { atMs, kind: 'nodeJoined', text: `${reason}; the load was redistributed` };
     // The other nodes take over only at the horizon, but the load drops earlier, when the lost node's measurements end.
-    const endsMs = gone.map((key) => ((byAgent(agents).get(key)?.lastInterval ?? Infinity) + 1) * 1_000);
+    const endsMs = gone.map((key) => {
+      const joined = tables[tables.findLastIndex((table, at) => at < index && !table.slots.includes(key)) + 1]!;
+      return Math.max(joined.fromMs, ((byAgent(agents).get(key)?.lastInterval ?? Infinity) + 1) * 1_000);
+    });
     const text = `${reason}; the others take over at ${formatRunTime(atMs)}`;
-    return { atMs: Math.max(before.fromMs, Math.min(atMs, ...endsMs)), kind: 'nodeLost', text };
+    return { atMs: Math.min(atMs, ...endsMs), kind: 'nodeLost', text };
   });
 }
 

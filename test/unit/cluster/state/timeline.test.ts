@@ -103,6 +103,15 @@ describe('the events of a replicated run', () => {
     expect(reportOf(script).events).toMatchObject([{ atMs: 2_000, kind: 'nodeLost' }, { kind: 'leaderElected' }]);
   });
 
+  it('put a loss where its measurements end, even if an earlier change has yet to take effect', () => {
+    const script = withLateNode();
+    script.extend(3_500, 1_400);
+    script.do({ kind: 'assignStripes', runId: 'run-1', slots: ['a/s1', 'b/s1', 'c/s1', 'd/s1'], reason: 'd joined' });
+    script.extend(4_000, 2_400);
+    script.do({ kind: 'assignStripes', runId: 'run-1', slots: ['a/s1', 'c/s1', 'd/s1'], reason: 'b is gone' });
+    expect(reportOf(script).events).toMatchObject([{ atMs: 2_000, kind: 'nodeLost' }, { kind: 'nodeJoined' }]);
+  });
+
   it('say what a draining run waits for', () => {
     const script = Script.running();
     script.drain();
