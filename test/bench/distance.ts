@@ -53,7 +53,9 @@ for (const timings of process.argv.length > 2 ? process.argv.slice(2) : ['wan', 
     const healthy = await measure(distant, () => Promise.resolve());
     const leaderless = await measure(distant, kill);
     cluster.startNode(killed, { timings });
-    await cluster.formed();
+    // If the leader has no connection to that node yet, the run starts on two nodes, and a share is half of the load.
+    for (const { id } of cluster.members)
+      await cluster.until(`${id} to be connected to all`, async () => (await cluster.health(id)).cluster_formed);
     const reduced = await measure(distant, (leader) => kill(leader).then(() => delay(22_000)));
     console.log(
       JSON.stringify({
