@@ -3,6 +3,7 @@
 // of node/package.json, since npm warns of a `prepare` in the package that it installs.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import * as util from 'node:util';
 
 const compiler = 'node_modules/typescript-native/bin/tsc';
 const command = process.env.npm_command ?? '';
@@ -15,12 +16,14 @@ if (!existsSync(compiler)) {
     process.exit(1);
   }
 } else {
-  await import('./native-parts.mjs');
+  const { ownNode = process.execPath } = await import('./native-parts.mjs');
+  // The bundler cannot load without styleText, which Node.js 18 lacks.
+  const node = 'styleText' in util ? process.execPath : ownNode;
   for (const args of [
     ['scripts/bundle.mjs', 'node/dist'],
     [compiler, '-p', 'node/tsconfig.build.json'],
   ]) {
-    const { status } = spawnSync(process.execPath, args, { stdio: 'inherit' });
+    const { status } = spawnSync(node, args, { stdio: 'inherit' });
     if (status !== 0) process.exit(status ?? 1);
   }
 }

@@ -12,7 +12,8 @@ function lacksNativePart(tool) {
 }
 
 const npm = process.env.npm_execpath;
-const ownNode = ['node', 'node-bin']
+/** The Node.js that npm has installed in this clone, if there is one for this platform. */
+export const ownNode = ['node', 'node-bin']
   .map((name) => `node_modules/${name}-${process.platform}-${process.arch}/bin/node`)
   .find((path) => existsSync(path));
 
