@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { version as ownVersion } from '../../node/src/cli/version.ts';
-import { parse } from 'yaml';
 import { serveCatalog } from '../../examples/shop/grpc.ts';
 import { FakeGoogleCloud } from '../support/cloud/fake-google-cloud.ts';
 import { freePorts } from '../support/ports.ts';
