@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { exitCodeOf } from '../../node/src/load/judge/exit-code.ts';
 import { byDepth } from '../support/depth.ts';
 import { threeContinents } from '../support/distance/network.ts';
 import type { Hit } from '../support/distance/target.ts';
@@ -27,7 +26,7 @@ async function outcomeOf({ cluster, target }: DistantCluster, earlierHits = 0) {
   expect(new Set(hits.map(({ path }) => path)).size).toBe(hits.length);
   for (const { node, books } of report.nodes.filter(({ state }) => state === 'finished'))
     expect(hits.filter(({ region }) => region === node).length, node).toBe(books.fired);
-  expect([report.books.balanced, exitCodeOf(report)]).toEqual([true, 105]);
+  expect([report.books.balanced, report.run.ended]).toEqual([true, 'stopped']);
   return { report, hits };
 }
 

@@ -59,8 +59,8 @@ async function resultOf(sim: SimulatedCluster, exitCode = 105) {
   expect(new Set(iterations.map(({ number }) => number)).size).toBe(iterations.length);
   for (const { node, session, books, lost } of report.nodes) {
     const seen = iterations.filter(({ slot }) => slot === `${node}/${session}`).length;
-    // Only the target knows what a lost node sent after its last report.
-    if (lost === null) expect(seen, node).toBe(books.fired);
+    // Only the target knows what a lost node or generator sent after its last report.
+    if (lost === null && books.lost === 0) expect(seen, node).toBe(books.fired);
     else expect(seen, node).toBeGreaterThanOrEqual(books.fired);
   }
   return report;
