@@ -5,7 +5,6 @@ import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listener, type ShopRequest } from '../../examples/shop/http.ts';
 import { createShop } from '../../examples/shop/shop.ts';
-import { userOf } from '../../examples/shop/accounts.ts';
 import { blocksOf, follow, readGuide, scriptOf, withPorts } from '../e2e/support/reader.ts';
 import { availableOrSkip } from '../support/available.ts';
 import { depth } from '../support/depth.ts';
@@ -56,7 +55,8 @@ const hurried = (script: string): string =>
     .replace(' --replay', ' --replay --yes')
     .replace('--duration 3m', '--duration 2s')
     .replace('duration: 1m', 'duration: 5m')
-    .replace('load: { ', 'load: { iterations: 6, ');
+    .replace('model: rps', 'model: rps, iterations: 6')
+    .replace('users: 2', 'users: 2, iterationsPerUser: 3');
 
 /** Expects that no iteration failed, and returns their number, since a busy machine may drop some. */
 function iterationsIn(printed: string): number {
@@ -105,28 +105,12 @@ describe('recipes.md', { timeout: buildTimeoutMs }, () => {
   it(recipe('A login with a form'), async (context) => {
     const sandbox = await sandboxForTest();
     await availableOrSkip(context, () => startDjango(sandbox));
-    const iterations = iterationsIn(await cook(recipes.get(context.task.name)!, sandbox, { 8000: sandbox.port }));
+    expect(iterationsIn(await cook(recipes.get(context.task.name)!, sandbox, { 8000: sandbox.port }))).toBe(6);
     const sessions = sandbox.countRows('library.db', { sessions: 'SELECT session_key FROM django_session' });
-    expect(sessions).toEqual({ sessions: iterations });
+    expect(sessions).toEqual({ sessions: 2 });
 
     const guess = 'printf %s Wrong-guess-5 > secrets/password; tutti try login.yaml || echo refused\n';
     expect(await follow(guess, sandbox.folder, { PLAN_SECRETS_DIR: 'secrets' })).toMatch(/Log out[^]*refused\n$/);
-  });
-
-  it(recipe('One account for each user'), async ({ task }) => {
-    const { ports, requests } = await shopForTest();
-    iterationsIn(await cook(recipes.get(task.name)!, await sandboxForTest(), ports));
-    const to = (path: string): readonly ShopRequest[] => requests.filter(({ url }) => url.pathname === path);
-    expect(
-      to('/login')
-        .map(({ text }) => text)
-        .toSorted(),
-    ).toEqual([
-      '{"user":"ada@example.com","password":"correct horse"}',
-      '{"user":"ben@example.com","password":"battery staple"}',
-    ]);
-    expect(to('/profile')).toHaveLength(6);
-    expect(new Set(to('/profile').map(userOf))).toEqual(new Set(['ada@example.com', 'ben@example.com']));
   });
 
   it(recipe('Single sign-on'), async (context) => {

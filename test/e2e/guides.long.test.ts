@@ -31,7 +31,11 @@ afterAll(async () => {
 });
 
 const followed = [
-  ['flow-and-data.md', /ada@example\.com[^]*whole export[^]*"user":"sample-app"/, 'secrets/client'],
+  [
+    'flow-and-data.md',
+    /ada@example\.com[^]*log in +2 +0 %([^]*log in +1 +0 %){2}[^]*passed +100 +stockLeft/,
+    'report.html',
+  ],
   ['reading-a-result.md', /client_error[^]*NOT (JUDGED|COMPARABLE)/, 'after.json'],
   ['ci.md', /baseline/, 'comparison.md'],
   ['many-machines.md', /(planned|iterations) +90\b/, 'report.html'],

@@ -13,7 +13,7 @@ import { blocksOf, withPorts } from './support/reader.ts';
 
 // Runs the README's commands with the README's plan, against the shop.
 const readme = readFileSync('README.md', 'utf8');
-const marked = /<!-- run by test\/e2e\/readme\S+ -->\s+```sh\n([\s\S]*?)```/.exec(readme);
+const marked = /<!-- run by test\/e2e\/readme\.long\.test\.ts -->\s+```sh\n([\s\S]*?)```/.exec(readme);
 const commands = (marked?.[1] ?? '').split('\n').filter((line) => line.trim() !== '');
 const [plan, result] = blocksOf(readme).map(({ text }) => text) as [string, string];
 
