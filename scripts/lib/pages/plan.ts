@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { jsonSchema, type JsonSchema } from '../../../node/src/load/plan/schema/json-schema.ts';
 import { notSupported } from '../../../node/src/load/plan/schema/not-supported.ts';
 import { table } from './table.ts';
@@ -5,55 +6,68 @@ import { table } from './table.ts';
 const introduction = `# Keys of a plan
 
 \`npm run docs\` generates this page from the schema of a [plan](plan.md). Keys without "required" are optional. A template may contain
-[variables](data.md#variables) and [expressions](expressions.md). [Durations and sizes](plan.md#durations-and-sizes) have units.`;
+[variables](data.md#variables) and [expressions](expressions.md). [Durations and sizes](plan.md#durations-and-sizes) have units. A scalar is text,
+a number, true or false.`;
 
-/** Returns the page of keys: a table for each mapping of a plan, and one for the keys that are not supported yet. */
+interface Mapping {
+  readonly place: string;
+  readonly schema: JsonSchema;
+}
+
+/** Returns the page of keys: a table for each different mapping of a plan, and one for the keys that are not supported yet. */
 export function planKeysPage(): string {
-  // Branches of a union can have the same mapping.
   const root = jsonSchema();
   const found = [...mappings(root, ''), ...mappings(root.$defs!['step']!, 'steps[]')];
-  const places = new Map(found.map(({ place, schema }) => [place, schema]));
-  // It is the same as that of `config`.
-  places.delete('scenarios[].auth');
-  const sections = [...places].map(([place, schema]) => {
-    const heading = `## ${place === '' ? 'The plan' : `\`${place}\``}`;
-    // The table of the parent describes all other mappings.
-    const description = place.endsWith('[]') ? [schema.description ?? ''] : [];
-    return [heading, ...description, keysTable(schema)].join('\n\n');
-  });
+  const distinct = [...Map.groupBy(found, ({ schema }) => contentOf(schema)).values()].map(([first]) => first!);
+  const sections = distinct.map(
+    ({ place, schema }) => `## ${place === '' ? 'The plan' : `\`${place}\``}\n\n${section(schema, distinct)}`,
+  );
   const byRemedy = Map.groupBy(notSupported, ({ instead }) => instead);
   const refused = [...byRemedy].map(([instead, keys]) => [keys.map(({ at }) => `\`${at}\``).join(', '), instead]);
   return [introduction, ...sections, '## Not supported yet', table(['key', 'instead'], refused)].join('\n\n');
 }
 
+const contentOf = ({ properties, oneOf }: JsonSchema): string => JSON.stringify(properties ?? oneOf);
+const anchorOf = ({ place }: Mapping): string => `#${place.replaceAll(/\W/g, '').toLowerCase()}`;
+
+/** Describes a mapping. If it only adds keys to another mapping, it refers to that one for the rest. */
+function section(schema: JsonSchema, all: readonly Mapping[]): string {
+  const own = schema.properties ?? {};
+  const base = all.find(({ schema: other }) => {
+    const keys = Object.entries(other.properties ?? {});
+    return other !== schema && keys.length > 0 && keys.every(([key, value]) => isDeepStrictEqual(own[key], value));
+  });
+  if (base === undefined) return keysTable(schema, all);
+  const properties = Object.fromEntries(Object.entries(own).filter(([key]) => !(key in base.schema.properties!)));
+  return `Also takes the keys of [\`${base.place}\`](${anchorOf(base)}).\n\n${keysTable({ ...schema, properties }, all)}`;
+}
+
 /** The keys of a mapping. If its `type` or `model` decides which keys it has, that comes first in each row. */
-function keysTable(schema: JsonSchema): string {
-  if (schema.oneOf === undefined) return table(['key', 'value', 'meaning'], keyRows(schema));
+function keysTable(schema: JsonSchema, all: readonly Mapping[]): string {
+  if (schema.oneOf === undefined) return table(['key', 'value', 'meaning'], keyRows(schema, all));
   const discriminator = discriminatorOf(schema.oneOf[0]!);
   const rows = schema.oneOf.flatMap((branch) => {
     const value = `\`${String(branch.properties![discriminator]!.const)}\``;
     const about = branch.description === undefined ? [] : [[value, '', '', branch.description]];
-    return [...about, ...keyRows(branch).map((row) => [value, ...row])];
+    return [...about, ...keyRows(branch, all).map((row) => [value, ...row])];
   });
   // A key that several branches share is listed once, at its last place.
   const sharing = ([, ...row]: readonly string[]): readonly string[][] =>
     rows.filter(([, ...other]) => other.join() === row.join());
   const merged = rows
     .filter((row) => sharing(row).at(-1) === row)
-    .map((row) => [
-      sharing(row)
-        .map(([value]) => value)
-        .join(', '),
-      ...row.slice(1),
-    ]);
+    .map((row) => {
+      const values = sharing(row).map(([value]) => value);
+      return [values.length === schema.oneOf!.length ? 'any' : values.join(', '), ...row.slice(1)];
+    });
   return table([`\`${discriminator}\``, 'key', 'value', 'meaning'], merged);
 }
 
-function keyRows(schema: JsonSchema): readonly (readonly string[])[] {
+function keyRows(schema: JsonSchema, all: readonly Mapping[]): readonly (readonly string[])[] {
   const keys = Object.entries(schema.properties ?? {}).filter(([, property]) => property.const === undefined);
   return keys.map(([key, property]) => {
     const note = schema.required?.includes(key) === true ? '; required' : defaultOf(property);
-    return [`\`${key}\``, `${expectation(property)}${note}`, property.description ?? ''];
+    return [`\`${key}\``, `${linkedExpectation(property, all)}${note}`, property.description ?? ''];
   });
 }
 
@@ -62,23 +76,30 @@ function discriminatorOf(branch: JsonSchema): string {
 }
 
 /** Finds all mappings at and below a place, in the order of the schema. */
-function* mappings(schema: JsonSchema, place: string): IterableIterator<{ place: string; schema: JsonSchema }> {
+function* mappings(schema: JsonSchema, place: string): IterableIterator<Mapping> {
   if (schema.oneOf !== undefined || schema.properties !== undefined) yield { place, schema };
+  if (schema.items !== undefined) yield* mappings(schema.items, `${place}[]`);
+  if (typeof schema.additionalProperties === 'object') yield* mappings(schema.additionalProperties, `${place}.NAME`);
   for (const branch of schema.anyOf ?? []) yield* mappings(branch, place);
-  for (const branch of schema.oneOf ?? []) yield* mappingsBelow(branch, place);
-  yield* mappingsBelow(schema, place);
+  for (const { properties = {} } of schema.oneOf ?? [schema])
+    for (const [key, child] of Object.entries(properties))
+      yield* mappings(child, place === '' ? key : `${place}.${key}`);
 }
 
-function* mappingsBelow(schema: JsonSchema, place: string): IterableIterator<{ place: string; schema: JsonSchema }> {
-  for (const [key, child] of Object.entries(schema.properties ?? {})) {
-    const childPlace = place === '' ? key : `${place}.${key}`;
-    yield* child.items === undefined ? mappings(child, childPlace) : mappings(child.items, `${childPlace}[]`);
-  }
+/** What a value must be. If it has keys of its own, a link to their table replaces the mention of them. */
+function linkedExpectation(property: JsonSchema, all: readonly Mapping[]): string {
+  const [inner] = mappings(property, '');
+  if (inner === undefined) return expectation(property);
+  const described = all.find(({ schema }) => contentOf(schema) === contentOf(inner.schema))!;
+  return `[${expectation(property).replace(/ with .*/, '')}](${anchorOf(described)})`;
 }
 
-/** What a value must be. Other pages explain durations, sizes and JSONPaths, so their examples are left out. */
-function expectation({ title, maxLength }: JsonSchema): string {
-  const short = (title ?? '').replace(/^(a duration|a size|a JSONPath) such as .*/, '$1');
+/** Shortens the title that error messages use: common kinds of values need no example here. */
+function expectation({ title = '', maxLength }: JsonSchema): string {
+  const short = title
+    .replace(/^(an? (?:duration|size|JSONPath|XPath|path)) such as .*/, '$1')
+    .replace('text, a number, true or false', 'a scalar')
+    .replace(/ of (?:header )?names to [\w ]+/, '');
   return short === 'text' && maxLength !== undefined ? `text of up to ${maxLength} characters` : short;
 }
 
