@@ -2,11 +2,12 @@ import { awaitsVisits, noVisits, withVisits, type Visits } from '../../../load/s
 import { byAgent, store } from '../by-agent.ts';
 import { agentKey, type AgentRef, type AgentVisits, type Run } from '../state.ts';
 import type { CommandOf } from './apply-result.ts';
+import { rulesOf } from '../../../load/result/compat/counting-rules.ts';
 
 const none: readonly AgentVisits[] = [];
 
 /** Returns whether the virtual users of a run wait for their visits to end when they move (ADR 132). */
-export const tracksVisits = ({ plan, rules = 2 }: Run): boolean => rules >= 4 && awaitsVisits(plan);
+export const tracksVisits = (run: Run): boolean => rulesOf(run).dealsIterations && awaitsVisits(run.plan);
 
 export const visitsOfAgent = (run: Run, agent: AgentRef): AgentVisits =>
   byAgent(run.visits ?? none).get(agentKey(agent)) ?? { agent, number: 0, ...noVisits };
