@@ -93,7 +93,7 @@ export const configSchema = z
       })
       .default('shared'),
     cookies: cookieLifetime(
-      'Whether a virtual user keeps its cookies (`perUser`), or starts each iteration as a new visitor (`perIteration`). No effect with `rps`.',
+      'Whether a virtual user keeps its cookies (`perUser`), or starts each iteration as a new visitor (`perIteration`).',
     ).default('perUser'),
     httpVersion: z
       .union([z.literal('1.1'), z.literal('2'), z.literal('auto'), z.literal(1.1), z.literal(2)])
