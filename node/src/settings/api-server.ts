@@ -23,19 +23,19 @@ export const apiServerSettings = {
     'API_SERVER_ADDR',
     serviceAddress.default({ host: '127.0.0.1', port: 7070 }),
     '127.0.0.1:7070',
-    'For `tutti api-server`: the address where it listens for the nodes and for `tutti scale`.',
+    'The address where the api-server listens for the nodes and for `tutti scale`.',
   ),
   apiServerDataDirectory: setting(
     'API_SERVER_DATA_DIR',
     text.default('tutti-hosts'),
     'tutti-hosts',
-    'For `tutti api-server`: the directory where it keeps the desired state, and the disks and logs of the nodes that it starts.',
+    'The directory where the api-server keeps the desired state, and the disks and logs of the nodes that it starts.',
   ),
   hostProvider: setting(
     'API_SERVER_PROVIDER',
     oneOf(['process', 'docker', 'gce']).default('process'),
     'process',
-    'For `tutti api-server`: how the nodes are run. process: as processes on this machine. docker: as containers; run the api-server in a container too. gce: as instances of Google Compute Engine; run the api-server in their network.',
+    'How the nodes are run. process: as processes on this machine. docker: as containers; run the api-server in a container too. gce: as instances of Google Compute Engine; run the api-server in their network.',
     'provider',
   ),
   hostsClusterName: setting(
@@ -103,21 +103,21 @@ export const apiServerSettings = {
   desiredStateFile: optional(
     'API_SERVER_DESIRED_STATE',
     text,
-    'For `tutti api-server`: a JSON or YAML file with numberReplicas, runningSince or both. The api-server reloads the file when it changes.',
+    'A JSON or YAML file with numberReplicas, runningSince or both. The api-server reloads the file when it changes.',
     'desired-state',
   ),
   firstClusterPort: setting(
     'API_SERVER_FIRST_CLUSTER_PORT',
     wholeNumber(1, 64_000).default(7101),
     '7101',
-    'For `tutti api-server`: the port on 127.0.0.1 where the first node that it starts listens for the other nodes. Each further node gets the next free port.',
+    'The port on 127.0.0.1 where the first node listens for the other nodes. Each further node gets the next free port.',
     'first-cluster-port',
   ),
   firstApiPort: setting(
     'API_SERVER_FIRST_API_PORT',
     wholeNumber(1, 64_000).default(8080),
     '8080',
-    'For `tutti api-server`: the port on 127.0.0.1 of the first node’s HTTP API. Each further node gets the next free port.',
+    'The port on 127.0.0.1 of the first node’s HTTP API. Each further node gets the next free port.',
     'first-api-port',
   ),
 } satisfies Record<string, Setting>;

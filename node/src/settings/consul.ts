@@ -1,6 +1,5 @@
 import { oneOf, secret, setting, type Setting, text, optional, toggle } from './fields.ts';
 
-const whenUsed = 'Read only if tutti uses Consul.';
 const optionalText = text.nullable().default(null);
 
 export const consulSettings = {
@@ -36,52 +35,47 @@ export const consulSettings = {
     'What happens if the plan changes at its source during a run, and the change affects more than the load. refuse: the new plan is not run. next: it runs once the current run has ended.',
   ),
   // Consul's own variables may be set for other programs, so they have no flags.
-  consulHttpAddress: optional(
-    'CONSUL_HTTP_ADDR',
-    text,
-    `The same as CONSUL_ADDR, which takes precedence. ${whenUsed}`,
-    null,
-  ),
-  consulToken: secret('CONSUL_HTTP_TOKEN', text, `The token for Consul’s ACLs. ${whenUsed}`),
+  consulHttpAddress: optional('CONSUL_HTTP_ADDR', text, 'The same as CONSUL_ADDR, which takes precedence.', null),
+  consulToken: secret('CONSUL_HTTP_TOKEN', text, 'The token for Consul’s ACLs.'),
   consulTokenFile: optional(
     'CONSUL_HTTP_TOKEN_FILE',
     text,
-    `A file that contains the token; it takes precedence over CONSUL_HTTP_TOKEN. ${whenUsed}`,
+    'A file that contains the token; it takes precedence over CONSUL_HTTP_TOKEN.',
     null,
   ),
   consulSsl: setting(
     'CONSUL_HTTP_SSL',
     optionalText,
     'false',
-    `Whether to use https if the address names no scheme. ${whenUsed}`,
+    'Whether to use https if the address names no scheme.',
     null,
   ),
   consulSslVerify: setting(
     'CONSUL_HTTP_SSL_VERIFY',
     optionalText,
     'true',
-    `Whether to verify Consul’s certificate. ${whenUsed}`,
+    'Whether to verify Consul’s certificate.',
     null,
   ),
   consulCaCert: setting(
     'CONSUL_CACERT',
     optionalText,
     'the system’s authorities',
-    `PEM certificate of the authority that signed Consul’s certificate. ${whenUsed}`,
+    'PEM certificate of the authority that signed Consul’s certificate.',
     null,
   ),
   consulClientCert: optional(
     'CONSUL_CLIENT_CERT',
     text,
-    `PEM client certificate for Consul; needs CONSUL_CLIENT_KEY. ${whenUsed}`,
+    'PEM client certificate for Consul; needs CONSUL_CLIENT_KEY.',
     null,
   ),
-  consulClientKey: optional('CONSUL_CLIENT_KEY', text, `PEM private key of the client certificate. ${whenUsed}`, null),
+  consulClientKey: optional('CONSUL_CLIENT_KEY', text, 'PEM private key of the client certificate.', null),
   consulTlsServerName: setting(
     'CONSUL_TLS_SERVER_NAME',
     optionalText,
     'the host in the address',
-    `The name to expect in Consul’s certificate. ${whenUsed}`,
+    'The name to expect in Consul’s certificate.',
     null,
   ),
 } satisfies Record<string, Setting>;

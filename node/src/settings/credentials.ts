@@ -15,28 +15,28 @@ export const credentialsSettings = {
     'CREDENTIALS_DIR',
     text.nullable().default(null),
     'none (required)',
-    'For `tutti credentials sync`: the folder to write to. Its link `current` leads to node.pem, node.key, ca.pem and api-token.',
+    'The folder to write to. Its link `current` leads to node.pem, node.key, ca.pem and api-token.',
   ),
   credentialsKeysSecret: optional(
     'CREDENTIALS_KEYS_SECRET',
     secretName,
-    'For `tutti credentials sync`: the secret in Secret Manager that contains this node’s key, certificate and authorities: projects/PROJECT/secrets/SECRET.',
+    'The secret in Secret Manager that contains this node’s key, certificate and authorities: projects/PROJECT/secrets/SECRET.',
   ),
   credentialsTokenSecret: optional(
     'CREDENTIALS_TOKEN_SECRET',
     secretName,
-    'For `tutti credentials sync`: the secret that contains the API token: projects/PROJECT/secrets/SECRET.',
+    'The secret that contains the API token: projects/PROJECT/secrets/SECRET.',
   ),
   credentialsPlanSecret: optional(
     'CREDENTIALS_PLAN_SECRET',
     secretName,
-    'For `tutti credentials sync`: the secret with values for plans, {"secrets": {NAME: TEXT}, "env": {NAME: TEXT}}. They become files in the folders secrets and env, for PLAN_SECRETS_DIR and PLAN_ENV_DIR. The optional keys settings and files become folders in the same way, for CLUSTER_SETTINGS_DIR and for files that settings name.',
+    'The secret with values for plans, {"secrets": {NAME: TEXT}, "env": {NAME: TEXT}}. They become files in the folders secrets and env, for PLAN_SECRETS_DIR and PLAN_ENV_DIR. The optional keys settings and files become folders in the same way, for CLUSTER_SETTINGS_DIR and for files that settings name.',
   ),
   credentialsWatchSecs: setting(
     'CREDENTIALS_WATCH_SECS',
     wholeNumber(10, 86_400).nullable().default(null),
     'off',
-    'For `tutti credentials sync`: keep running, and check for new versions at this interval.',
+    'Keep running, and check for new versions at this interval.',
   ),
   secretManagerApiEndpoint: setting(
     'SECRET_MANAGER_API_ENDPOINT',

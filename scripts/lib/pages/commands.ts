@@ -28,28 +28,54 @@ export function allCommands(): ReadonlyMap<string, Command> {
 
 /** Returns the page of commands, made from their definitions. */
 export function commandsPage(): string {
-  const sections = [...allCommands()].map(([name, command]) => section(name, command));
+  const commands = allCommands();
+  const shared = sharedOptions([...commands.values()].flatMap(optionsOf));
+  const sections = [...commands].map(([name, command]) => section(name, command, new Set(shared.map(keyOf))));
   return `# Commands
 
-\`npm run docs\` generates this page from the command line. \`--help\` after a command also shows examples.
+\`npm run docs\` generates this page. \`--help\` after a command also shows examples.
 [Errors](errors.md#exit-codes-of-tutti) lists the exit codes.
 
 ${sections.join('\n\n')}
+
+## Shared options
+
+${tableOf(shared)}
 `;
 }
 
-function section(name: string, command: Command): string {
-  const options = command.options.filter(({ hidden }) => !hidden);
-  const settings = options.filter((option) => option instanceof SettingOption).map(({ long }) => `\`${long!}\``);
-  const own = options.filter((option) => !(option instanceof SettingOption));
+/** Returns the options that several commands have, sorted. Of a flag with several meanings, only the most common counts. */
+function sharedOptions(options: readonly Option[]): readonly Option[] {
+  return [...Map.groupBy(options, ({ long }) => long).values()]
+    .map((sameFlag) => [...Map.groupBy(sameFlag, keyOf).values()].toSorted((a, b) => b.length - a.length)[0]!)
+    .filter((uses) => uses.length > 1)
+    .map((uses) => uses[0]!)
+    .toSorted((a, b) => a.long!.localeCompare(b.long!, 'en'));
+}
+
+function section(name: string, command: Command, sharedKeys: ReadonlySet<string>): string {
+  const settings = command.options.filter((option) => !option.hidden && option instanceof SettingOption);
+  const { own, shared } = Object.groupBy(optionsOf(command), (option) =>
+    sharedKeys.has(keyOf(option)) ? 'shared' : 'own',
+  );
   return [
     `## ${name}`,
-    `\`${name} ${command.usage()}\``,
+    ...(command.registeredArguments.length === 0 ? [] : [`\`${name} ${command.usage()}\``]),
     asText(command.description()),
-    ...(own.length === 0 ? [] : [table(['option', 'meaning'], own.map(rowOf))]),
-    ...(settings.length === 0 ? [] : [`It takes the flags of these [settings](settings.md): ${settings.join(', ')}.`]),
+    ...(own === undefined ? [] : [tableOf(own)]),
+    ...(shared === undefined ? [] : [`[Shared options](#shared-options): ${flagsOf(shared)}.`]),
+    ...(settings.length === 0 ? [] : [`[Settings](settings.md): ${flagsOf(settings)}.`]),
   ].join('\n\n');
 }
+
+const optionsOf = (command: Command): readonly Option[] =>
+  command.options.filter((option) => !option.hidden && !(option instanceof SettingOption));
+
+const flagsOf = (options: readonly Option[]): string => options.map(({ long }) => `\`${long!}\``).join(', ');
+
+const tableOf = (options: readonly Option[]): string => table(['option', 'meaning'], options.map(rowOf));
+
+const keyOf = (option: Option): string => rowOf(option).join(' ');
 
 const rowOf = (option: Option): readonly string[] => [
   `\`${option.flags}\``,

@@ -1,28 +1,37 @@
 import { errorReasons } from '../../../node/src/lib/error-reasons.ts';
 import { errorCodes } from '../../../node/src/lib/errors.ts';
 import { exitCodeMeanings } from '../../../node/src/lib/exit-codes.ts';
+import { table } from './table.ts';
 
 /** Returns the page of errors, made from the tables of error codes and exit codes. */
 export function errorsPage(): string {
-  const codes = Object.entries(errorCodes).map(
-    ([code, { meaning, retryable, fatal }]) =>
-      `| \`${code}\` | ${meaning} | ${retryable ? 'yes' : 'no'} | ${fatal ? 'yes' : 'no'} |`,
-  );
+  const codes = (isListed: (error: { readonly retryable: boolean; readonly fatal: boolean }) => boolean): string =>
+    table(
+      ['code', 'meaning'],
+      Object.entries(errorCodes).flatMap(([code, error]) => (isListed(error) ? [[`\`${code}\``, error.meaning]] : [])),
+    );
   const reasons = Object.entries(errorReasons).map(([reason, { meaning }]) => `| \`${reason}\` | ${meaning} |`);
   const exits = Object.entries(exitCodeMeanings).map(([code, meaning]) => `| ${code} | ${meaning} |`);
   return `# Errors and exit codes
 
-\`npm run docs\` generates this page from the tables in \`node/src/lib\`.
+\`npm run docs\` generates this page.
 
 ## Error codes
 
-_Retry_: the same request may succeed later or on another node. That does not mean that nothing happened: if a write was forwarded to another
-node and ended with \`TIMEOUT\`, \`PEER_LOST\`, \`PEER_FAILED\` or \`SHUTTING_DOWN\`, it may have taken effect. _Stops the node_: the node
-cannot continue after this error.
+### Retryable errors
 
-| code | meaning | retry | stops the node |
-|---|---|---|---|
-${codes.join('\n')}
+The same request may succeed later or on another node. A write that was forwarded to another node and ended with \`TIMEOUT\`,
+\`PEER_LOST\`, \`PEER_FAILED\` or \`SHUTTING_DOWN\` may have taken effect.
+
+${codes(({ retryable }) => retryable)}
+
+### Errors that stop the node
+
+${codes(({ fatal }) => fatal)}
+
+### Other errors
+
+${codes(({ retryable, fatal }) => !retryable && !fatal)}
 
 ## Reasons
 

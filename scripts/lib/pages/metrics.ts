@@ -25,7 +25,7 @@ export function metricsPage(): string {
 
 \`npm run docs\` generates this page from the code. Every node serves these metrics for Prometheus as \`GET /metrics\`. \`tutti run\` serves those
 of its run at \`METRICS_ADDR\`; if that port is in use, it warns and goes on without them. [examples/deploy](../../examples/deploy) has alert
-rules and a dashboard for Grafana. tutti can also [push them by OTLP](outputs.md#push-by-otlp).
+rules and a dashboard for Grafana. tutti can also [push them by OTLP](otlp.md).
 
 ## The run
 

@@ -20,11 +20,18 @@ const topics: Readonly<Record<string, RegExp>> = {
   'A cluster that heals itself': /^(API_SERVER|GOOGLE_COMPUTE)_/,
 };
 
+const introductions: Readonly<Partial<Record<string, string>>> = {
+  'Reaching Consul and Cloud Storage': 'tutti reads the variables of Consul only if it uses Consul.',
+  'Keys from Secret Manager': 'These settings belong to `tutti credentials sync`.',
+  'A cluster that heals itself': 'Except for `API_SERVER_BASE_URL`, these settings belong to `tutti api-server`.',
+};
+
 /** Returns the page of settings, made from their table. Throws if one belongs to no topic. */
 export function settingsPage(): string {
   const byTopic = Map.groupBy(Object.values<Setting>(settings), topicOf);
   const sections = Object.keys(topics).map(
-    (topic) => `## ${topic}\n\n${table(['variable', 'flag', 'default', 'purpose'], byTopic.get(topic)!.map(rowOf))}`,
+    (topic) =>
+      `## ${topic}\n\n${introductions[topic] ?? ''}\n\n${table(['variable', 'flag', 'default', 'purpose'], byTopic.get(topic)!.map(rowOf))}`,
   );
   const unsupported = [
     ...Object.entries(refusedVariables).map(([env, why]) => [[env], `refused: ${why}`] as const),
@@ -35,11 +42,12 @@ export function settingsPage(): string {
   );
   return `# Settings
 
-\`npm run docs\` generates this page from \`node/src/settings/schema.ts\`. The flags belong to \`tutti node\`, except for \`--metrics-addr\`
-(\`tutti run\`) and those of \`tutti credentials sync\` and \`tutti api-server\`. A flag takes precedence over its variable, and the
-variable over the default. An empty variable counts as not set. A node does not start with an unknown \`CLUSTER_*\` variable; the error
-names the nearest known one. A setting that has no effect with the others, such as one for another \`DISCOVERY_MODE\`, does not stop
-a node: it logs a warning. So you can export one block of variables for all modes. Secrets have no flag, because other users of the machine can read a process's arguments.
+\`npm run docs\` generates this page. A flag takes precedence over its variable, and an empty variable counts as not set.
+[Commands](commands.md) says which command takes which flags. Every switch has an opposite, such as \`--no-elastic\`. Secrets have no flag,
+because other users of the machine can read a process's arguments.
+
+A node does not start with an unknown \`CLUSTER_*\` variable. It only warns of a setting that has no effect, such as one for another
+\`DISCOVERY_MODE\`.
 
 ${sections.join('\n\n')}
 
@@ -62,7 +70,6 @@ function topicOf({ env }: Setting): string {
   return topic;
 }
 
-function rowOf({ env, flag, isSwitch, defaultText, help }: Setting): readonly string[] {
-  const flags = flag === null ? '(none)' : `\`--${flag}\`${isSwitch ? `, \`--no-${flag}\`` : ''}`;
-  return [`\`${env}\``, flags, defaultText, help];
+function rowOf({ env, flag, defaultText, help }: Setting): readonly string[] {
+  return [`\`${env}\``, flag === null ? '' : `\`--${flag}\``, defaultText, help];
 }

@@ -38,10 +38,8 @@ describe('the pages on the consensus', () => {
     expect(withoutIndex(stdout)).toBe(withoutIndex(shown));
   });
 
-  it('show own-store.ts as it is, which keeps its state from one run to the next', async () => {
-    const page = await readFile(join(root, 'docs/reference/storage.md'), 'utf8');
+  it('link to own-store.ts, which keeps its state from one run to the next', async () => {
     const program = join(root, 'examples/key-value/own-store.ts');
-    expect(/```ts\n(.*?)```/s.exec(page)?.[1]).toBe(await readFile(program, 'utf8'));
     const file = join(dataDir, 'counter.sqlite');
     expect(await outputOf(program, file)).toBe('this is run 1\n');
     expect(await outputOf(program, file)).toBe('this is run 2\n');

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { operatorRoles } from '../../../infra/src/cloud/doctor/rights.ts';
-import { commands } from '../../../infra/src/cloud/main.ts';
 import { stackSchema } from '../../../infra/src/config/schema.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -85,10 +84,9 @@ describe('docs/reference/google-cloud.md', () => {
     expect(page.slice(0, page.indexOf('\n## '))).toContain('not been tried on Google Cloud');
   });
 
-  it('has a row for every role that doctor checks, and for every command', () => {
+  it('has a row for every role that doctor checks', () => {
     for (const { role } of operatorRoles) expect(page).toMatch(new RegExp(`^\\| ${role.replaceAll('.', '\\.')} `, 'm'));
     expect(page.match(/^\| roles\//gm)).toHaveLength(operatorRoles.length);
-    for (const { usage } of commands) expect(page).toMatch(new RegExp(`^\\| \`${usage.split(' ')[0]!}[\` ]`, 'm'));
   });
 
   it('has a row for every key of a stack', () => {
