@@ -1,41 +1,38 @@
-/** Measures text in terminal columns. A character takes zero, one or two columns. */
+import stringWidth from 'fast-string-width';
 
-const narrowOnly = /^[ -~]*$/;
-/** The emoji selector counts as a column, because it makes the narrow character before it wide. */
-const zeroWidth = /(?![\ufe0f\u00ad])[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u;
-/** The blocks that Unicode's East Asian Width calls wide or fullwidth. */
-const eastAsian =
-  /[\u1100-\u115f\u2329\u232a\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97f\uac00-\ud7a3\uf900-\ufaff\ufe10-\ufe19\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{16fe0}-\u{1b2ff}\u{1f200}-\u{1f2ff}\u{20000}-\u{3fffd}]/u;
-/** A flag is two regional indicators of one column each. */
-const emoji = /(?!\p{Regional_Indicator})\p{Emoji_Presentation}/u;
+/** Measures and shortens text in terminal columns. */
 
-function characterWidth(character: string): number {
-  if (character < '\u0300') return 1;
-  if (zeroWidth.test(character)) return 0;
-  return eastAsian.test(character) || emoji.test(character) ? 2 : 1;
-}
+const asciiOnly = /^[ -~]*$/;
 
 /**
  * Returns the number of columns that the text takes. Terminals disagree about joined emoji, so a joined emoji counts as
  * the sum of its parts, which is the most that any terminal uses.
  */
 export function widthOf(text: string): number {
-  if (narrowOnly.test(text)) return text.length;
-  let width = 0;
-  for (const character of text) width += characterWidth(character);
-  return width;
+  // The library would count invisible format characters, and each letter of a decomposed Korean syllable.
+  return asciiOnly.test(text) ? text.length : stringWidth(text.normalize().replace(/(?!\u00ad)\p{Cf}/gu, ''));
 }
 
-/** Returns the longest prefix of the text that fits into `width` columns. */
-export function startOf(text: string, width: number): string {
+/** A character with its combining marks. */
+const withMarks = /.\p{M}*/gsu;
+
+/** Returns how many code units of the characters, taken in this order, fit into `width` columns. */
+function fittingLength(characters: Iterable<RegExpMatchArray>, width: number): number {
   let [length, used] = [0, 0];
-  for (const character of text) {
-    used += characterWidth(character);
+  for (const [character] of characters) {
+    used += widthOf(character);
     if (used > width) break;
     length += character.length;
   }
-  return text.slice(0, length);
+  return length;
 }
+
+/** Returns the longest prefix of the text that fits into `width` columns. */
+export const startOf = (text: string, width: number): string =>
+  text.slice(0, fittingLength(text.matchAll(withMarks), width));
+
+const endOf = (text: string, width: number): string =>
+  text.slice(text.length - fittingLength([...text.matchAll(withMarks)].reverse(), width));
 
 /** Shortens text to `width` columns, with an ellipsis if anything is cut off. */
 export function clip(text: string, width: number): string {
@@ -46,12 +43,6 @@ export function clip(text: string, width: number): string {
 /** Returns the spaces that fill the text up to `width` columns. */
 export function paddingOf(text: string, width: number): string {
   return ' '.repeat(Math.max(0, width - widthOf(text)));
-}
-
-/** Returns the longest suffix of the text that fits into `width` columns, and does not start with a combining mark. */
-function endOf(text: string, width: number): string {
-  const reversed = (each: string): string => Array.from(each).reverse().join('');
-  return reversed(startOf(reversed(text), width)).replace(/^\p{M}+/u, '');
 }
 
 /** Shortens a name to `width` columns by cutting out its middle, because paths often differ only at their end. */
