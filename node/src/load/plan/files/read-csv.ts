@@ -43,8 +43,8 @@ export function readCsv(text: string): ParseResult<ReadTable> {
 }
 
 function linesOf(text: string, separator: string): ParseResult<readonly Line[]> {
-  // The library creates an error for each row that is shorter than the first, and a million stack traces take half a
-  // minute.
+  // The library creates an error for each row that is shorter than the first. Such a row takes 45 µs of processor
+  // time with a stack trace, and 10 to 15 µs without.
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
