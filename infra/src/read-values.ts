@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
 import { pemProblems, readFiles, readVariables } from '../../node/src/cli/temporary/node-values.ts';
 import type { PlanPayload } from '../../node/src/integrations/google/secrets/plan-payload.ts';
-import { TuttiError } from '../../node/src/lib/errors.ts';
 import { readOtlpSettings } from '../../node/src/settings/outputs.ts';
 import { readSettings } from '../../node/src/settings/read.ts';
 import { whyUnreachable } from './plan-limits.ts';
 import { isFileSetting } from '../../node/src/cli/temporary/setting-kinds.ts';
 import type { GivenSettings } from './plan/node-settings.ts';
+import { SettingsError } from '../../node/src/settings/fields.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -44,8 +44,7 @@ function valueProblems(environment: Texts): readonly string[] {
     if (!hasEndpoint) return [`OTLP_ENABLED: needs a collector on the internet; add --setting ${endpoint}=URL`];
     return why === null ? [] : [`${endpoint}: must name a collector on the internet, but its host ${why.problem}`];
   } catch (thrown) {
-    const { code, message } = TuttiError.from(thrown);
-    if (code !== 'SETTINGS_INVALID') throw thrown;
-    return message.split('\n').filter((line) => /^[A-Z_]+:/.test(line));
+    if (!(thrown instanceof SettingsError)) throw thrown;
+    return thrown.problems;
   }
 }

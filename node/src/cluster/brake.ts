@@ -88,7 +88,7 @@ export class Brake {
     if (unconfirmed.length === 0) return { runId: run.id };
     log.warn(
       { run: run.id, nodes: unconfirmed },
-      'some nodes have not confirmed the stop, and may send up to the horizon',
+      'some nodes have not confirmed the stop, and may send load for some more seconds',
     );
     return { runId: run.id, unconfirmed };
   }

@@ -221,12 +221,12 @@ function stepsWithProblems(
 
 function hintsOf(needs: readonly string[], steps: readonly DraftStep[]): ReadonlyMap<string, string> {
   const uses = new Map<string, string>();
-  for (const { name, request, auth } of steps)
+  for (const { name, request, auth, isLogin } of steps)
     for (const [need] of JSON.stringify([request, auth]).matchAll(/\bsecret\.\w+/g))
       if (needs.includes(need) && !uses.has(need))
         uses.set(
           need,
-          `the ${need.slice('secret.'.length).replaceAll('_', ' ')} ${name === 'log in' ? 'to' : 'for'} ${name}`,
+          `the ${need.slice('secret.'.length).replaceAll('_', ' ')} ${isLogin ? 'to log in' : `for ${name}`}`,
         );
   return uses;
 }

@@ -15,7 +15,7 @@ import { attemptsOf, differingOutcomes, timeNotes, timesText } from '../load/jud
 import { verdictText } from '../load/judge/findings/verdict-text.ts';
 import { isTotalFailure } from '../load/judge/total-failure.ts';
 import { exitCodeOf } from '../load/judge/exit-code.ts';
-import { planNameOf, warningsOf } from './content/summary.ts';
+import { planNameOf } from './content/summary.ts';
 import { phaseText } from './content/phases.ts';
 import { kindsIn } from './kinds/kinds.ts';
 import { problemsOf } from './tables/run.ts';
@@ -69,7 +69,7 @@ function verdictCase(report: RunReport): TestCase {
     ...reasons,
     headlineText(headline),
     ...headline.notes,
-    ...warningsOf(report).map((text) => `warning: ${text}`),
+    ...(report.warnings ?? []).map((text) => `warning: ${text}`),
     target === undefined ? null : `target: ${target}`,
     ...distanceLines(report),
     ...metricLines(report),

@@ -23,7 +23,8 @@ const permanentErrors: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['PLAN_INVALI
 export async function runNode(settings: Settings, warnings: readonly string[]): Promise<void> {
   const about = { fields: (): object => ({}) };
   const log = createLog({ level: settings.logLevel, format: settings.logFormat, fields: () => about.fields() });
-  for (const warning of [...warnings, ...exposureWarnings(settings)]) log.warn({}, warning);
+  for (const warning of warnings) log.warn({}, warning);
+  for (const { exposed, message } of exposureWarnings(settings)) log.warn({ exposed }, message);
   const ended = deferred<null>();
   let exitCode: ExitCode = exitCodes.ok;
   let isEnding = false;

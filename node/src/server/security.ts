@@ -57,13 +57,16 @@ export function apiSecurity({ apiTlsCertFile: cert, apiTlsKeyFile: key }: Settin
  * Returns warnings about secrets that others could read. They do not stop the node, because an operator may accept the
  * risk.
  */
-export function exposureWarnings(settings: Settings): readonly string[] {
+export function exposureWarnings(
+  settings: Settings,
+): readonly { readonly exposed: 'api' | 'file'; readonly message: string }[] {
   const { healthAddress, apiAuthToken, apiTlsCertFile } = settings;
   const isInClear = apiAuthToken !== null && apiTlsCertFile === null && !isLoopback(healthAddress.host);
   const inClear =
     'CLUSTER_HEALTH_ADDR: the API token and the plans cross the network unencrypted, so others can read them; ' +
     'set API_TLS_CERT_FILE and API_TLS_KEY_FILE';
-  return [...(isInClear ? [inClear] : []), ...exposedFiles(settings)];
+  const ofFiles = exposedFiles(settings).map((message) => ({ exposed: 'file', message }) as const);
+  return isInClear ? [{ exposed: 'api', message: inClear }, ...ofFiles] : ofFiles;
 }
 
 const ownFiles = ['secretFile', 'apiAuthTokenFile', 'tlsKeyFile', 'apiTlsKeyFile', 'clientKeyFile'] as const;

@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { z } from 'zod';
 import { isPlainText, nodeIdPattern } from '../lib/text/names.ts';
 import { parseAddress } from '../lib/net/parse-address.ts';
+import { TuttiError } from '../lib/errors.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -143,3 +144,13 @@ export const secret = (
   schema: z.ZodType<string, string>,
   help: string,
 ): Setting & { schema: z.ZodType<string | null> } => optional(env, schema, help, null);
+
+/** A SETTINGS_INVALID that keeps its problems apart, for callers that list them with their own. */
+export class SettingsError extends TuttiError {
+  readonly problems: readonly string[];
+
+  constructor(problems: readonly string[], summary?: string) {
+    super('SETTINGS_INVALID', [problems, summary ?? []].flat().join('\n'));
+    this.problems = problems;
+  }
+}

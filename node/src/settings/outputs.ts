@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { TuttiError } from '../lib/errors.ts';
-import { type Environment, optional, setting, text, toggle, wholeNumber } from './fields.ts';
+import { type Environment, optional, setting, text, toggle, wholeNumber, SettingsError } from './fields.ts';
 
 export const outputSettings = {
   otlp: {
@@ -112,7 +111,7 @@ export function readOtlpSettings(environment: Environment): OtlpSettings {
     isGoogle,
     warnings,
   };
-  if (problems.length > 0) throw new TuttiError('SETTINGS_INVALID', problems.join('\n'));
+  if (problems.length > 0) throw new SettingsError(problems);
   return settings;
 }
 

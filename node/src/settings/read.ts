@@ -1,10 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { TuttiError } from '../lib/errors.ts';
 import { nearest } from '../lib/text/nearest.ts';
 import { unsupportedConsulVariables } from './consul.ts';
 import { credentialsSettings } from './credentials.ts';
-import type { Environment } from './fields.ts';
+import { type Environment, SettingsError } from './fields.ts';
 import { idleSettings, usesConsul, usesCloudStorage } from './idle.ts';
 import { isAskedFor, refusedVariables, rustLoadtestVariables } from './unsupported.ts';
 import { settings, type SettingName, type Settings } from './schema.ts';
@@ -173,9 +172,9 @@ function fromFile(env: string, value: string | null, file: string | null, proble
   }
 }
 
-function invalid(problems: readonly string[]): TuttiError {
+function invalid(problems: readonly string[]): SettingsError {
   const count = problems.length === 1 ? '1 problem' : `${problems.length} problems`;
-  return new TuttiError('SETTINGS_INVALID', `${problems.join('\n')}\n${count} in the settings; nothing was started`);
+  return new SettingsError(problems, `${count} in the settings; nothing was started`);
 }
 
 /** Returns a message for each setting that is missing for Cloud Storage, or would lead to the wrong service. */

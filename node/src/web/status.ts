@@ -1,5 +1,5 @@
 import type { LiveRun, LiveView } from '../load/result/progress.ts';
-import { capitalized, formatCounted, formatRunTime } from '../lib/text/format-number.ts';
+import { capitalized, formatCounted, shortTime } from '../lib/text/format-number.ts';
 import { awaitedBy, silentSteps } from '../report/content/silent-steps.ts';
 import { outageAdvice, outageTitle, servedText } from '../load/judge/findings/outages.ts';
 
@@ -41,7 +41,7 @@ export interface Alert {
   readonly detail: string;
 }
 
-const seconds = (ms: number): string => formatRunTime(Math.round(ms / 1_000) * 1_000).replace('.0', '');
+const seconds = (ms: number): string => shortTime(Math.round(ms / 1_000) * 1_000);
 
 /**
  * Returns the most serious current problem, or null. A lost node or leader comes first, because the page then knows

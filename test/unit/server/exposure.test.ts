@@ -7,7 +7,7 @@ import { type Flags, readSettings } from '../../../node/src/settings/read.ts';
 
 const token = 'sixteen-characters-long';
 const warningsOf = (flags: Flags): readonly string[] =>
-  exposureWarnings(readSettings({ API_AUTH_TOKEN: token }, flags));
+  exposureWarnings(readSettings({ API_AUTH_TOKEN: token }, flags)).map(({ message }) => message);
 
 describe('a token that crosses the network in clear', () => {
   it.each(['0.0.0.0:8080', '10.0.0.1:8080'])(

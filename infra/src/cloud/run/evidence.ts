@@ -119,20 +119,20 @@ function stateOf(machine: Machine | undefined, isComplete: boolean): string {
   return machine.failure === undefined ? machine.status : `${machine.status}: ${machine.failure}`;
 }
 
-function standingOf({ id }: PlannedNode, report: ClusterReport | null): string | null {
+function standingOf({ id }: PlannedNode, report: ClusterReport | null): NodeEvidence['inCluster'] {
   if (report === null) return null;
   const { leader_id: leader, members, node_id: asked } = report.health;
   const member = members.find((one) => one.id === id);
-  if (leader === id) return 'leader';
-  if (member?.connected === true) return 'connected';
-  return [`not connected to ${asked}`, member?.reason ?? []].flat().join(': ');
+  if (leader === id) return { isConnected: true, text: 'leader' };
+  if (member?.connected === true) return { isConnected: true, text: 'connected' };
+  return { isConnected: false, text: [`not connected to ${asked}`, member?.reason ?? []].flat().join(': ') };
 }
 
 function linesOf({ id, machine, inCluster, log, boot }: NodeEvidence): readonly string[] {
   const lineOf = ({ at, severity, text }: LogEntry): string => `${at} ${severity} ${text}`;
   return [
     '',
-    `== ${id}: ${[machine, inCluster ?? []].flat().join('; ')}`,
+    `== ${id}: ${[machine, inCluster?.text ?? []].flat().join('; ')}`,
     ...(log ?? []).map(lineOf),
     ...(boot.length > 0 ? ['-- serial port', ...boot] : []),
   ];

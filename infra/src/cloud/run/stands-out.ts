@@ -8,7 +8,7 @@ export interface NodeEvidence {
   /** The status of its machine or worker pool, with Google's reason if it has failed. */
   readonly machine: string;
   /** The node as the cluster sees it; null if no node reported. */
-  readonly inCluster: string | null;
+  readonly inCluster: { readonly isConnected: boolean; readonly text: string } | null;
   /** Oldest first; null if the log could not be read. */
   readonly log: readonly LogEntry[] | null;
   /** The last lines of the serial port. */
@@ -19,14 +19,14 @@ const problemsPerNode = 3;
 const maxLines = 12;
 const maxChars = 300;
 
-const ownLine = z.object({ level: z.string(), msg: z.string() });
+const ownLine = z.object({ level: z.string(), msg: z.string(), exposed: z.string().optional() });
 /** The boot scripts, Docker and the launcher write plain text, whose severity says only which stream it came from. */
 const trouble =
   /\b(cannot|could not|error|failed|denied|refused|killed|must|unknown variable|does not match|waiting for)\b/i;
 /** Every boot has some failures that do not concern tutti. */
 const ofOurUnits = /tutti|docker(?!d)|curl|\bsh\[\d+\]|out of memory/i;
-/** Every node on Cloud Run warns that its API has no TLS, and Node.js warns of authorities that are not fetched yet. */
-const expected = /^CLUSTER_HEALTH_ADDR: the API token|Ignoring extra certs|No such container/;
+/** Node.js warns of authorities that are not fetched yet, and Docker of a container that has never run. */
+const expected = /Ignoring extra certs|No such container/;
 
 /**
  * Returns a few lines on what is unusual about the nodes. Nodes with the same finding share a line. `mask` hides secrets
@@ -47,9 +47,11 @@ export function whatStandsOut(nodes: readonly NodeEvidence[], mask: (text: strin
 
 function findingsOf({ machine, inCluster, log, boot }: NodeEvidence): readonly string[] {
   const lines = (log ?? []).map(({ text }) => parseJson(ownLine, text) ?? { level: null, msg: text });
+  // Every node on Cloud Run warns that its API has no TLS.
+  const unusual = lines.filter((line) => line.level === null || line.exposed !== 'api');
   const newest = (texts: readonly string[]): readonly string[] => texts.toReversed();
   const withLevel = (...levels: readonly (string | null)[]): readonly string[] =>
-    newest(lines.filter(({ level }) => levels.includes(level)).map(({ msg }) => msg));
+    newest(unusual.filter(({ level }) => levels.includes(level)).map(({ msg }) => msg));
   const ofBoot = newest(boot.filter((line) => ofOurUnits.test(line))).map((line) =>
     line.replace(/^\[[ \d.]+\] /, '').replace(/\[\d+\]:/, ':'),
   );
@@ -63,7 +65,7 @@ function findingsOf({ machine, inCluster, log, boot }: NodeEvidence): readonly s
   return [
     machine !== 'RUNNING' && machine,
     ...[...new Set(problems)].slice(0, problemsPerNode),
-    inCluster?.startsWith('not ') === true && inCluster,
+    inCluster?.isConnected === false && inCluster.text,
     log !== null && !hasStarted && machine !== 'MISSING' && 'Cloud Logging has no line from tutti itself',
     problems.length === 0 && lastOwn !== undefined && `last logged: ${lastOwn}`,
   ].filter((text) => text !== false);

@@ -10,10 +10,11 @@ import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { formatTime } from '../../load/judge/figures/times.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
-import { hasEnded, shortTime } from '../terminal/progress-text.ts';
+import { hasEnded } from '../terminal/progress-text.ts';
 import { describeLoads, type SearchedPlan } from './raised-load.ts';
 import type { Runner } from './runners.ts';
 import { planFor, warmUpMs } from './search-plan.ts';
+import { shortTime } from '../../lib/text/format-number.ts';
 
 export interface SearchEffects {
   readonly run: Runner;

@@ -52,3 +52,7 @@ export function readPassedEnv({ passEnv = [] }: PassEnvOptions, plan: Plan): Pas
   });
   return Object.fromEntries(entries);
 }
+
+/** Returns whether the plan reads an environment variable that is not passed, so that each node must have it. */
+export const needsEnvOfNodes = (plan: Plan, passed: PassedEnv): boolean =>
+  secretsIn(plan).some((name) => name.startsWith('env.') && !Object.hasOwn(passed, name.slice('env.'.length)));

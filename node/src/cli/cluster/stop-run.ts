@@ -47,5 +47,5 @@ export function describeLoadEnd({ unconfirmed }: StopAnswer): string {
   if (unconfirmed?.length === 0) return 'its load has ended';
   const nodes =
     unconfirmed === undefined ? 'nodes older than 0.5.0' : `${unconfirmed.join(', ')} did not confirm the stop, and`;
-  return `${nodes} may send load until the horizon (15 s with wan timings)`;
+  return `${nodes} may send load for some more seconds (up to 15 with wan timings)`;
 }

@@ -13,7 +13,7 @@ import { loadPlanOrUrl, type LoadedPlan } from '../plan/plan-file.ts';
 import { progressLine } from '../terminal/progress-line.ts';
 import type { PlanOverrides } from '../plan/plan-overrides.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
-import { type PassedEnv, type PassEnvOptions, readPassedEnv } from './pass-env.ts';
+import { type PassedEnv, type PassEnvOptions, readPassedEnv, needsEnvOfNodes } from './pass-env.ts';
 import { awaitSubmission, followOrStopRun, listenForCancellation } from './stop-on-exit.ts';
 import { followRun, outputProblems } from './watch.ts';
 
@@ -89,7 +89,7 @@ export interface Accepted {
 /** Submits the plan. Rejects with the node's error, or with UPGRADE_NEEDED if the node is too old for what is sent. */
 export async function sendPlan(
   client: ClusterClient,
-  { displayName, files, text }: Pick<LoadedPlan, 'displayName' | 'files' | 'text'>,
+  { displayName, files, text, plan }: Pick<LoadedPlan, 'displayName' | 'files' | 'text'> & Partial<LoadedPlan>,
   key: string,
   passedEnv: PassedEnv = {},
 ): Promise<Accepted> {
@@ -107,10 +107,10 @@ export async function sendPlan(
     const error = TuttiError.from(thrown);
     if (passes && apiCodeOf(error) !== null && (await readableFormat(client)) < passedValuesFormat)
       throw new TuttiError('UPGRADE_NEEDED', 'the node is too old for --pass-env: upgrade all nodes', { cause: error });
-    if (error.code === 'NOT_SET_UP' && error.message.includes('${env.'))
+    if (error.code === 'NOT_SET_UP' && plan && needsEnvOfNodes(plan, passedEnv))
       throw new TuttiError(
         error.code,
-        `${error.message}\nTo send a variable from this machine instead: --pass-env NAME`,
+        `${error.message}\nIf a node lacks a variable, you can send it from this machine: --pass-env NAME`,
         { cause: error },
       );
     const hasLargeFiles = Object.values(files ?? {}).some((file) => typeof file !== 'string');

@@ -1,7 +1,6 @@
 import { binStartMs, type Bins, type RunPeriod } from '../../load/result/schema/report.ts';
-import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { formatCount, formatMs, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { attemptsOf, isLowerBound } from '../../load/judge/figures/times.ts';
-import { shortTime } from './progress-text.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
 import { percentileSeries, series, type Series, valueIn } from '../../report/series.ts';

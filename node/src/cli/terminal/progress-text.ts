@@ -1,6 +1,6 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
-import { formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
+import { formatCount, formatCounted, formatRate, formatRunTime, shortTime } from '../../lib/text/format-number.ts';
 import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
@@ -28,9 +28,6 @@ export function describeProgress(progress: RunProgress): string {
 export const hasStarted = ({ elapsedMs, iterations }: RunProgress): boolean => elapsedMs > 0 || iterations.fired > 0;
 
 export const hasEnded = ({ state }: RunProgress): boolean => state === 'finished' || state === 'aborted';
-
-/** Formats a run time without a trailing ".0": 20 s, 10.2 s, 2 min 5 s. */
-export const shortTime = (ms: number): string => formatRunTime(ms).replace('.0 s', ' s');
 
 /** Returns, for example, "10.2 s of 20 s" or "120 of 500 iterations". */
 export function timeText({ elapsedMs, durationMs, iterations, plannedIterations }: RunProgress): string {

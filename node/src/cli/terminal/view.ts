@@ -1,6 +1,6 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
-import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { formatCount, formatCounted, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { colorsFor } from '../../report/text/layout.ts';
 import { stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
@@ -8,7 +8,7 @@ import { attemptsOf, compactTime, type TimeName } from '../../load/judge/figures
 import { clip, shortenAll } from '../../report/text/width.ts';
 import { histograms, timeCharts } from './charts.ts';
 import { details, leastDetailsHeight } from './details.ts';
-import { alarmText, drainingText, hasStarted, shortTime, timeText, wholeRunTime } from './progress-text.ts';
+import { alarmText, drainingText, hasStarted, timeText, wholeRunTime } from './progress-text.ts';
 import { paint, type Row, rowWidth, sideBySide, span, type Span } from './rows.ts';
 import type { Size } from './screen.ts';
 import { perSecond } from '../../report/series.ts';

@@ -17,6 +17,13 @@ import type { PlanSubmission, RunProgress, RunService, StopRequest, Submitted } 
 /** An older leader would ignore passed values in `run.submit`, but refuses a method that it does not know. */
 const submitWithValuesMethod = 'run.submitWithValues';
 
+/** The leader returns a refusal, because the caller takes an error with these codes for a leader that is too old. */
+interface Refusal {
+  readonly unfit: string;
+  /** PLAN_INVALID if omitted. */
+  readonly code?: 'NOT_SET_UP';
+}
+
 export interface RunServiceOptions {
   readonly calls: LeaderCalls;
   readonly leaderId: () => string | null;
@@ -33,11 +40,10 @@ export function createRunService(options: RunServiceOptions): RunService {
   const { calls, leaderId, runMs, checkPlan, newRunId, live } = options;
   // The node that receives the plan chooses the run id, not the leader. After a retry, a new leader then recognizes the
   // run of this request.
-  const submit: LeaderCall<PlanSubmission & { readonly runId: string }, Submitted | { readonly unfit: string }> = {
+  const submit: LeaderCall<PlanSubmission & { readonly runId: string }, Submitted | Refusal> = {
     method: 'run.submit',
     local: async (leader, { runId, ...submission }) => {
       const submitted = await submitAsLeader(leader, submission, runId).catch((thrown: unknown) => {
-        // As an error, the caller would take it for the refusal of a leader that is too old.
         if (thrown instanceof UnfitPlanError) return { unfit: thrown.message };
         throw thrown;
       });
@@ -47,7 +53,18 @@ export function createRunService(options: RunServiceOptions): RunService {
       return { ...submitted, warning: warnings.filter((text) => text !== undefined).join('. Also, ') };
     },
   };
-  const submitWithValues = { ...submit, method: submitWithValuesMethod };
+  const submitWithValues: typeof submit = {
+    method: submitWithValuesMethod,
+    local: async (leader, request) => {
+      try {
+        return await submit.local(leader, request);
+      } catch (thrown) {
+        const { code, message } = TuttiError.from(thrown);
+        if (code === 'NOT_SET_UP') return { unfit: message, code };
+        throw thrown;
+      }
+    },
+  };
   const stop: LeaderCall<{ readonly tenant: string | null; readonly runId: string }, { readonly runId: string }> = {
     method: 'run.stop',
     local: stopAsLeader,
@@ -83,9 +100,9 @@ export function createRunService(options: RunServiceOptions): RunService {
       await checkPlan(submission.planText, submission.fileName, submission.files, submission.passed);
       const call = submission.passed === undefined ? submit : submitWithValues;
       const answer = await calls.call(call, { ...submission, runId: newRunId() }, signal).catch((thrown: unknown) => {
-        throw asVersionMismatch(TuttiError.from(thrown), leaderId());
+        throw asVersionMismatch(TuttiError.from(thrown), leaderId(), call === submitWithValues);
       });
-      if ('unfit' in answer) throw new TuttiError('PLAN_INVALID', answer.unfit);
+      if ('unfit' in answer) throw new TuttiError(answer.code ?? 'PLAN_INVALID', answer.unfit);
       return answer;
     },
     async validate({ planText, fileName, files, passed }) {
@@ -108,8 +125,8 @@ export function createRunService(options: RunServiceOptions): RunService {
 }
 
 /** This node has already accepted the plan, so a leader that rejects it must run another version. */
-function asVersionMismatch(error: TuttiError, leader: string | null): TuttiError {
-  if (error.code === 'NOT_SET_UP' && error.message.includes(submitWithValuesMethod))
+function asVersionMismatch(error: TuttiError, leader: string | null, hasValues: boolean): TuttiError {
+  if (error.code === 'NOT_SET_UP' && hasValues)
     return new TuttiError(
       'UPGRADE_NEEDED',
       `the leader, node ${leader ?? 'unknown'}, is too old for --pass-env: upgrade all nodes`,

@@ -9,7 +9,7 @@ import { Schema } from './schema.ts';
 /** Where an operation provides a value that a later operation needs. */
 export type IdSource = { readonly producer: Operation } & (
   | { readonly in: 'response'; readonly jsonPath: string; readonly key: string }
-  | { readonly in: 'header' | 'end of header' | 'request'; readonly key: string }
+  | { readonly in: 'header' | 'headerEnd' | 'request'; readonly key: string }
 );
 
 /** Describes the value that a parameter or a field needs. */
@@ -158,7 +158,7 @@ export class IdSources {
     if (other !== undefined) return inResponse(producer, other.path);
     if (producer.method !== 'POST' || !wanted.isLast) return undefined;
     const location = Object.keys(recordOf(response.headers)).find((name) => /^location$/i.test(name));
-    if (location !== undefined) return { producer, in: 'end of header', key: location };
+    if (location !== undefined) return { producer, in: 'headerEnd', key: location };
     const required = unlessUnreadable(() => Schema.of(this.#document, body?.media.schema).required);
     if (key !== undefined && required?.has(key) === true) return { producer, in: 'request', key };
     // Frameworks describe a response without a declared type as any JSON.
@@ -202,7 +202,7 @@ function linkedSource(producer: Operation, expression: string): IdSource | null 
     /^\{?\$(response\.body#|response\.header\.|request\.body#)([^{}]+)\}?$/.exec(expression) ?? [];
   if (place === undefined) return null;
   if (place === 'response.header.')
-    return { producer, in: /^location$/i.test(rest) ? 'end of header' : 'header', key: rest };
+    return { producer, in: /^location$/i.test(rest) ? 'headerEnd' : 'header', key: rest };
   const path = keysOf(rest).map((key) => (/^\d+$/.test(key) ? Number(key) : key));
   return place === 'request.body#' ? { producer, in: 'request', key: String(path.at(-1)) } : inResponse(producer, path);
 }

@@ -38,7 +38,7 @@ export class IdVariables {
     };
     if (source.in === 'response') extract({ type: 'jsonPath', name, jsonPath: source.jsonPath });
     else if (source.in === 'header') extract({ type: 'header', name, header: source.key });
-    else if (source.in === 'end of header') {
+    else if (source.in === 'headerEnd') {
       const address = this.#names.variableFor(`${key} url`, `${hint} url`);
       const segments = this.#names.variableFor(`${key} segments`, `${hint} segments`);
       extract({ type: 'header', name: address, header: source.key });

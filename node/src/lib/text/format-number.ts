@@ -59,4 +59,8 @@ export function formatRunTime(ms: number): string {
   return `${hours > 0 ? `${hours} h ` : ''}${minutes} min ${rest} s`;
 }
 
+/** Formats a run time without a trailing ".0": 20 s, 10.2 s, 2 min 5 s. */
+export const shortTime = (ms: number): string =>
+  ms < 120_000 ? `${Number((ms / 1_000).toFixed(1))} s` : formatRunTime(ms);
+
 export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

@@ -40,7 +40,7 @@ export function buildReport(input: ReportInput): RunReport {
     schema: 'tutti.report/1',
     run: input.run,
     verdict,
-    ...(input.plan.warnings && { warnings: input.plan.warnings }),
+    ...warningsOf(input, scenarios),
     ...(input.setup && { setup: input.setup }),
     ...(input.teardown && { teardown: input.teardown }),
     ...(samples.length > 0 && {
@@ -52,7 +52,6 @@ export function buildReport(input: ReportInput): RunReport {
     }),
     ...heldLoadOf(input, timed),
     ...(input.settled && slowdownsOf({ ...timed, ...accounts })),
-    ...tooShortFor(input, scenarios),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
     ...metrics,
@@ -163,4 +162,15 @@ function summaryOf({ plan, regions, run, loads = [] }: ReportInput): Summary {
   };
   summaries.set(regions, summary);
   return summary;
+}
+
+/** Once the run has proved too short, the plan's estimate of that would say the same twice. */
+function warningsOf(
+  input: ReportInput,
+  scenarios: RunReport['scenarios'],
+): Pick<RunReport, 'warnings' | 'tooShortFor'> {
+  const measured = tooShortFor(input, scenarios);
+  const replaced = new Set(measured.tooShortFor && input.tooShortWarnings);
+  const warnings = (input.plan.warnings ?? []).filter((warning) => !replaced.has(warning));
+  return { ...(warnings.length > 0 && { warnings }), ...measured };
 }

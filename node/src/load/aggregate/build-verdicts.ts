@@ -29,7 +29,7 @@ export function verdictsOf(
   until: number,
 ): Pick<RunReport, 'verdict' | 'books' | 'loads'> {
   const whole = verdictInputOf(input, [...input.plan.scenarios.keys()], measured);
-  if (input.loads === undefined) return { verdict: verdictOf(whole), books: whole.books };
+  if (input.loads === undefined) return { verdict: verdictOf(whole), books: whole.counts };
   const judged = input.loads.map((load, at, all): JudgedLoad => ({
     ...verdictInputOf(partOf(input, load), load.schedule.scenarios, {
       ...measured,
@@ -38,21 +38,21 @@ export function verdictsOf(
     ...(all.length > 1 && { name: load.schedule.name }),
   }));
   const loads = input.loads.map((load, at): LoadReport => {
-    const { books, allSteps, run, nodes, withoutMajority, possibleOverlaps = [] } = judged[at]!;
+    const { counts, allSteps, run, nodes, withoutMajority, possibleOverlaps = [] } = judged[at]!;
     const overruns = input.nodes.reduce((sum, node) => sum + (node.loads?.[at]?.overruns ?? 0), 0);
     return {
       ...factsOf(input, load),
-      iterationsPerSecond: perSecondOf(books.fired, run),
+      iterationsPerSecond: perSecondOf(counts.fired, run),
       ...('pacing' in load.schedule.load && { overruns }),
       totals: during(subtotalsOf(allSteps), run.durationMs),
-      books,
+      books: counts,
       // Busy machines delay every load, but a lost node or majority concerns only the loads that were on.
       verdict: verdictOf({ ...whole, nodes, withoutMajority, possibleOverlaps }, [judged[at]!]),
       timeline: (input.timeline.loads?.[at] ?? []).filter(({ from }) => from < until).map(loadPeriodOf),
     };
   });
-  const balanced = whole.books.balanced && loads.every(({ books }) => books.balanced);
-  return { verdict: verdictOf(whole, judged), books: { ...whole.books, balanced }, loads };
+  const balanced = whole.counts.balanced && loads.every(({ books }) => books.balanced);
+  return { verdict: verdictOf(whole, judged), books: { ...whole.counts, balanced }, loads };
 }
 
 function factsOf(
@@ -113,7 +113,7 @@ function verdictInputOf(input: ReportInput, scenarios: readonly number[], measur
   return {
     ...input,
     ...(measured.code && { code: measured.code }),
-    books: iterationsOf(input),
+    counts: iterationsOf(input),
     late: { requests: allSteps.latenessUs.countAbove(lateAboveMs * 1_000), of: allSteps.latenessUs.count },
     allSteps,
     responseUs: responseTimesOf(allSteps),

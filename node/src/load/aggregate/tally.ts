@@ -17,6 +17,7 @@ import type { ReportedLoad, ReportInput } from './report-input.ts';
 import { hookReports, hooks, type HookReports } from './setup-teardown.ts';
 import type { RunProgress } from '../result/progress.ts';
 import type { RunReport } from '../result/schema/report.ts';
+import { longJourneys } from '../validate/warnings/load-warnings.ts';
 
 /** The state of a run, in the form that standalone runs and clusters share. Reports and progress are built from it. */
 export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'submission' | 'state' | 'ended'> {
@@ -79,8 +80,8 @@ function reportedLoads(
   });
 }
 
-/** `--baseline` names its run in a tag that begins like this, because nodes of every release accept tags. */
-export const baselineTag = 'judged against: ';
+/** `--baseline` names its run in a tag with this key, because nodes of every release accept tags. */
+export const baselineTag = 'tutti.baseline=';
 
 /** Completes the input of a report. `durationMs` becomes `run.durationMs`. */
 export function reportInputOf(
@@ -115,6 +116,7 @@ export function reportInputOf(
       ended,
     },
     plan,
+    ...(plan.warnings && { tooShortWarnings: schedulesOf(plan).flatMap((each) => longJourneys(plan, each)) }),
     settled: isOver(tally),
     ...hookReports(plan, tally.hooks, ended),
     planned: planned.includes(null) ? null : sumOfKnown(planned),

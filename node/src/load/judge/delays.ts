@@ -66,7 +66,7 @@ function delaysOf(judged: VerdictInput, loads: readonly JudgedLoad[], read: numb
   const stallTexts = stallLate + stallShed > 0 ? [stallText(judged, stallLate, stallShed)] : [];
   const stallMatters =
     (stallShed > 0 &&
-      loads.some((load) => isCauseOfDrops(load, Math.min(sumOf(judged, 'shed'), load.books.dropped)))) ||
+      loads.some((load) => isCauseOfDrops(load, Math.min(sumOf(judged, 'shed'), load.counts.dropped)))) ||
     (stallLate > late.of * maxLateShare && decides({ sent: stallLate, read: 0, longestMs: latestMs }));
   return {
     isLate: isLate && !isHarmless,
@@ -92,13 +92,13 @@ export function regionsBehindStall(judged: VerdictInput): readonly string[] {
 }
 
 function stallText(judged: VerdictInput, lateRequests: number, shed: number): string {
-  const { late, books, allSteps } = judged;
+  const { late, counts, allSteps } = judged;
   const regions = regionsBehindStall(judged);
   const cause = regions.length > 0 ? unansweredText(regions) : 'the target stalled first';
   const effects = [
     lateRequests > 0 &&
       `${ofAll(lateRequests, late.of)} requests ${were(lateRequests)} sent up to ${formatMs(allSteps.latenessUs.max / 1_000)} late`,
-    shed > 0 && `${ofAll(shed, plannedOf(books))} planned iterations ${were(shed)} dropped`,
+    shed > 0 && `${ofAll(shed, plannedOf(counts))} planned iterations ${were(shed)} dropped`,
   ];
   return (
     `${cause}, so each request needed a new connection, and connections could not be opened fast enough: ` +

@@ -22,9 +22,9 @@ export interface DropReasons {
 
 /** Explains the dropped iterations of a load: those that generators shed, and those above the limit in flight. */
 export function dropReasons(judged: VerdictInput, load: JudgedLoad): DropReasons {
-  const { dropped } = load.books;
+  const { dropped } = load.counts;
   const text = (count: number, why: string): string =>
-    `${ofAll(count, plannedOf(load.books))} planned iterations ${were(count)} dropped because ${why}`;
+    `${ofAll(count, plannedOf(load.counts))} planned iterations ${were(count)} dropped because ${why}`;
   const reason = (count: number, why: string): string | false => isCauseOfDrops(load, count) && text(count, why);
   const tooSlow = 'the generators could not keep up';
   const tooMany = (why: string): string => `the maximum number was already in flight (${why})`;
@@ -34,8 +34,8 @@ export function dropReasons(judged: VerdictInput, load: JudgedLoad): DropReasons
   const ofTarget = tooMany(inFlightCause(load.run, load.name !== undefined));
   const ofOutage = count > 0 ? tooMany(unansweredText(regions)) : ofTarget;
   // Generators count what they shed for all loads together, so the part of one load may be unknown.
-  const allShed = Math.min(sumOf(judged, 'shed'), judged.books.dropped);
-  const [least, most] = [Math.max(0, allShed - (judged.books.dropped - dropped)), Math.min(allShed, dropped)];
+  const allShed = Math.min(sumOf(judged, 'shed'), judged.counts.dropped);
+  const [least, most] = [Math.max(0, allShed - (judged.counts.dropped - dropped)), Math.min(allShed, dropped)];
   if (least < most) {
     const shed = reason(dropped, `${tooSlow}, or because ${rest > count ? ofTarget : ofOutage}`);
     return { shed, byOutage: false, byTarget: false, regions };

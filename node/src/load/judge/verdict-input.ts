@@ -47,7 +47,7 @@ export interface RunState {
 export interface VerdictInput extends RunState, Pick<RunReport, 'code'> {
   /** Whether any virtual users have neither think time nor pacing. */
   readonly isUnpaced: boolean;
-  readonly books: IterationReport;
+  readonly counts: IterationReport;
   readonly late: { readonly requests: number; readonly of: number };
   /** The measurements of all steps together. */
   readonly allSteps: StepMeasurements;
@@ -100,7 +100,7 @@ export const longestLoopDelayMs = (judged: VerdictInput): number =>
  * of the limit: drops have two causes, so at least one does if their total exceeds the limit.
  */
 export function isCauseOfDrops(judged: VerdictInput, dropped: number): boolean {
-  return judged.books.dropped > mayBeMissing(judged) && dropped > mayBeMissing(judged) / 2;
+  return judged.counts.dropped > mayBeMissing(judged) && dropped > mayBeMissing(judged) / 2;
 }
 
 /**
@@ -128,6 +128,6 @@ export function plannedOf(counts: IterationReport): number {
 }
 
 /** Returns how many planned iterations may be missing from a valid run. With a fixed number of iterations, none may. */
-export function mayBeMissing({ run, books: counts }: VerdictInput): number {
+export function mayBeMissing({ run, counts }: VerdictInput): number {
   return run.plannedIterations === undefined ? plannedOf(counts) * maxMissingShare : 0;
 }

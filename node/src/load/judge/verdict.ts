@@ -74,7 +74,7 @@ function limitedReasons(
   { isLate, isReadLate, reasons }: JudgedDelays,
   ofCode: readonly string[],
 ): { readonly reasons: readonly string[]; readonly notes: readonly string[]; readonly isOnlyInFlight: boolean } {
-  const { books, allSteps, isUnpaced } = judged;
+  const { counts, allSteps, isUnpaced } = judged;
   const localErrors = allSteps.errors.get('local_error') ?? 0;
   const nodes = usagesOf(judged).map(({ name, usage }) => {
     const excusedMs = rulesOf(judged.run).weighsDelays ? (usage.saturatedAfterStallMs ?? 0) : 0;
@@ -88,8 +88,8 @@ function limitedReasons(
   });
   const held = reasonsOf(loads, (load) => (isHeldByOverload(load) ? heldReasons(load) : []));
   const notStarted = sumOf(judged, 'usersNotStarted');
-  const lacksUsers = notStarted * judged.run.durationMs > (books.plannedUserMs ?? Infinity) * maxLateShare;
-  const lacksSockets = (isLate || loads.some((load) => load.books.dropped > mayBeMissing(load))) && waited > 0;
+  const lacksUsers = notStarted * judged.run.durationMs > (counts.plannedUserMs ?? Infinity) * maxLateShare;
+  const lacksSockets = (isLate || loads.some((load) => load.counts.dropped > mayBeMissing(load))) && waited > 0;
   const wasSlow = (isLate && waited === 0 && ofCode.length === 0) || isReadLate || shed.length > 0 || lacksUsers;
   const processor = processorReasons({
     nodes,
@@ -176,21 +176,21 @@ function isHeldByOverload({ isStandalone = false, nodes, withoutMajority }: Verd
 
 /** Describes the load that could not start in time. */
 function heldReasons(judged: VerdictInput): readonly string[] {
-  const { books, withoutMajority, isStandalone = false } = judged;
+  const { counts, withoutMajority, isStandalone = false } = judged;
   const why = isHeldByOverload(judged)
     ? `because ${isStandalone ? 'this machine was paused or' : 'these nodes were'} overloaded`
     : `because ${withoutMajority.length > 0 ? 'there was no majority, or because ' : ''}a node was out of contact or joined late`;
   const where = (count: 'notFired' | 'heldUserMs', written: (amount: number) => string): string =>
     isStandalone ? '' : byNode(judged, count, written);
   const reasons: string[] = [];
-  if (books.notFired > mayBeMissing(judged))
+  if (counts.notFired > mayBeMissing(judged))
     reasons.push(
-      `${formatCounted(books.notFired, 'planned iteration')} did not start${where('notFired', formatCount)}, ${why}`,
+      `${formatCounted(counts.notFired, 'planned iteration')} did not start${where('notFired', formatCount)}, ${why}`,
     );
-  if (books.plannedUserMs !== null && books.heldUserMs > books.plannedUserMs * maxMissingShare) {
+  if (counts.plannedUserMs !== null && counts.heldUserMs > counts.plannedUserMs * maxMissingShare) {
     const held = (ms: number): string => (ms < 100 ? formatMs(ms) : inSeconds(ms));
     reasons.push(
-      `users were held back for ${held(books.heldUserMs)} of their combined ${inSeconds(books.plannedUserMs)}` +
+      `users were held back for ${held(counts.heldUserMs)} of their combined ${inSeconds(counts.plannedUserMs)}` +
         `${where('heldUserMs', held)}, ${why}`,
     );
   }
@@ -220,24 +220,24 @@ function missingNodeReasons(judged: VerdictInput): readonly string[] {
 }
 
 function missingIterationReasons(judged: VerdictInput): readonly string[] {
-  const { run, settled, books, nodes, unsent = 0 } = judged;
+  const { run, settled, counts, nodes, unsent = 0 } = judged;
   const reasons: string[] = [];
   const byNodes = nodes.reduce((sum, { lost }) => sum + (lost?.arrivals ?? 0), 0);
-  const byGenerators = books.lost - byNodes;
+  const byGenerators = counts.lost - byNodes;
   if (byGenerators > 0) {
-    const what = books.planned === null ? 'user' : 'planned iteration';
+    const what = counts.planned === null ? 'user' : 'planned iteration';
     reasons.push(`${formatCounted(byGenerators, what)} ${were(byGenerators)} lost when a generator failed`);
   }
   if (!isHeldByOverload(judged)) reasons.push(...heldReasons(judged));
-  if (unsent > books.fired * maxMissingShare) {
+  if (unsent > counts.fired * maxMissingShare) {
     reasons.push(
-      `${ofAll(unsent, books.fired)} iterations sent nothing, because their first request could not be built ` +
+      `${ofAll(unsent, counts.fired)} iterations sent nothing, because their first request could not be built ` +
         '(template_error); `tutti try` shows why',
     );
   }
   const inFlight = nodes.reduce((sum, node) => sum + (node.lost === null ? node.inFlight : 0), 0);
-  const givenUp = settled ? inFlight - (books.cutShort ?? 0) : 0;
-  if (givenUp > books.fired * maxMissingShare) {
+  const givenUp = settled ? inFlight - (counts.cutShort ?? 0) : 0;
+  if (givenUp > counts.fired * maxMissingShare) {
     const effect = !rulesOf(run).timesUnanswered
       ? 'their times are missing, so the percentiles look better than they should'
       : 'their open requests count with the time that they had waited';
@@ -247,11 +247,11 @@ function missingIterationReasons(judged: VerdictInput): readonly string[] {
         ? unansweredText(regions)
         : 'the target hangs, config.gracefulStop is too short, or their node was stopped';
     reasons.push(
-      `${ofAll(givenUp, books.fired)} iterations ${were(givenUp)} still unanswered when the time to finish them ran out: ` +
+      `${ofAll(givenUp, counts.fired)} iterations ${were(givenUp)} still unanswered when the run stopped waiting for them: ` +
         `${effect} (${cause})`,
     );
   }
-  if (settled && !books.balanced)
+  if (settled && !counts.balanced)
     reasons.push('the iteration counts do not add up: this is a bug in tutti, please report it');
   return reasons;
 }

@@ -1,7 +1,7 @@
 import { hidden } from './known-values.ts';
 import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import type { Assertion } from '../plan/plan.ts';
-import { describeAssertion } from '../plan/describe-assertion.ts';
+import { describeAssertion, wantedSeparator } from '../plan/describe-assertion.ts';
 import type { AssertionFailure } from '../result/schema/report.ts';
 import { authScheme, namesCredential, PlanValueMask } from './plan-value-mask.ts';
 
@@ -46,8 +46,8 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
 
 /** Hides the values in `found`, except a scheme such as Bearer, "", null, true, false and tutti's own phrases. */
 function withoutValues(found: string): string {
-  const [value = '', ...wanted] = found.split(' instead of "');
+  const [value = '', ...wanted] = found.split(wantedSeparator);
   const [scheme = ''] = authScheme.exec(value.slice(1)) ?? [];
   const shown = value.replace(/^"(?!"$).*/s, `"${scheme}${hidden}"`).replace(/^[[{\d*-].*/s, hidden);
-  return wanted.length === 0 ? shown : `${shown} instead of "${hidden}"`;
+  return wanted.length === 0 ? shown : `${shown}${wantedSeparator}${hidden}"`;
 }

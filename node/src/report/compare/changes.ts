@@ -1,7 +1,15 @@
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import { comparedFigures, type ComparedStep, type Comparison } from '../../load/judge/compare/comparison.ts';
 import { type Table, tableOf, text } from '../tables/table.ts';
-import { byWeight, changesOf, figureColumns, type FigureRow, figureRows, type Found } from './words.ts';
+import {
+  byWeight,
+  changesOf,
+  narrowFigureColumns,
+  type FigureRow,
+  figureRow,
+  figureRows,
+  type Found,
+} from './words.ts';
 
 /** The start of a comparison in every format. The caller must escape its texts. */
 export interface WhatChanged {
@@ -15,12 +23,9 @@ export interface WhatChanged {
 
 type ChangeRow = FigureRow & { readonly step: string; readonly also: string };
 
-/** A narrow terminal omits these columns, which leaves the room to the names of the steps. */
-const minWidths: Readonly<Record<string, number>> = { Range: 100, Also: 120 };
-
 /** Says what changed, in at most `maxRows` rows and one for all steps. The steps that got worse come first. */
 export function whatChanged({ steps }: Comparison, maxRows: number): WhatChanged {
-  const total = steps.length > 2 && steps.at(-1)!.title === 'All steps' ? steps.at(-1) : undefined;
+  const total = steps.find(({ isTotal }) => isTotal);
   const changes = steps.flatMap((step) => clearChangeOf(step) ?? []).sort((a, b) => worseFirst(a.main, b.main));
   const ofSteps = changes.filter(({ step }) => step !== total);
   const rows = [...ofSteps.slice(0, maxRows), ...changes.filter(({ step }) => step === total)].map(({ row }) => row);
@@ -30,9 +35,9 @@ export function whatChanged({ steps }: Comparison, maxRows: number): WhatChanged
     : [];
   const columns = [
     text<ChangeRow>('Step', ({ step }) => step),
-    ...figureColumns,
-    ...(rows.some(({ also }) => also !== '') ? [text<ChangeRow>('Also', ({ also }) => also)] : []),
-  ].map((column) => ({ ...column, minWidth: minWidths[column.title] ?? 0 }));
+    ...narrowFigureColumns,
+    ...(rows.some(({ also }) => also !== '') ? [text<ChangeRow>('Also', ({ also }) => also, { minWidth: 120 })] : []),
+  ];
   const changed = new Set(changes.map(({ step }) => step));
   const others = steps.filter((step) => step !== total && !changed.has(step));
   const isJudged = (step: ComparedStep): boolean => comparedFigures.some((figure) => step[figure].judgement !== null);
@@ -72,7 +77,7 @@ function clearChangeOf(step: ComparedStep): { step: ComparedStep; main: Found; r
     const figures = others.filter(({ judgement }) => judgement === wanted).map(({ figure }) => figure);
     return figures.length === 0 ? [] : [`${figures.sort().join(', ')} ${wanted}`];
   });
-  const row = figureRows(step).find(({ title }) => title === main.figure)!;
+  const row = figureRow(step, main.figure);
   return { step, main, row: { ...row, step: step.title, also: also.join('; ') } };
 }
 

@@ -34,13 +34,13 @@ export function runText(run: RunReport['run']): string {
 }
 
 export interface Found extends Change {
-  readonly step: string;
+  readonly step: ComparedStep;
   readonly figure: ComparedFigure;
 }
 
 /** Lists all changes. Changes in failures come first, and then the largest changes in response time. */
 export function changesOf({ steps }: Pick<Comparison, 'steps'>): readonly Found[] {
-  const all = steps.flatMap((step) => comparedFigures.map((figure) => ({ ...step[figure], step: step.title, figure })));
+  const all = steps.flatMap((step) => comparedFigures.map((figure) => ({ ...step[figure], step, figure })));
   return all.sort(byWeight);
 }
 
@@ -55,7 +55,7 @@ function sentenceOf(found: Found): string {
   const { step, figure, change } = found;
   const values = `from ${valueText(found, figure, 'before')} to ${valueText(found, figure, 'after')}`;
   const direction = change! > 0 ? 'rose' : 'fell';
-  const where = step === 'All steps' ? 'all steps' : `step ${step}`;
+  const where = step.isTotal ? 'all steps' : `step ${step.title}`;
   if (figure === 'failed') return `the failures of ${where} ${direction} ${values}`;
   return `the ${figure} of ${where} ${direction} by ${percent(Math.abs(change!)).replace('+', '')}, ${values}`;
 }
@@ -154,15 +154,17 @@ function changeCells(found: Change, figure: ComparedFigure): Omit<FigureRow, 'ti
   };
 }
 
+export const figureRow = (step: ComparedStep, figure: ComparedFigure): FigureRow => ({
+  title: figure,
+  before: valueText(step[figure], figure, 'before'),
+  after: valueText(step[figure], figure, 'after'),
+  ...changeCells(step[figure], figure),
+});
+
 /** Returns a row for each figure of a step. The failures are omitted if neither run had any. */
 export function figureRows(step: ComparedStep): readonly FigureRow[] {
   const shown = comparedFigures.filter((figure) => figure !== 'failed' || step.failed.before || step.failed.after);
-  const rows = shown.map((figure): FigureRow => ({
-    title: figure,
-    before: valueText(step[figure], figure, 'before'),
-    after: valueText(step[figure], figure, 'after'),
-    ...changeCells(step[figure], figure),
-  }));
+  const rows = shown.map((figure) => figureRow(step, figure));
   const { before, after } = step.requestsPerSecond;
   const rates = { title: 'per s', before: formatRate(before), after: formatRate(after), range: '', tone: null };
   const change = before > 0 && !step.ratesNotComparable ? percent(after / before - 1) : '-';
@@ -174,9 +176,14 @@ export const figureColumns: readonly Column<FigureRow>[] = [
   figureColumn('Before', (row) => row.before),
   figureColumn('After', (row) => row.after),
   figureColumn('Change', (row) => row.change),
-  figureColumn('Range', (row) => row.range),
+  figureColumn('Range', (row) => row.range, { id: 'range' }),
   figureColumn('Judgement', (row) => row.judgement, { tone: (row) => row.tone }),
 ];
+
+/** A narrow terminal omits the range, which leaves the room to the names. */
+export const narrowFigureColumns: readonly Column<FigureRow>[] = figureColumns.map((column) =>
+  column.id === 'range' ? { ...column, minWidth: 100 } : column,
+);
 
 export const stepTable = (step: ComparedStep): Table => tableOf(step.title, figureRows(step), figureColumns);
 
@@ -190,11 +197,10 @@ export function comparedMetricTable({ metrics = [] }: Comparison): Table {
     ...changeCells(metric, metric.statistic === 'share' ? 'failed' : 'p50'),
   }));
   const rank = ({ tone }: FigureRow): number => ['bad', 'good', null].indexOf(tone);
-  const columns = figureColumns.slice(1).map((each) => (each.title === 'Range' ? { ...each, minWidth: 100 } : each));
   return tableOf<FigureRow>(
     'Metrics',
     rows.sort((a, b) => rank(a) - rank(b)),
-    [titleColumn('Metric'), ...columns],
+    [titleColumn('Metric'), ...narrowFigureColumns.slice(1)],
   );
 }
 

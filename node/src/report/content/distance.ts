@@ -64,7 +64,8 @@ export function distanceBar({ shares: [network, rest] }: DistanceRow, columns: n
     .padEnd(Math.round((network + rest) * columns), second.glyph);
 }
 
-export const distanceLegend = distanceParts.map(({ glyph, name }) => `${glyph} ${name}`).join('  ');
+export const distanceKeys = distanceParts.map(({ glyph, name }) => `${glyph} ${name}`);
+export const distanceLegend = distanceKeys.join('  ');
 
 /** Returns a line for each region, for a format without tables. */
 export const distanceLines = (report: RunReport): readonly string[] =>

@@ -33,10 +33,6 @@ export function factsOf(report: RunReport): readonly Fact[] {
   }).filter((fact): fact is [string, string] => fact[1] !== null);
 }
 
-/** Lists the warnings about the plan, without an estimate that the headline states as measured. */
-export const warningsOf = ({ warnings = [], tooShortFor }: RunReport): readonly string[] =>
-  warnings.filter((text) => tooShortFor === undefined || !text.includes('too short to reach a steady load'));
-
 export interface KeyFigure {
   readonly label: string;
   readonly value: string;

@@ -1,7 +1,7 @@
 import { type Markup, markup } from '../../lib/escape/markup.ts';
 import type { ShownPlan } from '../formats.ts';
 import { storyOf } from '../content/story.ts';
-import { factsOf, keyFigures, warningsOf } from '../content/summary.ts';
+import { factsOf, keyFigures } from '../content/summary.ts';
 import { titleOf } from '../title.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { headlineOf } from '../../load/judge/findings/headline.ts';
@@ -66,7 +66,7 @@ const rowsShown = 4;
 
 function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan): readonly Part[] {
   const { verdict, books } = report;
-  const items = warningsOf(report).map((text) => markup`<li>${text}</li>`);
+  const items = (report.warnings ?? []).map((text) => markup`<li>${text}</li>`);
   const warnings = { title: 'Warnings', content: items.length === 0 ? null : markup`<ul>${items}</ul>` };
   const last = [
     { title: 'Accounting', content: sections.accounting(report), isOpen: report.run.ended !== null && !books.balanced },
@@ -89,7 +89,7 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
     { title: 'Thresholds', content: sections.thresholds(report, axis, rowsShown) },
     { title: 'Metrics', content: sections.metrics(report, axis) },
     { title: 'Loads', content: sections.loads(report, axis) },
-    { title: 'Steps', content: stepTable(report, 'Step', steps, axis) },
+    { title: 'Steps', content: stepTable(report, 'steps', steps, axis) },
     { title: 'Errors', content: shortTable(errorTable(report), rowsShown) },
     { title: 'Failed assertions', content: shortTable(assertionTable(report), rowsShown) },
     { title: 'Slowest requests', content: run.traceUrl ? shortTable(slowestTable(report), 2 * rowsShown) : null },

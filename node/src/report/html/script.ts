@@ -27,8 +27,9 @@ for (const box of document.querySelectorAll('.rows')) {
   if (bodies.length === 1) continue;
   for (const heading of headings.filter((each) => each.cellIndex === 0 || each.matches('.n')))
     heading.replaceChildren(button(heading.textContent, () => sortBy(heading)));
+  let opens = false;
   const openAll = button('Open all', () => {
-    const opens = openAll.textContent === 'Open all';
+    opens = !opens;
     for (const each of table.querySelectorAll(opens ? 'details' : 'tbody:has(.more) details')) each.open = opens;
     openAll.textContent = opens ? 'Close all' : 'Open all';
   });

@@ -107,7 +107,7 @@ export function regions(report: RunReport, axis: TimeAxis): Markup | null {
   const lines = p95Lines(timed);
   const title = `p95 of ${lines.length < rows.length ? `the ${lines.length} slowest regions` : 'each region'}`;
   const chart = periods.length > 1 ? lineChart(axis, periods, title, lines) : null;
-  return markup`${chart}${stepTable(report, 'Region', rows, axis)}${distance(report)}`;
+  return markup`${chart}${stepTable(report, 'regions', rows, axis)}${distance(report)}`;
 }
 
 function distance(report: RunReport): Markup | null {

@@ -18,6 +18,7 @@ import {
   scopeOf,
   sortRank,
   type StepRow,
+  rowHeadings,
 } from '../tables/steps.ts';
 import type { Table } from '../tables/table.ts';
 import { key, painted } from './chart.ts';
@@ -33,7 +34,7 @@ import { timingCharts } from '../metric-charts.ts';
  */
 
 /** Limits the size of the file. The details of a step take about 8 KB, so 200 steps have all of theirs. */
-const maxBytes = { Step: 2_000_000, Region: 400_000 };
+const maxBytes = { steps: 2_000_000, regions: 400_000 };
 const maxStepsOfRegion = 24;
 
 const bytesOf = (part: MarkupPart): number => new TextEncoder().encode(markup`${part}`.source).length;
@@ -41,12 +42,12 @@ const bytesOf = (part: MarkupPart): number => new TextEncoder().encode(markup`${
 /** Renders the rows as one table. Returns null if there are none. */
 export function stepTable(
   report: RunReport,
-  heading: 'Step' | 'Region',
+  rowsOf: 'steps' | 'regions',
   all: readonly StepRow[],
   axis: TimeAxis,
 ): Markup | null {
   if (all.length === 0) return null;
-  const { title, columns, rows } = requestTable(report, heading, all);
+  const { title, columns, rows } = requestTable(report, rowHeadings[rowsOf], all);
   const folded = foldedAtFirst(all);
   const hasTrends = all.some(({ timeline = [] }) => hasResponses(timeline));
   const head = [...headCells(columns), ...(hasTrends ? [markup`<th class="trend">p95 over time</th>`] : [])];
@@ -58,7 +59,7 @@ export function stepTable(
       : null;
     return markup`<tr>${nameCell(item, isOpen)}${bodyCells(columns, row, true).slice(1)}${trend}</tr>`;
   });
-  const details = detailsWithin(maxBytes[heading] - bytesOf(lines), all, (row) => detailsMarkup(row, report, axis));
+  const details = detailsWithin(maxBytes[rowsOf] - bytesOf(lines), all, (row) => detailsMarkup(row, report, axis));
   const bodies = all.map((row, index) => {
     const classes = [row.kind, ...(row.kind === 'step' && row.failed > 0 ? ['failing'] : []), ...row.parents];
     const more = details.get(row) ?? note('The JSON result has the details. They would make this file too large.');
@@ -103,7 +104,7 @@ function detailsWithin(
     .sort((a, b) => sortRank(b) - sortRank(a) || b.failed - a.failed || p95(b) - p95(a));
   const rendered = new Map<StepRow, Markup>();
   // Even if the rows alone fill the file, the worst of them get their details.
-  let left = Math.max(bytes, maxBytes.Region);
+  let left = Math.max(bytes, maxBytes.regions);
   for (const row of worstFirst) {
     if (left <= 0) break;
     rendered.set(row, render(row));

@@ -7,7 +7,7 @@ import { timeNotes } from '../../load/judge/figures/times.ts';
 import { verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { commentOf, folded, headlineBlocks, inLine, listOf, markdownTable, section } from './markdown-blocks.ts';
 import { storyOf } from '../content/story.ts';
-import { factsOf, keyFigures, warningsOf } from '../content/summary.ts';
+import { factsOf, keyFigures } from '../content/summary.ts';
 import { titleOf } from '../title.ts';
 import { phaseRowsOf } from '../content/phases.ts';
 import { featureTables } from '../kinds/kinds.ts';
@@ -37,7 +37,7 @@ function head(report: RunReport, rows: number): readonly string[] {
     `Measurement ${sentence}.`,
     ...listOf(reasons.map(inLine), rows),
     facts.join(' · '),
-    ...section('Warnings', listOf(warningsOf(report).map(markdownText), rows)),
+    ...section('Warnings', listOf((report.warnings ?? []).map(markdownText), rows)),
   ];
 }
 

@@ -9,7 +9,7 @@ import {
   type StepExample,
 } from '../content/examples.ts';
 import { phaseNames, type PhaseRow, phasesIn } from '../content/phases.ts';
-import { figure, type Table, tableOf, text, titleColumn } from './table.ts';
+import { figure, type Table, tableOf, text, stepColumn } from './table.ts';
 
 /** The tables that explain why a run was slow, and which responses failed. */
 
@@ -18,7 +18,7 @@ export const phasesNote =
 
 export function phaseTable(rows: readonly PhaseRow[]): Table<PhaseRow> {
   const columns = [
-    titleColumn('Step'),
+    stepColumn,
     figure<PhaseRow>('Mean', ({ totalMs }) => formatMs(totalMs)),
     ...phasesIn(rows).map((phase) =>
       figure<PhaseRow>(capitalized(phaseNames[phase]), ({ phases }) =>
@@ -33,7 +33,7 @@ export function phaseTable(rows: readonly PhaseRow[]): Table<PhaseRow> {
 function tableOfExamples(title: string, examples: readonly StepExample[], note: string | null): Table {
   const has = (field: 'body' | 'traceId'): boolean => examples.some((example) => example[field] !== undefined);
   const columns = [
-    text<StepExample>('Step', ({ step }) => step),
+    text<StepExample>('Step', ({ step }) => step, { id: 'step' }),
     figure('Time', exampleTime),
     text<StepExample>('Result', (example) => exampleResult(example, example.words)),
     ...(has('body') ? [text<StepExample>('Start of the body', ({ body = '' }) => body)] : []),

@@ -46,6 +46,7 @@ export type LiveStep = NamedStep & LiveRow;
 
 const rateOf = (period: Period): string => formatRate(perSecond(period.requests, period));
 const waitingColumn = figure<Period>('Waiting', ({ waiting }) => formatCount(waiting), {
+  id: 'waiting',
   value: ({ waiting }) => waiting,
 });
 
@@ -98,7 +99,7 @@ export interface CauseCount {
 /** `nowTitle` heads the column of the last seconds. Null omits that column. */
 export function causeTable(heading: string, causes: readonly CauseCount[], nowTitle: string | null): Table<CauseCount> {
   return tableOf('Errors by cause', causes, [
-    text(heading, ({ cause }) => cause),
+    text(heading, ({ cause }) => cause, { id: 'name' }),
     ...(nowTitle === null ? [] : [figure(nowTitle, ({ now }: CauseCount) => formatCount(now))]),
     figure('Whole run', ({ all }) => formatCount(all)),
   ]);

@@ -1,4 +1,4 @@
-import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
+import { formatCount, shortTime } from '../../lib/text/format-number.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { isDoubtful } from '../../load/judge/findings/verdict-text.ts';
 import type { IterationReport, LoadReport, RunReport } from '../../load/result/schema/report.ts';
@@ -7,7 +7,7 @@ import { type Column, figure, type Table, tableOf, text } from './table.ts';
 /** The tables with a row for each load. */
 
 const hasBegun = ({ fromMs, toMs }: LoadReport): boolean => toMs > fromMs;
-const timeText = (ms: number): string => formatRunTime(ms).replace('.0 s', ' s');
+const verdictText = ({ verdict: { kind } }: LoadReport): string => (kind === 'running' ? 'valid so far' : kind);
 
 export const loadColumns = {
   name: text('Load', ({ name }) => name),
@@ -15,7 +15,7 @@ export const loadColumns = {
     regions ? `${load} (${regions.map(({ name, weight }) => `${name}: ${weight}`).join(', ')})` : load,
   ),
   time: figure('On', (load) =>
-    hasBegun(load) ? `${timeText(load.fromMs)} to ${timeText(load.toMs)}` : `due at ${timeText(load.afterMs)}`,
+    hasBegun(load) ? `${shortTime(load.fromMs)} to ${shortTime(load.toMs)}` : `due at ${shortTime(load.afterMs)}`,
   ),
   started: figure('Started', ({ books }) => formatCount(books.fired)),
   rate: figure('Per s', (load) => (hasBegun(load) ? shortRate(load.iterationsPerSecond) : '-')),
@@ -23,14 +23,10 @@ export const loadColumns = {
   overruns: figure('Overruns', ({ overruns }) => (overruns === undefined ? '-' : formatCount(overruns)), {
     tone: ({ overruns }) => (overruns ? 'warning' : null),
   }),
-  verdict: text(
-    'Verdict',
-    (load) => (hasBegun(load) ? load.verdict.kind.replace('running', 'valid so far') : 'not begun'),
-    {
-      isUnbroken: true,
-      tone: (load) => (hasBegun(load) && isDoubtful(load.verdict) ? 'warning' : null),
-    },
-  ),
+  verdict: text('Verdict', (load) => (hasBegun(load) ? verdictText(load) : 'not begun'), {
+    isUnbroken: true,
+    tone: (load) => (hasBegun(load) && isDoubtful(load.verdict) ? 'warning' : null),
+  }),
 } as const satisfies Record<string, Column<LoadReport>>;
 
 /** Says when each load was active, and what it reached. Has no rows if the result has no `loads`. */

@@ -28,11 +28,12 @@ function rankText(metric: MetricReport, rank: (typeof ranks)[keyof typeof ranks]
 /** Omits the columns that no metric fills. */
 export function metricTable({ metrics = [] }: Measured): Table<MetricReport> {
   const spread = Object.entries(ranks).map(([title, rank]): Column<MetricReport> =>
-    figure(title, (metric) => rankText(metric, rank)),
+    figure(title, (metric) => rankText(metric, rank), { id: rank }),
   );
   return tableOf<MetricReport>('Metrics', metrics, [
     text('Metric', ({ name }) => name),
     figure('Values', ({ count }) => formatCount(count), {
+      id: 'values',
       tone: ({ notRecorded }) => (notRecorded ? 'warning' : null),
     }),
     figure('Result', resultOf),

@@ -3,7 +3,17 @@ import { requestRateOf } from '../../load/result/rates.ts';
 import type { Breakdown, Percentiles, Period, RegionReport, RunReport } from '../../load/result/schema/report.ts';
 import { groupsOf, type NamedStep, statusesText, stepsOf } from '../../load/judge/figures/steps.ts';
 import { differingOutcomes, failedShare } from '../../load/judge/figures/times.ts';
-import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, titleColumn } from './table.ts';
+import {
+  badIfFailed,
+  type Column,
+  figure,
+  type Table,
+  tableOf,
+  text,
+  timeColumns,
+  titleColumn,
+  stepColumn,
+} from './table.ts';
 
 /** The tables that count requests and show their times, by step, group or region. */
 
@@ -102,7 +112,7 @@ export function outcomeTable(report: RunReport): Table {
     differingOutcomes(row).map(([outcome, times]) => ({ ...times, title: `${row.title}: ${outcome}` })),
   );
   return tableOf('Successful and failed requests', rows, [
-    titleColumn('Step'),
+    stepColumn,
     figure('Requests', ({ count }) => formatCount(count)),
     ...timeColumns((times: (typeof rows)[number]) => times),
   ]);
@@ -111,7 +121,7 @@ export function outcomeTable(report: RunReport): Table {
 export function statusTable(report: RunReport): Table {
   const steps = stepsOf(report).filter(({ statuses }) => Object.keys(statuses).length > 0);
   return tableOf('Status codes', steps, [
-    titleColumn('Step'),
+    stepColumn,
     text('Responses by status', ({ statuses }) => statusesText(statuses)),
   ]);
 }
@@ -137,7 +147,7 @@ export function assertionTable(report: RunReport): Table {
     .flatMap(({ title, assertions }) => (assertions.failures ?? []).map((failure) => ({ title, ...failure })))
     .sort((a, b) => b.failed - a.failed);
   return tableOf('Failed assertions', failures, [
-    titleColumn('Step'),
+    stepColumn,
     text('Expected', ({ expected }) => expected),
     text('Found, for example', ({ example }) => example),
     figure('Failed', ({ failed }) => formatCount(failed)),

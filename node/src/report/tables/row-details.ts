@@ -55,7 +55,7 @@ function tablesOfStep(step: NamedStep, report: RunReport): readonly Table[] {
     assertionTable(alone),
     exampleTable(alone),
     { ...slowestTable(alone), note: null },
-  ].map((table) => withoutColumn(table, 'Step'));
+  ].map((table) => withoutColumn(table, 'step'));
 }
 
 /** Splits the response time by outcome where that matters, and into the service time and the delay before it. */

@@ -5,7 +5,7 @@ import { lossCounters } from '../../load/measure/step-counters.ts';
 import type { NodeReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
 import { stepsOf } from '../../load/judge/figures/steps.ts';
 import type { Moment } from '../content/story.ts';
-import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, titleColumn } from './table.ts';
+import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, stepColumn } from './table.ts';
 import { loadAccountingTable } from './loads.ts';
 
 /** The tables about the run as a whole. */
@@ -44,7 +44,7 @@ export function errorTable(report: RunReport): Table {
     .sort((a, b) => b.count - a.count);
   return tableOf('Errors', problems, [
     text('Cause', ({ cause }) => cause),
-    titleColumn('Step'),
+    stepColumn,
     figure('Count', ({ count }) => formatCount(count)),
     text('Meaning', ({ meaning }) => meaning),
   ]);

@@ -132,3 +132,6 @@ export function passesNote(rows: readonly StepRow[]): string | null {
   });
   return notes.flatMap(([kind, note]) => (rows.some((row) => row.kind === kind) ? [note] : [])).join(' ') || null;
 }
+
+/** The first heading of a table of `stepRows` or `regionRows`. */
+export const rowHeadings = { steps: 'Step', regions: 'Region' } as const;

@@ -66,7 +66,10 @@ export function summaryTable(report: RunReport): Table<SummaryRow> {
     }),
     figure('Per s', rate, { minWidth: 68 }),
     ...(['p50', 'p90', 'p95', 'p99', 'max'] as const).map((name) =>
-      figure<SummaryRow>(name, ({ times }) => (times ? compactTime(times, name) : ''), { minWidth: minWidths[name] }),
+      figure<SummaryRow>(name, ({ times }) => (times ? compactTime(times, name) : ''), {
+        id: name,
+        minWidth: minWidths[name],
+      }),
     ),
   ]);
 }

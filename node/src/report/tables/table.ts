@@ -13,7 +13,22 @@ export interface Table<Item = unknown> {
   readonly note: string | null;
 }
 
+/** Names the columns that a renderer hides, or draws in its own way. */
+export type ColumnId =
+  | TimeName
+  | 'min'
+  | 'values'
+  | 'range'
+  | 'name'
+  | 'step'
+  | 'waiting'
+  | 'state'
+  | 'part'
+  | 'started'
+  | 'outcome';
+
 export interface Heading {
+  readonly id?: ColumnId;
   readonly title: string;
   /** A `text` may contain what users wrote. A `figure` never does, and is aligned to the right. */
   readonly kind: 'text' | 'figure';
@@ -61,9 +76,9 @@ export function tableOf<Item>(
   return { title, columns, rows, note };
 }
 
-/** Returns the table without the column that has this title, if it has one. */
-export function withoutColumn(table: Table, title: string): Table {
-  const kept = <Each>(all: readonly Each[]): Each[] => all.filter((_, index) => table.columns[index]!.title !== title);
+/** Returns the table without the column that has this id, if it has one. */
+export function withoutColumn(table: Table, id: ColumnId): Table {
+  const kept = <Each>(all: readonly Each[]): Each[] => all.filter((_, index) => table.columns[index]!.id !== id);
   const rows = table.rows.map(({ item, cells, tones, links = [] }) => ({
     item,
     cells: kept(cells),
@@ -86,7 +101,10 @@ export const text = columnOfKind('text');
 export const figure = columnOfKind('figure');
 
 /** Returns the first column of a table whose items have a title. */
-export const titleColumn = (heading: string): Column<{ readonly title: string }> => text(heading, ({ title }) => title);
+export const titleColumn = (heading: string): Column<{ readonly title: string }> =>
+  text(heading, ({ title }) => title, { id: 'name' });
+
+export const stepColumn: Column<{ readonly title: string }> = { ...titleColumn('Step'), id: 'step' };
 
 export const badIfFailed = ({ failed }: { readonly failed: number }): Tone => (failed > 0 ? 'bad' : null);
 
@@ -96,6 +114,7 @@ export const timeValue = (times: Times | null, name: TimeName): number | null =>
 export function timeColumns<Item>(timesOf: (item: Item) => Times | null): readonly Column<Item>[] {
   return (['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const).map((name) =>
     figure(name.startsWith('p') ? name : capitalized(name), (item) => formatTime(timesOf(item), name), {
+      id: name,
       value: (item) => timeValue(timesOf(item), name),
     }),
   );

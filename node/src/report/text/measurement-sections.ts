@@ -107,7 +107,7 @@ export function metricSection(report: RunReport, colors: Colors, width: number, 
   if (metrics.length === 0) return [];
   const more = all.length - metrics.length;
   return [
-    ...tableLines(withoutMinorColumns(metricTable({ metrics }), width, ['Min', 'p99', 'p50', 'Values']), colors, width),
+    ...tableLines(withoutMinorColumns(metricTable({ metrics }), width, ['min', 'p99', 'p50', 'values']), colors, width),
     ...(more > 0 ? [`  and ${formatCounted(more, 'more server timing')}`] : []),
     ...metricProblems(report)
       .flatMap((problem) => wrap(`  ${problem}`, width, '    '))

@@ -1,5 +1,5 @@
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { distanceBar, distanceLegend, type DistanceRow, distanceRows } from '../content/distance.ts';
+import { distanceBar, distanceKeys, distanceLegend, type DistanceRow, distanceRows } from '../content/distance.ts';
 import { failedShareColumn, requestsColumn, roundTripColumns } from '../tables/requests.ts';
 import { type Table, tableOf, timeColumns, titleColumn } from '../tables/table.ts';
 import type { Colors, TextLines } from './layout.ts';
@@ -18,7 +18,7 @@ export function compactRegionTable(report: RunReport): Table<DistanceRow> {
     { ...requestsColumn, minWidth: 100 },
     failedShareColumn,
     ...roundTrip,
-    ...times.filter(({ title }) => title === 'p50' || title === 'p95'),
+    ...times.filter(({ id }) => id === 'p50' || id === 'p95'),
   ]);
 }
 
@@ -28,7 +28,7 @@ export function regionSection(report: RunReport, colors: Colors, width: number):
   if (table.rows.length === 0) return [];
   const [head = '', ...lines] = tableLines(table, colors, width);
   const room = Math.min(maxBarWidth, width - widthOf(alignTable(table, width)[0]!) - 2);
-  const legend = [distanceLegend, distanceLegend.split('  ')[0]!].find((text) => text.length <= room);
+  const legend = [distanceLegend, distanceKeys[0]!].find((text) => text.length <= room);
   if (legend === undefined) return [head, ...lines];
   const withBars = lines.map((line, at) => `${line}  ${distanceBar(table.rows[at]!.item, room)}`.trimEnd());
   return [`${head}  ${colors.dim(legend)}`, ...withBars];

@@ -17,7 +17,6 @@ import { stepsOf } from '../../load/judge/figures/steps.ts';
 import { phaseSection } from './phase-bars.ts';
 import { tableLines, withoutMinorColumns } from './table.ts';
 import { compactLoadTable } from './load-table.ts';
-import { warningsOf } from '../content/summary.ts';
 import { profileText } from '../title.ts';
 import { regionSection } from './region-section.ts';
 
@@ -170,7 +169,7 @@ function titleWithHint(report: RunReport, colors: Colors, width: number, isShort
 const maxBriefWarnings = 3;
 
 function warnings(report: RunReport, colors: Colors, width: number, most = Infinity): TextLines {
-  const all = warningsOf(report);
+  const all = report.warnings ?? [];
   const lines = all.slice(0, most).flatMap((text) => wrap(`warning: ${text}`, width, '  '));
   const more = all.length > most ? [colors.dim(`--verbose shows all ${all.length} warnings`)] : [];
   return [...lines.map((line) => colors.yellow(line)), ...more];

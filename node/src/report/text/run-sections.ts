@@ -69,7 +69,7 @@ function countLines(
     planned === null ? null : [name, planned, { fired, dropped, 'not fired': notFired, lost }];
   const next = overruns !== undefined ? 'at its own pace' : 'when the previous one ends';
   const closed = `  nothing planned ahead: each user starts its next iteration ${next}`;
-  const shortened = `  ${formatCount(cutShort)} of ${formatCount(unanswered)} unanswered were only cut short by the end of the run; config.gracefulStop sets the time to finish`;
+  const shortened = `  ${formatCount(cutShort)} of ${formatCount(unanswered)} unanswered were only cut short by the end of the run; raise config.gracefulStop to wait longer`;
   const held =
     books.heldUserMs === 0
       ? []

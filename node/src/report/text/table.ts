@@ -1,4 +1,4 @@
-import type { Heading, Row, Table } from '../tables/table.ts';
+import type { ColumnId, Heading, Row, Table } from '../tables/table.ts';
 import { alignColumns, type Colors, type TextLines, toneColors } from './layout.ts';
 import { widthOf } from './width.ts';
 
@@ -32,16 +32,16 @@ export function tableLines(table: Table, colors: Colors, width: number, indent?:
 
 export const colorOf = ({ tones }: Row): keyof Colors | undefined => toneColors[tones.find(Boolean) ?? 'neutral'];
 
-/** Hides the columns with these titles, in this order, until the table fits without shortening its names. */
+/** Hides these columns, in this order, until the table fits without shortening its names. */
 export function withoutMinorColumns<Item>(
   table: Table<Item>,
   width: number,
-  titles = ['p90', 'Min', 'Mean', 'Max'],
+  ids: readonly ColumnId[] = ['p90', 'min', 'mean', 'max'],
 ): Table<Item> {
   let narrowed = table;
-  for (const minor of titles) {
+  for (const minor of ids) {
     if (alignTable(narrowed, anyWidth).every((line) => widthOf(line) <= width)) break;
-    const hide = (column: Heading): Heading => (column.title === minor ? { ...column, minWidth: Infinity } : column);
+    const hide = (column: Heading): Heading => (column.id === minor ? { ...column, minWidth: Infinity } : column);
     narrowed = { ...narrowed, columns: narrowed.columns.map(hide) };
   }
   return narrowed;

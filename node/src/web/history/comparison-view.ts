@@ -125,7 +125,7 @@ function Distributions({ step, bins }: DistributionsProps): ComponentChild {
   };
   const bin = cursor === null ? undefined : bins[cursor - 1];
   const note = bin ? `${formatMs(bin.fromMs)} to ${formatMs(bin.toMs)}` : 'share of responses by response time';
-  const title = `Distribution of ${step.title === 'All steps' ? 'all steps' : step.title}`;
+  const title = `Distribution of ${step.isTotal ? 'all steps' : step.title}`;
   const keys = sides.map((side) => {
     const value = bin ? formatShare(bin[side], 1) : `p95 ${valueText(step.p95, 'p95', side)}`;
     return h(Key, { name: capitalized(side), color: seriesColors[side], value });

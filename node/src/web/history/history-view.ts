@@ -80,14 +80,14 @@ function Runs({ runs, chosenKeys, choose }: RunsProps): ComponentChild {
   ];
   const times = ['p50', 'p95', 'p99'] as const;
   const table = tableOf('Runs', runs, [
-    text('Started', (run) => dateText(run.at), { isUnbroken: true }),
-    text('Plan', (run) => run.plan),
-    text('Outcome', (run) => run.headline.outcome),
+    text('Started', (run) => dateText(run.at), { id: 'started', isUnbroken: true }),
+    text('Plan', (run) => run.plan, { id: 'name' }),
+    text('Outcome', (run) => run.headline.outcome, { id: 'outcome' }),
     ...times.map((name) => figure<KeptRun>(name, (run) => formatTime(run.response, name))),
     figure('Failed', (run) => formatShare(run.failed, run.attempts), { tone: badIfFailed }),
     figure('Requests/s', (run) => formatRate(run.requestsPerSecond)),
     figure('Duration', (run) => formatRunTime(run.durationMs)),
   ]);
   const plan = (run: KeptRun): ComponentChildren => [run.plan, h('small', null, run.load)];
-  return h(TableCard<KeptRun>, { table, draw: { Started: started, Plan: plan, Outcome: outcome } });
+  return h(TableCard<KeptRun>, { table, draw: { started, name: plan, outcome } });
 }

@@ -12,6 +12,7 @@ import {
   sortRank,
   type StepRow,
   stepRows,
+  rowHeadings,
 } from '../../report/tables/steps.ts';
 import type { Row } from '../../report/tables/table.ts';
 import type { ShownRun } from '../status.ts';
@@ -26,20 +27,20 @@ type LiveStepRow = StepRow & { readonly recent: Period | null };
 
 interface StepTableProps {
   readonly run: ShownRun;
-  readonly heading: 'Step' | 'Region';
+  readonly rowsOf: 'steps' | 'regions';
   /** The charts of an open row show only the last `lastMs` of the run. */
   readonly lastMs: number;
 }
 
 /** The table of steps, or of regions. It sorts, its groups fold, and its other rows open to their details. */
-export function StepTable({ run, heading, lastMs }: StepTableProps): ComponentChild {
+export function StepTable({ run, rowsOf, lastMs }: StepTableProps): ComponentChild {
   const { report, progress } = run;
   const [wanted, setSorting] = useState<Sorting | null>(null);
   /** Holds only the rows that the user has opened or closed, so that other groups open when a step in them fails. */
   const [chosen, setChosen] = useState<Readonly<Record<string, boolean>>>({});
   const steps = liveSteps(run);
-  const recents = heading === 'Step' ? steps.map(({ recent }) => recent) : run.recentRegions;
-  const all = (heading === 'Step' ? stepRows(report) : regionRows(report)).map((row) => ({
+  const recents = rowsOf === 'steps' ? steps.map(({ recent }) => recent) : run.recentRegions;
+  const all = (rowsOf === 'steps' ? stepRows(report) : regionRows(report)).map((row) => ({
     ...row,
     recent: (row.kind === 'total' ? progress.recent : recents[row.position ?? -1]) ?? null,
   }));
@@ -50,7 +51,7 @@ export function StepTable({ run, heading, lastMs }: StepTableProps): ComponentCh
     chosen[row.id] ?? (hasDetails(row) ? all.length === 1 : !folded.has(row.id));
   const closed = new Set(all.filter((row) => !isOpen(row)).map(({ id }) => id));
   const whole = useWholeReport(run, all.length > 1 && all.some((row) => row.position !== undefined && isOpen(row)));
-  const table = liveRequestTable(heading, all, progress.recent !== undefined);
+  const table = liveRequestTable(rowHeadings[rowsOf], all, progress.recent !== undefined);
   const sorting = wanted !== null && wanted.fromEnd < table.columns.length ? wanted : null;
   const rows = sorting
     ? sorted(table.rows, table.columns.length - sorting.fromEnd, sorting)
@@ -66,8 +67,8 @@ export function StepTable({ run, heading, lastMs }: StepTableProps): ComponentCh
   return h(TableCard<LiveStepRow>, {
     table: { ...table, rows, note: passesNote(all) },
     draw: {
-      [heading]: name,
-      Waiting: (row, count) => {
+      name,
+      waiting: (row, count) => {
         const awaited = awaitedBy(row);
         return awaited ? h('strong', { class: 'bad' }, `${count}, no ${awaited}`) : count;
       },

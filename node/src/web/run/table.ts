@@ -2,7 +2,7 @@ import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact
 import { useState } from 'preact/hooks';
 import { formatCount } from '../../lib/text/format-number.ts';
 import { rowsAtFirst } from '../../report/tables/steps.ts';
-import type { Heading, Row, Table } from '../../report/tables/table.ts';
+import type { ColumnId, Heading, Row, Table } from '../../report/tables/table.ts';
 import { quietButton } from '../parts.ts';
 
 export interface Sorting {
@@ -13,8 +13,8 @@ export interface Sorting {
 
 interface TableProps<Item> {
   readonly table: Table<Item>;
-  /** Draws the cells of some columns, by their title, with more than plain text: a link or a bar, for example. */
-  readonly draw?: Readonly<Record<string, (item: Item, text: string) => ComponentChildren>>;
+  /** Draws the cells of some columns with more than plain text: a link or a bar, for example. */
+  readonly draw?: { readonly [Id in ColumnId]?: (item: Item, text: string) => ComponentChildren };
   /** Identifies a row that may move, so that it keeps the focus and its charts. */
   readonly keyOf?: (item: Item) => string;
   /** Draws the details of a row across the table, or nothing. */
@@ -45,7 +45,7 @@ export function TableCard<Item>({ table, draw, keyOf, below, sort }: TableProps<
   const contentOf = ({ item, cells, tones, links }: Row<Item>, column: Heading, index: number): ComponentChildren => {
     const href = links?.[index];
     const plain = href ? h('a', { href, target: '_blank', rel: 'noreferrer' }, cells[index]) : cells[index];
-    const drawn = draw?.[column.title]?.(item, cells[index]!) ?? plain;
+    const drawn = (column.id && draw?.[column.id]?.(item, cells[index]!)) ?? plain;
     const content = tones[index] ? h('span', { class: tones[index] }, drawn) : drawn;
     return column.kind === 'text' && !column.isUnbroken ? h('div', { class: 'name' }, content) : content;
   };

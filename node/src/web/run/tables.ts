@@ -26,10 +26,10 @@ export function Tables({ run, lastMs }: Props & { readonly lastMs: number }): Co
   return h(
     Fragment,
     null,
-    report.verdict.kind !== 'aborted' && h(StepTable, { run, heading: 'Step', lastMs }),
+    report.verdict.kind !== 'aborted' && h(StepTable, { run, rowsOf: 'steps', lastMs }),
     h(Errors, { run }),
     h(TableCard, { table: assertionTable(report) }),
-    report.regions.length > 1 && h(StepTable, { run, heading: 'Region', lastMs }),
+    report.regions.length > 1 && h(StepTable, { run, rowsOf: 'regions', lastMs }),
     report.regions.length > 1 && h(Distance, { report }),
     h(Usage, { report }),
   );
@@ -48,7 +48,7 @@ function Errors({ run: { report, progress } }: Props): ComponentChild {
     errorReasons[cause] && h('small', null, errorReasons[cause]),
   ];
   const table = causeTable('Cause', causes, progress.recent ? 'Last seconds' : null);
-  return h(TableCard<CauseCount>, { table, draw: { Cause: described } });
+  return h(TableCard<CauseCount>, { table, draw: { name: described } });
 }
 
 /** Shows whether the generators limited the load, and is folded unless they did. */
@@ -100,17 +100,17 @@ export function Nodes({ view }: { readonly view: LiveView }): ComponentChild {
   const fired = ({ sessions }: NodeRow): string =>
     formatCount(sessions.reduce((sum, { books }) => sum + books.fired, 0));
   const columns = [
-    text<NodeRow>('Node', ({ id }) => id),
+    text<NodeRow>('Node', ({ id }) => id, { id: 'name' }),
     text<NodeRow>('Region', ({ member, sessions }) => member?.region ?? sessions[0]?.region ?? '-'),
-    text('State', stateOf),
-    ...(view.run === null ? [] : [text('In the run', partOf), figure('Iterations', fired)]),
+    text('State', stateOf, { id: 'state' }),
+    ...(view.run === null ? [] : [text('In the run', partOf, { id: 'part' }), figure('Iterations', fired)]),
   ].map((column) => ({ ...column, isUnbroken: true }));
   return h(TableCard<NodeRow>, {
     table: tableOf('Nodes', rows, columns),
     draw: {
-      Node: name,
-      State: ({ member }, state) => h('span', { class: member?.connected ? 'status good' : 'status bad' }, state),
-      'In the run': (row, part) => [part, gapsOf(row)],
+      name,
+      state: ({ member }, state) => h('span', { class: member?.connected ? 'status good' : 'status bad' }, state),
+      part: (row, part) => [part, gapsOf(row)],
     },
   });
 }

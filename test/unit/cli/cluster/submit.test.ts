@@ -6,6 +6,7 @@ import { ClusterClient } from '../../../../node/src/cli/cluster/client.ts';
 import type { ProgressLine } from '../../../../node/src/cli/terminal/progress-line.ts';
 import { sendPlan } from '../../../../node/src/cli/cluster/submit.ts';
 import { followRun } from '../../../../node/src/cli/cluster/watch.ts';
+import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 
 /** Returns a client of a node that gives these answers, by path. */
 async function clientOf(answers: Readonly<Record<string, object>>): Promise<ClusterClient> {
@@ -31,6 +32,23 @@ it.each([
     '/config': { error: { code: 'BAD_REQUEST', message: 'no' } },
   });
   await expect(sendPlan(client, { displayName: 'plan', text: '', files }, 'key')).rejects.toMatchObject({ code });
+});
+
+it.each([
+  [{}, true],
+  [{ TOKEN: 'a' }, false],
+])('with %o passed, a node that is not set up leads to the advice --pass-env: %s', async (passed, isAdvised) => {
+  const client = await clientOf({
+    '/health': { node_id: 'a', readable_format: 24 },
+    '/config': { error: { code: 'NOT_SET_UP', message: 'no' } },
+  });
+  const text = `version: "1.0"
+config: { baseUrl: "http://127.0.0.1", duration: 1s }
+load: { model: rps, target: 1 }
+scenarios: [{ name: a, steps: [{ request: { method: GET, path: "/\${env.TOKEN}" } }] }]`;
+  const plan = await checkPlanHere(text);
+  const error = await sendPlan(client, { displayName: 'plan', text, plan }, 'key', passed).catch(String);
+  expect(error).toMatch(isAdvised ? /--pass-env NAME$/ : /\bno$/);
 });
 
 it('never takes the result of the next run for that of the run it has followed', async () => {

@@ -206,6 +206,13 @@ it.each([
   expect(texts.map((text) => text.includes('to reach a steady load'))).toEqual([isTooShort, isTooShort]);
 });
 
+it('says only once that a run is too short, and keeps the other warnings in any words', () => {
+  const other = 'the step "too short to reach a steady load" has a problem';
+  const plan = planOf({ ...users, duration: '2s', steps: pages(8) });
+  const report = quickly({ ...plan, warnings: [...planWarnings(plan), other] });
+  expect(report).toMatchObject({ tooShortFor: ['visit'], warnings: [other] });
+});
+
 it('does not call a run too short because its target hangs', () => {
   const report = runAgainst({ responseMs: () => 1e9 }, planOf({ ...users, steps: pages(2) })).report();
   expect(report.tooShortFor).toBeUndefined();

@@ -43,7 +43,7 @@ export class HandOverController implements Controller {
       this.#givenUp.add(agent);
       log.warn(
         { run: runId, from: node },
-        `cannot hand over the load of a node that is shutting down; its load is lost up to the horizon: ${message}`,
+        `cannot hand over the load of a node that is shutting down; some seconds of its load are lost: ${message}`,
       );
     }
   }

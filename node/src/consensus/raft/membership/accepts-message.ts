@@ -30,7 +30,7 @@ export function acceptsMessage(state: RaftState, message: Message, incarnation: 
       return isFirstOrKnownDisk;
     case 'bound':
       return true;
-    case 'admitted again':
+    case 'readmitted':
       return kindsFromReadmitted.includes(kind);
     case 'replaced':
       if (state.reportedIncarnations.get(id) !== incarnation) {

@@ -82,7 +82,7 @@ function admissionProblem(state: RaftState, peer: Member, clusterId: string | nu
   const disk = diskStatus(membership, peer, clusterId);
   // The cluster may have readmitted the peer in an entry that this log lacks. If this node leads, it has every such
   // entry.
-  if (disk === 'replaced' || (disk === 'admitted again' && state.leadership !== null)) {
+  if (disk === 'replaced' || (disk === 'readmitted' && state.leadership !== null)) {
     return replacedDiskProblem(state, membership, peer);
   }
   // An uncommitted founding may still be replaced by the one that the peer knows.

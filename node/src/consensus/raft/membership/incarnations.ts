@@ -6,17 +6,17 @@ import type { Member, Membership, NodeId } from '../types.ts';
  * Compares a peer's disk with that of the voter of the same name: there is no such voter (`unbound`), the disk is the
  * same (`bound`), or it is a different one (`replaced`). A voter whose disk was replaced has lost its votes and its
  * log. If it can still name the cluster, it has received a log since then, which happens only after the cluster has
- * admitted it again (`admitted again`); this node just does not know that yet.
+ * admitted it again (`readmitted`); this node just does not know that yet.
  */
 export function diskStatus(
   membership: Membership,
   { id, incarnation }: Member,
   clusterId: string | null,
-): 'unbound' | 'bound' | 'admitted again' | 'replaced' {
+): 'unbound' | 'bound' | 'readmitted' | 'replaced' {
   const bound = boundIncarnation(membership, id);
   if (bound === null) return 'unbound';
   if (bound === incarnation) return 'bound';
-  return clusterId === membership.clusterId ? 'admitted again' : 'replaced';
+  return clusterId === membership.clusterId ? 'readmitted' : 'replaced';
 }
 
 /** Begins the refusal of a voter whose disk was replaced. Nodes of all releases look for it, so never reword it. */
@@ -45,5 +45,5 @@ export function isReadmitted(state: RaftState, id: NodeId): boolean {
   const membership = state.memberships.current;
   const known = state.knownPeers.get(id);
   if (membership === null || known === undefined) return false;
-  return diskStatus(membership, known.member, known.clusterId) === 'admitted again';
+  return diskStatus(membership, known.member, known.clusterId) === 'readmitted';
 }

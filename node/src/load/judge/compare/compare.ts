@@ -21,9 +21,7 @@ import { estimateMetrics } from './compare-metrics.ts';
 const risk = 0.05;
 const maxStepsNamed = 5;
 
-interface Row extends Both<Measured> {
-  readonly title: string;
-}
+type Row = Both<Measured> & Pick<ComparedStep, 'title' | 'isTotal'>;
 
 /** Compares two runs, and says which changes stand out from the noise (docs/reference/compare.md). */
 export function compareRuns(before: RunReport, after: RunReport): Comparison {
@@ -39,6 +37,7 @@ export function compareRuns(before: RunReport, after: RunReport): Comparison {
   const metrics = ofMetrics.map((each) => ({ ...each.figure, ...changeOf(each) }));
   const steps = rows.map((row, at): ComparedStep => ({
     title: row.title,
+    ...(row.isTotal && { isTotal: true }),
     requestsPerSecond: both((side) => requestRateOf(row[side], row[side])),
     ...(!areRatesComparable(runs) && { ratesNotComparable: true }),
     ...byFigure((figure) => changeOf(estimates[at]![figure])),
@@ -107,7 +106,7 @@ function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; rea
     const { totals, run } = runs[side];
     return { ...totals, durationMs: run.durationMs, attempts: attemptsOf(totals), failed: totals.failedRequests };
   });
-  return { rows: [...rows, { title: 'All steps', ...all }], unmatched };
+  return { rows: [...rows, { title: 'All steps', isTotal: true, ...all }], unmatched };
 }
 
 /** Steps of the same name are told apart by their order. */

@@ -42,6 +42,8 @@ export interface Both<Value> {
 export interface ComparedStep extends Readonly<Record<ComparedFigure, Change>> {
   /** The name of the step, prefixed with the scenario's name if the plan has several scenarios. Or "All steps". */
   readonly title: string;
+  /** Marks the row of all steps together, whose title a step may have as well. */
+  readonly isTotal?: true;
   readonly requestsPerSecond: Both<number>;
   /** Present if the two rates were counted by different rules (`RunReport.run.rules`). */
   readonly ratesNotComparable?: true;

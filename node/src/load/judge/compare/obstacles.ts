@@ -65,11 +65,11 @@ function meanDifference(first: MeanLoad, second: MeanLoad): string | null {
 }
 
 /** Returns the average load. `step` is how much one more iteration would raise it. */
-function meanLoad(books: IterationReport, durationMs: number): MeanLoad {
+function meanLoad(counts: IterationReport, durationMs: number): MeanLoad {
   if (durationMs === 0) return null;
-  if (books.plannedUserMs !== null) return { amount: books.plannedUserMs / durationMs, step: 0, unit: 'users' };
-  if (books.planned === null) return null;
-  return { amount: (books.planned * 1_000) / durationMs, step: 1_000 / durationMs, unit: 'iterations/s' };
+  if (counts.plannedUserMs !== null) return { amount: counts.plannedUserMs / durationMs, step: 0, unit: 'users' };
+  if (counts.planned === null) return null;
+  return { amount: (counts.planned * 1_000) / durationMs, step: 1_000 / durationMs, unit: 'iterations/s' };
 }
 
 /** Returns the differences that leave two runs comparable, but may explain a change. */

@@ -105,7 +105,7 @@ function withUnfinishedStops(headline: Headline, { scenarios }: RunReport): Head
   );
   if (users.length === 0) return headline;
   const who = users.slice(0, maxScenariosNamed).join(', ') + (users.length > maxScenariosNamed ? ' and others' : '');
-  const note = `onStop was cut short or never ran for ${who}; config.gracefulStop sets the time to finish`;
+  const note = `onStop was cut short or never ran for ${who}; raise config.gracefulStop to wait longer`;
   const noted = { ...headline, notes: [...headline.notes, note] };
   return headline.tone === 'good'
     ? { ...noted, tone: 'warning', reason: `${headline.reason}, but not all users finished onStop` }

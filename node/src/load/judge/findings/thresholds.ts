@@ -4,6 +4,7 @@ import {
   formatNumber,
   formatRate,
   formatRunTime,
+  formatMs,
 } from '../../../lib/text/format-number.ts';
 import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
 import { formatBound } from '../figures/times.ts';
@@ -31,7 +32,8 @@ export function thresholdSentence(threshold: ThresholdReport, report: RunReport)
   if (actual === null)
     return `${subjectOf(condition)} ${demand}, but nothing was measured${whyNothing(condition, report)}`;
   const looksEqual = rounded === describeActual({ unit, passed, actual: limit });
-  const value = looksEqual ? exactValue(actual, unit) : rounded.replace('≥', 'at least');
+  const inWords = atLeast && unit === 'ms' ? `at least ${formatMs(actual)}` : rounded;
+  const value = looksEqual ? exactValue(actual, unit) : inWords;
   const measured = `${subjectOf(condition)} ${run.ended === null ? 'is' : 'was'} ${value}`;
   const isWithin = condition.operator.startsWith('<') ? actual < limit : actual > limit;
   if (passed !== false) return `${measured}, and ${demand}`;

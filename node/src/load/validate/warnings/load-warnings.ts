@@ -27,7 +27,7 @@ export function loadWarnings(whole: Plan, schedule: Schedule): readonly string[]
   ];
   return [
     ...ofLoad.map((text) => which + text),
-    ...longJourneys(plan, schedule, isOnlyLoad && schedule.startMs === 0),
+    ...longJourneys(whole, schedule),
     ...missedPacing(plan, schedule),
     ...cutShortJourneys(plan, schedule),
   ];
@@ -82,11 +82,10 @@ function regionsWithoutUsers({ isClosed, load: { regions }, workers }: Schedule)
 }
 
 /** Warns of iterations that are too long for their load. The report has the same warning for measured iterations. */
-function longJourneys(
-  { scenarios }: Plan,
-  { isClosed, load, startMs, endMs }: Schedule,
-  isWholeRun: boolean,
-): string[] {
+export function longJourneys(whole: Plan, schedule: Schedule): string[] {
+  const { scenarios } = planOf(whole, schedule);
+  const { isClosed, load, startMs, endMs } = schedule;
+  const isWholeRun = schedulesOf(whole).length === 1 && startMs === 0;
   const lengthMs = endMs - startMs;
   const [what, key] = isWholeRun ? ['a run', 'config.duration or load.duration'] : ['a load', 'its load.duration'];
   return scenarios.flatMap((scenario) => {

@@ -31,7 +31,7 @@ describe('a comparison', () => {
       ['pay', 'unclear', 'worse'],
     ]);
     expect(steps[1]!.p50.change).toBeCloseTo(1, 0);
-    expect(steps[4]!.title).toBe('All steps');
+    expect(steps[4]).toMatchObject({ title: 'All steps', isTotal: true });
     expect(textOf(before, after)).toMatch(/^WORSE: the failures of step pay rose from 0 % to \d\d\.\d %\n\d+ more/m);
   });
 
@@ -111,6 +111,13 @@ describe('a comparison', () => {
     expect(compareRuns(withCount(150), withCount(300)).notes).toContain(
       'the duration differs: 150 iterations, then 300 iterations',
     );
+  });
+
+  it('does not take a step named "All steps" for the whole run', () => {
+    const steps = { a: {}, b: {}, 'All steps': {} };
+    const before = run(1, { gone: {}, ...steps });
+    expect(textOf(before, run(2, { ...steps, 'All steps': { factor: 3 } }))).toContain('of step All steps rose');
+    expect(textOf(before, run(2, steps))).toContain('3 steps had no clear change: a, b, All steps.');
   });
 
   it('names new steps, and then leaves out all steps together', () => {

@@ -17,6 +17,7 @@ import type { ResponseView } from './response-view.ts';
 import { compileXPath } from './xpath.ts';
 import { isStatic } from '../values/variables.ts';
 import { hasMatch } from '../../../../lib/text/regex-search.ts';
+import { wantedSeparator } from '../../../plan/describe-assertion.ts';
 
 /** An assertion, ready to judge responses. */
 export interface CompiledAssertion extends Omit<Check, 'holds' | 'found'> {
@@ -185,7 +186,7 @@ function compileJsonCheck(path: string, expected: string | null): Check {
       if (wanted === null) return variables.problem;
       const text = json.textOf(nodes[0]!);
       const shown = typeof nodes[0]!.value === 'string' ? `"${shorten(text)}"` : shorten(text);
-      return wanted === '' || wanted === text ? shown : `${shown} instead of "${shorten(wanted)}"`;
+      return wanted === '' || wanted === text ? shown : `${shown}${wantedSeparator}${shorten(wanted)}"`;
     },
   };
 }
@@ -215,7 +216,7 @@ function compileXmlCheck(path: string, expected: string | null): Check {
       if (wanted === null) return view.variables.problem;
       const { text } = matches[0]!;
       const shown = isJson ? text : `"${shorten(text)}"`;
-      return wanted === '' || wanted === text ? shown : `${shown} instead of "${shorten(wanted)}"`;
+      return wanted === '' || wanted === text ? shown : `${shown}${wantedSeparator}${shorten(wanted)}"`;
     },
   };
 }

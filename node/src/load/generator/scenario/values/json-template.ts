@@ -6,7 +6,7 @@ import { checkLength, maxBodyLength, type Value, type Variables } from './variab
 /** How a value is written into JSON. */
 type Place =
   /** As part of a string. */
-  | 'in text'
+  | 'inText'
   /** As a whole string, unless the variable holds a JSON value, which keeps its type. */
   | 'text'
   /** Like an unquoted YAML value: numbers, true, false and null keep their types, and all else is a string. */
@@ -59,7 +59,7 @@ function piecesOf(token: string, isName: boolean): readonly Piece[] {
   const [first] = parts;
   if (parts.length === 1 && typeof first === 'object' && !isName) return [{ variable: first.variable, place: 'text' }];
   const inside = parts.map((part): Piece => {
-    return typeof part === 'string' ? escaped(part) : { variable: part.variable, place: 'in text' };
+    return typeof part === 'string' ? escaped(part) : { variable: part.variable, place: 'inText' };
   });
   return ['"', ...inside, '"'];
 }
@@ -67,7 +67,7 @@ function piecesOf(token: string, isName: boolean): readonly Piece[] {
 function written(value: Value | undefined, place: Place): string | null {
   if (value === undefined) return null;
   const { text, isJson } = value;
-  if (place === 'in text') return escaped(text);
+  if (place === 'inText') return escaped(text);
   return isJson || (place === 'value' && isScalar.test(text)) ? text : JSON.stringify(text);
 }
 
