@@ -1,13 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { passedValuesFormat } from '../../cluster/state/compat/formats.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { hasLoadRates } from '../../load/result/rates.ts';
 import { exitCodeOf } from '../../load/judge/exit-code.ts';
 import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
-import { apiCodeOf } from './node-request.ts';
 import { checkOutputFiles, printJson, printLine, printNote, printReport } from '../output.ts';
 import { loadPlanOrUrl, type LoadedPlan } from '../plan/plan-file.ts';
 import { progressLine } from '../terminal/progress-line.ts';
@@ -16,6 +13,8 @@ import { type BaselineOptions, withBaseline } from '../results/baseline-option.t
 import { type PassedEnv, type PassEnvOptions, readPassedEnv, needsEnvOfNodes } from './pass-env.ts';
 import { awaitSubmission, followOrStopRun, listenForCancellation } from './stop-on-exit.ts';
 import { followRun, outputProblems } from './watch.ts';
+import { checkNodeKnows } from '../compat/old-nodes.ts';
+import { clusterRatesProblem } from '../../load/result/compat/notes.ts';
 
 /**
  * Runs `tutti submit`. With --wait it shows the progress of the run, prints the report and exits with the run's exit
@@ -58,12 +57,8 @@ export async function submit(
   const report = await (cancellation
     ? followOrStopRun(client, accepted.run_id, line, options, cancellation)
     : followRun(client, accepted.run_id, line, options));
-  // Only the result shows which release's rules the cluster used to count rates.
-  if (rateLimitsIn(loaded) > rateLimitsIn(written) && !hasLoadRates(report.run))
-    printNote(
-      'warning: the rates of this run cannot be compared with the baseline, because the cluster counted them by the rules ' +
-        'of an earlier release; upgrade and start all its nodes',
-    );
+  const warning = rateLimitsIn(loaded) > rateLimitsIn(written) ? clusterRatesProblem(report.run) : null;
+  if (warning !== null) printNote(`warning: ${warning}`);
   await printReport(report, { ...options, plan: { text: loaded.text } });
   process.exitCode = report.run.ended === null ? exitCodes.stopped : exitCodeOf(report);
   for (const problem of await outputProblems(client, accepted.run_id, cancelled.signal))
@@ -105,32 +100,17 @@ export async function sendPlan(
     return await client.post<Accepted>(path, headers, body);
   } catch (thrown) {
     const error = TuttiError.from(thrown);
-    if (passes && apiCodeOf(error) !== null && (await readableFormat(client)) < passedValuesFormat)
-      throw new TuttiError('UPGRADE_NEEDED', 'the node is too old for --pass-env: upgrade all nodes', { cause: error });
+    await checkNodeKnows(client, error, { passes, files });
     if (error.code === 'NOT_SET_UP' && plan && needsEnvOfNodes(plan, passedEnv))
       throw new TuttiError(
         error.code,
         `${error.message}\nIf a node lacks a variable, you can send it from this machine: --pass-env NAME`,
         { cause: error },
       );
-    const hasLargeFiles = Object.values(files ?? {}).some((file) => typeof file !== 'string');
-    if (hasLargeFiles && apiCodeOf(error) === 'BAD_REQUEST' && (await readableFormat(client)) === 0)
-      throw new TuttiError('UPGRADE_NEEDED', 'the node cannot use more than 4 MiB of files: upgrade the cluster', {
-        cause: error,
-      });
     if (error.code !== 'OUTCOME_UNKNOWN') throw error;
     const again = `The plan may have been accepted. To retry without starting a second run: --idempotency-key ${key}`;
     throw new TuttiError(error.code, `${error.message}\n${again}`, { cause: error });
   }
-}
-
-/** Returns the newest log format of the node, or 0 if it is too old to name one or to accept the part `largeFiles`. */
-function readableFormat(client: ClusterClient): Promise<number> {
-  // If this request fails, the node's original error is the best explanation.
-  return client.get<{ readonly readable_format?: number }>('/health').then(
-    (health) => health.readable_format ?? 0,
-    () => Infinity,
-  );
 }
 
 /** Packs a plan, its files and its variables as `POST /config` takes them. */

@@ -1,6 +1,9 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { RunList } from '../../load/history/kept-run.ts';
 import { apiCodeOf } from '../cluster/node-request.ts';
+import { passedValuesFormat } from '../../cluster/state/compat/formats.ts';
+import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import type { ClusterClient } from '../cluster/client.ts';
 
 // Explains the answers of nodes that run an earlier release.
 
@@ -25,3 +28,27 @@ export const explainMissingPlan = ({ cause }: TuttiError): string | null =>
   (cause as { readonly code?: string } | undefined)?.code === 'NOT_FOUND'
     ? `${olderNode}, which does not serve plans`
     : null;
+
+/** Rejects with UPGRADE_NEEDED if a submission failed with `error` because the node is too old for what was sent. */
+export async function checkNodeKnows(
+  client: ClusterClient,
+  error: TuttiError,
+  { passes, files }: { readonly passes: boolean; readonly files: PlanFiles | undefined },
+): Promise<void> {
+  if (passes && apiCodeOf(error) !== null && (await readableFormat(client)) < passedValuesFormat)
+    throw new TuttiError('UPGRADE_NEEDED', 'the node is too old for --pass-env: upgrade all nodes', { cause: error });
+  const hasLargeFiles = Object.values(files ?? {}).some((file) => typeof file !== 'string');
+  if (hasLargeFiles && apiCodeOf(error) === 'BAD_REQUEST' && (await readableFormat(client)) === 0)
+    throw new TuttiError('UPGRADE_NEEDED', 'the node cannot use more than 4 MiB of files: upgrade the cluster', {
+      cause: error,
+    });
+}
+
+/** Returns the newest log format of the node, or 0 if it is too old to name one or to accept the part `largeFiles`. */
+function readableFormat(client: ClusterClient): Promise<number> {
+  // If this request fails, the node's original error is the best explanation.
+  return client.get<{ readonly readable_format?: number }>('/health').then(
+    (health) => health.readable_format ?? 0,
+    () => Infinity,
+  );
+}

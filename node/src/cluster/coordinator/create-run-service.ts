@@ -2,7 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { isStoppable } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { CheckSubmission } from '../../load/run/read-secrets.ts';
-import { earlierRulesWarning } from '../state/compat/format-readers.ts';
+import { asVersionMismatch, earlierRulesWarning } from '../state/compat/format-readers.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
 import {
   adjustLoadAsLeader,
@@ -13,6 +13,7 @@ import {
   UnfitPlanError,
 } from './leader-runs.ts';
 import type { PlanSubmission, RunProgress, RunService, StopRequest, Submitted } from './run-service.ts';
+import { newestRules } from '../../load/result/compat/counting-rules.ts';
 
 /** An older leader would ignore passed values in `run.submit`, but refuses a method that it does not know. */
 const submitWithValuesMethod = 'run.submitWithValues';
@@ -48,7 +49,7 @@ export function createRunService(options: RunServiceOptions): RunService {
         throw thrown;
       });
       const { run } = leader.state();
-      if ('unfit' in submitted || run?.id !== runId || run.rules === 4) return submitted;
+      if ('unfit' in submitted || run?.id !== runId || run.rules === newestRules) return submitted;
       const warnings = [earlierRulesWarning(run.rules, leader.readers()), submitted.warning];
       return { ...submitted, warning: warnings.filter((text) => text !== undefined).join('. Also, ') };
     },
@@ -122,18 +123,4 @@ export function createRunService(options: RunServiceOptions): RunService {
     progress: () => calls.call(progress, {}),
     report: () => calls.call(report, {}),
   };
-}
-
-/** This node has already accepted the plan, so a leader that rejects it must run another version. */
-function asVersionMismatch(error: TuttiError, leader: string | null, hasValues: boolean): TuttiError {
-  if (error.code === 'NOT_SET_UP' && hasValues)
-    return new TuttiError(
-      'UPGRADE_NEEDED',
-      `the leader, node ${leader ?? 'unknown'}, is too old for --pass-env: upgrade all nodes`,
-    );
-  if (error.code !== 'PLAN_INVALID') return error;
-  return new TuttiError(
-    'UPGRADE_NEEDED',
-    `the leader, node ${leader ?? 'unknown'}, runs a version of tutti that cannot read this plan: upgrade it. Its error: ${error.message}`,
-  );
 }

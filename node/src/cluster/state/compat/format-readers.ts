@@ -77,3 +77,17 @@ function namesOf(readers: readonly FormatReader[]): string {
   const names = readers.map(({ node }) => node).sort();
   return `${names.length === 1 ? 'node' : 'nodes'} ${names.join(', ')}`;
 }
+
+/** This node has already accepted the plan, so a leader that rejects it must run another version. */
+export function asVersionMismatch(error: TuttiError, leader: string | null, hasValues: boolean): TuttiError {
+  if (error.code === 'NOT_SET_UP' && hasValues)
+    return new TuttiError(
+      'UPGRADE_NEEDED',
+      `the leader, node ${leader ?? 'unknown'}, is too old for --pass-env: upgrade all nodes`,
+    );
+  if (error.code !== 'PLAN_INVALID') return error;
+  return new TuttiError(
+    'UPGRADE_NEEDED',
+    `the leader, node ${leader ?? 'unknown'}, runs a version of tutti that cannot read this plan: upgrade it. Its error: ${error.message}`,
+  );
+}

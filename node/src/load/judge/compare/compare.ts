@@ -12,10 +12,11 @@ import {
   type Comparison,
 } from './comparison.ts';
 import { type Estimate, estimate, type Measured } from './judge-change.ts';
-import { areRatesComparable, circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';
+import { circumstancesOf, obstaclesOf, runNames, sides } from './obstacles.ts';
 import { mergeBuckets } from '../../measure/histogram/log-histogram.ts';
 import { isMeasured } from '../../plan/metrics.ts';
 import { estimateMetrics } from './compare-metrics.ts';
+import { areRatesComparable, missingBatchesNote } from '../../result/compat/notes.ts';
 
 /** The accepted probability of a false positive anywhere in a comparison. It is split equally among all tests. */
 const risk = 0.05;
@@ -74,9 +75,10 @@ function outcomeOf(steps: readonly ComparedStep[], metrics: readonly Change[]): 
 }
 
 function whyNotJudged(runs: Both<RunReport>): string {
-  const older = sides.filter((side) => runs[side].totals.batches === undefined).map((side) => runNames[side]);
-  if (older.length === 0) return 'a judgement needs runs of at least 5 seconds, with at least 20 requests of a step';
-  return `an earlier release measured ${older.join(' and ')}, without the details that tell a change from noise`;
+  return (
+    missingBatchesNote(runs, runNames) ??
+    'a judgement needs runs of at least 5 seconds, with at least 20 requests of a step'
+  );
 }
 
 /** Pairs the steps of both runs by name. `unmatched` has notes about the steps that only one run has. */

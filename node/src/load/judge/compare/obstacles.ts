@@ -1,8 +1,8 @@
-import { hasLoadRates } from '../../result/rates.ts';
 import type { IterationReport, LoadReport, RunReport } from '../../result/schema/report.ts';
 import { formatCounted, formatRate, formatRunTime } from '../../../lib/text/format-number.ts';
 import { verdictText } from '../findings/verdict-text.ts';
 import type { Both } from './comparison.ts';
+import { differencesOfRules } from '../../result/compat/notes.ts';
 
 export const runNames = { before: 'the first run', after: 'the second run' } as const;
 export const sides = ['before', 'after'] as const;
@@ -56,7 +56,7 @@ function differenceByLoad(before: readonly LoadReport[], after: readonly LoadRep
 
 type MeanLoad = { readonly amount: number; readonly step: number; readonly unit: string } | null;
 
-/** The text of a load omits the shape of a curve and changes during the run, and release 0.1.0 lacks it. */
+/** The text of a load omits the shape of a curve and changes during the run, and it is optional. */
 function meanDifference(first: MeanLoad, second: MeanLoad): string | null {
   if (first === null || second === null) return null;
   const tolerance = Math.max(first.amount * loadTolerance, first.step, second.step);
@@ -92,12 +92,6 @@ export function circumstancesOf({ before, after }: Both<RunReport>): readonly st
         loads.flatMap(({ regions = [] }) => regions.map(({ name, weight }) => `${name} ${weight}`)).join(' and ') ||
         'none',
     ),
-    (before.run.rules === undefined) !== (after.run.rules === undefined) &&
-      'one run was counted by the rules of an earlier release, so its times leave out unanswered requests',
-    !areRatesComparable({ before, after }) &&
-      'the rates are not compared, because an earlier release also counted requests that began after the load',
+    ...differencesOfRules({ before, after }),
   ].filter((note) => note !== false);
 }
-
-export const areRatesComparable = ({ before, after }: Both<RunReport>): boolean =>
-  hasLoadRates(before.run) === hasLoadRates(after.run);

@@ -4,6 +4,7 @@ import { rulesOf } from './counting-rules.ts';
 // What reports and comparisons say about a run that was counted by the rules of an earlier release.
 
 type Run = RunReport['run'];
+type Compared = Readonly<Record<'before' | 'after', RunReport>>;
 
 /** Returns why a report has no phases and no examples, or null if it has them. */
 export const missingDetailsNote = ({ run }: RunReport): string | null =>
@@ -25,3 +26,31 @@ export const baselineRatesProblem = (run: Run): string | null =>
   rulesOf(run).hasLoadRates
     ? null
     : 'the baseline has the rates of an earlier release, which include what began after the end of the load';
+
+/** Returns why the rates of a cluster's run cannot be compared with a baseline, or null if they can. */
+export const clusterRatesProblem = (run: Run): string | null =>
+  rulesOf(run).hasLoadRates
+    ? null
+    : 'the rates of this run cannot be compared with the baseline, because the cluster counted them by the rules ' +
+      'of an earlier release; upgrade and start all its nodes';
+
+export const areRatesComparable = ({ before, after }: Compared): boolean =>
+  rulesOf(before.run).hasLoadRates === rulesOf(after.run).hasLoadRates;
+
+/** Says how the rules of two runs differ, in sentences without a full stop. */
+export const differencesOfRules = (runs: Compared): readonly string[] =>
+  [
+    rulesOf(runs.before.run).timesUnanswered !== rulesOf(runs.after.run).timesUnanswered &&
+      'one run was counted by the rules of an earlier release, so its times leave out unanswered requests',
+    !areRatesComparable(runs) &&
+      'the rates are not compared, because an earlier release also counted requests that began after the load',
+  ].filter((note) => note !== false);
+
+/** Names the runs that lack the batches which a judgement needs, or returns null if both have them. */
+export function missingBatchesNote(runs: Compared, names: Readonly<Record<keyof Compared, string>>): string | null {
+  const older = (['before', 'after'] as const)
+    .filter((side) => runs[side].totals.batches === undefined)
+    .map((side) => names[side]);
+  if (older.length === 0) return null;
+  return `an earlier release measured ${older.join(' and ')}, without the details that tell a change from noise`;
+}
