@@ -84,6 +84,12 @@ it('no run starts while only the leader has the values', async () => {
   expect(sim.run(leader)).toBeNull();
 });
 
+it('a leader that lacks a secret is not taken for an older one', async () => {
+  const { sim, leader } = await formed();
+  sim.notSetUp.add(leader);
+  await expect(sim.submit(plan, others(sim, leader)[0], passed)).rejects.toMatchObject({ code: 'NOT_SET_UP' });
+});
+
 it('an older member or leader is named, and no node keeps the values', async () => {
   const { sim, leader } = await formed();
   const [older, other] = others(sim, leader) as [string, string];

@@ -11,6 +11,7 @@ import type { FakeConsensus } from './fake-consensus.ts';
 import { FakeGenerators, Witness, type SimulatedTarget } from './fake-generators.ts';
 import { MachineClock, World } from './world.ts';
 import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
+import { TuttiError } from '../../../node/src/lib/errors.ts';
 
 export interface SimulatedNode {
   readonly id: string;
@@ -53,6 +54,8 @@ export class SimulatedCluster {
   readonly slowStartMs = new Map<string, number>();
   /** Nodes that never become warm. */
   readonly cold = new Set<string>();
+  /** Nodes that lack something that every plan needs. */
+  readonly notSetUp = new Set<string>();
   wallClockErrorMs = 0;
   provideFiles: ProvideFiles = () => Promise.reject(new Error('these plans have no large files'));
   #sessions = 0;
@@ -76,7 +79,10 @@ export class SimulatedCluster {
     const log = this.#logOf(id);
     const runtime = createNodeRuntime({
       provideFiles: (...given) => this.provideFiles(...given),
-      checkPlan: checkPlanHere,
+      checkPlan: (text, name, files) =>
+        this.notSetUp.has(id)
+          ? Promise.reject(new TuttiError('NOT_SET_UP', 'a secret is missing'))
+          : checkPlanHere(text, name, files),
       rememberedFormat: () => null,
       consensus,
       state: () => consensus.replicated.state(),

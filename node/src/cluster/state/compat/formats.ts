@@ -96,7 +96,7 @@ export const laterFormats: readonly LogFormat[] = [
   },
   {
     number: handOverFormat,
-    feature: 'the hand-over of a stripe before the horizon',
+    feature: 'the hand-over of the load of a node that shuts down',
     isUsedBy: (command) => command.kind === 'handOver',
   },
   {
@@ -156,8 +156,7 @@ export function checkReadable(format: number, what: string): void {
   if (format <= newestFormat) return;
   throw new TuttiError(
     'DATA_TOO_NEW',
-    `${what} was written by a newer version of tutti (format ${format}; this one reads up to ${newestFormat}): ` +
-      'start the newer version again with this data directory',
+    `${what} was written by a newer version of tutti: ` + 'start the newer version again with this data directory',
   );
 }
 
