@@ -21,7 +21,7 @@ import { contextOf } from './context.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 
 /** The commands, in the order in which users need them. */
-export const commands: readonly CloudCommand[] = [
+const commands: readonly CloudCommand[] = [
   run,
   doctor,
   up,
