@@ -5,6 +5,12 @@ import { addRunCommands } from '../../../node/src/cli/run/run.ts';
 import { SettingOption } from '../../../node/src/cli/node/setting-flags.ts';
 import { table } from './table.ts';
 
+interface Section {
+  readonly name: string;
+  readonly text: string;
+  readonly options: readonly Option[];
+}
+
 const help = new Help();
 
 /** Returns every command that users can run by its whole name, such as `tutti cloud run`, in the order of the help. */
@@ -28,15 +34,16 @@ export function allCommands(): ReadonlyMap<string, Command> {
 
 /** Returns the page of commands, made from their definitions. */
 export function commandsPage(): string {
-  const commands = allCommands();
-  const shared = sharedOptions([...commands.values()].flatMap(optionsOf));
-  const sections = [...commands].map(([name, command]) => section(name, command, new Set(shared.map(keyOf))));
+  const families = Map.groupBy(allCommands(), ([name]) => name.split(' ', 2).join(' '));
+  const sections = [...families].flatMap(([family, commands]) => sectionsOf(family, commands));
+  const shared = sharedOptions(sections.flatMap(({ options }) => options).filter((option) => !isSetting(option)));
+  const sharedKeys = new Set(shared.map(keyOf));
   return `# Commands
 
 \`npm run docs\` generates this page. \`--help\` after a command also shows examples.
 [Errors](errors.md#exit-codes-of-tutti) lists the exit codes.
 
-${sections.join('\n\n')}
+${sections.map((section) => render(section, sharedKeys)).join('\n\n')}
 
 ## Shared options
 
@@ -53,23 +60,48 @@ function sharedOptions(options: readonly Option[]): readonly Option[] {
     .toSorted((a, b) => a.long!.localeCompare(b.long!, 'en'));
 }
 
-function section(name: string, command: Command, sharedKeys: ReadonlySet<string>): string {
-  const settings = command.options.filter((option) => !option.hidden && option instanceof SettingOption);
-  const { own, shared } = Object.groupBy(optionsOf(command), (option) =>
-    sharedKeys.has(keyOf(option)) ? 'shared' : 'own',
-  );
+/** Returns a section for each command, after one for the options that a whole family such as `tutti cloud` has. */
+function sectionsOf(family: string, commands: readonly (readonly [string, Command])[]): readonly Section[] {
+  const sections = commands.map(([name, command]) => {
+    const usage = command.registeredArguments.length === 0 ? '' : `\`${name} ${command.usage()}\`\n\n`;
+    return {
+      name,
+      text: usage + asText(command.description()),
+      options: command.options.filter(({ hidden }) => !hidden),
+    };
+  });
+  if (sections.length === 1) return sections;
+  const isCommon = (option: Option): boolean =>
+    sections.every(({ options }) => options.map(keyOf).includes(keyOf(option)));
+  return [
+    {
+      name: family,
+      text: `Every \`${family}\` command takes these options.`,
+      options: sections[0]!.options.filter(isCommon),
+    },
+    ...sections.map(({ name, text, options }) => ({
+      name,
+      text,
+      options: options.filter((option) => !isCommon(option)),
+    })),
+  ];
+}
+
+function render({ name, text, options }: Section, sharedKeys: ReadonlySet<string>): string {
+  const { own, shared, settings } = Object.groupBy(options, (option) => {
+    if (isSetting(option)) return 'settings';
+    return sharedKeys.has(keyOf(option)) ? 'shared' : 'own';
+  });
   return [
     `## ${name}`,
-    ...(command.registeredArguments.length === 0 ? [] : [`\`${name} ${command.usage()}\``]),
-    asText(command.description()),
+    text,
     ...(own === undefined ? [] : [tableOf(own)]),
     ...(shared === undefined ? [] : [`[Shared options](#shared-options): ${flagsOf(shared)}.`]),
-    ...(settings.length === 0 ? [] : [`[Settings](settings.md): ${flagsOf(settings)}.`]),
+    ...(settings === undefined ? [] : [`[Settings](settings.md): ${flagsOf(settings)}.`]),
   ].join('\n\n');
 }
 
-const optionsOf = (command: Command): readonly Option[] =>
-  command.options.filter((option) => !option.hidden && !(option instanceof SettingOption));
+const isSetting = (option: Option): boolean => option instanceof SettingOption;
 
 const flagsOf = (options: readonly Option[]): string => options.map(({ long }) => `\`${long!}\``).join(', ');
 
