@@ -5,7 +5,7 @@ export const outputSettings = {
   otlp: {
     ...toggle(
       'OTLP_ENABLED',
-      'Push the metrics of each run by OTLP over HTTP, to OTEL_EXPORTER_OTLP_ENDPOINT (docs/reference/outputs.md). In a cluster the leader pushes, so set it on every node.',
+      'Push the metrics of each run by OTLP over HTTP, to OTEL_EXPORTER_OTLP_ENDPOINT (docs/reference/otlp.md). In a cluster the leader pushes, so set it on every node.',
     ),
     flag: 'otlp',
   },
