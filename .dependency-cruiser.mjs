@@ -15,6 +15,14 @@ const pureOfPlatform = (folder, root = ours) => ({
   from: { path: `${root}${folder}/` },
   to: { dependencyTypes: ['core'] },
 });
+/** Code outside a part may import only its entry files. */
+const enteredThrough = (part, ...entries) => ({
+  name: `${part}-has-entry-files`,
+  comment: `import from an entry file in ${part}/, and export there what is missing`,
+  severity: 'error',
+  from: { pathNot: `${ours}${part}/` },
+  to: { path: `${ours}${part}/`, pathNot: entries.map((name) => `${ours}${part}/${name}\\.ts$`) },
+});
 /** The Pulumi program. Its pure folders do not import Pulumi, so that tests and readers can do without it. */
 const infra = '^infra/src/';
 const onlyInfra = (folder, ...allowed) => ({
@@ -39,6 +47,16 @@ export default {
   forbidden: [
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'no-unresolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
+    enteredThrough('consensus', 'index', 'hosting', 'joining', 'network'),
+    // `tutti run` starts its generators before it loads the rest, so that both load at the same time.
+    enteredThrough('load', '[^/]+', 'run/generators/generator-launcher'),
+    {
+      name: 'infra-uses-entry-files',
+      comment: 'import from node/src/for-infra, or from an entry file of load/',
+      severity: 'error',
+      from: { path: '^infra/' },
+      to: { path: ours, pathNot: `${ours}(for-infra|load)/` },
+    },
     only('lib'),
     only('consensus/raft', 'lib/'),
     ...['state', 'leadership', 'replication', 'membership', 'election'].map((folder, at, folders) =>
@@ -71,20 +89,17 @@ export default {
     ),
     only('load/generator/http', 'load/generator/(event-loop|queue|response)', 'load/(plan|measure|secrets)/', 'lib/'),
     only('load', 'settings/', 'lib/'),
-    only('report', 'load/(plan|measure|secrets|judge|result)/', 'lib/'),
-    only('cluster/state', 'load/(plan|schedule|measure|secrets|judge|result)/', 'lib/'),
+    only('report', 'load/(plans|plan-text|results|comparisons|saved-results|accounting).ts', 'lib/'),
+    only('cluster/state', 'load/(plans|stored-plans|results|accounting).ts', 'lib/'),
     only('cluster/coordinator', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster/agent', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster', 'consensus/', 'load/', 'lib/'),
     only('integrations', 'lib/'),
     only('settings', 'lib/'),
     // Only a replay's play sends anything. The rest reads a page with the generators' parser, so that it finds what they do.
-    except(
-      only('import', 'load/(plan|secrets)/', 'load/generator/scenario/response/html-document', 'lib/'),
-      'import/replay/play.ts',
-    ),
+    except(only('import', 'load/(plans|parsing).ts', 'lib/'), 'import/replay/play.ts'),
     only('import/replay', 'import/', 'load/', 'settings/', 'lib/'),
-    only('web', 'report/', 'load/(plan|measure|judge|result)/', 'lib/'),
+    only('web', 'report/', 'load/(plans|results|comparisons).ts', 'lib/'),
     only('outputs', 'report/', 'load/', 'integrations/google/credentials.ts', 'settings/', 'lib/'),
     only('server', 'cluster/', 'consensus/', 'integrations/', 'outputs/', 'report/', 'load/', 'settings/', 'lib/'),
     {
@@ -104,33 +119,12 @@ export default {
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
     except(pureOfPlatform('load/plan'), 'load/plan/expression/'),
     except(pureOfPlatform('report'), 'report/thread/'),
-    onlyInfra(
-      'plan',
-      `${ours}load/plan/(plan|estimates|flow|schedules|kinds/kinds).ts`,
-      `${ours}cli/temporary/setting-kinds.ts`,
-    ),
+    onlyInfra('plan', `${ours}(load/plans|for-infra/settings).ts`),
     onlyInfra('config', 'plan/'),
-    onlyInfra('boot', 'plan/', `${ours}cli/temporary/setting-kinds.ts`),
-    onlyInfra('bundle', 'config/', 'plan/', `${ours}(cli/temporary|lib)/`),
-    onlyInfra('components', 'plan/', 'boot/', 'config/', 'bundle/', `${ours}cli/temporary/node-image.ts`),
-    onlyInfra(
-      'cloud',
-      'plan/',
-      'config/',
-      'google-metrics.ts',
-      'outputs.ts',
-      'plan-file.ts',
-      'plan-limits.ts',
-      ...[
-        'lib/',
-        'load/',
-        'report/',
-        'cli/',
-        'integrations/google/',
-        'server/api/health',
-        'cluster/coordinator/run-service',
-      ].map((name) => `${ours}${name}`),
-    ),
+    onlyInfra('boot', 'plan/', `${ours}for-infra/settings.ts`),
+    onlyInfra('bundle', 'config/', 'plan/', `${ours}for-infra/(nodes|helpers).ts`),
+    onlyInfra('components', 'plan/', 'boot/', 'config/', 'bundle/', `${ours}for-infra/nodes.ts`),
+    onlyInfra('cloud', 'plan/', 'config/', 'google-metrics.ts', 'outputs.ts', 'plan-file.ts', 'plan-limits.ts', ours),
     // A hash of its name selects the subnet of a region.
     { ...pureOfPlatform('plan', infra), to: { dependencyTypes: ['core'], pathNot: '^crypto$' } },
     ...['config', 'boot'].map((folder) => pureOfPlatform(folder, infra)),

@@ -1,5 +1,5 @@
 import type { ComponentResourceOptions, Input, Output, Resource } from '@pulumi/pulumi';
-import type { PlanPayload } from '../../node/src/integrations/google/secrets/plan-payload.ts';
+import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import type { SecretNames } from './boot/credentials.ts';
 import { ApiToken, PlanValues } from './components/secrets.ts';
 import { Authority } from './components/authority.ts';

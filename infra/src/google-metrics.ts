@@ -1,8 +1,7 @@
-import { readOtlpSettings } from '../../node/src/settings/outputs.ts';
+import { isFileSetting, readOtlpSettings } from '../../node/src/for-infra/settings.ts';
 import type { StackConfig } from './config/schema.ts';
-import { isFileSetting } from '../../node/src/cli/temporary/setting-kinds.ts';
 import type { GivenSettings } from './plan/node-settings.ts';
-import { TuttiError } from '../../node/src/lib/errors.ts';
+import { TuttiError } from '../../node/src/for-infra/helpers.ts';
 
 export interface MetricsNeeds {
   readonly apis: readonly string[];

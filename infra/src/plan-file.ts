@@ -1,15 +1,16 @@
 import { createHash } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
-import { maxSecretBytes, readFiles, readVariables } from '../../node/src/cli/temporary/node-values.ts';
-import { allowsCode } from '../../node/src/cli/temporary/setting-kinds.ts';
-import { loadPlanOrUrl } from '../../node/src/cli/plan/plan-file.ts';
-import type { PlanOverrides } from '../../node/src/cli/plan/plan-overrides.ts';
-import { type BaselineOptions, withBaseline } from '../../node/src/cli/results/baseline-option.ts';
-import type { PlanPayload } from '../../node/src/integrations/google/secrets/plan-payload.ts';
-import { TuttiError } from '../../node/src/lib/errors.ts';
-import { isOutside, normalized } from '../../node/src/load/plan/files/plan-files.ts';
-import type { Plan } from '../../node/src/load/plan/plan.ts';
-import { secretsIn } from '../../node/src/load/plan/secrets.ts';
+import { maxSecretBytes, readFiles, readVariables } from '../../node/src/for-infra/nodes.ts';
+import { allowsCode } from '../../node/src/for-infra/settings.ts';
+import {
+  type BaselineOptions,
+  loadPlanOrUrl,
+  type PlanOverrides,
+  withBaseline,
+} from '../../node/src/for-infra/commands.ts';
+import type { PlanPayload } from '../../node/src/for-infra/google.ts';
+import { TuttiError } from '../../node/src/for-infra/helpers.ts';
+import { isOutside, normalized, type Plan, secretsIn } from '../../node/src/load/plans.ts';
 import { StackConfigError } from './config/parse.ts';
 import { identityProblems, regionProblems } from './plan-limits.ts';
 import { type Egress, egressOf } from './plan/egress.ts';

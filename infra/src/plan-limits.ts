@@ -1,13 +1,17 @@
 import { BlockList, isIP } from 'node:net';
-import { formatCount } from '../../node/src/lib/text/format-number.ts';
-import { connectionNeeds, type ShareOf } from '../../node/src/load/generator/connection-needs.ts';
-import { sequencesOf } from '../../node/src/load/plan/flow.ts';
-import { hasNoTimeLimit, regionShares } from '../../node/src/load/plan/estimates.ts';
-import type { Plan } from '../../node/src/load/plan/plan.ts';
-import { regionsNamedIn, schedulesOf } from '../../node/src/load/plan/schedules.ts';
-import { clip, formatDurationMs } from '../../node/src/load/plan/values/units.ts';
-import { audienceEntry, refusalOf } from '../../node/src/load/run/google-token.ts';
-import { planSecretsSettings } from '../../node/src/settings/plans.ts';
+import { formatCount } from '../../node/src/for-infra/helpers.ts';
+import { audienceEntry, connectionNeeds, refusalOf, type ShareOf } from '../../node/src/load/running.ts';
+import {
+  clip,
+  formatDurationMs,
+  hasNoTimeLimit,
+  type Plan,
+  regionShares,
+  regionsNamedIn,
+  schedulesOf,
+  sequencesOf,
+} from '../../node/src/load/plans.ts';
+import { planSecretsSettings } from '../../node/src/for-infra/settings.ts';
 import { maxNodesOn } from './config/parse.ts';
 import { natBlockedSecs, natUsablePorts } from './plan/pool-network.ts';
 import { maxRunSecs, type Runtime } from './plan/runtime.ts';

@@ -1,7 +1,7 @@
 import { ComponentResource, type ComponentResourceOptions, interpolate, type Output, output } from '@pulumi/pulumi';
 import { Service } from '@pulumi/gcp/projects/service.js';
-import { nodeImageName } from '../../node/src/cli/temporary/node-image.ts';
-import type { PlanPayload } from '../../node/src/integrations/google/secrets/plan-payload.ts';
+import { nodeImageName } from '../../node/src/for-infra/nodes.ts';
+import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import type { Bundle } from './bundle/bundle.ts';
 import { ConfigBucket, planObject, ResultsBucket } from './components/buckets.ts';
 import { findExistingNetwork } from './components/cloud-run/pool-network.ts';

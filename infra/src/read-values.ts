@@ -1,12 +1,9 @@
 import { resolve } from 'node:path';
-import { pemProblems, readFiles, readVariables } from '../../node/src/cli/temporary/node-values.ts';
-import type { PlanPayload } from '../../node/src/integrations/google/secrets/plan-payload.ts';
-import { readOtlpSettings } from '../../node/src/settings/outputs.ts';
-import { readSettings } from '../../node/src/settings/read.ts';
+import { pemProblems, readFiles, readVariables } from '../../node/src/for-infra/nodes.ts';
+import type { PlanPayload } from '../../node/src/for-infra/google.ts';
+import { isFileSetting, readOtlpSettings, readSettings, SettingsError } from '../../node/src/for-infra/settings.ts';
 import { whyUnreachable } from './plan-limits.ts';
-import { isFileSetting } from '../../node/src/cli/temporary/setting-kinds.ts';
 import type { GivenSettings } from './plan/node-settings.ts';
-import { SettingsError } from '../../node/src/settings/fields.ts';
 
 type Texts = Readonly<Record<string, string>>;
 

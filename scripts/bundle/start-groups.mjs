@@ -7,8 +7,8 @@ import { slashed, source } from './paths.mjs';
 const stages = {
   start: ['cli/main'],
   launch: ['lib/logger', 'load/run/generators/generator-launcher'],
-  plan: ['load/validate/check-plan', 'load/plan/files/named-files'],
-  run: ['load/run/read-secrets', 'load/run/standalone', 'outputs/configured', 'outputs/metrics-port'],
+  plan: ['load/parsing'],
+  run: ['load/running', 'outputs/configured', 'outputs/metrics-port'],
 };
 /** What one of these shares with a stage gets a chunk of its own, so that they need not load the whole stage. */
 const others = { library: ['consensus/index'], commands: ['cli/other-commands'] };

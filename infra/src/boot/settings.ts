@@ -1,6 +1,6 @@
 import type { CloudRunRuntime } from '../plan/runtime.ts';
 import { apiPort, type PlannedNode, raftPort } from '../plan/cluster-plan.ts';
-import { isFileSetting } from '../../../node/src/cli/temporary/setting-kinds.ts';
+import { isFileSetting } from '../../../node/src/for-infra/settings.ts';
 import type { GivenSettings } from '../plan/node-settings.ts';
 import { credentialsMount, fileSettings, type SecretNames, syncSettings } from './credentials.ts';
 import { launcherFolder } from './launcher.ts';

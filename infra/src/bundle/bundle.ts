@@ -3,9 +3,8 @@ import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { packageFiles } from '../../../node/src/cli/temporary/package-files.ts';
-import { tarOf } from '../../../node/src/cli/temporary/tar.ts';
-import { TuttiError } from '../../../node/src/lib/errors.ts';
+import { packageFiles, tarOf } from '../../../node/src/for-infra/nodes.ts';
+import { TuttiError } from '../../../node/src/for-infra/helpers.ts';
 import { StackConfigError } from '../config/parse.ts';
 
 /** An archive with everything that a node needs besides Node.js. */

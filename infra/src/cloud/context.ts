@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { Interrupts } from '../../../node/src/cli/temporary/cluster.ts';
+import type { Interrupts } from '../../../node/src/for-infra/commands.ts';
 import { type CloudContext, type CommandOptions, textOf } from './command.ts';
 import { automationEngine } from './engine/automation.ts';
 import { rememberProject } from './engine/engine.ts';

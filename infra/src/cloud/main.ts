@@ -1,10 +1,14 @@
 import { Command, CommanderError } from 'commander';
-import { CommandFailure, type Interrupts, listenForInterrupts } from '../../../node/src/cli/temporary/cluster.ts';
-import { addSummaryOptions, fail } from '../../../node/src/cli/output.ts';
-import { addPlanOptions } from '../../../node/src/cli/plan/plan-overrides.ts';
-import { addBaselineOption } from '../../../node/src/cli/results/baseline-option.ts';
-import { visibleLines } from '../../../node/src/lib/escape/terminal.ts';
-import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
+import {
+  addBaselineOption,
+  addPlanOptions,
+  addSummaryOptions,
+  CommandFailure,
+  fail,
+  type Interrupts,
+  listenForInterrupts,
+} from '../../../node/src/for-infra/commands.ts';
+import { exitCodes, visibleLines } from '../../../node/src/for-infra/helpers.ts';
 import type { CloudCommand, CommandOptions } from './command.ts';
 import { destroy } from './commands/destroy.ts';
 import { doctor } from './commands/doctor.ts';
@@ -18,22 +22,10 @@ import { tunnel } from './commands/tunnel.ts';
 import { up } from './commands/up.ts';
 import { upload } from './commands/upload.ts';
 import { contextOf } from './context.ts';
-import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
+import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
 
 /** The commands, in the order in which users need them. */
-const commands: readonly CloudCommand[] = [
-  run,
-  doctor,
-  up,
-  keys,
-  status,
-  upload,
-  result,
-  logs,
-  tunnel,
-  roll,
-  destroy,
-];
+const commands: readonly CloudCommand[] = [run, doctor, up, keys, status, upload, result, logs, tunnel, roll, destroy];
 
 const exitCodeHelp = `
 Exit codes:

@@ -1,7 +1,12 @@
-import { nodesOf, sequencesOf, variablesSetIn, wholeFlowOf } from '../../../node/src/load/plan/flow.ts';
-import { requestOf } from '../../../node/src/load/plan/kinds/kinds.ts';
-import type { Plan } from '../../../node/src/load/plan/plan.ts';
-import type { SecretValues } from '../../../node/src/load/plan/secrets.ts';
+import {
+  nodesOf,
+  type Plan,
+  requestOf,
+  type SecretValues,
+  sequencesOf,
+  variablesSetIn,
+  wholeFlowOf,
+} from '../../../node/src/load/plans.ts';
 import { type Obstacle, whyUnreachable } from '../plan-limits.ts';
 
 /** Lists the hosts of a plan that the nodes may not reach. `values` fill its templates, and are never shown. */

@@ -1,4 +1,4 @@
-import { wantsColor } from '../../../node/src/cli/output.ts';
+import { wantsColor } from '../../../node/src/for-infra/commands.ts';
 
 export type Color = 'green' | 'yellow' | 'red' | 'dim';
 

@@ -1,5 +1,5 @@
-import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
+import type { RunReport } from '../../../node/src/load/results.ts';
+import { exitCodes } from '../../../node/src/for-infra/helpers.ts';
 import type { CloudContext } from './command.ts';
 import { CloudFailure } from './failure.ts';
 import { mayRetry } from './google/requests.ts';

@@ -1,12 +1,12 @@
-import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
+import type { RunReport } from '../../../node/src/load/results.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { Machine } from './google/compute.ts';
 import type { Inventory } from './google/inventory.ts';
 import type { StoredObject } from './google/storage.ts';
 import { isResultOf } from './results.ts';
 import type { ClusterReport } from './tunnel/cluster-report.ts';
-import { describeProgress } from '../../../node/src/cli/terminal/progress-line.ts';
-import { mapTexts, visibleText } from '../../../node/src/lib/escape/terminal.ts';
+import { describeProgress } from '../../../node/src/for-infra/commands.ts';
+import { mapTexts, visibleText } from '../../../node/src/for-infra/helpers.ts';
 import type { Printer } from './printer.ts';
 
 /** What Compute Engine, the buckets and, if it can be reached, the cluster report about a stack. */

@@ -3,7 +3,7 @@ import { poolNetworkOf } from '../plan/pool-network.ts';
 import type { CloudContext } from './command.ts';
 import { outputsIfReadable } from './deployed.ts';
 import type { BilledResource } from './google/compute.ts';
-import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
+import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
 
 /** The details of a stack that the teardown needs, read before the stack is deleted. */
 export interface StackToDelete {

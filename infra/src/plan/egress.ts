@@ -1,9 +1,18 @@
-import { meanPacingMs, peakOf, rateOf } from '../../../node/src/load/plan/estimates.ts';
-import { iterationFlowOf } from '../../../node/src/load/plan/flow.ts';
-import type { FlowNode, Plan, Scenario, Step } from '../../../node/src/load/plan/plan.ts';
-import { type Schedule, schedulesOf } from '../../../node/src/load/plan/schedules.ts';
+import {
+  bodyOf,
+  type FlowNode,
+  iterationFlowOf,
+  meanPacingMs,
+  peakOf,
+  type Plan,
+  rateOf,
+  requestOf,
+  type Scenario,
+  type Schedule,
+  schedulesOf,
+  type Step,
+} from '../../../node/src/load/plans.ts';
 import { egressUsdPerGb } from './prices.ts';
-import { bodyOf, requestOf } from '../../../node/src/load/plan/kinds/kinds.ts';
 
 /** The traffic that a plan sends to its target. Google does not charge for responses. */
 export interface Egress {

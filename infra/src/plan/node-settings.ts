@@ -1,4 +1,4 @@
-import { mayBeSecret, settingKinds } from '../../../node/src/cli/temporary/setting-kinds.ts';
+import { mayBeSecret, settingKinds } from '../../../node/src/for-infra/settings.ts';
 
 /** The settings that the user gives the nodes of a stack (../config/schema.ts). */
 export interface GivenSettings {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { all, interpolate, type Output, type Resource } from '@pulumi/pulumi';
-import { healthObject } from '../../../node/src/server/discovery/bucket/names.ts';
+import { healthObject } from '../../../node/src/for-infra/nodes.ts';
 import { launcherProgram } from '../boot/launcher.ts';
 import { poolSettings } from '../boot/settings.ts';
 import { type Container, containerOf } from '../components/cloud-run/container.ts';

@@ -1,9 +1,8 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { acquireLock } from '../consensus/storage/data-dir/lock-file.ts';
-import { formatAddress } from '../consensus/transport/addresses.ts';
-import { isWildcard } from '../consensus/transport/find-self.ts';
+import { acquireLock } from '../consensus/hosting.ts';
+import { formatAddress, isWildcard } from '../consensus/network.ts';
 import { systemClock } from '../lib/clock.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';

@@ -1,5 +1,5 @@
-import type { RunProgress } from '../load/result/progress.ts';
-import { type Output, openOutputs, type RunOutput } from '../load/run/output.ts';
+import type { RunProgress } from '../load/results.ts';
+import { openOutputs, type Output, type RunOutput } from '../load/running.ts';
 import { isOver } from './state/reducer/transitions.ts';
 import type { ClusterState, Run } from './state/state.ts';
 import { countedSeconds, regionsFromStart, reportInput } from './state/views.ts';

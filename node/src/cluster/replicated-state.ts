@@ -3,8 +3,7 @@ import { firstFormat, newestFormat } from './state/compat/formats.ts';
 import { apply, decodeCommand, initialState } from './state/reducer/reducer.ts';
 import { decodeSnapshot, snapshotPieces } from './state/snapshot.ts';
 import type { ClusterState } from './state/state.ts';
-import type { StateMachine } from '../consensus/member/consensus.ts';
-import type { Formats } from '../consensus/member/options.ts';
+import type { Formats, StateMachine } from '../consensus/index.ts';
 
 /** This node's replica of the cluster state, with the reducer as the state machine for the consensus. */
 export interface ReplicatedState {

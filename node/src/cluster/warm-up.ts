@@ -1,7 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { IntervalMerger } from '../load/run/generators/interval-merger.ts';
+import { IntervalMerger, StripeAccounting } from '../load/running.ts';
 import { Outbox } from './agent/outbox.ts';
-import { StripeAccounting } from '../load/run/generators/stripe-accounting.ts';
 import { decodeInterval, encodeInterval } from './state/agent-messages.ts';
 import type { CommandBody } from './state/commands.ts';
 import { encodeCommand } from './state/reducer/reducer.ts';
@@ -10,16 +9,18 @@ import { IntervalCollector } from './coordinator/controllers/interval-collector.
 import { mergeBatch } from './coordinator/controllers/merge-batch.ts';
 import type { Clock } from '../lib/clock.ts';
 import { invariant } from '../lib/invariant.ts';
-import { withoutData } from '../load/plan/files/without-data.ts';
-import type { Plan } from '../load/plan/plan.ts';
-import { createMeasurements } from '../load/measure/merge.ts';
-import { intervalToJson } from '../load/measure/encoding/encoding.ts';
-import { zeroCounts, type EncodedInterval } from '../load/measure/measurements.ts';
-import { kindOf } from '../load/measure/answer-times.ts';
-import { SparseHistogram } from '../load/measure/histogram/sparse-histogram.ts';
-import { noUsage } from '../load/measure/usage.ts';
+import { type Plan, withoutData } from '../load/plans.ts';
+import {
+  createMeasurements,
+  type EncodedInterval,
+  intervalToJson,
+  kindOf,
+  noUsage,
+  SparseHistogram,
+  zeroCounts,
+} from '../load/accounting.ts';
 import { createReplicatedState } from './replicated-state.ts';
-import { newestRules } from '../load/result/compat/counting-rules.ts';
+import { newestRules } from '../load/results.ts';
 
 const name = 'warm-up';
 const agent: AgentRef = { node: name, session: name, region: '' };

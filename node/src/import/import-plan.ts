@@ -1,11 +1,15 @@
 import { TuttiError } from '../lib/errors.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
-import { gracefulStopFor, journeyMs } from '../load/plan/extent.ts';
-import { defaultGracefulStopMs } from '../load/plan/graceful-stop.ts';
-import { parsePlan } from '../load/plan/parse.ts';
-import type { Plan } from '../load/plan/plan.ts';
-import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';
-import { formatDurationMs } from '../load/plan/values/units.ts';
+import {
+  defaultGracefulStopMs,
+  formatDurationMs,
+  gracefulStopFor,
+  journeyMs,
+  type Plan,
+  secretsIn,
+  type SecretValues,
+} from '../load/plans.ts';
+import { parsePlan } from '../load/parsing.ts';
 import { withOrigin, withPlanHeaders } from './http/headers.ts';
 import { changesSomething, hasStandIn } from './http/request.ts';
 import { Omissions, tooLarge } from './omissions.ts';

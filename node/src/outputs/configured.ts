@@ -1,6 +1,6 @@
 import { systemClock } from '../lib/clock.ts';
 import type { Log } from '../lib/log.ts';
-import type { Output } from '../load/run/output.ts';
+import type { Output } from '../load/running.ts';
 import type { Environment } from '../settings/fields.ts';
 import { readOtlpSettings } from '../settings/outputs.ts';
 import type { Settings } from '../settings/schema.ts';

@@ -7,8 +7,7 @@ import { type Clock, sleep } from '../lib/clock.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
 import { formatCount, formatCounted } from '../lib/text/format-number.ts';
-import { type SampleBatch, samplesHeader } from '../load/generator/sample-recorder.ts';
-import type { Output, RunOutput } from '../load/run/output.ts';
+import { type Output, type RunOutput, type SampleBatch, samplesHeader } from '../load/running.ts';
 
 /** Rows wait in memory up to this size, which is about 100,000 of them. */
 const maxWaitingBytes = 16 * 1024 * 1024;

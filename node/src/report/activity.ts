@@ -1,7 +1,13 @@
 import { formatCounted } from '../lib/text/format-number.ts';
-import { ratesText } from '../load/judge/findings/held-text.ts';
-import { clip } from '../load/plan/values/units.ts';
-import type { LoadPeriod, LoadReport, Period, RunReport, ScenarioReport } from '../load/result/schema/report.ts';
+import {
+  clip,
+  type LoadPeriod,
+  type LoadReport,
+  type Period,
+  ratesText,
+  type RunReport,
+  type ScenarioReport,
+} from '../load/results.ts';
 import { columnsOf, valueOver } from './columns.ts';
 import type { Color } from './series-colors.ts';
 import { counted, level, percentileSeries, type Series, type Span } from './series.ts';

@@ -1,20 +1,31 @@
 import { visibleText } from '../lib/escape/terminal.ts';
 import { type Markup, markup, markupLines } from '../lib/escape/markup.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
-import { wordsOf } from '../load/measure/kinds/kinds.ts';
-import { phases } from '../load/measure/phases.ts';
-import type { GroupReport, RunReport, StepReport, ThresholdReport } from '../load/result/schema/report.ts';
+import {
+  attemptsOf,
+  caveatOf,
+  describeActual,
+  differingOutcomes,
+  exitCodeOf,
+  type GroupReport,
+  headlineOf,
+  headlineText,
+  hookFacts,
+  isTotalFailure,
+  type RunReport,
+  type StepReport,
+  teardownFailure,
+  type ThresholdReport,
+  timeNotes,
+  timesText,
+  totalFailure,
+  verdictText,
+  wordsOf,
+} from '../load/results.ts';
+import { phases } from '../load/plans.ts';
 import { formatCount, formatCounted } from '../lib/text/format-number.ts';
 import { bodiesNote, exampleTime, traceLink } from './content/examples.ts';
-import { totalFailure } from '../load/judge/findings/failed-requests.ts';
 import { assertionLines, exampleLines } from './text/failure-sections.ts';
-import { headlineOf, headlineText } from '../load/judge/findings/headline.ts';
-import { hookFacts, teardownFailure } from '../load/judge/findings/setup-teardown.ts';
-import { caveatOf, describeActual } from '../load/judge/findings/thresholds.ts';
-import { attemptsOf, differingOutcomes, timeNotes, timesText } from '../load/judge/figures/times.ts';
-import { verdictText } from '../load/judge/findings/verdict-text.ts';
-import { isTotalFailure } from '../load/judge/total-failure.ts';
-import { exitCodeOf } from '../load/judge/exit-code.ts';
 import { planNameOf } from './content/summary.ts';
 import { phaseText } from './content/phases.ts';
 import { kindsIn } from './kinds/kinds.ts';

@@ -1,6 +1,5 @@
 import { formatRunTime } from '../lib/text/format-number.ts';
-import { exactValue } from '../load/judge/findings/thresholds.ts';
-import type { RunReport, ThresholdCondition, ThresholdReport } from '../load/result/schema/report.ts';
+import { exactValue, type RunReport, type ThresholdCondition, type ThresholdReport } from '../load/results.ts';
 import type { Color } from './series-colors.ts';
 import type { Span } from './series.ts';
 

@@ -1,4 +1,4 @@
-import type { Bins, Period, RunReport } from '../load/result/schema/report.ts';
+import type { Bins, Period, RunReport } from '../load/results.ts';
 import type { KindReport } from './kinds/kind.ts';
 import { kindsIn } from './kinds/kinds.ts';
 import { isSigned, series, type Series, type Span, valueIn } from './series.ts';

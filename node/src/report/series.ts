@@ -1,6 +1,5 @@
-import type { ErrorCategory } from '../load/measure/measurements.ts';
-import type { Period, RunPeriod, Bins } from '../load/result/schema/report.ts';
-import { isLowerBound } from '../load/judge/figures/times.ts';
+import type { ErrorCategory } from '../load/accounting.ts';
+import { type Bins, isLowerBound, type Period, type RunPeriod } from '../load/results.ts';
 import { type Color, colorOfCause, seriesColors } from './series-colors.ts';
 import { formatNumber } from '../lib/text/format-number.ts';
 

@@ -1,5 +1,4 @@
-import { shortName } from '../load/plan/values/units.ts';
-import type { RunReport } from '../load/result/schema/report.ts';
+import { type RunReport, shortName } from '../load/results.ts';
 
 /** Returns the name of the plan, or else the name of its file, or else its target. */
 export const titleOf = ({ run }: Pick<RunReport, 'run'>): string =>

@@ -1,12 +1,9 @@
 import type { CommandResult } from '../cluster/state/commands.ts';
 import type { AgentRef } from '../cluster/state/state.ts';
-import type { Consensus } from '../consensus/member/consensus.ts';
-import type { DataDirectory } from '../consensus/storage/data-dir/data-dir.ts';
-import type { ListedPeer } from '../consensus/transport/transport.ts';
+import type { Consensus, DataDirectory, ListedPeer } from '../consensus/index.ts';
 import type { Log } from '../lib/log.ts';
-import type { Output } from '../load/run/output.ts';
-import type { CheckSubmission, ReadSecrets } from '../load/run/read-secrets.ts';
-import type { History } from '../load/history/history.ts';
+import type { CheckSubmission, Output, ReadSecrets } from '../load/running.ts';
+import type { History } from '../load/saved-results.ts';
 import type { Settings } from '../settings/schema.ts';
 import type { ApiCertificate } from './api/http/https.ts';
 import type { Close } from './close-all.ts';

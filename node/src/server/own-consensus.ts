@@ -1,20 +1,21 @@
 import { hostname } from 'node:os';
 import type { CommandResult } from '../cluster/state/commands.ts';
 import type { ReplicatedState } from '../cluster/replicated-state.ts';
-import type { Consensus } from '../consensus/member/consensus.ts';
-import { openInDirectory } from '../consensus/member/open-in-directory.ts';
-import { defaultRaftLimits } from '../consensus/member/options.ts';
+import {
+  type Consensus,
+  customTimings,
+  type DataDirectory,
+  defaultRaftLimits,
+  timingProfiles,
+  type Timings,
+} from '../consensus/index.ts';
+import { maxRequestBytes, openInDirectory, openStorage, timingsProblem } from '../consensus/hosting.ts';
 import type { ClusterBootstrap, NodeContext } from './node-context.ts';
-import { maxRequestBytes } from '../consensus/member/requests/request-client.ts';
 import { TuttiError } from '../lib/errors.ts';
 import { nodeIdProblem } from '../lib/text/names.ts';
 import { isElastic } from '../settings/idle.ts';
 import type { Settings } from '../settings/schema.ts';
-import type { DataDirectory } from '../consensus/storage/data-dir/data-dir.ts';
-import { openStorage } from '../consensus/storage/open-stores.ts';
 import type { ClusterNodes } from './discovery/list/cluster-nodes.ts';
-import { customTimings, timingsProblem } from '../consensus/raft/timings.ts';
-import { timingProfiles, type Timings } from '../consensus/raft/types.ts';
 
 /** Opens this node's consensus member as the settings specify. */
 export function openOwnConsensus(

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
-import { insecureBindProblem } from '../consensus/transport/bind-security.ts';
-import type { TlsSource } from '../consensus/transport/options.ts';
+import { insecureBindProblem } from '../consensus/network.ts';
+import type { TlsSource } from '../consensus/index.ts';
 import { TuttiError } from '../lib/errors.ts';
 import { isLoopback } from '../lib/net/loopback.ts';
 import { type Settings, settings } from '../settings/schema.ts';

@@ -1,6 +1,5 @@
-import { timingProfiles } from '../consensus/raft/types.ts';
-import { formatAddress } from '../consensus/transport/addresses.ts';
-import { isWildcard } from '../consensus/transport/find-self.ts';
+import { timingProfiles } from '../consensus/index.ts';
+import { formatAddress, isWildcard } from '../consensus/network.ts';
 import { systemClock } from '../lib/clock.ts';
 import { openApi } from './api/server.ts';
 import { SwitchableBackend } from './api/switchable-backend.ts';
@@ -8,7 +7,7 @@ import { closeOnce } from './close-all.ts';
 import type { DiscoveryMethod } from './discovery/discovery-method.ts';
 import { findCluster } from './discovery/find-cluster.ts';
 import type { LocatedNode } from './discovery/founding.ts';
-import { MembershipReconciler } from '../consensus/discovery/membership/membership-reconciler.ts';
+import { MembershipReconciler } from '../consensus/joining.ts';
 import type { HostAndPort } from './discovery/own-address.ts';
 import { onceAnnounced } from './plan-source/source.ts';
 import type { OwnRegistration } from './discovery/registry/registry-discovery.ts';

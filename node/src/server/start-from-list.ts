@@ -1,6 +1,5 @@
-import type { Consensus } from '../consensus/member/consensus.ts';
-import { formatAddress } from '../consensus/transport/addresses.ts';
-import type { ListedPeer } from '../consensus/transport/transport.ts';
+import type { Consensus, ListedPeer } from '../consensus/index.ts';
+import { formatAddress } from '../consensus/network.ts';
 import { systemClock } from '../lib/clock.ts';
 import { openApi } from './api/server.ts';
 import type { Close } from './close-all.ts';
@@ -8,13 +7,12 @@ import type { ClusterNodes } from './discovery/list/cluster-nodes.ts';
 import { ListDiscovery, staticList } from './discovery/list/list-discovery.ts';
 import { ListPolicy } from './discovery/list/list-policy.ts';
 import { fixedList, type MemberList, membersOf } from './discovery/list/member-list.ts';
-import { MembershipReconciler } from '../consensus/discovery/membership/membership-reconciler.ts';
+import { MembershipReconciler, type Situation, wantedAdmissions } from '../consensus/joining.ts';
 import { createPreJoinListener } from './discovery/pre-join-listener.ts';
 import type { NodeContext } from './node-context.ts';
 import { startMember } from './start-member.ts';
 import { locatedSelf, startByDiscovery } from './start-by-discovery.ts';
 import type { Log } from '../lib/log.ts';
-import { type Situation, wantedAdmissions } from '../consensus/discovery/membership/admissions.ts';
 
 /**
  * Starts a node that is listed in CLUSTER_NODES, and resolves with host:port of its API. The voters found the cluster

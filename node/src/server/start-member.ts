@@ -7,7 +7,7 @@ import { warmUpIntervals } from '../cluster/warm-up.ts';
 import { unsentIntervalWriter } from '../cluster/agent/unsent-interval-saver.ts';
 import { systemClock } from '../lib/clock.ts';
 import { ownContainer } from '../lib/process/container.ts';
-import { createGeneratorPool } from '../load/run/generators/generator-pool.ts';
+import { createGeneratorPool } from '../load/running.ts';
 import type { ApiBackend } from './api/backend.ts';
 import { createBackend, createAdminBackend } from './api/member-backend.ts';
 import { withOfferedFiles } from './large-files/node-files.ts';
@@ -20,9 +20,9 @@ import { deliverPlans } from './plan-source/open-source.ts';
 import { reportInput } from '../cluster/state/views.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
-import { buildReport } from '../load/aggregate/build-report.ts';
-import type { History } from '../load/history/history.ts';
-import type { Consensus } from '../consensus/member/consensus.ts';
+import { buildReport } from '../load/accounting.ts';
+import type { History } from '../load/saved-results.ts';
+import type { Consensus } from '../consensus/index.ts';
 
 const newRunId = (): string => `run-${randomBytes(5).toString('hex')}`;
 

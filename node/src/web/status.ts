@@ -1,7 +1,6 @@
-import type { LiveRun, LiveView } from '../load/result/progress.ts';
+import { type LiveRun, type LiveView, outageAdvice, outageTitle, servedText } from '../load/results.ts';
 import { capitalized, formatCounted, shortTime } from '../lib/text/format-number.ts';
 import { awaitedBy, silentSteps } from '../report/content/silent-steps.ts';
-import { outageAdvice, outageTitle, servedText } from '../load/judge/findings/outages.ts';
 
 /** Derives the page's status and alerts from the responses of its node. */
 

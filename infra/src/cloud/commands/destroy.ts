@@ -1,4 +1,4 @@
-import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import { type CloudCommand, requireConfirmation } from '../command.ts';
 import { describeChanges } from '../engine/events.ts';
 import { describeRemains, stackToDelete, isFree, tearDown } from '../teardown.ts';

@@ -1,6 +1,6 @@
-import { checkOutputFiles, printReport } from '../../../../node/src/cli/output.ts';
-import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import { checkOutputFiles, printReport } from '../../../../node/src/for-infra/commands.ts';
+import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodeOf } from '../../../../node/src/load/results.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';

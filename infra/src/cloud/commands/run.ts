@@ -1,7 +1,5 @@
-import { filesOf } from '../../../../node/src/cli/output.ts';
-import type { CommandHost, TemporaryCluster } from '../../../../node/src/cli/temporary/cluster.ts';
-import { runOnce } from '../../../../node/src/cli/temporary/run-once.ts';
-import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { type CommandHost, filesOf, runOnce, type TemporaryCluster } from '../../../../node/src/for-infra/commands.ts';
+import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import { bucketOf } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, textsOf, requireConfirmation } from '../command.ts';
 import { upWithRetries } from '../engine/retry.ts';

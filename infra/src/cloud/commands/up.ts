@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';

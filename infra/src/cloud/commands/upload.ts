@@ -1,7 +1,6 @@
-import { allowedMsOf } from '../../../../node/src/cli/temporary/cluster.ts';
-import { checkOutputFiles, printReport } from '../../../../node/src/cli/output.ts';
-import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import { allowedMsOf, checkOutputFiles, printReport } from '../../../../node/src/for-infra/commands.ts';
+import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodeOf } from '../../../../node/src/load/results.ts';
 import { bucketOf } from '../../outputs.ts';
 import { describeNat } from '../../plan/cost.ts';
 import { describeEgress } from '../../plan/egress.ts';

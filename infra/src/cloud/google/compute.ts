@@ -2,7 +2,7 @@ import type { google } from '@google-cloud/compute/build/protos/protos.js';
 import { CloudFailure } from '../failure.ts';
 import { type ComputeRequests, isDenied } from './requests.ts';
 import { type Inventory, itemsOfStack, lastPart } from './inventory.ts';
-import { allPages } from '../../../../node/src/integrations/google/request.ts';
+import { allPages } from '../../../../node/src/for-infra/google.ts';
 
 /** The project, zone and name of a machine. */
 export interface MachineLocation {

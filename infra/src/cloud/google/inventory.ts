@@ -1,7 +1,6 @@
 import type { google } from '@google-cloud/compute/build/protos/protos.js';
 import type { ComputeRequests } from './requests.ts';
-import type { CallOptions } from '../../../../node/src/integrations/google/compute/client.ts';
-import { allPages } from '../../../../node/src/integrations/google/request.ts';
+import { allPages, type CallOptions } from '../../../../node/src/for-infra/google.ts';
 
 /** The resources in all zones and regions that Compute Engine could reach. */
 export interface Inventory<Item> {

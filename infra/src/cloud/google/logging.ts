@@ -1,4 +1,4 @@
-import { allPages } from '../../../../node/src/integrations/google/request.ts';
+import { allPages } from '../../../../node/src/for-infra/google.ts';
 import type { GoogleRest } from './requests.ts';
 
 export interface LogEntry {

@@ -1,5 +1,5 @@
 import { CloudFailure } from '../failure.ts';
-import { GoogleFailure, unlessMissing } from '../../../../node/src/integrations/google/failure.ts';
+import { GoogleFailure, unlessMissing } from '../../../../node/src/for-infra/google.ts';
 import type { GoogleRest } from './requests.ts';
 
 export interface Networks {

@@ -1,6 +1,6 @@
 import type { Machine, MachineLocation } from './compute.ts';
 import { lastPart } from './inventory.ts';
-import { allPages } from '../../../../node/src/integrations/google/request.ts';
+import { allPages } from '../../../../node/src/for-infra/google.ts';
 import type { GoogleRest } from './requests.ts';
 
 /** The worker pools of Cloud Run. Each has one instance, so the commands treat it as a machine whose zone is its region. */

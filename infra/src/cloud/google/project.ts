@@ -1,4 +1,4 @@
-import { allPages } from '../../../../node/src/integrations/google/request.ts';
+import { allPages } from '../../../../node/src/for-infra/google.ts';
 import { type GoogleRest, isErrorResponse, mayRetry, type RestRequest, unlessRefused } from './requests.ts';
 
 /** A value, or null if the user may not see it or its API is not enabled. */

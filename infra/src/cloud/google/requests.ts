@@ -2,20 +2,17 @@ import {
   type ComputeCall,
   ComputeClient,
   computeTimeoutMs,
-  type ResourceKind,
-} from '../../../../node/src/integrations/google/compute/client.ts';
-import {
   type Credentials,
   defaultCredentials,
-  noCredentials,
-} from '../../../../node/src/integrations/google/credentials.ts';
-import { GoogleFailure, isTransient } from '../../../../node/src/integrations/google/failure.ts';
-import {
   fetchBody,
   fourAttempts,
+  GoogleFailure,
   type GoogleRequest,
+  isTransient,
+  noCredentials,
+  type ResourceKind,
   withRetries,
-} from '../../../../node/src/integrations/google/request.ts';
+} from '../../../../node/src/for-infra/google.ts';
 import type { Api, Endpoints } from './endpoints.ts';
 
 /** Far more than the result of the longest run, which has some megabytes. */

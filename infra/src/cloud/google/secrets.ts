@@ -1,4 +1,4 @@
-import { unlessMissing } from '../../../../node/src/integrations/google/failure.ts';
+import { unlessMissing } from '../../../../node/src/for-infra/google.ts';
 import type { GoogleRest } from './requests.ts';
 
 /**

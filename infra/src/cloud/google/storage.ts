@@ -1,9 +1,13 @@
 import { createReadStream, statSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import type { FileMetadata, Storage as Library } from '@google-cloud/storage';
-import { GoogleFailure, unlessMissing } from '../../../../node/src/integrations/google/failure.ts';
-import { loadStorageClient, type StorageClient } from '../../../../node/src/integrations/google/storage/client.ts';
-import { readUpTo } from '../../../../node/src/lib/read-up-to.ts';
+import {
+  GoogleFailure,
+  loadStorageClient,
+  type StorageClient,
+  unlessMissing,
+} from '../../../../node/src/for-infra/google.ts';
+import { readUpTo } from '../../../../node/src/for-infra/helpers.ts';
 import { type ApiOptions, type Attempts, bodyText, credentialsFor, maxResponseBytes, send } from './requests.ts';
 
 export interface StoredObject {

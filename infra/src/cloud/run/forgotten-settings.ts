@@ -1,5 +1,5 @@
 import { whyUnreachable } from '../../plan-limits.ts';
-import { settingKinds } from '../../../../node/src/cli/temporary/setting-kinds.ts';
+import { settingKinds } from '../../../../node/src/for-infra/settings.ts';
 import type { GivenSettings } from '../../plan/node-settings.ts';
 
 const endpoints = ['OTEL_EXPORTER_OTLP_METRICS_ENDPOINT', 'OTEL_EXPORTER_OTLP_ENDPOINT'] as const;

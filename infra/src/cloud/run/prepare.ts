@@ -1,8 +1,7 @@
-import { allowedMsOf } from '../../../../node/src/cli/temporary/cluster.ts';
-import { valuesByName } from '../../../../node/src/cli/temporary/node-values.ts';
-import { checkOutputFiles } from '../../../../node/src/cli/output.ts';
-import type { PlanPayload } from '../../../../node/src/integrations/google/secrets/plan-payload.ts';
-import { planLimits } from '../../../../node/src/load/plan/limits.ts';
+import { allowedMsOf, checkOutputFiles } from '../../../../node/src/for-infra/commands.ts';
+import { valuesByName } from '../../../../node/src/for-infra/nodes.ts';
+import type { PlanPayload } from '../../../../node/src/for-infra/google.ts';
+import { planLimits } from '../../../../node/src/load/plans.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { maxRunSecs } from '../../plan/runtime.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';

@@ -1,7 +1,6 @@
-import { valuesByName } from '../../../../node/src/cli/temporary/node-values.ts';
-import type { PlanPayload } from '../../../../node/src/integrations/google/secrets/plan-payload.ts';
-import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
+import { valuesByName } from '../../../../node/src/for-infra/nodes.ts';
+import type { PlanPayload } from '../../../../node/src/for-infra/google.ts';
+import { type Plan, withBaseUrl } from '../../../../node/src/load/plans.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { unreachableHosts } from '../plan-hosts.ts';
 import { identityProblems } from '../../plan-limits.ts';

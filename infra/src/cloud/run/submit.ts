@@ -1,5 +1,4 @@
-import { ClusterClient } from '../../../../node/src/cli/cluster/client.ts';
-import { allowedMsOf, type RemoteRun } from '../../../../node/src/cli/temporary/cluster.ts';
+import { allowedMsOf, ClusterClient, type RemoteRun } from '../../../../node/src/for-infra/commands.ts';
 import { bucketOf } from '../../outputs.ts';
 import type { CloudContext, CommandOptions } from '../command.ts';
 import { apiOf, deployedStack } from '../deployed.ts';

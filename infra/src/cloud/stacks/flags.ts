@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { parseStackConfig, StackConfigError } from '../../config/parse.ts';
-import { isFileSetting, mayBeSecret, settingKinds } from '../../../../node/src/cli/temporary/setting-kinds.ts';
+import { isFileSetting, mayBeSecret, settingKinds } from '../../../../node/src/for-infra/settings.ts';
 import { type CloudCommand, type CommandOptions, textOf, textsOf } from '../command.ts';
 import { CloudFailure } from '../failure.ts';
 import type { StackDefinition } from './own-stacks.ts';

@@ -4,9 +4,7 @@ import { homedir, hostname } from 'node:os';
 import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
-import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
-import { readStateFile } from '../../../../node/src/lib/files/state-file.ts';
-import { startTimeOf } from '../../../../node/src/lib/process/start-time.ts';
+import { readStateFile, replaceFile, startTimeOf } from '../../../../node/src/for-infra/helpers.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { CloudFailure } from '../failure.ts';
 

@@ -1,13 +1,11 @@
-import type { ClusterHealth } from '../../../../node/src/server/api/health.ts';
-import { tokenOf } from '../../../../node/src/cli/cluster/connect.ts';
-import { type NodeRequest, sendRequest } from '../../../../node/src/cli/cluster/node-request.ts';
-import type { RunProgress } from '../../../../node/src/cluster/coordinator/run-service.ts';
-import { TuttiError } from '../../../../node/src/lib/errors.ts';
+import type { ClusterHealth } from '../../../../node/src/for-infra/nodes.ts';
+import { type NodeRequest, type RunProgress, sendRequest, tokenOf } from '../../../../node/src/for-infra/commands.ts';
+import { TuttiError } from '../../../../node/src/for-infra/helpers.ts';
 import { type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { locationOf } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
-import { unlessMissing } from '../../../../node/src/integrations/google/failure.ts';
+import { unlessMissing } from '../../../../node/src/for-infra/google.ts';
 import type { Storage } from '../google/storage.ts';
 
 const responseTimeoutMs = 5_000;

@@ -1,6 +1,6 @@
 import { Service } from '@pulumi/gcp/cloudrunv2/service.js';
 import { ComponentResource, type ComponentResourceOptions, type Input, type Output } from '@pulumi/pulumi';
-import { nodeImageName } from '../../../../node/src/cli/temporary/node-image.ts';
+import { nodeImageName } from '../../../../node/src/for-infra/nodes.ts';
 import { relayProgram } from '../../boot/relay.ts';
 import { containerOf } from './container.ts';
 

@@ -1,11 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { Capacity } from '../../load/judge/capacity/capacity.ts';
-import { checkPlanHere } from '../../load/validate/check-plan.ts';
-import { describeIntensity } from '../../load/plan/describe-load.ts';
-import { at } from '../../load/plan/raw-values.ts';
-import { type Schedule, scheduleOf, schedulesOf } from '../../load/plan/schedules.ts';
-import { clip } from '../../load/plan/values/units.ts';
-import { readDocument } from '../../load/plan/yaml/document.ts';
+import type { Capacity } from '../../load/comparisons.ts';
+import { checkPlanHere } from '../../load/parsing.ts';
+import { clip, describeIntensity, type Schedule, scheduleOf, schedulesOf } from '../../load/plans.ts';
+import { at, readDocument } from '../../load/plan-text.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import { applyOverrides } from '../plan/apply-overrides.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';

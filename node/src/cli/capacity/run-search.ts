@@ -1,14 +1,18 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { planOf } from '../../load/plan/schedules.ts';
-import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
-import type { Capacity, Conclusion, PlannedRun, SearchLimits, SearchRun } from '../../load/judge/capacity/capacity.ts';
-import { evidentOverload, judgeRun } from '../../load/judge/capacity/judge-run.ts';
-import { concluded, nextOf } from '../../load/judge/capacity/search.ts';
+import { describeThreshold, planOf, PlanValueMask, type Threshold } from '../../load/plans.ts';
+import {
+  type Capacity,
+  concluded,
+  type Conclusion,
+  evidentOverload,
+  judgeRun,
+  nextOf,
+  type PlannedRun,
+  type SearchLimits,
+  type SearchRun,
+} from '../../load/comparisons.ts';
 import { resultText } from '../../report/capacity/words.ts';
-import type { Overload } from '../../load/result/schema/report.ts';
-import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
-import { shortRate } from '../../load/judge/findings/held-text.ts';
-import { formatTime } from '../../load/judge/figures/times.ts';
+import { formatTime, type Overload, shortRate } from '../../load/results.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
 import { describeLoads, type SearchedPlan } from './raised-load.ts';

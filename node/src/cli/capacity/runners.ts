@@ -1,9 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import { createLog } from '../../lib/logger.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { secretReader } from '../../load/run/read-secrets.ts';
-import { runStandalone } from '../../load/run/standalone.ts';
+import type { RunReport } from '../../load/results.ts';
+import { runStandalone, secretReader, withShownTarget } from '../../load/running.ts';
 import { configuredOutputs } from '../../outputs/configured.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { ClusterClient } from '../cluster/client.ts';
@@ -13,7 +12,6 @@ import type { PassedEnv } from '../cluster/pass-env.ts';
 import { stopRun } from '../cluster/stop-run.ts';
 import { notesOn, sendPlan } from '../cluster/submit.ts';
 import { resultOf, showRun } from '../cluster/watch.ts';
-import { withShownTarget } from '../../load/run/shown-target.ts';
 
 /** Runs a plan to its end, or until `signal` stops it, and returns its report. */
 export type Runner = (plan: LoadedPlan, line: ProgressLine, signal: AbortSignal) => Promise<RunReport>;

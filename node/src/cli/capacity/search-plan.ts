@@ -1,12 +1,17 @@
-import { covers } from '../../load/judge/thresholds/each.ts';
-import { rateOf } from '../../load/plan/estimates.ts';
-import { planLimits } from '../../load/plan/limits.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import { at, listAt } from '../../load/plan/raw-values.ts';
-import { type Schedule, schedulesOf } from '../../load/plan/schedules.ts';
-import { describeThreshold, isKnownOnlyAtEnd, isUpperLimit, type Threshold } from '../../load/plan/thresholds.ts';
-import { readDocument } from '../../load/plan/yaml/document.ts';
-import type { PlannedRun } from '../../load/judge/capacity/capacity.ts';
+import {
+  covers,
+  describeThreshold,
+  isKnownOnlyAtEnd,
+  isUpperLimit,
+  type Plan,
+  planLimits,
+  rateOf,
+  type Schedule,
+  schedulesOf,
+  type Threshold,
+} from '../../load/plans.ts';
+import { at, listAt, readDocument } from '../../load/plan-text.ts';
+import type { PlannedRun } from '../../load/comparisons.ts';
 import { loadNotes } from '../../report/capacity/words.ts';
 import { withValue } from '../plan/apply-overrides.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';

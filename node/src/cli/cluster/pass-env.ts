@@ -1,8 +1,6 @@
 import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import { secretsIn } from '../../load/plan/secrets.ts';
-import { isSecretName } from '../../load/plan/template/template.ts';
+import { isSecretName, type Plan, secretsIn } from '../../load/plans.ts';
 import { printNote } from '../output.ts';
 import { variable } from './connect.ts';
 

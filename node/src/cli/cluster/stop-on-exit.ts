@@ -2,7 +2,7 @@ import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import type { RunReport } from '../../load/results.ts';
 import { printNote } from '../output.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import type { ClusterClient } from './client.ts';

@@ -1,5 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { isStoppable, type RunProgress } from '../../load/result/progress.ts';
+import { isStoppable, type RunProgress } from '../../load/results.ts';
 import type { ClusterClient } from './client.ts';
 
 /** The response to `POST /stop`. */

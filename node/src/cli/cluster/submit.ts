@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { exitCodeOf } from '../../load/judge/exit-code.ts';
-import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import { clusterRatesProblem, exitCodeOf } from '../../load/results.ts';
+import type { PlanFiles } from '../../load/plans.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { checkOutputFiles, printJson, printLine, printNote, printReport } from '../output.ts';
@@ -14,7 +14,6 @@ import { type PassedEnv, type PassEnvOptions, readPassedEnv, needsEnvOfNodes } f
 import { awaitSubmission, followOrStopRun, listenForCancellation } from './stop-on-exit.ts';
 import { followRun, outputProblems } from './watch.ts';
 import { checkNodeKnows } from '../compat/old-nodes.ts';
-import { clusterRatesProblem } from '../../load/result/compat/notes.ts';
 
 /**
  * Runs `tutti submit`. With --wait it shows the progress of the run, prints the report and exits with the run's exit

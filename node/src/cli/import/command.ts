@@ -7,7 +7,7 @@ import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { readBinaryFile, readBytes } from '../../lib/text/read-text.ts';
-import { baseUrlProblem } from '../../load/plan/values/addresses.ts';
+import { baseUrlProblem } from '../../load/plans.ts';
 import { printNote } from '../output.ts';
 import { summaryOf } from './summary.ts';
 

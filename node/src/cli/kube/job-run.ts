@@ -1,9 +1,8 @@
 import { unlessAborted } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { planLimits } from '../../load/plan/limits.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import { type Plan, planLimits } from '../../load/plans.ts';
+import type { RunReport } from '../../load/results.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { notesOn, sendPlan } from '../cluster/submit.ts';
 import { currentRun, resultOf } from '../cluster/watch.ts';

@@ -4,12 +4,16 @@ import { homedir, hostname } from 'node:os';
 import type { PlanPayload } from '../../integrations/google/secrets/plan-payload.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
-import { isOutside, normalized } from '../../load/plan/files/plan-files.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import { regionsNamedIn } from '../../load/plan/schedules.ts';
-import { secretsIn, withBaseUrl } from '../../load/plan/secrets.ts';
-import { isSecretName } from '../../load/plan/template/template.ts';
-import { generatorsFor, neededMemoryBytes } from '../../load/run/container-fit.ts';
+import {
+  isOutside,
+  isSecretName,
+  normalized,
+  type Plan,
+  regionsNamedIn,
+  secretsIn,
+  withBaseUrl,
+} from '../../load/plans.ts';
+import { generatorsFor, neededMemoryBytes } from '../../load/running.ts';
 import { readOtlpSettings } from '../../settings/outputs.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';

@@ -13,12 +13,12 @@ export function addPrecompileCommand(program: Command): void {
     await Promise.all([
       import('../../server/run.ts'),
       import('../../server/keys/run-sync.ts'),
-      import('../../load/run/standalone.ts'),
+      import('../../load/running.ts'),
       import('../../outputs/metrics-port.ts'),
       import('../plan/validate.ts'),
       import('../results/own-history.ts'),
       import('../../lib/logger.ts'),
-      import('../../load/plan/parse.ts'),
+      import('../../load/parsing.ts'),
       loadGenerator(),
     ]);
   });
@@ -26,7 +26,7 @@ export function addPrecompileCommand(program: Command): void {
 
 /** Starts a generator with a closed channel: it loads everything, then exits normally. */
 async function loadGenerator(): Promise<void> {
-  const { generatorCommand } = await import('../../load/run/generators/generator-command.ts');
+  const { generatorCommand } = await import('../../load/running.ts');
   const [node, ...args] = generatorCommand();
   const generator = spawn(node!, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   generator.disconnect();

@@ -1,9 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { memberIds } from '../../consensus/raft/state/membership.ts';
-import type { Membership } from '../../consensus/raft/types.ts';
-import type { PostgresMember, Survivor as SurvivorOf } from '../../consensus/member/recovery/recover-member.ts';
+import type { Membership, PostgresMember, Survivor as SurvivorOf } from '../../consensus/index.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { type Log, silentLog } from '../../lib/log.ts';
@@ -53,8 +51,7 @@ async function locate(flags: Flags): Promise<string | PostgresMember> {
     { CLUSTER_DATA_DIR, CLUSTER_NODE_ID, CLUSTER_POSTGRES_URL },
     flags,
   );
-  const { identityFile } = await import('../../consensus/storage/data-dir/identity.ts');
-  const { readMarker } = await import('../../consensus/storage/data-dir/storage-marker.ts');
+  const { identityFile, readMarker } = await import('../../consensus/hosting.ts');
   if (postgresUrl === null || existsSync(join(dataDirectory, identityFile))) return dataDirectory;
   const id = nodeId ?? readMarker(dataDirectory)?.nodeId;
   if (id !== undefined) return { postgresUrl, id };
@@ -62,7 +59,7 @@ async function locate(flags: Flags): Promise<string | PostgresMember> {
 }
 
 async function recover(flags: Flags, { inspect, json, yes }: RecoverOptions): Promise<void> {
-  const { inspectMember, recoverMember } = await import('../../consensus/member/recovery/recover-member.ts');
+  const { inspectMember, recoverMember } = await import('../../consensus/index.ts');
   const log: Log = { ...silentLog, warn: (_fields, message) => printNote(message) };
   const member = await locate(flags);
   const survivor = await inspectMember(member, log);
@@ -94,6 +91,7 @@ async function recover(flags: Flags, { inspect, json, yes }: RecoverOptions): Pr
       : 'delete the disks of the other nodes, and start `tutti api-server` again (docs/reference/self-healing.md, "Lost disks")',
   );
   if (typeof member !== 'string') {
+    const { memberIds } = await import('../../consensus/joining.ts');
     const others = memberIds(survivor.membership).filter((id) => id !== member.id);
     const list = others.map((id) => `'${id.replaceAll("'", "''")}'`).join(', ');
     if (list !== '') printNote(`before that, delete their rows: DELETE FROM tutti_storage WHERE node IN (${list})`);

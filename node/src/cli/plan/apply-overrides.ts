@@ -1,11 +1,17 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { noFiles } from '../../load/plan/files/plan-files.ts';
-import type { PlanProblem } from '../../load/plan/plan.ts';
-import { fieldOf, type Path } from '../../load/plan/problems.ts';
-import { at, entriesAt } from '../../load/plan/raw-values.ts';
-import { ResolvedDocument } from '../../load/plan/resolve/resolve.ts';
-import { type Edit, editable, editAt, edited } from '../../load/plan/yaml/edit.ts';
-import { LineIndex } from '../../load/plan/yaml/line-index.ts';
+import { noFiles, type PlanProblem } from '../../load/plans.ts';
+import {
+  at,
+  type Edit,
+  editable,
+  editAt,
+  edited,
+  entriesAt,
+  fieldOf,
+  LineIndex,
+  type Path,
+} from '../../load/plan-text.ts';
+import { ResolvedDocument } from '../../load/parsing.ts';
 import { type Change, loadChanges } from './load-overrides.ts';
 import type { PlanOverrides } from './plan-overrides.ts';
 

@@ -1,8 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { Path } from '../../load/plan/problems.ts';
-import { at } from '../../load/plan/raw-values.ts';
-import { type RawLoad, rawLoads } from '../../load/plan/rules/load-rules.ts';
-import { loadSchema } from '../../load/plan/schema/load.ts';
+import { at, type Path } from '../../load/plan-text.ts';
+import { loadSchema, type RawLoad, rawLoads } from '../../load/parsing.ts';
 import type { PlanOverrides } from './plan-overrides.ts';
 
 /** What an option does to one key of the plan. Without a value, it removes the key. */

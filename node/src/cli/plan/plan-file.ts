@@ -3,19 +3,19 @@ import { dirname, resolve } from 'node:path';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { readBinaryFile, readText, readTextFile } from '../../lib/text/read-text.ts';
-import type { FileReader } from '../../load/validate/collect-files.ts';
+import type { FileReader } from '../../load/parsing.ts';
 import {
+  clip,
   type FileSummary,
   largeFileProblem,
   type NamedFile,
+  pathProblem,
+  type Plan,
   type PlanFiles,
-} from '../../load/plan/files/plan-files.ts';
-import { withFileName } from '../../load/plan/file-name.ts';
-import { planLimits } from '../../load/plan/limits.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import { pathProblem } from '../../load/plan/values/addresses.ts';
-import { clip } from '../../load/plan/values/units.ts';
-import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
+  planLimits,
+  PlanValueMask,
+  withFileName,
+} from '../../load/plans.ts';
 import { urlDefaults, type PlanOverrides } from './plan-overrides.ts';
 
 const noticeAfterMs = 3_000;
@@ -38,8 +38,7 @@ export interface LoadedPlan {
  */
 export async function loadPlan(file: string, overrides: PlanOverrides = {}): Promise<LoadedPlan> {
   const loaded = await loadPlanSilently(file, overrides);
-  const { withWarnings } = await import('../../load/validate/warnings/plan-warnings.ts');
-  const { skippedBaselines } = await import('../../load/judge/thresholds/baseline.ts');
+  const { withWarnings, skippedBaselines } = await import('../../load/parsing.ts');
   // The rows of large files can be read only now that their locations are known.
   const plan = loaded.plan.tables?.some(({ large }) => large) ? withWarnings(loaded.plan) : loaded.plan;
   // Only `withBaseline` knows whether these thresholds are skipped.
@@ -115,7 +114,7 @@ async function parseWith(
     ...(users !== undefined && { users }),
     ...(duration !== undefined && { duration }),
   };
-  const { InvalidPlanError } = await import('../../load/validate/check-plan.ts');
+  const { InvalidPlanError } = await import('../../load/parsing.ts');
   const whole = await parseOverridden(original, others, place).catch((thrown: unknown) => {
     // A plan may leave its load or its duration to the command line.
     const lacksLoad =
@@ -148,7 +147,7 @@ interface PlanPlace {
 async function parseOverridden(original: string, overrides: PlanOverrides, place: PlanPlace): Promise<LoadedPlan> {
   const { rate, users, duration, baseUrl, profile } = overrides;
   if ((rate ?? users ?? duration ?? baseUrl ?? profile ?? overrides.var) === undefined) return parse(original, place);
-  const { InvalidPlanError } = await import('../../load/validate/check-plan.ts');
+  const { InvalidPlanError } = await import('../../load/parsing.ts');
   const included = await readFiles(original, place, ({ isPartOfPlan }) => isPartOfPlan === true);
   const { text, locate } = (await import('./apply-overrides.ts')).applyOverrides(original, overrides, included);
   return parse(text, place).catch((thrown: unknown) => {
@@ -163,15 +162,14 @@ async function readFiles(
   { reader }: PlanPlace,
   isWanted: (file: NamedFile) => boolean,
 ): Promise<PlanFiles> {
-  const { filesNamedIn } = await import('../../load/plan/files/named-files.ts');
-  const { collectPlanFiles } = await import('../../load/validate/collect-files.ts');
+  const { filesNamedIn, collectPlanFiles } = await import('../../load/parsing.ts');
   return collectPlanFiles((known) => filesNamedIn(text, known).filter(isWanted), reader);
 }
 
 async function parse(text: string, place: PlanPlace): Promise<LoadedPlan> {
   const { displayName, folder } = place;
   const files = await readFiles(text, place, () => true);
-  const { checkPlanHere, InvalidPlanError } = await import('../../load/validate/check-plan.ts');
+  const { checkPlanHere, InvalidPlanError } = await import('../../load/parsing.ts');
   const plan = await checkPlanHere(text, displayName, files).catch((thrown: unknown) => {
     if (!(thrown instanceof InvalidPlanError)) throw thrown;
     // The general message tells clients of the API how to send a file.
@@ -210,7 +208,7 @@ async function summarize(location: string, file: NamedFile): Promise<FileSummary
     ? largeFileProblem(file, found.size)
     : `${file.path} is a pipe, but so much data must be read more than once; write it to a file`;
   if (problem !== null) throw new TuttiError('PLAN_INVALID', visibleText(problem));
-  const { summarizeFile } = await import('../../load/validate/summarize-file.ts');
+  const { summarizeFile } = await import('../../load/parsing.ts');
   return summarizeFile(location, file.formats);
 }
 

@@ -1,7 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { planLimits } from '../../load/plan/limits.ts';
-import { isVariableName, variableNameSyntax } from '../../load/plan/template/template.ts';
-import { parseDurationMs } from '../../load/plan/values/units.ts';
+import { isVariableName, parseDurationMs, planLimits, variableNameSyntax } from '../../load/plans.ts';
 
 /** The options that override a plan, or describe the load on a URL that is given instead of one. */
 export interface PlanOverrides {

@@ -1,17 +1,23 @@
 import { type Alias, isAlias, isCollection, type Node, parseDocument, visit } from 'yaml';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { sequencesOf, sharedVariables, variablesSetIn } from '../../load/plan/flow.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import type { Path } from '../../load/plan/problems.ts';
-import { at, listAt, textsIn } from '../../load/plan/raw-values.ts';
-import { schedulesOf } from '../../load/plan/schedules.ts';
-import { scanTemplate, variablesOf } from '../../load/plan/template/template.ts';
-import { type BaselineThreshold, streamMetrics, type Threshold } from '../../load/plan/thresholds.ts';
-import { editable } from '../../load/plan/yaml/edit.ts';
+import {
+  type BaselineThreshold,
+  choosesScenario,
+  isMeasured,
+  mayRecord,
+  type Plan,
+  scanTemplate,
+  schedulesOf,
+  sequencesOf,
+  sharedVariables,
+  streamMetrics,
+  type Threshold,
+  variablesOf,
+  variablesSetIn,
+} from '../../load/plans.ts';
+import { at, editable, listAt, type Path, textsIn } from '../../load/plan-text.ts';
 import { withValue } from './apply-overrides.ts';
-import { choosesScenario } from '../../load/judge/thresholds/each.ts';
-import { isMeasured, mayRecord } from '../../load/plan/metrics.ts';
 
 /**
  * Returns the text of a valid plan with only the named scenarios, and without all that only the others use. Throws

@@ -1,9 +1,7 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
-import { hasNoTimeLimit } from '../../load/plan/estimates.ts';
-import type { Schedule } from '../../load/plan/schedules.ts';
-import { arrivalTimeMs } from '../../load/schedule/arrivals.ts';
-import { totalAt } from '../../load/schedule/curve.ts';
+import { hasNoTimeLimit, type Schedule } from '../../load/plans.ts';
+import { arrivalTimeMs, totalAt } from '../../load/accounting.ts';
 import { sparkline } from '../../report/text/layout.ts';
 import { clip } from '../../report/text/width.ts';
 

@@ -1,20 +1,29 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { requestsOf, weightedMean } from '../../load/plan/extent.ts';
-import { arrivalsBefore } from '../../load/schedule/arrivals.ts';
-import { totalAt } from '../../load/schedule/curve.ts';
-import { describeLoad } from '../../load/plan/describe-load.ts';
-import { hasNoTimeLimit, meanPacingMs, regionShares, withFlow } from '../../load/plan/estimates.ts';
-import { iterationFlowOf, nodesOf, sequencesOf } from '../../load/plan/flow.ts';
-import type { Plan, Scenario } from '../../load/plan/plan.ts';
-import { planOf, type Schedule, schedulesOf } from '../../load/plan/schedules.ts';
+import {
+  describeLoad,
+  hasNoTimeLimit,
+  iterationFlowOf,
+  kindOf,
+  meanPacingMs,
+  nodesOf,
+  type Plan,
+  planOf,
+  regionShares,
+  requestsOf,
+  type Scenario,
+  type Schedule,
+  schedulesOf,
+  sequencesOf,
+  weightedMean,
+  withFlow,
+} from '../../load/plans.ts';
+import { arrivalsBefore, totalAt } from '../../load/accounting.ts';
 import { formatCount, formatCounted, formatShare } from '../../lib/text/format-number.ts';
 import { printJson, printLine } from '../output.ts';
 import { loadPlanSilently } from './plan-file.ts';
 import type { PlanOverrides } from './plan-overrides.ts';
-import { meanThinkMs } from '../../load/validate/warnings/load-warnings.ts';
-import { planWarnings, withWarnings } from '../../load/validate/warnings/plan-warnings.ts';
-import { toStoredPlan } from '../../load/plan/compat/stored-plan.ts';
-import { kindOf } from '../../load/plan/kinds/kinds.ts';
+import { meanThinkMs, planWarnings, withWarnings } from '../../load/parsing.ts';
+import { toStoredPlan } from '../../load/stored-plans.ts';
 import { plotLoads } from './validate-plot.ts';
 
 /** Runs `tutti validate`. Other programs read its first line and its JSON. */

@@ -28,7 +28,7 @@ export async function withBaseline(
     return (await import('./baseline.ts')).applyBaseline(loaded, result, printNote);
   }
   if (loaded.plan.baselineThresholds === undefined) return loaded;
-  const { skippedBaselines } = await import('../../load/judge/thresholds/baseline.ts');
+  const { skippedBaselines } = await import('../../load/parsing.ts');
   for (const warning of skippedBaselines(loaded.plan)) printNote(`warning: ${warning}`);
   return loaded;
 }

@@ -1,18 +1,22 @@
 import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap } from 'yaml';
-import { checkPlanHere } from '../../load/validate/check-plan.ts';
-import { withWarnings } from '../../load/validate/warnings/plan-warnings.ts';
-import { describeLoad } from '../../load/plan/describe-load.ts';
-import { type BaselineThreshold, describeLimit, describeThreshold, unitOf } from '../../load/plan/thresholds.ts';
-import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
-import { doubtAbout } from '../../load/judge/compare/obstacles.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { describeActual } from '../../load/judge/findings/thresholds.ts';
-import { baselineValue, limitFrom } from '../../load/judge/thresholds/baseline.ts';
+import { checkPlanHere, withWarnings } from '../../load/parsing.ts';
+import {
+  type BaselineThreshold,
+  describeLimit,
+  describeLoad,
+  describeThreshold,
+  planLimits,
+  splitByPlan,
+  splitByRegion,
+  unitOf,
+  withoutLookAlikes,
+} from '../../load/plans.ts';
+import { doubtAbout } from '../../load/comparisons.ts';
+import { describeActual, type RunReport } from '../../load/results.ts';
+import { baselineValue, limitFrom } from '../../load/saved-results.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
 import { withValue } from '../plan/apply-overrides.ts';
-import { splitByPlan, splitByRegion } from '../../load/judge/thresholds/each.ts';
-import { planLimits } from '../../load/plan/limits.ts';
-import { baselineTag } from '../../load/aggregate/tally.ts';
+import { baselineTag } from '../../load/accounting.ts';
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see

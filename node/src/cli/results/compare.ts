@@ -1,6 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { compareRuns } from '../../load/judge/compare/compare.ts';
+import { compareRuns } from '../../load/comparisons.ts';
 import { renderComparisonHtml } from '../../report/compare/render-html.ts';
 import { renderComparisonMarkdown } from '../../report/compare/render-markdown.ts';
 import { renderComparisonText } from '../../report/compare/render-text.ts';

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { History, type HistoryLimits } from '../../load/history/history.ts';
+import type { RunReport } from '../../load/results.ts';
+import { History, type HistoryLimits } from '../../load/saved-results.ts';
 import { printNote } from '../output.ts';
 
 /** Returns the history of `tutti run`, in the user's state folder. Without limits, it can only be read. */

@@ -1,5 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { KeptRun, RunList } from '../../load/history/kept-run.ts';
+import type { KeptRun, RunList } from '../../load/comparisons.ts';
 import { renderRuns } from '../../report/text/history.ts';
 import { clientOf, type ConnectionOptions, namesCluster } from '../cluster/connect.ts';
 import { printJson, printLine, printNote, textOptionsFor } from '../output.ts';

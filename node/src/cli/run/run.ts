@@ -4,9 +4,9 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
-import { exitCodeOf } from '../../load/judge/exit-code.ts';
-import { regionsNamedIn } from '../../load/plan/schedules.ts';
-import type { RunControls } from '../../load/run/standalone.ts';
+import { exitCodeOf } from '../../load/results.ts';
+import { regionsNamedIn } from '../../load/plans.ts';
+import type { RunControls } from '../../load/running.ts';
 import type { LocalPlan } from '../../server/standalone/local-runs.ts';
 import { readingToken, readSettings } from '../../settings/read.ts';
 import { addSummaryOptions, checkOutputFiles, printNote, printReport } from '../output.ts';
@@ -107,12 +107,10 @@ async function run(file: string, options: RunOptions): Promise<void> {
   // Start the generators now, so that they load their code while this process loads the rest of its own.
   launcher.startAhead(settings.generators);
   const written = await withBaseline(await loadPlanOrUrl(file, options), options);
-  const { secretReader } = await import('../../load/run/read-secrets.ts');
+  const { secretReader, withShownTarget, runStandalone } = await import('../../load/running.ts');
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
-  const { withShownTarget } = await import('../../load/run/shown-target.ts');
   const loaded = { ...written, plan: withShownTarget(written.plan, await readSecrets(written.plan)) };
   await checkOutputFiles(options.out);
-  const { runStandalone } = await import('../../load/run/standalone.ts');
   const { configuredOutputs } = await import('../../outputs/configured.ts');
   const { metricsOutput } = await import('../../outputs/metrics-port.ts');
   const samplesFile = isNullOnWindows(options.samples ?? '') ? undefined : options.samples;

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { type ExitCode, exitCodes } from '../../lib/exit-codes.ts';
-import { exitCodeOf } from '../../load/judge/exit-code.ts';
+import { exitCodeOf } from '../../load/results.ts';
 import { printReport, type ReportOptions } from '../output.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
 import { progressLine } from '../terminal/progress-line.ts';

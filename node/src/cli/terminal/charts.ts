@@ -1,6 +1,5 @@
-import { binStartMs, type Bins, type RunPeriod } from '../../load/result/schema/report.ts';
+import { attemptsOf, type Bins, binStartMs, isLowerBound, type RunPeriod } from '../../load/results.ts';
 import { formatCount, formatMs, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
-import { attemptsOf, isLowerBound } from '../../load/judge/figures/times.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
 import { percentileSeries, series, type Series, valueIn } from '../../report/series.ts';

@@ -1,14 +1,22 @@
-import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
-import type { NodeReport, RunReport, UsageReport } from '../../load/result/schema/report.ts';
+import {
+  caveatOf,
+  errorsByCount,
+  eventsOf,
+  failedShare,
+  headlineOf,
+  isDoubtful,
+  type LiveRun,
+  meaningsIn,
+  type NodeReport,
+  notableSteps,
+  type RunProgress,
+  type RunReport,
+  stepsOf,
+  type UsageReport,
+  verdictText,
+} from '../../load/results.ts';
 import { formatCount, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
-import { headlineOf } from '../../load/judge/findings/headline.ts';
 import { wrap, toneColors } from '../../report/text/layout.ts';
-import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
-import { notableSteps, stepsOf } from '../../load/judge/figures/steps.ts';
-import { caveatOf } from '../../load/judge/findings/thresholds.ts';
-import { failedShare } from '../../load/judge/figures/times.ts';
-import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { shorten } from '../../report/text/width.ts';
 import { compactMs } from './charts.ts';
 import { type Row, span, type Style } from './rows.ts';

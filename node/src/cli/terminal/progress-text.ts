@@ -1,12 +1,21 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
-import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
+import {
+  errorsByCount,
+  failedThresholdCount,
+  formatBound,
+  formatTime,
+  isDoubtful,
+  isUnlimited,
+  iterationsText,
+  type LiveRun,
+  type RecentFigures,
+  type RunProgress,
+  stageText,
+  type TimeName,
+  verdictText,
+} from '../../load/results.ts';
 import { formatCount, formatCounted, formatRate, formatRunTime, shortTime } from '../../lib/text/format-number.ts';
-import { errorsByCount } from '../../load/judge/findings/errors.ts';
-import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
-import { failedThresholdCount } from '../../load/judge/findings/thresholds.ts';
-import { formatBound, formatTime, type TimeName } from '../../load/judge/figures/times.ts';
-import { isDoubtful, isUnlimited, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { perSecond } from '../../report/series.ts';
 
 /** Describes the progress of a run, for both the plain progress line and the terminal view. */

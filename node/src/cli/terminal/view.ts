@@ -1,10 +1,15 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
+import {
+  attemptsOf,
+  compactTime,
+  type LiveRun,
+  type RunProgress,
+  stageText,
+  type TimeName,
+} from '../../load/results.ts';
 import { formatCount, formatCounted, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { colorsFor } from '../../report/text/layout.ts';
-import { stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
-import { attemptsOf, compactTime, type TimeName } from '../../load/judge/figures/times.ts';
 import { clip, shortenAll } from '../../report/text/width.ts';
 import { histograms, timeCharts } from './charts.ts';
 import { details, leastDetailsHeight } from './details.ts';

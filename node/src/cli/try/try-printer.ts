@@ -1,14 +1,15 @@
-import { hidden } from '../../load/secrets/known-values.ts';
-import type { EndedIteration } from '../../load/generator/single-iteration.ts';
-import type { Decision } from '../../load/generator/scenario/flow/observer.ts';
-import type { Variables } from '../../load/generator/scenario/values/variables.ts';
-import type { Scenario } from '../../load/plan/plan.ts';
-import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
+import { hidden, type Scenario, type TrafficMask } from '../../load/plans.ts';
+import type {
+  Decision,
+  EndedIteration,
+  TranscriptEntry,
+  TrialListener,
+  TriedStep,
+  Variables,
+} from '../../load/trial.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';
-import type { TrialListener, TriedStep } from '../../load/run/trial/try-scenario.ts';
 import { describeDecision, describeStep, describeAutomatic, describeTraffic, summarizeStep } from './try-text.ts';
-import type { TranscriptEntry } from '../../load/generator/protocols/protocol-parts.ts';
 
 /** These decisions explain when a step runs and with which data, so they are printed even without `--verbose`. */
 const mainDecisions = new Set<Decision['type']>([

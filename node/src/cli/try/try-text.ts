@@ -1,24 +1,22 @@
 import { isUtf8 } from 'node:buffer';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import type { TranscriptEntry } from '../../load/generator/protocols/protocols.ts';
-import type { Decision } from '../../load/generator/scenario/flow/observer.ts';
-import type { Variables } from '../../load/generator/scenario/values/variables.ts';
-import type { Scenario } from '../../load/plan/plan.ts';
-import { clip } from '../../load/plan/values/units.ts';
-import { defaultStepName } from '../../load/plan/raw-steps.ts';
-import type { StepWords } from '../../load/measure/kinds/kind.ts';
+import type {
+  Decision,
+  ExtractedValue,
+  ReceivedResponse,
+  RecordedValue,
+  SentRequest,
+  TranscriptEntry,
+  TriedStep,
+  Variables,
+} from '../../load/trial.ts';
+import { clip, defaultStepName, phases, type Scenario, type TrafficMask } from '../../load/plans.ts';
+import { reportedKind, type StepWords, withStatuses, wordsOfKind } from '../../load/results.ts';
 import { paddingOf, widthOf } from '../../report/text/width.ts';
-import { withStatuses } from '../../load/judge/findings/errors.ts';
-import { phases } from '../../load/measure/phases.ts';
 import { formatBytes, formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';
-import { reportedKind, wordsOfKind } from '../../load/measure/kinds/kinds.ts';
 import { phaseBar, phaseGlyphs } from '../../report/text/phase-bars.ts';
 import { phaseNames } from '../../report/content/phases.ts';
-import type { ReceivedResponse, SentRequest } from '../../load/run/trial/recording-client.ts';
-import type { ExtractedValue, TriedStep } from '../../load/run/trial/try-scenario.ts';
-import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
-import type { RecordedValue } from '../../load/generator/scenario/metrics/metric-sink.ts';
 
 const shownCharacters = 1_000;
 /** More text is masked than shown, because a secret may cross the end of the shown part. */

@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import type { EndedIteration } from '../../load/generator/single-iteration.ts';
-import type { RunInputs, SharedValues } from '../../load/generator/run-context.ts';
-import type { Plan, Scenario } from '../../load/plan/plan.ts';
+import type { EndedIteration } from '../../load/trial.ts';
+import type { RunInputs, SharedValues } from '../../load/running.ts';
+import { noMask, type Plan, RunSecrets, type Scenario, TrafficMask, withBaseUrl } from '../../load/plans.ts';
 import { colorsFor } from '../../report/text/layout.ts';
 import { readSettings } from '../../settings/read.ts';
 import { printLine, printNote, wantsColor } from '../output.ts';
@@ -44,9 +44,7 @@ async function loadCode(
   isAllowed: boolean,
   { secrets, mask }: Partial<RunInputs>,
 ): Promise<RunInputs['code']> {
-  const { CodeThread } = await import('../../load/generator/code/code-thread.ts');
-  const { generatorEnvironment } = await import('../../load/run/generators/generator-environment.ts');
-  const { RunSecrets } = await import('../../load/secrets/run-secrets.ts');
+  const { CodeThread, generatorEnvironment } = await import('../../load/trial.ts');
   const environment = generatorEnvironment(process.env);
   return CodeThread.load(plan, {
     isAllowed,
@@ -58,8 +56,7 @@ async function loadCode(
 
 async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const loaded = await loadPlanOrUrl(file, options);
-  const { secretReader } = await import('../../load/run/read-secrets.ts');
-  const { withBaseUrl } = await import('../../load/plan/secrets.ts');
+  const { secretReader, NodeTokens } = await import('../../load/running.ts');
   const { allowMetadataAddresses } = options;
   const settings = readSettings(process.env, {
     ...(allowMetadataAddresses !== undefined && { allowMetadataAddresses }),
@@ -69,11 +66,8 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const secrets = await secretReader(sources)(loaded.plan);
   const located = withBaseUrl(loaded.plan, secrets);
   if (!located.ok) throw new TuttiError('PLAN_INVALID', located.message);
-  const { withShortPauses } = await import('../../load/run/trial/short-pauses.ts');
+  const { withShortPauses, tryScenario } = await import('../../load/trial.ts');
   const plan = options.thinkTime ? located.value : withShortPauses(located.value, 0);
-  const { tryScenario } = await import('../../load/run/trial/try-scenario.ts');
-  const { NodeTokens } = await import('../../load/run/node-tokens.ts');
-  const { noMask, TrafficMask } = await import('../../load/secrets/traffic-mask.ts');
   const { TryPrinter } = await import('./try-printer.ts');
   const mask = options.showSecrets === true ? noMask : new TrafficMask();
   const colors = colorsFor(wantsColor(process.stdout));

@@ -1,4 +1,4 @@
-import type { Dispenser } from '../../load/run/generators/dispenser.ts';
+import type { Dispenser } from '../../load/running.ts';
 import { agentMethods, encodeIterations, type IterationsMessage } from '../state/agent-messages.ts';
 import { assignedNow, byAgent } from '../state/by-agent.ts';
 import { poolOf } from '../state/reducer/pools.ts';

@@ -1,14 +1,22 @@
-import { encodeMeasurements } from '../../load/measure/encoding/encoding.ts';
-import { zeroCounts, type EncodedInterval, type LoadCounts } from '../../load/measure/measurements.ts';
-import { accountedIn, createMeasurements, loadsAfter, loadsOf, sumOfLoads } from '../../load/measure/merge.ts';
-import { countsByLoad, schedulesOf } from '../../load/plan/schedules.ts';
+import {
+  accountedIn,
+  createMeasurements,
+  type EncodedInterval,
+  encodeMeasurements,
+  type LoadCounts,
+  loadsAfter,
+  loadsOf,
+  sumOfLoads,
+  zeroCounts,
+} from '../../load/accounting.ts';
+import { countsByLoad, schedulesOf } from '../../load/plans.ts';
 import { brakeFormat } from '../state/compat/formats.ts';
 import { heldStripes } from '../state/reducer/held-stripes.ts';
 import { plannedEndMs } from '../state/reducer/settle.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
 import { agentKey, type Run } from '../state/state.ts';
 import { type AgentContext, readsFormat } from './context.ts';
-import { rulesOf } from '../../load/result/compat/counting-rules.ts';
+import { rulesOf } from '../../load/results.ts';
 
 type AgentInterval = EncodedInterval & { readonly brakedAtMs?: number };
 

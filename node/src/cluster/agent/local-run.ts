@@ -1,6 +1,5 @@
-import type { SharedValues } from '../../load/generator/run-context.ts';
-import { brakeLeadMs, timeToFinishMs } from '../../load/plan/graceful-stop.ts';
-import type { Generators, GeneratorsListener } from '../../load/run/generators/generators.ts';
+import type { Generators, GeneratorsListener, SharedValues } from '../../load/running.ts';
+import { brakeLeadMs, timeToFinishMs } from '../../load/plans.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
 import { tracksVisits } from '../state/reducer/visits.ts';

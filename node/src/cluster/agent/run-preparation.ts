@@ -8,15 +8,15 @@ import { announceTransfer } from './announce-transfer.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext, ProvidedFiles } from './context.ts';
 import type { ValuesState } from './setup-teardown.ts';
-import type { LargeFile } from '../../load/plan/plan.ts';
+import type { LargeFile } from '../../load/plans.ts';
 import {
-  readingTimeMs,
-  seedOf,
   type Generators,
   type GeneratorsListener,
   type PrepareOutcome,
-} from '../../load/run/generators/generators.ts';
-import { rulesOf } from '../../load/result/compat/counting-rules.ts';
+  readingTimeMs,
+  seedOf,
+} from '../../load/running.ts';
+import { rulesOf } from '../../load/results.ts';
 
 /**
  * The leader commits an acknowledgement within a round trip or two. After this time, the acknowledgement counts as lost

@@ -1,6 +1,5 @@
-import type { SharedValues } from '../../load/generator/run-context.ts';
-import type { Generators } from '../../load/run/generators/generators.ts';
-import { hooks, type Hook } from '../../load/aggregate/setup-teardown.ts';
+import type { Generators, SharedValues } from '../../load/running.ts';
+import { type Hook, hooks } from '../../load/accounting.ts';
 import { agentMethods, decodeSetupValues, encodeHookEnded } from '../state/agent-messages.ts';
 import { agentKey, type HookOutcome, type Run } from '../state/state.ts';
 import { askPeers } from './ask-peers.ts';

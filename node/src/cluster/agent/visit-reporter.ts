@@ -1,4 +1,4 @@
-import type { Relay } from '../../load/run/generators/relay.ts';
+import type { Relay } from '../../load/running.ts';
 import { agentMethods, encodeVisits, type VisitsMessage } from '../state/agent-messages.ts';
 import { plannedEndMs } from '../state/reducer/settle.ts';
 import { visitsOf, visitsOfAgent } from '../state/reducer/visits.ts';

@@ -1,7 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { isStoppable } from '../../load/result/progress.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import type { CheckSubmission } from '../../load/run/read-secrets.ts';
+import { isStoppable, newestRules, type RunReport } from '../../load/results.ts';
+import type { CheckSubmission } from '../../load/running.ts';
 import { asVersionMismatch, earlierRulesWarning } from '../state/compat/format-readers.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
 import {
@@ -13,7 +12,6 @@ import {
   UnfitPlanError,
 } from './leader-runs.ts';
 import type { PlanSubmission, RunProgress, RunService, StopRequest, Submitted } from './run-service.ts';
-import { newestRules } from '../../load/result/compat/counting-rules.ts';
 
 /** An older leader would ignore passed values in `run.submit`, but refuses a method that it does not know. */
 const submitWithValuesMethod = 'run.submitWithValues';

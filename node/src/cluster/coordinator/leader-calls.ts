@@ -1,5 +1,5 @@
 import type { CommandResult } from '../state/commands.ts';
-import type { Consensus } from '../../consensus/member/consensus.ts';
+import type { Consensus } from '../../consensus/index.ts';
 import { keepAlive } from '../../lib/async/idle-timeout.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError, type ErrorCode } from '../../lib/errors.ts';

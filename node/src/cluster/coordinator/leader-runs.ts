@@ -1,14 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { travellingBytes } from '../../load/plan/files/plan-files.ts';
-import { planHash } from '../../load/validate/plan-hash.ts';
-import { schedulesOf } from '../../load/plan/schedules.ts';
-import type { SecretValues } from '../../load/plan/secrets.ts';
-import { buildReport } from '../../load/aggregate/build-report.ts';
-import type { LiveRun } from '../../load/result/progress.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { termsOf } from '../../load/schedule/load-changes.ts';
-import { changedLoads, type LoadChange } from '../../load/schedule/requested-change.ts';
-import { termFields } from '../../load/schedule/schedule-tables.ts';
+import { schedulesOf, type SecretValues, travellingBytes } from '../../load/plans.ts';
+import { planHash } from '../../load/running.ts';
+import { buildReport, changedLoads, type LoadChange, termFields, termsOf } from '../../load/accounting.ts';
+import type { LiveRun, RunReport } from '../../load/results.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { passedValuesFormat } from '../state/compat/formats.ts';
 import { mayChangeLoad } from '../state/reducer/horizon.ts';

@@ -1,4 +1,4 @@
-import type { Consensus, ConsensusStatus } from '../../consensus/member/consensus.ts';
+import type { Consensus, ConsensusStatus } from '../../consensus/index.ts';
 import type { Clock } from '../../lib/clock.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { firstFormat, newestFormat } from '../state/compat/formats.ts';
 import { agentKey, type AgentRef } from '../state/state.ts';
-import type { Consensus, ConsensusEvent } from '../../consensus/member/consensus.ts';
+import type { Consensus, ConsensusEvent } from '../../consensus/index.ts';
 import type { Clock } from '../../lib/clock.ts';
 
 type Peer = Extract<ConsensusEvent, { kind: 'peerUp' }>['peer'];

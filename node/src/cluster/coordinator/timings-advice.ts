@@ -1,5 +1,5 @@
-import type { Consensus } from '../../consensus/member/consensus.ts';
-import { rungOf, timingsForRung } from '../../consensus/raft/timings.ts';
+import type { Consensus } from '../../consensus/index.ts';
+import { rungOf, timingsForRung } from '../../consensus/hosting.ts';
 import { horizonLengthMs } from './timings.ts';
 
 /** A candidate needs two round trips to win, and half of one to say so, before the next node campaigns. */

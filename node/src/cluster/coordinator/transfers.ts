@@ -1,4 +1,4 @@
-import type { Consensus } from '../../consensus/member/consensus.ts';
+import type { Consensus } from '../../consensus/index.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { transferNoticeMethod } from '../state/transfer-notices.ts';
 

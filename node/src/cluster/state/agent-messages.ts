@@ -1,9 +1,14 @@
 import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
-import type { Interval, IterationCounts } from '../../load/measure/measurements.ts';
-import { countNames } from '../../load/measure/merge.ts';
-import { byUsageField, optionalFields, type NodeUsage } from '../../load/measure/node-usage.ts';
-import type { SecretValues } from '../../load/plan/secrets.ts';
+import {
+  byUsageField,
+  countNames,
+  type Interval,
+  type IterationCounts,
+  type NodeUsage,
+  optionalFields,
+} from '../../load/accounting.ts';
+import type { SecretValues } from '../../load/plans.ts';
 import { blockRequest, hook, hookOutcome, loadCounts, visits } from './codec.ts';
 import type { CommandBody } from './commands.ts';
 import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';

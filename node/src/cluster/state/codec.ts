@@ -1,11 +1,9 @@
 import { z } from 'zod';
 import { invariant } from '../../lib/invariant.ts';
-import { planShape, type StoredPlan } from '../../load/plan/shape/plan-shape.ts';
-import { fromStoredPlan, toStoredPlan } from '../../load/plan/compat/stored-plan.ts';
+import { fromStoredPlan, loadCurve, planShape, type StoredPlan, toStoredPlan } from '../../load/stored-plans.ts';
 import type { Command } from './commands.ts';
 import { checkReadable, firstFormat, formatOf } from './compat/formats.ts';
 import { packUsage, unpackUsage } from './compat/usage-in-log.ts';
-import { loadCurve } from '../../load/plan/shape/load-shape.ts';
 
 const whole = z.number().int().nonnegative();
 /** A run time: never negative, possibly fractional. */

@@ -1,11 +1,15 @@
-import type { EncodedSample } from '../../load/judge/thresholds/sample.ts';
-import type { EncodedMeasurements, IterationCounts, LoadCounts } from '../../load/measure/measurements.ts';
-import type { NodeUsage } from '../../load/measure/node-usage.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import type { Hook } from '../../load/aggregate/setup-teardown.ts';
-import type { BlockRequest } from '../../load/schedule/blocks.ts';
-import type { LoadTerms } from '../../load/schedule/types.ts';
-import type { Visits } from '../../load/schedule/visits.ts';
+import type {
+  BlockRequest,
+  EncodedMeasurements,
+  EncodedSample,
+  Hook,
+  IterationCounts,
+  LoadCounts,
+  LoadTerms,
+  NodeUsage,
+  Visits,
+} from '../../load/accounting.ts';
+import type { Plan } from '../../load/plans.ts';
 import type {
   Acknowledgement,
   AgentRef,

@@ -1,16 +1,20 @@
 import { invariant } from '../../lib/invariant.ts';
-import { decodeMeasurements, encodeMeasurements } from '../../load/measure/encoding/encoding.ts';
-import { Histogram } from '../../load/measure/histogram/histogram.ts';
-import type { EncodedStep, StepMeasurements } from '../../load/measure/measurements.ts';
-import { decodeSample, encodeSample } from '../../load/judge/thresholds/sample.ts';
-import { emptyTimeline } from '../../load/measure/timeline/timeline.ts';
+import {
+  decodeMeasurements,
+  decodeSample,
+  emptyTimeline,
+  type EncodedStep,
+  encodeMeasurements,
+  encodeSample,
+  Histogram,
+  type StepMeasurements,
+} from '../../load/accounting.ts';
 import type { EncodedRegion } from './commands.ts';
 import { checkReadable, firstFormat } from './compat/formats.ts';
 import { jsonPieces } from './json-pieces.ts';
 import { readPlan, writePlan } from './compat/literal-fields.ts';
 import type { ClusterState, Run } from './state.ts';
-import { fromStoredPlan, toStoredPlan } from '../../load/plan/compat/stored-plan.ts';
-import type { StoredPlan } from '../../load/plan/shape/plan-shape.ts';
+import { fromStoredPlan, type StoredPlan, toStoredPlan } from '../../load/stored-plans.ts';
 
 type EncodedRun = Omit<Run, 'plan' | 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
   Partial<Pick<Run, 'timeline' | 'elections'>> & {

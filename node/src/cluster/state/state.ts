@@ -1,11 +1,14 @@
-import type { MeasuredRegion } from '../../load/judge/thresholds/windows.ts';
-import type { IterationCounts, LoadCounts } from '../../load/measure/measurements.ts';
-import type { UsageSoFar } from '../../load/measure/node-usage.ts';
-import type { Timeline } from '../../load/measure/timeline/timeline.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import type { Block } from '../../load/schedule/blocks.ts';
-import type { StripeTable } from '../../load/schedule/types.ts';
-import type { Visits } from '../../load/schedule/visits.ts';
+import type {
+  Block,
+  IterationCounts,
+  LoadCounts,
+  MeasuredRegion,
+  StripeTable,
+  Timeline,
+  UsageSoFar,
+  Visits,
+} from '../../load/accounting.ts';
+import type { Plan } from '../../load/plans.ts';
 
 /** One process of a node. A node that restarts becomes a new agent with a new session (ADR 2). */
 export interface AgentRef {

@@ -1,14 +1,21 @@
-import { zeroCounts } from '../../load/measure/measurements.ts';
-import { createMeasurements, sumOfKnown, sumOfLoads } from '../../load/measure/merge.ts';
-import { countsByLoad, schedulesOf, type Schedule } from '../../load/plan/schedules.ts';
-import type { ReportInput, ReportNode } from '../../load/aggregate/build-report.ts';
-import { hooks } from '../../load/aggregate/setup-teardown.ts';
-import { buildLiveRun } from '../../load/aggregate/live-run.ts';
-import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
-import { progressOf, reportInputOf, type RunTally } from '../../load/aggregate/tally.ts';
-import { arrivalsBefore } from '../../load/schedule/arrivals.ts';
-import { termsOf } from '../../load/schedule/load-changes.ts';
-import { mayEndEarly } from '../../load/schedule/pools.ts';
+import {
+  arrivalsBefore,
+  buildLiveRun,
+  createMeasurements,
+  hooks,
+  mayEndEarly,
+  progressOf,
+  type ReportInput,
+  reportInputOf,
+  type ReportNode,
+  type RunTally,
+  sumOfKnown,
+  sumOfLoads,
+  termsOf,
+  zeroCounts,
+} from '../../load/accounting.ts';
+import { countsByLoad, type Schedule, schedulesOf } from '../../load/plans.ts';
+import type { LiveRun, RunProgress } from '../../load/results.ts';
 import { brakedRun, runEndMs } from './braked-run.ts';
 import { assignedNow, byAgent, everAssigned, isReady } from './by-agent.ts';
 import { eventsOf } from './events.ts';

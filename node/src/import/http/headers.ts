@@ -1,4 +1,4 @@
-import { headerProblem } from '../../load/plan/values/headers.ts';
+import { headerProblem } from '../../load/plans.ts';
 import type { Omissions } from '../omissions.ts';
 import { type Field, mapValues, type Request } from './request.ts';
 

@@ -1,4 +1,4 @@
-import type { HtmlElement } from '../../load/generator/scenario/response/html-document.ts';
+import type { HtmlElement } from '../../load/parsing.ts';
 import { getOrAdd } from '../collections.ts';
 import { jsonPathOf, recordOf, textOf } from '../text/json.ts';
 import { looksRandom } from '../text/names.ts';

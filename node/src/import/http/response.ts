@@ -1,5 +1,5 @@
 import { DomUtils } from 'htmlparser2';
-import { HtmlDocument, type HtmlElement } from '../../load/generator/scenario/response/html-document.ts';
+import { HtmlDocument, type HtmlElement } from '../../load/parsing.ts';
 import { parseJson } from '../text/json.ts';
 import { type Field, headerOf } from './request.ts';
 

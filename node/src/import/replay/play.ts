@@ -1,10 +1,7 @@
 import { randomInt } from 'node:crypto';
-import type { Plan, Step } from '../../load/plan/plan.ts';
-import { type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
-import { NodeTokens } from '../../load/run/node-tokens.ts';
-import { withShortPauses } from '../../load/run/trial/short-pauses.ts';
-import { type TriedStep, tryScenario } from '../../load/run/trial/try-scenario.ts';
-import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
+import { type Plan, type SecretValues, type Step, type TrafficMask, withBaseUrl } from '../../load/plans.ts';
+import { NodeTokens } from '../../load/running.ts';
+import { type TriedStep, tryScenario, withShortPauses } from '../../load/trial.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { headerOf } from '../http/request.ts';
 import type { Response } from '../http/response.ts';

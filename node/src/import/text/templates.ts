@@ -1,4 +1,4 @@
-import { isSecretName, scanTemplate } from '../../load/plan/template/template.ts';
+import { isSecretName, scanTemplate } from '../../load/plans.ts';
 
 /** Escapes a text, so that a plan does not read any of it as a variable. */
 export const literal = (text: string): string => text.replaceAll('${', () => '$${');

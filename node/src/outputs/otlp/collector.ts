@@ -6,8 +6,8 @@ import { type Credentials, defaultCredentials } from '../../integrations/google/
 import type { Clock } from '../../lib/clock.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
-import { retryAfterMs } from '../../load/generator/scenario/flow/retry.ts';
-import { fromBase64, hidePlaces, KnownValues } from '../../load/secrets/known-values.ts';
+import { retryAfterMs } from '../../load/running.ts';
+import { fromBase64, hidePlaces, KnownValues } from '../../load/plans.ts';
 import type { OtlpSettings } from '../../settings/outputs.ts';
 import { encodings, partialSuccessOf } from './messages.ts';
 

@@ -1,5 +1,6 @@
 import protobuf from 'protobufjs';
-import { middleOf, type Histogram } from '../../load/measure/histogram/histogram.ts';
+import { middleOf } from '../../load/results.ts';
+import type { Histogram } from '../../load/accounting.ts';
 import { boundsUs, countsInBounds, type Labels, type Metric } from '../../report/metrics/metrics-page.ts';
 import type { OtlpSettings } from '../../settings/outputs.ts';
 

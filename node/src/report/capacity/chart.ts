@@ -1,7 +1,6 @@
 import { highest, linearScale, logScale, countLabel, type Scale } from '../html/scales.ts';
 import type { Colors, TextLines } from '../text/layout.ts';
-import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts';
-import { decisiveRuns } from '../../load/judge/capacity/search.ts';
+import { type Capacity, decisiveRuns, type SearchRun } from '../../load/comparisons.ts';
 
 export interface Plot {
   readonly runs: readonly SearchRun[];

@@ -1,10 +1,6 @@
-import { shortName } from '../../load/plan/values/units.ts';
+import { formatTime, type Headline, ratesText, shortName, shortRate } from '../../load/results.ts';
 import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
-import type { Headline } from '../../load/judge/findings/headline.ts';
-import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
-import { formatTime } from '../../load/judge/figures/times.ts';
-import type { Capacity, SearchRun } from '../../load/judge/capacity/capacity.ts';
-import { decisiveRuns } from '../../load/judge/capacity/search.ts';
+import { type Capacity, decisiveRuns, type SearchRun } from '../../load/comparisons.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 
 /** The texts about a capacity search that the terminal, HTML and Markdown share. The caller must escape them. */

@@ -1,5 +1,5 @@
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
-import { comparedFigures, type ComparedStep, type Comparison } from '../../load/judge/compare/comparison.ts';
+import { comparedFigures, type ComparedStep, type Comparison } from '../../load/comparisons.ts';
 import { type Table, tableOf, text } from '../tables/table.ts';
 import {
   byWeight,

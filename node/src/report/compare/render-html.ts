@@ -5,9 +5,7 @@ import { highest, linearScale, logScale } from '../html/scales.ts';
 import { note, table } from '../html/table.ts';
 import { seriesColors } from '../series-colors.ts';
 import { capitalized, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
-import { distributionsOf } from '../../load/judge/compare/distributions.ts';
-import { sides } from '../../load/judge/compare/obstacles.ts';
+import { type ComparedStep, type Comparison, distributionsOf, sides } from '../../load/comparisons.ts';
 import { whatChanged } from './changes.ts';
 import {
   comparedMetricTable,

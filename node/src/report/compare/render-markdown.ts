@@ -1,6 +1,6 @@
 import { commentOf, folded, headlineBlocks, inLine, markdownTable } from '../markdown/markdown-blocks.ts';
 import { capitalized } from '../../lib/text/format-number.ts';
-import type { ComparedStep, Comparison } from '../../load/judge/compare/comparison.ts';
+import type { ComparedStep, Comparison } from '../../load/comparisons.ts';
 import {
   comparedMetricTable,
   headlineOfComparison,

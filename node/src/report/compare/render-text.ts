@@ -2,7 +2,7 @@ import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import { type Colors, colorsFor, wrap, headlineLines, joinSections, type TextLines } from '../text/layout.ts';
 import type { TextOptions } from '../text/render-report.ts';
 import { clip, shortenAll } from '../text/width.ts';
-import type { Comparison } from '../../load/judge/compare/comparison.ts';
+import type { Comparison } from '../../load/comparisons.ts';
 import { comparedMetricTable, headlineOfComparison, methodNote, runText, titleOf, stepTable } from './words.ts';
 import { whatChanged } from './changes.ts';
 import { titleColumn } from '../tables/table.ts';

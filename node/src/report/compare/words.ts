@@ -1,8 +1,5 @@
-import type { RunReport } from '../../load/result/schema/report.ts';
+import { formatBound, type Headline, metricWords, type RunReport, runTimeText } from '../../load/results.ts';
 import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import type { Headline } from '../../load/judge/findings/headline.ts';
-import { formatBound } from '../../load/judge/figures/times.ts';
-import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
 import {
   type Change,
   type ComparedFigure,
@@ -10,10 +7,9 @@ import {
   type ComparedMetric,
   type ComparedStep,
   type Comparison,
-} from '../../load/judge/compare/comparison.ts';
+} from '../../load/comparisons.ts';
 import { profileText, titleOf as titleOfRun } from '../title.ts';
 import { type Column, figure as figureColumn, type Table, tableOf, titleColumn, type Tone } from '../tables/table.ts';
-import { metricWords } from '../../load/judge/findings/thresholds.ts';
 import { formatMetric } from '../tables/metrics.ts';
 
 /** The texts and tables of a comparison, which all report formats share. The caller must escape them. */

@@ -1,6 +1,5 @@
-import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
+import { rulesOf, type RunPeriod, type RunReport } from '../../load/results.ts';
 import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
-import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 
 interface ImpliedEvent {
   readonly atMs: number;

@@ -1,8 +1,7 @@
 import type { Markup } from '../../lib/escape/markup.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import { rulesOf, type RunReport } from '../../load/results.ts';
 import { counted, series } from '../series.ts';
 import { lineChart, type TimeAxis } from '../html/time-charts.ts';
-import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 
 /** Draws the iterations per second, which are the only values over time in the report of an older node. */
 export function chartWithoutTimeline(axis: TimeAxis, { firedPerSecond, endedPerSecond }: RunReport): Markup | null {

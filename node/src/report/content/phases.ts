@@ -1,9 +1,14 @@
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
-import { wordsOf } from '../../load/measure/kinds/kinds.ts';
-import { type Phase, phases } from '../../load/measure/phases.ts';
-import type { Breakdown, PhaseReport, RunReport } from '../../load/result/schema/report.ts';
-import { type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
-import { formatTime } from '../../load/judge/figures/times.ts';
+import {
+  type Breakdown,
+  formatTime,
+  type NamedStep,
+  type PhaseReport,
+  type RunReport,
+  stepsOf,
+  wordsOf,
+} from '../../load/results.ts';
+import { type Phase, phases } from '../../load/plans.ts';
 
 /** Where the time of requests went. Every medium draws these rows as stacked bars. */
 

@@ -1,9 +1,5 @@
-import type { StepWords } from '../../load/measure/kinds/kind.ts';
-import { wordsOf } from '../../load/measure/kinds/kinds.ts';
-import type { LiveRun } from '../../load/result/progress.ts';
-import type { Period, StepReport } from '../../load/result/schema/report.ts';
+import { hasAnswers, type LiveRun, type Period, type StepReport, type StepWords, wordsOf } from '../../load/results.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
-import { hasAnswers } from '../../load/judge/figures/times.ts';
 import { liveSteps } from '../tables/live.ts';
 
 /** A step that got no response in the last seconds, although a response is overdue. */

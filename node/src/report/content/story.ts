@@ -1,7 +1,4 @@
-import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
-import { attemptNoun } from '../../load/judge/figures/steps.ts';
-import { errorsByCount } from '../../load/judge/findings/errors.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
+import { attemptNoun, errorsByCount, eventsOf, type RunPeriod, type RunReport } from '../../load/results.ts';
 import { impliedEvents } from '../compat/events.ts';
 
 export interface Moment {

@@ -1,9 +1,5 @@
-import { shortName } from '../../load/plan/values/units.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import { attemptsOf, formatTime, hookFacts, type RunReport, runTimeText, shortName } from '../../load/results.ts';
 import { capitalized, formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
-import { attemptsOf, formatTime } from '../../load/judge/figures/times.ts';
-import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
 import type { Fact } from '../kinds/kind.ts';
 import { kindFacts } from '../kinds/kinds.ts';
 import { connectionsText } from '../tables/usage.ts';

@@ -1,7 +1,6 @@
 import type { Markup } from '../../lib/escape/markup.ts';
-import { type Bins, binStartMs, type Percentiles, type RunPeriod } from '../../load/result/schema/report.ts';
+import { type Bins, binStartMs, formatTime, type Percentiles, type RunPeriod } from '../../load/results.ts';
 import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import { formatTime } from '../../load/judge/figures/times.ts';
 import { type Box, boxes, chart, xOf, yOf } from './chart.ts';
 import { columnsOf } from '../columns.ts';
 import { countLabel, highest, linearScale, logScale, type Scale, timeScale } from './scales.ts';

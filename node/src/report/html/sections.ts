@@ -1,6 +1,6 @@
 import { type Markup, markup, markupLines } from '../../lib/escape/markup.ts';
 import type { ShownPlan } from '../formats.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import { missingDetailsNote, type RunReport } from '../../load/results.ts';
 import { formatBytes, formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
 import { note, shortTable, table } from './table.ts';
@@ -18,7 +18,6 @@ import { stepTable } from './step-table.ts';
 import { limitsOn } from '../limits.ts';
 import { type MetricChart, metricCharts, thresholdCharts } from '../metric-charts.ts';
 import { metricProblems, metricTable } from '../tables/metrics.ts';
-import { missingDetailsNote } from '../../load/result/compat/notes.ts';
 import { chartWithoutTimeline } from '../compat/figures.ts';
 
 /** The sections of the HTML report. Each returns null if it has nothing to show. */

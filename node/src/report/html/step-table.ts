@@ -1,7 +1,6 @@
 import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { notableSteps, stepsOf } from '../../load/judge/figures/steps.ts';
+import { notableSteps, type RunReport, stepsOf } from '../../load/results.ts';
 import { phaseNames, type PhaseRow, phaseRows, phaseSegments, phasesIn } from '../content/phases.ts';
 import { briefOf } from '../kinds/kinds.ts';
 import { hasResponses, varies } from '../series-choice.ts';

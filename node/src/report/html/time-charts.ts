@@ -1,8 +1,7 @@
 import type { Markup } from '../../lib/escape/markup.ts';
-import type { Period, StepReport } from '../../load/result/schema/report.ts';
+import { errorsByCount, type Period, type StepReport } from '../../load/results.ts';
 import { hasResponses, isSparse } from '../series-choice.ts';
 import { formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import { boxes, chart, dots, line, type Mark, sparkline, type Tip, xOf, yOf, type Chart, type Point } from './chart.ts';
 import { type Column, columnsOf, valueOver } from '../columns.ts';
 import { countLabel, highest, linearScale, logScale, type Scale, timeScale } from './scales.ts';

@@ -1,5 +1,4 @@
-import type { Features, Percentiles, Period, RunReport, StepReport } from '../../load/result/schema/report.ts';
-import type { NamedStep } from '../../load/judge/figures/steps.ts';
+import type { Features, NamedStep, Percentiles, Period, RunReport, StepReport } from '../../load/results.ts';
 import type { Series } from '../series.ts';
 import type { Table } from '../tables/table.ts';
 

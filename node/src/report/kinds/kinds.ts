@@ -1,5 +1,4 @@
-import type { Features, RunReport } from '../../load/result/schema/report.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { type Features, type RunReport, stepsOf } from '../../load/results.ts';
 import { groupTable } from '../tables/requests.ts';
 import type { Table } from '../tables/table.ts';
 import { conversations } from './conversation.ts';

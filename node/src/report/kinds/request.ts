@@ -1,5 +1,5 @@
 import { formatCount, formatCounted, formatShare } from '../../lib/text/format-number.ts';
-import type { Features } from '../../load/result/schema/report.ts';
+import type { Features } from '../../load/results.ts';
 import { figure, tableOf, titleColumn } from '../tables/table.ts';
 import type { KindReport } from './kind.ts';
 

@@ -1,7 +1,5 @@
 import { formatCount, formatCounted, formatRate } from '../../lib/text/format-number.ts';
-import { perSecondOf } from '../../load/result/rates.ts';
-import type { NamedStep } from '../../load/judge/figures/steps.ts';
-import { formatTime, type Times, timesText } from '../../load/judge/figures/times.ts';
+import { formatTime, type NamedStep, perSecondOf, type Times, timesText } from '../../load/results.ts';
 import { counted } from '../series.ts';
 import { figure, tableOf, timeColumns, titleColumn } from '../tables/table.ts';
 import type { KindReport } from './kind.ts';

@@ -1,6 +1,5 @@
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
-import type { Features } from '../../load/result/schema/report.ts';
-import { statusesText } from '../../load/judge/figures/steps.ts';
+import { type Features, statusesText } from '../../load/results.ts';
 import { level } from '../series.ts';
 import { figure, tableOf, text, titleColumn } from '../tables/table.ts';
 import type { KindReport } from './kind.ts';

@@ -1,7 +1,6 @@
 import { markdownCell, markdownText } from '../../lib/escape/markdown.ts';
-import { clip } from '../../load/plan/values/units.ts';
+import { clip, type Headline } from '../../load/results.ts';
 import { formatCount, capitalized } from '../../lib/text/format-number.ts';
-import type { Headline } from '../../load/judge/findings/headline.ts';
 import type { Table } from '../tables/table.ts';
 
 /** GitHub accepts 65,536 characters in a comment. This limit leaves room for text that a CI pipeline adds. */

@@ -1,10 +1,6 @@
-import type { RunReport } from '../../load/result/schema/report.ts';
+import { headlineOf, notableSteps, type RunReport, stepsOf, timeNotes, verdictText } from '../../load/results.ts';
 import { markdownText } from '../../lib/escape/markdown.ts';
 import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
-import { headlineOf } from '../../load/judge/findings/headline.ts';
-import { notableSteps, stepsOf } from '../../load/judge/figures/steps.ts';
-import { timeNotes } from '../../load/judge/figures/times.ts';
-import { verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { commentOf, folded, headlineBlocks, inLine, listOf, markdownTable, section } from './markdown-blocks.ts';
 import { storyOf } from '../content/story.ts';
 import { factsOf, keyFigures } from '../content/summary.ts';

@@ -1,7 +1,5 @@
-import { Histogram, together } from '../../load/measure/histogram/histogram.ts';
-import type { StepMeasurements } from '../../load/measure/measurements.ts';
-import { phases } from '../../load/measure/phases.ts';
-import type { ReportInput } from '../../load/aggregate/report-input.ts';
+import { Histogram, type ReportInput, type StepMeasurements, together } from '../../load/accounting.ts';
+import { phases } from '../../load/plans.ts';
 import type { Metric, Sample, TimeSample } from './metrics-page.ts';
 
 /** The measurements behind a report, which has only their percentiles. */

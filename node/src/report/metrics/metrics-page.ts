@@ -1,6 +1,7 @@
 import { Counter, Gauge, Registry } from 'prom-client';
 import { mapTexts, visibleLines } from '../../lib/escape/terminal.ts';
-import { type Histogram, middleOf } from '../../load/measure/histogram/histogram.ts';
+import type { Histogram } from '../../load/accounting.ts';
+import { middleOf } from '../../load/results.ts';
 
 interface MetricOf<Type, Each> {
   readonly type: Type;

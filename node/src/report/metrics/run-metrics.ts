@@ -1,20 +1,20 @@
-import { stalledMs } from '../../load/judge/findings/stalls.ts';
-import { errorCategories } from '../../load/measure/measurements.ts';
-import type {
-  LoadReport,
-  Percentiles,
-  Rank,
-  RunReport,
-  StepReport,
-  UsageReport,
-} from '../../load/result/schema/report.ts';
-import { groupsOf } from '../../load/judge/figures/steps.ts';
+import {
+  groupsOf,
+  type LoadReport,
+  type Percentiles,
+  type Rank,
+  rulesOf,
+  type RunReport,
+  stalledMs,
+  type StepReport,
+  type UsageReport,
+} from '../../load/results.ts';
+import { errorCategories } from '../../load/accounting.ts';
 import type { KindGauge, StepCounter } from '../kinds/kind.ts';
 import { kindsIn } from '../kinds/kinds.ts';
 import type { Labels, Metric, NumberMetric, Sample, TimeSample } from './metrics-page.ts';
 import { type Measured, measuredMetrics } from './measured-metrics.ts';
 import { customMetrics } from './custom-metrics.ts';
-import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 
 /** Plans limit the tenant and the run id to this length, but a cluster may still hold a run from before that limit. */
 const maxLabelLength = 200;

@@ -1,9 +1,14 @@
 import { formatCount, formatRate } from '../../lib/text/format-number.ts';
-import type { ErrorCategory } from '../../load/measure/measurements.ts';
-import type { LiveRun } from '../../load/result/progress.ts';
-import type { Period } from '../../load/result/schema/report.ts';
-import type { NamedStep } from '../../load/judge/figures/steps.ts';
-import { compactTime, formatTime, type TimeName, type Times } from '../../load/judge/figures/times.ts';
+import type { ErrorCategory } from '../../load/accounting.ts';
+import {
+  compactTime,
+  formatTime,
+  type LiveRun,
+  type NamedStep,
+  type Period,
+  type TimeName,
+  type Times,
+} from '../../load/results.ts';
 import { perSecond } from '../series.ts';
 import { type Counts, failedColumn, failedShareColumn, requestsColumn, roundTripColumns } from './requests.ts';
 import {

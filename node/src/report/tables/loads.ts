@@ -1,7 +1,5 @@
 import { formatCount, shortTime } from '../../lib/text/format-number.ts';
-import { shortRate } from '../../load/judge/findings/held-text.ts';
-import { isDoubtful } from '../../load/judge/findings/verdict-text.ts';
-import type { IterationReport, LoadReport, RunReport } from '../../load/result/schema/report.ts';
+import { isDoubtful, type IterationReport, type LoadReport, type RunReport, shortRate } from '../../load/results.ts';
 import { type Column, figure, type Table, tableOf, text } from './table.ts';
 
 /** The tables with a row for each load. */

@@ -1,8 +1,18 @@
 import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { requestRateOf } from '../../load/result/rates.ts';
-import type { Breakdown, Percentiles, Period, RegionReport, RunReport } from '../../load/result/schema/report.ts';
-import { groupsOf, type NamedStep, statusesText, stepsOf } from '../../load/judge/figures/steps.ts';
-import { differingOutcomes, failedShare } from '../../load/judge/figures/times.ts';
+import {
+  type Breakdown,
+  differingOutcomes,
+  failedShare,
+  groupsOf,
+  type NamedStep,
+  type Percentiles,
+  type Period,
+  type RegionReport,
+  requestRateOf,
+  type RunReport,
+  statusesText,
+  stepsOf,
+} from '../../load/results.ts';
 import {
   badIfFailed,
   type Column,

@@ -1,7 +1,5 @@
 import { capitalized, formatCount } from '../../lib/text/format-number.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import { type NamedStep, statusesText } from '../../load/judge/figures/steps.ts';
-import { differingOutcomes, type Times } from '../../load/judge/figures/times.ts';
+import { differingOutcomes, type NamedStep, type RunReport, statusesText, type Times } from '../../load/results.ts';
 import { type PhaseRow, phaseRows } from '../content/phases.ts';
 import { kindsIn } from '../kinds/kinds.ts';
 import { assertionTable } from './requests.ts';

@@ -1,9 +1,17 @@
 import { formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
-import { errorText, explainErrors } from '../../load/judge/findings/errors.ts';
-import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
-import { lossCounters } from '../../load/measure/step-counters.ts';
-import type { NodeReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
+import {
+  caveatOf,
+  describeActual,
+  errorText,
+  explainErrors,
+  lossCounters,
+  type NodeReport,
+  outcomeOf,
+  type RunReport,
+  type ScenarioReport,
+  type StepReport,
+  stepsOf,
+} from '../../load/results.ts';
 import type { Moment } from '../content/story.ts';
 import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, stepColumn } from './table.ts';
 import { loadAccountingTable } from './loads.ts';

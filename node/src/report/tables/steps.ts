@@ -1,5 +1,11 @@
-import type { GroupReport, RunReport, ScenarioReport } from '../../load/result/schema/report.ts';
-import { groupsOf, type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import {
+  type GroupReport,
+  groupsOf,
+  type NamedStep,
+  type RunReport,
+  type ScenarioReport,
+  stepsOf,
+} from '../../load/results.ts';
 import { type RequestRow, requestsOfRegion, requestsOfRun } from './requests.ts';
 import type { Scope } from '../limits.ts';
 

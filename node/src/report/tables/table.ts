@@ -1,5 +1,5 @@
 import { capitalized } from '../../lib/text/format-number.ts';
-import { formatTime, type TimeName, type Times } from '../../load/judge/figures/times.ts';
+import { formatTime, type TimeName, type Times } from '../../load/results.ts';
 
 /**
  * A table of plain text. This folder defines the tables, and each medium has one renderer for them: text/table.ts,

@@ -1,14 +1,20 @@
-import { wordsOf } from '../../load/measure/kinds/kinds.ts';
-import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
+import {
+  type Cause,
+  causesOf,
+  meaningFor,
+  notableSteps,
+  type RunReport,
+  statusesText,
+  type StepReport,
+  stepsOf,
+  wordsOf,
+} from '../../load/results.ts';
 import { bodiesNote, exampleText, slowestRequests } from '../content/examples.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import type { Detail } from './detail.ts';
 import { losses } from './measurement-sections.ts';
 import { clip } from './width.ts';
-import { type Cause, causesOf } from '../../load/judge/findings/causes.ts';
-import { meaningFor } from '../../load/judge/findings/errors.ts';
 import { type Colors, wrap, type TextLines } from './layout.ts';
-import { notableSteps, statusesText, stepsOf } from '../../load/judge/figures/steps.ts';
 
 /** The sections of the text report that say what went wrong in each step, and which requests were the slowest. */
 

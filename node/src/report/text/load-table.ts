@@ -1,5 +1,4 @@
-import { isDoubtful } from '../../load/judge/findings/verdict-text.ts';
-import type { LoadReport, RunReport } from '../../load/result/schema/report.ts';
+import { isDoubtful, type LoadReport, type RunReport } from '../../load/results.ts';
 import { intensityOf } from '../activity.ts';
 import { loadColumns } from '../tables/loads.ts';
 import { figure, type Table, tableOf } from '../tables/table.ts';

@@ -1,17 +1,21 @@
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import {
+  errorText,
+  explainErrors,
+  hookFacts,
+  lossCounters,
+  type RunReport,
+  shortRate,
+  splitNotBuilt,
+  timeNotes,
+} from '../../load/results.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
-import { hookFacts } from '../../load/judge/findings/setup-teardown.ts';
-import { splitNotBuilt, timeNotes } from '../../load/judge/figures/times.ts';
-import { lossCounters } from '../../load/measure/step-counters.ts';
-import { errorText, explainErrors } from '../../load/judge/findings/errors.ts';
 import type { Fact } from '../kinds/kind.ts';
 import { kindFacts } from '../kinds/kinds.ts';
 import { summaryTable } from '../tables/summary.ts';
 import { connectionsText } from '../tables/usage.ts';
 import { tableLines, withoutMinorColumns } from './table.ts';
-import { shortRate } from '../../load/judge/findings/held-text.ts';
-import { isServerTiming } from '../../load/plan/metrics.ts';
+import { isServerTiming } from '../../load/plans.ts';
 import { largestTimings, metricProblems, metricTable } from '../tables/metrics.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */

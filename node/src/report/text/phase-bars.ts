@@ -1,10 +1,9 @@
-import { type Phase, phases } from '../../load/measure/phases.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import { type Phase, phases } from '../../load/plans.ts';
+import { missingDetailsNote, type RunReport } from '../../load/results.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
 import { alignColumns, type Colors, type TextLines, wrap } from './layout.ts';
 import { paddingOf, widthOf } from './width.ts';
 import { phaseNames, type PhaseRow, phaseRowsOf, phasesIn } from '../content/phases.ts';
-import { missingDetailsNote } from '../../load/result/compat/notes.ts';
 
 /** Draws the phases of requests as bars of characters. */
 

@@ -1,19 +1,23 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import { shortName } from '../../load/plan/values/units.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import {
+  headlineOf,
+  isDoubtful,
+  type RunReport,
+  runTimeText,
+  shortName,
+  stepsOf,
+  verdictText,
+} from '../../load/results.ts';
 import { type Detail, fullDetail, levelsOfLong, levelsOfShort } from './detail.ts';
 import { failuresByStep, slowest, whatFailed } from './failure-sections.ts';
-import { headlineOf } from '../../load/judge/findings/headline.ts';
 import { allTotals, errors, mainTotals, metricSection, steps } from './measurement-sections.ts';
 import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
 import { thresholdSection } from './threshold-section.ts';
 import { colorsFor, wrap, type TextLines, type Colors, headlineLines, joinSections } from './layout.ts';
-import { isDoubtful, runTimeText, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clip, widthOf } from './width.ts';
 import { featureTables } from '../kinds/kinds.ts';
 import { stream } from '../kinds/stream.ts';
 import type { Table } from '../tables/table.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
 import { phaseSection } from './phase-bars.ts';
 import { tableLines, withoutMinorColumns } from './table.ts';
 import { compactLoadTable } from './load-table.ts';

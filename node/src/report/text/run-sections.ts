@@ -1,7 +1,6 @@
 import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
-import type { LoadReport, NodeReport, RunReport } from '../../load/result/schema/report.ts';
+import { eventsOf, type LoadReport, type NodeReport, type RunReport } from '../../load/results.ts';
 import { sparkline, wrap, type TextLines, type Colors, moreLine } from './layout.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { nodeColumns } from '../tables/run.ts';
 import { figure, tableOf } from '../tables/table.ts';
 import { shorten } from './width.ts';

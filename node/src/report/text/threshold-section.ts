@@ -1,7 +1,6 @@
 import { formatCount } from '../../lib/text/format-number.ts';
-import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
+import { caveatOf, describeActual, outcomeOf, type RunReport, type ThresholdReport } from '../../load/results.ts';
 import { alignColumns, wrap, type Colors, type TextLines } from './layout.ts';
-import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
 
 /** Lists the thresholds. If there are more than `maxShown`, it only counts some of those that passed. */
 export function thresholdSection(

@@ -3,9 +3,9 @@ import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { JobThread, onceInARow, shuttingDown } from '../../lib/async/job-thread.ts';
 import type { DerivedFormat, ShownPlan } from '../formats.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import type { RunReport } from '../../load/results.ts';
 import type { RenderJob } from './render-worker.ts';
-import { jsonInSlices } from '../../load/history/result-json.ts';
+import { jsonInSlices } from '../../load/saved-results.ts';
 
 /** Far above what the largest reports need, even on a busy machine. */
 const timeoutMs = 60_000;

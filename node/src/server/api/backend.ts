@@ -1,5 +1,5 @@
-import type { AdminBackend } from '../../consensus/admin/endpoints.ts';
-import type { Consensus, ConsensusStatus } from '../../consensus/member/consensus.ts';
+import type { AdminBackend } from '../../consensus/hosting.ts';
+import type { Consensus, ConsensusStatus } from '../../consensus/index.ts';
 import type { Reloaded, RunService } from '../../cluster/coordinator/run-service.ts';
 
 /** What the HTTP API needs from a node. */

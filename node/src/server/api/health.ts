@@ -1,5 +1,5 @@
-import { connectionProblem } from '../../consensus/member/peers/unconnected-peer.ts';
-import type { ConsensusStatus } from '../../consensus/member/consensus.ts';
+import { connectionProblem } from '../../consensus/network.ts';
+import type { ConsensusStatus } from '../../consensus/index.ts';
 import type { ApiBackend } from './backend.ts';
 
 export type NodeState = 'forming' | 'follower' | 'candidate' | 'leader';

@@ -1,11 +1,11 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { clip } from '../../load/plan/values/units.ts';
+import { clip } from '../../load/plans.ts';
 import { ReportRenderer } from '../../report/thread/report-renderer.ts';
 import { derivedFormats } from '../../report/formats.ts';
-import { findRun, type KeptRun } from '../../load/history/kept-run.ts';
-import type { History } from '../../load/history/history.ts';
+import { findRun, type KeptRun } from '../../load/comparisons.ts';
+import type { History } from '../../load/saved-results.ts';
 import { shared } from './http/answers.ts';
 import { sendDownload } from './report-routes.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';

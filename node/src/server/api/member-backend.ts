@@ -6,15 +6,14 @@ import type { CommandResult } from '../../cluster/state/commands.ts';
 import type { ClusterState, Run } from '../../cluster/state/state.ts';
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { regionsFromStart, reportInput } from '../../cluster/state/views.ts';
-import type { AdminBackend } from '../../consensus/admin/endpoints.ts';
-import type { Consensus } from '../../consensus/member/consensus.ts';
+import { type AdminBackend, LeaderClient } from '../../consensus/hosting.ts';
+import type { Consensus } from '../../consensus/index.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { renderMetrics } from '../../report/metrics/prometheus.ts';
-import { memberIds } from '../../consensus/raft/state/membership.ts';
-import { buildReport } from '../../load/aggregate/build-report.ts';
+import { memberIds } from '../../consensus/joining.ts';
+import { buildReport } from '../../load/accounting.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { PlanDelivery } from '../plan-source/source.ts';
-import { LeaderClient } from '../../consensus/admin/leader-client.ts';
 import { systemClock } from '../../lib/clock.ts';
 
 /** Serves the API of a member from its consensus and its replica of the state. */

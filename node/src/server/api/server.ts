@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { systemClock } from '../../lib/clock.ts';
-import type { History } from '../../load/history/history.ts';
+import type { History } from '../../load/saved-results.ts';
 import { pageRoutes } from '../page/routes.ts';
 import type { ApiBackend } from './backend.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from './http/http-server.ts';
@@ -12,7 +12,7 @@ import { reportProgress } from './http/slow-transfers.ts';
 import { reportRoutes } from './report-routes.ts';
 import { ownHostNames } from '../../lib/net/host-header.ts';
 import type { NodeContext } from '../node-context.ts';
-import { endpoints } from '../../consensus/admin/endpoints.ts';
+import { endpoints } from '../../consensus/hosting.ts';
 import type { Log } from '../../lib/log.ts';
 import { sendRefusal } from './http/errors.ts';
 import { ignoringQuery, taking } from './http/parameters.ts';

@@ -4,15 +4,15 @@ import { z } from 'zod';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import {
-  type FileSummary,
+  clip,
   filesSizeProblem,
+  type FileSummary,
+  isSecretName,
   type PlanFiles,
+  planLimits,
+  type SecretValues,
   travellingBytes,
-} from '../../load/plan/files/plan-files.ts';
-import { planLimits } from '../../load/plan/limits.ts';
-import type { SecretValues } from '../../load/plan/secrets.ts';
-import { isSecretName } from '../../load/plan/template/template.ts';
-import { clip } from '../../load/plan/values/units.ts';
+} from '../../load/plans.ts';
 import { planContentTypes } from './http/access.ts';
 import { badRequest } from './http/errors.ts';
 

@@ -1,8 +1,7 @@
 import type { ApiBackend } from './backend.ts';
-import type { ConsensusStatus } from '../../consensus/member/consensus.ts';
+import type { ConsensusStatus, Timings } from '../../consensus/index.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { renderMetrics } from '../../report/metrics/prometheus.ts';
-import type { Timings } from '../../consensus/raft/types.ts';
 
 export interface FormingNode {
   readonly nodeId: string;

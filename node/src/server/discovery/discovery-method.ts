@@ -1,7 +1,7 @@
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { ClusterState } from '../../cluster/state/state.ts';
-import type { MembershipPolicy, PolicyEvents } from '../../consensus/discovery/membership/membership-reconciler.ts';
-import type { Consensus } from '../../consensus/member/consensus.ts';
+import type { MembershipPolicy, PolicyEvents } from '../../consensus/joining.ts';
+import type { Consensus } from '../../consensus/index.ts';
 import type { ApiBackend } from '../api/backend.ts';
 import type { Close } from '../close-all.ts';
 import type { StartedPlans } from '../plan-source/source.ts';

@@ -1,8 +1,8 @@
 import { deferred } from '../../lib/async/deferred.ts';
-import { fewPeers } from '../../consensus/transport/connect/dial-queue.ts';
-import type { PeerIdentity } from '../../consensus/transport/transport.ts';
+import { fewPeers } from '../../consensus/network.ts';
+import type { PeerIdentity } from '../../consensus/index.ts';
 import type { NodeContext } from '../node-context.ts';
-import { locateNodes } from '../../consensus/discovery/membership/address-prober.ts';
+import { locateNodes } from '../../consensus/joining.ts';
 import type { DiscoveryMethod, FoundCluster } from './discovery-method.ts';
 import { readFounding, writeFounding } from './founding-file.ts';
 import type { Founding, Identify, LocatedNode } from './founding.ts';

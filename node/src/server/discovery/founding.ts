@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import type { LocatedNode } from '../../consensus/discovery/membership/address-prober.ts';
+import type { LocatedNode } from '../../consensus/joining.ts';
 import { nodeIdPattern } from '../../lib/text/names.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';
 
-export type { Identify, LocatedNode, NodeInfo } from '../../consensus/discovery/membership/address-prober.ts';
+export type { Identify, LocatedNode, NodeInfo } from '../../consensus/joining.ts';
 import { parseJson } from '../../lib/text/parse-json.ts';
 
 export interface Founder {

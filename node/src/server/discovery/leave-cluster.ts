@@ -1,5 +1,5 @@
-import type { Consensus } from '../../consensus/member/consensus.ts';
-import { memberIds } from '../../consensus/raft/state/membership.ts';
+import type { Consensus } from '../../consensus/index.ts';
+import { memberIds } from '../../consensus/joining.ts';
 import { type Clock, sleep } from '../../lib/clock.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
-import { isWildcard } from '../../consensus/transport/find-self.ts';
+import { isWildcard } from '../../consensus/network.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
 import { parseAddress } from '../../lib/net/parse-address.ts';

@@ -1,8 +1,8 @@
 import { newestFormat } from '../../cluster/state/compat/formats.ts';
 import { systemClock } from '../../lib/clock.ts';
-import { ClientServices } from '../../consensus/member/raft-api/client-services.ts';
-import { PreJoinListener } from '../../consensus/transport/peers/pre-join-listener.ts';
-import type { PeerIdentity } from '../../consensus/transport/transport.ts';
+import { ClientServices } from '../../consensus/hosting.ts';
+import { PreJoinListener } from '../../consensus/network.ts';
+import type { PeerIdentity } from '../../consensus/index.ts';
 import type { LocatedNode } from './founding.ts';
 import type { NodeContext } from '../node-context.ts';
 

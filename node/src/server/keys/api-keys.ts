@@ -1,4 +1,4 @@
-import { checkUsable, parseKeyPair } from '../../consensus/transport/tls/keys.ts';
+import { checkUsable, parseKeyPair } from '../../consensus/network.ts';
 import type { ApiCertificate } from '../api/http/https.ts';
 import type { Close } from '../close-all.ts';
 import { KeyFiles, type ParsedKeys, type WatchOptions } from './key-files.ts';

@@ -1,4 +1,4 @@
-import { rejectedKeysMessage } from '../../consensus/transport/tls/keys.ts';
+import { rejectedKeysMessage } from '../../consensus/network.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Close } from '../close-all.ts';

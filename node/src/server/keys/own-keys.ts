@@ -1,5 +1,5 @@
-import type { TlsSource } from '../../consensus/transport/options.ts';
-import { type NodeKeys, parseKeys } from '../../consensus/transport/tls/keys.ts';
+import type { TlsSource } from '../../consensus/index.ts';
+import { type NodeKeys, parseKeys } from '../../consensus/network.ts';
 import type { Close } from '../close-all.ts';
 import { KeyFiles, type WatchOptions } from './key-files.ts';
 import { TuttiError } from '../../lib/errors.ts';

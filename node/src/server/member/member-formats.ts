@@ -2,11 +2,8 @@ import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { firstFormat } from '../../cluster/state/compat/formats.ts';
-import type { Consensus } from '../../consensus/member/consensus.ts';
-import { wasRemoved, wasRemovedWhileAway } from '../../consensus/raft/membership/removed-members.ts';
-import { boundIncarnation } from '../../consensus/raft/state/membership.ts';
-import type { Membership } from '../../consensus/raft/types.ts';
-import type { PeerIdentity } from '../../consensus/transport/transport.ts';
+import type { Consensus, Membership, PeerIdentity } from '../../consensus/index.ts';
+import { boundIncarnation, wasRemoved, wasRemovedWhileAway } from '../../consensus/joining.ts';
 import type { Log } from '../../lib/log.ts';
 import { TuttiError } from '../../lib/errors.ts';
 

@@ -5,15 +5,15 @@ import type { ClusterState, Run } from '../../cluster/state/state.ts';
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { reportInput } from '../../cluster/state/views.ts';
 import type { CommandResult } from '../../cluster/state/commands.ts';
-import type { Consensus } from '../../consensus/member/consensus.ts';
+import type { Consensus } from '../../consensus/index.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import type { RetryTiming } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import { ReportRenderer } from '../../report/thread/report-renderer.ts';
-import { jsonInSlices } from '../../load/history/result-json.ts';
-import { buildReport } from '../../load/aggregate/build-report.ts';
+import { jsonInSlices } from '../../load/saved-results.ts';
+import { buildReport } from '../../load/accounting.ts';
 import { contentTypes, derivedFormats } from '../../report/formats.ts';
 import { type RetryPolicy, withRetries } from '../../integrations/google/request.ts';
 

@@ -1,6 +1,5 @@
-import { isAnswering, connectionProblem } from '../../consensus/member/peers/unconnected-peer.ts';
-import type { Consensus } from '../../consensus/member/consensus.ts';
-import { fewPeers } from '../../consensus/transport/connect/dial-queue.ts';
+import { connectionProblem, fewPeers, isAnswering } from '../../consensus/network.ts';
+import type { Consensus } from '../../consensus/index.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 

@@ -4,7 +4,7 @@ import { type KvEntry, readKey, readKeyBytes } from '../../integrations/consul/k
 import { watchConsul } from '../../integrations/consul/watch.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { normalized } from '../../load/plan/files/plan-files.ts';
+import { normalized } from '../../load/plans.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 

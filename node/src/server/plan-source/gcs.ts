@@ -2,8 +2,7 @@ import type { ObjectAddress, StoredText } from '../../integrations/google/storag
 import { pollObject } from '../../integrations/google/storage/poll.ts';
 import { readFile, readText } from '../../integrations/google/storage/read-text.ts';
 import type { RetryTiming } from '../../lib/clock.ts';
-import { normalized } from '../../load/plan/files/plan-files.ts';
-import { planLimits } from '../../load/plan/limits.ts';
+import { normalized, planLimits } from '../../load/plans.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 

@@ -1,10 +1,9 @@
 import type { CommandResult } from '../../cluster/state/commands.ts';
-import type { Consensus } from '../../consensus/member/consensus.ts';
+import type { Consensus } from '../../consensus/index.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import type { CheckPlan } from '../../load/validate/check-plan.ts';
-import type { PlanChecker } from '../../load/validate/plan-checker.ts';
+import type { CheckPlan, PlanChecker } from '../../load/parsing.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { ClusterState } from '../../cluster/state/state.ts';
 import type { Settings } from '../../settings/schema.ts';

@@ -1,7 +1,7 @@
 import { problemOfSource } from '../../cluster/state/reducer/submissions.ts';
 import type { CommandResult } from '../../cluster/state/commands.ts';
 import type { ClusterState } from '../../cluster/state/state.ts';
-import type { Consensus } from '../../consensus/member/consensus.ts';
+import type { Consensus } from '../../consensus/index.ts';
 import type { LeaderCall } from '../../cluster/coordinator/leader-calls.ts';
 import { memberNames, missingMembers, whenAllConnected } from '../../cluster/coordinator/missing-members.ts';
 import type { Reloaded } from '../../cluster/coordinator/run-service.ts';

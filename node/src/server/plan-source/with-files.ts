@@ -1,14 +1,8 @@
 import { createHash } from 'node:crypto';
 import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { collectPlanFiles } from '../../load/validate/collect-files.ts';
-import {
-  type FileSummary,
-  identityOf,
-  isOutside,
-  type NamedFile,
-  type PlanFiles,
-} from '../../load/plan/files/plan-files.ts';
+import { collectPlanFiles } from '../../load/parsing.ts';
+import { type FileSummary, identityOf, isOutside, type NamedFile, type PlanFiles } from '../../load/plans.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 
 export interface FilesOptions {

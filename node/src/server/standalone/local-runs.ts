@@ -1,12 +1,9 @@
 import type { RunService, StopRequest, Submitted } from '../../cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { CheckPlan } from '../../load/validate/check-plan.ts';
-import { planHash } from '../../load/validate/plan-hash.ts';
-import { fileAt, type PlanFiles } from '../../load/plan/files/plan-files.ts';
-import type { Plan } from '../../load/plan/plan.ts';
-import { isStoppable, type LiveRun, type RunProgress } from '../../load/result/progress.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
-import type { RunControls } from '../../load/run/standalone.ts';
+import type { CheckPlan } from '../../load/parsing.ts';
+import { planHash, type RunControls } from '../../load/running.ts';
+import { fileAt, type Plan, type PlanFiles } from '../../load/plans.ts';
+import { isStoppable, type LiveRun, type RunProgress, type RunReport } from '../../load/results.ts';
 
 export interface LocalPlan {
   readonly plan: Plan;

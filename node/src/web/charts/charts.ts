@@ -1,10 +1,16 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { errorCategories } from '../../load/plan/error-categories.ts';
-import { type Bins, binStartMs, type Period, type RunPeriod, type RunReport } from '../../load/result/schema/report.ts';
+import {
+  type Bins,
+  binStartMs,
+  errorCategories,
+  eventsOf,
+  type Period,
+  type RunPeriod,
+  type RunReport,
+} from '../../load/results.ts';
 import { formatCount, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { Chart, type ChartOptions } from './chart.ts';
 import { axes, binAxis, color, percentAxis } from './drawing.ts';
 import { binRange, edgesOf, humpsMs } from './plot-data.ts';

@@ -1,7 +1,6 @@
 import uPlot from 'uplot';
-import { binStartMs, type Stall } from '../../load/result/schema/report.ts';
+import { binStartMs, type Stall, type TimelineEvent } from '../../load/results.ts';
 import { seriesColors } from '../../report/series-colors.ts';
-import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
 import { binTicks, type ChartedPeriod, eventNames, eventTone, placeLabels } from './plot-data.ts';
 import { shortMs, addHistograms } from '../../report/series.ts';
 import type { Limit } from '../../report/limits.ts';

@@ -1,5 +1,4 @@
-import { type Bins, binStartMs, type Period } from '../../load/result/schema/report.ts';
-import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
+import { type Bins, binStartMs, type Period, type TimelineEvent } from '../../load/results.ts';
 
 /** Computes the points, ticks and labels of the charts. The x values are run times in seconds. */
 

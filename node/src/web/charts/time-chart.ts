@@ -1,10 +1,15 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import type { Period, RunPeriod, Stall } from '../../load/result/schema/report.ts';
+import {
+  formatBound,
+  formatTime,
+  type Period,
+  type RunPeriod,
+  type Stall,
+  type TimelineEvent,
+} from '../../load/results.ts';
 import { formatCounted, formatCount, formatRate } from '../../lib/text/format-number.ts';
-import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
-import { formatTime, formatBound } from '../../load/judge/figures/times.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';
 import { axes, binAxis, color, drawEvents, drawHeatMap, drawLimits, drawStalls, labelled } from './drawing.ts';
 import { binOf, binRange, type ChartedPeriod, clockTime, edgesOf, pointsOf, shortCount } from './plot-data.ts';

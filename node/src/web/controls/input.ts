@@ -1,7 +1,6 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
-import type { PlanProblem } from '../../load/plan/plan.ts';
-import { parseDurationMs } from '../../load/plan/values/units.ts';
-import type { LiveRun } from '../../load/result/progress.ts';
+import type { PlanProblem } from '../../load/plans.ts';
+import { type LiveRun, parseDurationMs } from '../../load/results.ts';
 
 /** Parses the fields of the load form, and formats the problems of a plan. */
 

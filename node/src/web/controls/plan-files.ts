@@ -1,4 +1,4 @@
-import { planLimits } from '../../load/plan/limits.ts';
+import { planLimits } from '../../load/results.ts';
 import { formatBytes } from '../../lib/text/format-number.ts';
 import type { DataFile, Draft } from '../connection/handover.ts';
 

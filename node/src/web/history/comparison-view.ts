@@ -1,10 +1,14 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { compareRuns } from '../../load/judge/compare/compare.ts';
-import type { Both, ComparedStep } from '../../load/judge/compare/comparison.ts';
-import { distributionsOf, type SharedBin } from '../../load/judge/compare/distributions.ts';
-import { sides } from '../../load/judge/compare/obstacles.ts';
+import {
+  type Both,
+  type ComparedStep,
+  compareRuns,
+  distributionsOf,
+  type SharedBin,
+  sides,
+} from '../../load/comparisons.ts';
 import {
   comparedMetricTable,
   headlineOfComparison,
@@ -15,7 +19,7 @@ import {
   valueText,
 } from '../../report/compare/words.ts';
 import { whatChanged } from '../../report/compare/changes.ts';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import type { RunReport } from '../../load/results.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { capitalized, formatMs, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';

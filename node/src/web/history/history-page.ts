@@ -1,5 +1,5 @@
 import { type ComponentChild, Fragment, h } from 'preact';
-import type { RunReport } from '../../load/result/schema/report.ts';
+import type { RunReport } from '../../load/results.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
 import { titleOf } from '../../report/title.ts';
 import { dateText } from '../charts/plot-data.ts';

@@ -1,8 +1,8 @@
 import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { type KeptRun, type RunList, trendsOf } from '../../load/history/kept-run.ts';
+import { type KeptRun, type RunList, trendsOf } from '../../load/comparisons.ts';
 import { formatCounted, formatRate, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
-import { formatTime } from '../../load/judge/figures/times.ts';
+import { formatTime } from '../../load/results.ts';
 import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { TableCard } from '../run/table.ts';

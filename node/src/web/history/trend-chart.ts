@@ -1,10 +1,10 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type uPlot from 'uplot';
-import type { Trend } from '../../load/history/kept-run.ts';
+import type { Trend } from '../../load/comparisons.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { formatShare } from '../../lib/text/format-number.ts';
-import { formatTime } from '../../load/judge/figures/times.ts';
+import { formatTime } from '../../load/results.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
 import { axes, color, labelled } from '../charts/drawing.ts';
 import { dateText } from '../charts/plot-data.ts';

@@ -1,10 +1,17 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { defaultGracefulStopMs } from '../../load/plan/graceful-stop.ts';
-import { isStoppable, type LiveRun, type LiveView, type RunProgress } from '../../load/result/progress.ts';
+import {
+  defaultGracefulStopMs,
+  isStoppable,
+  isUnlimited,
+  iterationsText,
+  type LiveRun,
+  type LiveView,
+  type RunProgress,
+  stageText,
+} from '../../load/results.ts';
 import { capitalized, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
 import { Charts } from '../charts/charts.ts';
 import { clockTime, dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
@@ -18,7 +25,6 @@ import { Nodes, Tables } from './tables.ts';
 import { httpVersionsText } from '../../report/kinds/request.ts';
 import { profileText, titleOf } from '../../report/title.ts';
 import { heading, muted, onDemand } from '../parts.ts';
-import { isUnlimited } from '../../load/judge/findings/verdict-text.ts';
 import type { ExplanationsProps } from './explanations.ts';
 
 interface RunViewProps {

@@ -1,12 +1,22 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
-import type { RecentFigures } from '../../load/result/progress.ts';
-import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
+import {
+  attemptsOf,
+  caveatOf,
+  describeActual,
+  eventsOf,
+  failedShare,
+  formatTime,
+  type Headline,
+  headlineOf,
+  headlineText,
+  outcomeOf,
+  type RecentFigures,
+  type RunReport,
+  type ThresholdReport,
+  timeNotes,
+  verdictText,
+} from '../../load/results.ts';
 import { capitalized, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { headlineOf, headlineText, type Headline } from '../../load/judge/findings/headline.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
-import { caveatOf, describeActual, outcomeOf } from '../../load/judge/findings/thresholds.ts';
-import { attemptsOf, failedShare, formatTime, timeNotes } from '../../load/judge/figures/times.ts';
-import { verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { clockTime, eventTone } from '../charts/plot-data.ts';
 import type { ShownRun } from '../status.ts';
 import { perSecond } from '../../report/series.ts';

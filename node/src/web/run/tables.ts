@@ -1,8 +1,6 @@
 import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
-import type { LiveView } from '../../load/result/progress.ts';
-import type { NodeReport, RunReport } from '../../load/result/schema/report.ts';
+import { errorsByCount, type LiveView, meaningsIn, type NodeReport, type RunReport } from '../../load/results.ts';
 import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
-import { errorsByCount, meaningsIn } from '../../load/judge/findings/errors.ts';
 import { originOf } from '../connection/follow.ts';
 import type { ShownRun } from '../status.ts';
 import { assertionTable } from '../../report/tables/requests.ts';

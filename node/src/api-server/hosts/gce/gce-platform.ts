@@ -1,4 +1,4 @@
-import { formatAddress } from '../../../consensus/transport/addresses.ts';
+import { formatAddress } from '../../../consensus/network.ts';
 import type {
   Instance,
   InstanceProperties,

@@ -2,7 +2,7 @@ import { computeScope, type TemplateName, ZoneInstances } from '../../../integra
 import { defaultCredentials, noCredentials } from '../../../integrations/google/credentials.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { isLoopback } from '../../../lib/net/loopback.ts';
-import { formatAddress } from '../../../consensus/transport/addresses.ts';
+import { formatAddress } from '../../../consensus/network.ts';
 import { reachableAddress } from '../../../server/discovery/own-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { Patience } from '../decide.ts';

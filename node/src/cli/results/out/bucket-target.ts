@@ -3,7 +3,7 @@ import { allowOn } from '../../../integrations/google/storage/client.ts';
 import { readObjectBytes, type ObjectAddress } from '../../../integrations/google/storage/read-object.ts';
 import { writeNewObject } from '../../../integrations/google/storage/write-object.ts';
 import { contentTypes, formatOfName } from '../../../report/formats.ts';
-import { maxResultBytes } from '../../../load/history/result-json.ts';
+import { maxResultBytes } from '../../../load/saved-results.ts';
 import { isReport } from '../../../report/render.ts';
 import { gcsClient } from '../../../server/clients/gcs-access.ts';
 import { readSettings } from '../../../settings/read.ts';

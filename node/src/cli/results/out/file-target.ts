@@ -3,7 +3,7 @@ import { constants, type Stats } from 'node:fs';
 import { access, appendFile, lstat, open, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { formatOfName } from '../../../report/formats.ts';
-import { maxResultBytes } from '../../../load/history/result-json.ts';
+import { maxResultBytes } from '../../../load/saved-results.ts';
 import { isReport } from '../../../report/render.ts';
 import { isNullOnWindows, type Target, TargetProblem } from './target.ts';
 

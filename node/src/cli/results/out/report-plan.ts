@@ -12,7 +12,7 @@ export type PlanOrigin =
 /** Returns the masked plan of a run, or why it is unavailable. The report is written in either case. */
 export async function shownPlan(origin: PlanOrigin, runId: string): Promise<ShownPlan> {
   if ('missing' in origin) return origin;
-  if ('text' in origin) return { masked: (await import('../../../load/secrets/mask-plan.ts')).maskPlan(origin.text) };
+  if ('text' in origin) return { masked: (await import('../../../load/plan-text.ts')).maskPlan(origin.text) };
   try {
     const answer = await origin.client.get<{ readonly run_id?: unknown; readonly plan?: unknown }>('/plan');
     if (typeof answer.plan !== 'string') return { missing: 'the node did not answer with a plan' };

@@ -1,8 +1,12 @@
-import { thresholdToStopAt } from '../../../load/judge/thresholds/judge.ts';
-import { stoppedGraceMs, timeToFinishMs } from '../../../load/plan/graceful-stop.ts';
-import { countsByLoad, loadTimes, schedulesOf } from '../../../load/plan/schedules.ts';
-import { describeThreshold } from '../../../load/plan/thresholds.ts';
-import { mayEndEarly } from '../../../load/schedule/pools.ts';
+import { mayEndEarly, thresholdToStopAt } from '../../../load/accounting.ts';
+import {
+  countsByLoad,
+  describeThreshold,
+  loadTimes,
+  schedulesOf,
+  stoppedGraceMs,
+  timeToFinishMs,
+} from '../../../load/plans.ts';
 import { agentOfKey, assignedNow, byAgent, everAssigned } from '../../state/by-agent.ts';
 import { busyHolders, loadEndMs } from '../../state/reducer/pools.ts';
 import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';

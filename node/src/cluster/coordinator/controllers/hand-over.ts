@@ -1,5 +1,5 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { regionsNamedIn } from '../../../load/plan/schedules.ts';
+import { regionsNamedIn } from '../../../load/plans.ts';
 import { agentOfKey } from '../../state/by-agent.ts';
 import { canHandOver } from '../../state/reducer/horizon.ts';
 import type { Run } from '../../state/state.ts';

@@ -2,11 +2,19 @@ import { agentKey, type Run } from '../../state/state.ts';
 import type { CommandBody, EncodedRegion } from '../../state/commands.ts';
 import { bySecondAndRegion } from '../../state/reducer/count-seconds.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import { addMeasurements, createMeasurements, sameShape } from '../../../load/measure/merge.ts';
-import { decodeMeasurements, encodeMeasurements } from '../../../load/measure/encoding/encoding.ts';
-import type { EncodedMeasurements, Measurements } from '../../../load/measure/measurements.ts';
-import { encodeSample } from '../../../load/judge/thresholds/sample.ts';
-import { addToWindows, createWindows, type MeasuredRegion } from '../../../load/judge/thresholds/windows.ts';
+import {
+  addMeasurements,
+  addToWindows,
+  createMeasurements,
+  createWindows,
+  decodeMeasurements,
+  type EncodedMeasurements,
+  encodeMeasurements,
+  encodeSample,
+  type MeasuredRegion,
+  type Measurements,
+  sameShape,
+} from '../../../load/accounting.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval } from './interval-collector.ts';
 import { countedUnder } from '../../state/compat/newer-fields.ts';

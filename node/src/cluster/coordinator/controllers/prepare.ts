@@ -1,7 +1,7 @@
 import { byAgent } from '../../state/by-agent.ts';
 import { agentKey, type AgentRef, type Run } from '../../state/state.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
-import { readingTimeMs } from '../../../load/run/generators/generators.ts';
+import { readingTimeMs } from '../../../load/running.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { deadBeforeStartMs, maxPrepareAttempts } from '../timings.ts';
 

@@ -1,7 +1,6 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { hasTemplatesInLenientFields } from '../../../load/plan/compat/literal-fields.ts';
-import { secretsIn } from '../../../load/plan/secrets.ts';
-import { templateExpressions, variablesIn } from '../../../load/plan/template/used-variables.ts';
+import { hasTemplatesInLenientFields } from '../../../load/stored-plans.ts';
+import { secretsIn, templateExpressions, variablesIn } from '../../../load/plans.ts';
 import { formatOfMeasurements } from './newer-fields.ts';
 import type { CommandBody } from '../commands.ts';
 import { formatOfPlan, hasNewerExpressions } from './plan-formats.ts';

@@ -1,7 +1,12 @@
-import type { EncodedMeasurements, EncodedStep } from '../../../load/measure/measurements.ts';
-import type { ExtraCounter, ExtraTime } from '../../../load/measure/extras.ts';
-import type { RulesVersion } from '../../../load/result/compat/counting-rules.ts';
-import { list, record } from '../../../load/measure/encoding/unchecked.ts';
+import {
+  type EncodedMeasurements,
+  type EncodedStep,
+  type ExtraCounter,
+  type ExtraTime,
+  list,
+  record,
+} from '../../../load/accounting.ts';
+import type { RulesVersion } from '../../../load/results.ts';
 
 /** The log format that added each field of a step's measurements. Null means that every version can read the field. */
 const stepFormats = {

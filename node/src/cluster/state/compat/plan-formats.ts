@@ -1,22 +1,22 @@
-import type { StoredPlan, StoredStep } from '../../../load/plan/shape/plan-shape.ts';
+import { type StoredPlan, type StoredStep, toStoredPlan } from '../../../load/stored-plans.ts';
 import {
-  formOf,
   type Assertion,
+  commonMethods,
   type Extraction,
-  type Part,
-  type Plan,
-  type Scenario,
-} from '../../../load/plan/plan.ts';
-import { toStoredPlan } from '../../../load/plan/compat/stored-plan.ts';
-import { strictOnlyFunctions } from '../../../load/plan/template/expression-text.ts';
-import {
+  formOf,
   functionsCalledIn,
   messageFieldsReadIn,
+  nodesOf,
+  type Part,
+  phaseMetrics,
+  type Plan,
   responseFieldsReadIn,
-} from '../../../load/plan/template/used-variables.ts';
-import { phaseMetrics, streamMetrics, type Threshold } from '../../../load/plan/thresholds.ts';
-import { commonMethods } from '../../../load/plan/values/methods.ts';
-import { nodesOf, sequencesOf } from '../../../load/plan/flow.ts';
+  type Scenario,
+  sequencesOf,
+  streamMetrics,
+  strictOnlyFunctions,
+  type Threshold,
+} from '../../../load/plans.ts';
 
 /** Returns the log format that the keys of a plan need, or 0 if every version knows them all. */
 export function formatOfPlan(plan: Plan): number {

@@ -1,13 +1,12 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { withFileName } from '../../../load/plan/file-name.ts';
-import { toLiteralFields } from '../../../load/plan/compat/literal-fields.ts';
+import { type Plan, withFileName } from '../../../load/plans.ts';
+import { toLiteralFields } from '../../../load/stored-plans.ts';
 import type { CommandBody, CommandResult } from '../commands.ts';
 import { formatOf } from './formats.ts';
 import { templatesFormat } from './literal-fields.ts';
 import { lossBy } from './format-readers.ts';
-import type { Plan } from '../../../load/plan/plan.ts';
 import { withoutNewerFields } from './newer-fields.ts';
-import { newestRules } from '../../../load/result/compat/counting-rules.ts';
+import { newestRules } from '../../../load/results.ts';
 import type { Log } from '../../../lib/log.ts';
 
 // Proposes commands in the newest form that every member can read.

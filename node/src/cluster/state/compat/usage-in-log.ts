@@ -1,12 +1,6 @@
 import { z } from 'zod';
 import { invariant } from '../../../lib/invariant.ts';
-import {
-  byUsageField,
-  type NodeUsage,
-  optionalFields,
-  optionalUsage,
-  usageFields,
-} from '../../../load/measure/node-usage.ts';
+import { byUsageField, type NodeUsage, optionalFields, optionalUsage, usageFields } from '../../../load/accounting.ts';
 import type { Command } from '../commands.ts';
 
 /**

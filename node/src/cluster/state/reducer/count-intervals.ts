@@ -1,11 +1,20 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { addSample, decodeSample, type Sample } from '../../../load/judge/thresholds/sample.ts';
-import { createWindows, type MeasuredRegion } from '../../../load/judge/thresholds/windows.ts';
-import { decodeMeasurements } from '../../../load/measure/encoding/encoding.ts';
-import { zeroCounts, type Measurements } from '../../../load/measure/measurements.ts';
-import { addCounts, addMeasurements, loadsAfter, sameShape } from '../../../load/measure/merge.ts';
-import { withUsage } from '../../../load/measure/node-usage.ts';
-import { schedulesOf } from '../../../load/plan/schedules.ts';
+import {
+  addCounts,
+  addMeasurements,
+  addSample,
+  createWindows,
+  decodeMeasurements,
+  decodeSample,
+  loadsAfter,
+  type MeasuredRegion,
+  type Measurements,
+  sameShape,
+  type Sample,
+  withUsage,
+  zeroCounts,
+} from '../../../load/accounting.ts';
+import { schedulesOf } from '../../../load/plans.ts';
 import { byAgent, isReady } from '../by-agent.ts';
 import type { CountedInterval } from '../commands.ts';
 import { agentKey, type AgentProgress, type Run } from '../state.ts';

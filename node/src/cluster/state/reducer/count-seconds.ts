@@ -1,6 +1,10 @@
-import type { Measurements } from '../../../load/measure/measurements.ts';
-import { sumOfLoads } from '../../../load/measure/merge.ts';
-import { withSecond, type MeasuredSecond, type Timeline } from '../../../load/measure/timeline/timeline.ts';
+import {
+  type MeasuredSecond,
+  type Measurements,
+  sumOfLoads,
+  type Timeline,
+  withSecond,
+} from '../../../load/accounting.ts';
 import type { CountedInterval } from '../commands.ts';
 import type { OpenConnections } from '../state.ts';
 

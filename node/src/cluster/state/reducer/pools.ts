@@ -1,9 +1,15 @@
-import { schedulesOf, type Schedule } from '../../../load/plan/schedules.ts';
-import { countOf, joinBlocks, takeBlocks } from '../../../load/schedule/blocks.ts';
-import { endOfLoad, iterationsPerUser, poolsOf } from '../../../load/schedule/pools.ts';
-import { tablesOf } from '../../../load/schedule/schedule-tables.ts';
-import { rankIn } from '../../../load/schedule/stripes.ts';
-import type { LoadPart } from '../../../load/schedule/types.ts';
+import { type Schedule, schedulesOf } from '../../../load/plans.ts';
+import {
+  countOf,
+  endOfLoad,
+  iterationsPerUser,
+  joinBlocks,
+  type LoadPart,
+  poolsOf,
+  rankIn,
+  tablesOf,
+  takeBlocks,
+} from '../../../load/accounting.ts';
 import { assignedNow, byAgent, everAssigned, isReady, store } from '../by-agent.ts';
 import { agentKey, type Pool, type PoolHolder, type Run } from '../state.ts';
 import { wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';

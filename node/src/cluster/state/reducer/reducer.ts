@@ -1,4 +1,4 @@
-import { schedulesOf, type Schedule } from '../../../load/plan/schedules.ts';
+import { type Schedule, schedulesOf } from '../../../load/plans.ts';
 import type { Command } from '../commands.ts';
 import { firstFormat } from '../compat/formats.ts';
 import { standbyOf } from '../standby.ts';

@@ -1,7 +1,5 @@
-import { accountedIn, loadsOf, sumOfKnown } from '../../../load/measure/merge.ts';
-import { countsByLoad, schedulesOf, type Schedule } from '../../../load/plan/schedules.ts';
-import { isOpenEnded } from '../../../load/schedule/choose-scenario.ts';
-import { plannedIterations } from '../../../load/schedule/pools.ts';
+import { accountedIn, isOpenEnded, loadsOf, plannedIterations, sumOfKnown } from '../../../load/accounting.ts';
+import { countsByLoad, type Schedule, schedulesOf } from '../../../load/plans.ts';
 import { agentOfKey, byAgent, everAssigned } from '../by-agent.ts';
 import { agentKey, type AgentRef, type LostSpan, type Run } from '../state.ts';
 import { heldStripes, type Brakes } from './held-stripes.ts';

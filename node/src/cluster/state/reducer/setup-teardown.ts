@@ -1,4 +1,4 @@
-import { setupFailure } from '../../../load/aggregate/setup-teardown.ts';
+import { setupFailure } from '../../../load/accounting.ts';
 import type { Run } from '../state.ts';
 import { changePhase, wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';
 

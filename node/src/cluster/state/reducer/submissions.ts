@@ -1,4 +1,4 @@
-import { emptyTimeline } from '../../../load/measure/timeline/timeline.ts';
+import { emptyTimeline } from '../../../load/accounting.ts';
 import { refuse, type ApplyResult, type CommandOf } from './apply-result.ts';
 import type { CommandResult } from '../commands.ts';
 import { firstFormat } from '../compat/formats.ts';

@@ -1,4 +1,4 @@
-import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
+import type { HtmlElement } from '../../../load/parsing.ts';
 import { changesSomething, type Request, rpcMethodOf } from '../../http/request.ts';
 import { bodyOf, cookiesSetBy, withAncestors, type Response } from '../../http/response.ts';
 import { jsonPathOf, listOf, recordOf, textOf, Unquoted } from '../../text/json.ts';

@@ -1,4 +1,4 @@
-import type { HtmlElement } from '../../../load/generator/scenario/response/html-document.ts';
+import type { HtmlElement } from '../../../load/parsing.ts';
 import { looksLikeId, type Part } from '../../values/id-names.ts';
 import { withAncestors, textIn } from '../../http/response.ts';
 import { literal } from '../../text/templates.ts';

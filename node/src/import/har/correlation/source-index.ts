@@ -1,4 +1,4 @@
-import { planLimits } from '../../../load/plan/limits.ts';
+import { planLimits } from '../../../load/plans.ts';
 import { getOrAdd } from '../../collections.ts';
 import { mapValues, maskIds, type Request } from '../../http/request.ts';
 import { bodyOf } from '../../http/response.ts';

@@ -1,14 +1,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { FastifyError, FastifyReply, FastifyRequest } from 'fastify';
-import { statusOfError } from '../../../consensus/admin/errors.ts';
+import { statusOfError } from '../../../consensus/hosting.ts';
 import type { ErrorReason } from '../../../lib/error-reasons.ts';
 import { type ErrorCode, TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { sourceStack } from '../../../lib/process/source-stack.ts';
-import { InvalidPlanError } from '../../../load/validate/check-plan.ts';
-import { largeFilesRemedy } from '../../../load/plan/files/plan-files.ts';
-import type { PlanProblem } from '../../../load/plan/plan.ts';
+import { InvalidPlanError } from '../../../load/parsing.ts';
+import { largeFilesRemedy, type PlanProblem } from '../../../load/plans.ts';
 import type { RequestRefusal } from './access.ts';
 import { AnswerTooLarge } from './answers.ts';
 import { nodeHttp } from '../../../lib/net/node-http.ts';

@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { LogThrottle } from '../../../consensus/member/observation/log-throttle.ts';
+import { LogThrottle } from '../../../consensus/hosting.ts';
 import { type Clock, sleepUntil } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import { checkToken, type RequestRefusal } from './access.ts';

@@ -1,9 +1,14 @@
 import type { HostsState } from '../../../cluster/state/state.ts';
-import { apiServerDiscovery } from '../../../consensus/discovery/api-server.ts';
-import { otherAddresses, survey } from '../../../consensus/discovery/membership/survey.ts';
-import { NodeList } from '../../../consensus/discovery/node-list.ts';
-import type { MembershipPolicy, PolicyEvents } from '../../../consensus/discovery/membership/membership-reconciler.ts';
-import type { Consensus } from '../../../consensus/member/consensus.ts';
+import {
+  apiServerDiscovery,
+  type MembershipPolicy,
+  NodeList,
+  otherAddresses,
+  type PolicyEvents,
+  type Situation,
+  survey,
+} from '../../../consensus/joining.ts';
+import type { Consensus } from '../../../consensus/index.ts';
 import { ApiServerClient } from '../../../integrations/api-server/client.ts';
 import { systemClock, sleep } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
@@ -11,7 +16,6 @@ import { parseAddress } from '../../../lib/net/parse-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { Close } from '../../close-all.ts';
 import type { NodeContext } from '../../node-context.ts';
-import type { Situation } from '../../../consensus/discovery/membership/admissions.ts';
 import { DepartedMember } from '../departed-member.ts';
 import type { ClusterSearch, Departure, DiscoveredMember, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founding, LocatedNode } from '../founding.ts';

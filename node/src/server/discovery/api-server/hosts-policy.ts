@@ -1,7 +1,6 @@
 import type { HostsState } from '../../../cluster/state/state.ts';
-import type { MemberChange } from '../../../consensus/raft/core.ts';
-import type { PeerStatus } from '../../../consensus/transport/transport.ts';
-import { changeable, type Situation, wantedAdmissions } from '../../../consensus/discovery/membership/admissions.ts';
+import type { MemberChange, PeerStatus } from '../../../consensus/index.ts';
+import { changeable, type Situation, wantedAdmissions } from '../../../consensus/joining.ts';
 
 /** How long a member whose host is gone must be away before it is removed. A reconnection takes less time. */
 const hostGoneAfterMs = 3_000;

@@ -1,9 +1,7 @@
 import { Metadata, makeClientConstructor, type ServiceError } from '@grpc/grpc-js';
-import { raftApiService } from '../../../consensus/member/raft-api/contract.ts';
-import { defaultClusterPort } from '../../../consensus/transport/addresses.ts';
-import { PeerCredentials } from '../../../consensus/transport/grpc/peer-credentials.ts';
-import type { TlsSource } from '../../../consensus/transport/options.ts';
-import { TlsClient } from '../../../consensus/transport/tls/mutual-tls.ts';
+import { raftApiService } from '../../../consensus/hosting.ts';
+import { defaultClusterPort, PeerCredentials, TlsClient } from '../../../consensus/network.ts';
+import type { TlsSource } from '../../../consensus/index.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { isLoopback } from '../../../lib/net/loopback.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';

@@ -7,9 +7,15 @@ import { isLoopback } from '../../../lib/net/loopback.ts';
 import { advertisedAddress } from '../own-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import { membersOf } from './member-list.ts';
-import { canonicalHost, formatAddress, parseClusterNodes } from '../../../consensus/transport/addresses.ts';
-import { findSelf, isWildcard, type OwnAddresses } from '../../../consensus/transport/find-self.ts';
-import type { ListedPeer } from '../../../consensus/transport/transport.ts';
+import {
+  canonicalHost,
+  findSelf,
+  formatAddress,
+  isWildcard,
+  type OwnAddresses,
+  parseClusterNodes,
+} from '../../../consensus/network.ts';
+import type { ListedPeer } from '../../../consensus/index.ts';
 
 /** The longest that an unresponsive name server may delay the start. */
 const lookupTimeoutMs = 3000;

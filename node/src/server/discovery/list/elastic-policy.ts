@@ -1,12 +1,12 @@
 import {
   certainAfterMs,
   changeable,
+  memberIds,
+  type MembershipPolicy,
   type Situation,
   wantedAdmissions,
-} from '../../../consensus/discovery/membership/admissions.ts';
-import type { MembershipPolicy } from '../../../consensus/discovery/membership/membership-reconciler.ts';
-import type { MemberChange } from '../../../consensus/raft/core.ts';
-import { memberIds } from '../../../consensus/raft/state/membership.ts';
+} from '../../../consensus/joining.ts';
+import type { MemberChange } from '../../../consensus/index.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import type { ListedMember } from './member-list.ts';
 

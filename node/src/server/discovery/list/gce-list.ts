@@ -1,4 +1,4 @@
-import { isWildcard } from '../../../consensus/transport/find-self.ts';
+import { isWildcard } from '../../../consensus/network.ts';
 import type { ObjectAddress } from '../../../integrations/google/storage/read-object.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';

@@ -1,15 +1,14 @@
 import type { ListedMember } from './member-list.ts';
-import type { MemberChange } from '../../../consensus/raft/core.ts';
-import { mayBeVoter } from '../../../consensus/raft/state/membership.ts';
-import { majority } from '../../../consensus/raft/state/quorum.ts';
-import type { Membership } from '../../../consensus/raft/types.ts';
+import type { MemberChange, Membership } from '../../../consensus/index.ts';
 import {
   certainAfterMs,
   changeable,
   isVoteDue,
+  majority,
+  mayBeVoter,
   type Situation,
   wantedAdmissions,
-} from '../../../consensus/discovery/membership/admissions.ts';
+} from '../../../consensus/joining.ts';
 
 /** How long the removal of old voters waits for a newly listed voter, whose machine may still be starting. */
 export const comingAfterMs = 300_000;

@@ -1,9 +1,8 @@
-import type { MembershipPolicy, PolicyEvents } from '../../../consensus/discovery/membership/membership-reconciler.ts';
-import type { Consensus } from '../../../consensus/member/consensus.ts';
+import { locateNodes, type MembershipPolicy, type PolicyEvents } from '../../../consensus/joining.ts';
+import type { Consensus } from '../../../consensus/index.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { isElastic } from '../../../settings/idle.ts';
 import type { NodeContext } from '../../node-context.ts';
-import { locateNodes } from '../../../consensus/discovery/membership/address-prober.ts';
 import { DepartedMember } from '../departed-member.ts';
 import type { ClusterSearch, Departure, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founder, Founding } from '../founding.ts';

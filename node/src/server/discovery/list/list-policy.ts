@@ -1,11 +1,7 @@
 import { z } from 'zod';
-import type { Consensus } from '../../../consensus/member/consensus.ts';
-import type { MemberChange } from '../../../consensus/raft/core.ts';
-import { memberIds } from '../../../consensus/raft/state/membership.ts';
+import type { Consensus, MemberChange } from '../../../consensus/index.ts';
+import { memberIds, type MembershipPolicy, PresenceTimer, type Situation } from '../../../consensus/joining.ts';
 import type { Clock } from '../../../lib/clock.ts';
-import type { Situation } from '../../../consensus/discovery/membership/admissions.ts';
-import type { MembershipPolicy } from '../../../consensus/discovery/membership/membership-reconciler.ts';
-import { PresenceTimer } from '../../../consensus/discovery/membership/presence-timer.ts';
 import { changesByList, comingVoters, type Lists } from './list-changes.ts';
 import type { MemberList } from './member-list.ts';
 

@@ -1,5 +1,5 @@
-import { formatAddress, parseClusterNodes } from '../../../consensus/transport/addresses.ts';
-import type { ListedPeer } from '../../../consensus/transport/transport.ts';
+import { formatAddress, parseClusterNodes } from '../../../consensus/network.ts';
+import type { ListedPeer } from '../../../consensus/index.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 
 /** An entry of a list, kept outside the cluster, of the nodes that should be members. */

@@ -2,7 +2,7 @@ import { systemClock } from '../../../lib/clock.ts';
 import { deferred } from '../../../lib/async/deferred.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
-import { locateNodes } from '../../../consensus/discovery/membership/address-prober.ts';
+import { locateNodes } from '../../../consensus/joining.ts';
 import {
   decodeFounding,
   encodeFounding,

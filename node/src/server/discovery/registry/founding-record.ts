@@ -1,4 +1,4 @@
-import type { Consensus } from '../../../consensus/member/consensus.ts';
+import type { Consensus } from '../../../consensus/index.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { decodeFounding, encodeFounding, type Founding } from '../founding.ts';

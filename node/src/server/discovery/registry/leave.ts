@@ -1,4 +1,4 @@
-import type { Consensus } from '../../../consensus/member/consensus.ts';
+import type { Consensus } from '../../../consensus/index.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { NodeContext } from '../../node-context.ts';

@@ -1,12 +1,14 @@
-import { announcedRole } from '../../../consensus/discovery/discovered-cluster.ts';
-import type { Registration } from '../../../consensus/discovery/discovery.ts';
-import { NodeList } from '../../../consensus/discovery/node-list.ts';
-import type { MembershipPolicy, PolicyEvents } from '../../../consensus/discovery/membership/membership-reconciler.ts';
-import type { Consensus } from '../../../consensus/member/consensus.ts';
+import {
+  announcedRole,
+  type MembershipPolicy,
+  NodeList,
+  type PolicyEvents,
+  wantedAdmissions,
+} from '../../../consensus/joining.ts';
+import type { Consensus, Registration } from '../../../consensus/index.ts';
 import { systemClock, sleep } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { NodeContext } from '../../node-context.ts';
-import { wantedAdmissions } from '../../../consensus/discovery/membership/admissions.ts';
 import type { ClusterSearch, Departure, DiscoveryMethod, FoundCluster } from '../discovery-method.ts';
 import type { Founding, LocatedNode } from '../founding.ts';
 import { unlessStopped } from '../../waiting.ts';

@@ -1,4 +1,4 @@
-import type { Discovery } from '../../../consensus/discovery/discovery.ts';
+import type { Discovery } from '../../../consensus/index.ts';
 import type { ErrorCode, TuttiError } from '../../../lib/errors.ts';
 
 export interface StoredKey {

@@ -1,0 +1,24 @@
+/**
+ * The parts of the command line from which `tutti cloud` is built: options, the client of a cluster, and the flow
+ * of one run.
+ */
+
+export { ClusterClient } from '../cli/cluster/client.ts';
+export { tokenOf } from '../cli/cluster/connect.ts';
+export { type NodeRequest, sendRequest } from '../cli/cluster/node-request.ts';
+export { addSummaryOptions, checkOutputFiles, fail, filesOf, printReport, wantsColor } from '../cli/output.ts';
+export { loadPlanOrUrl } from '../cli/plan/plan-file.ts';
+export { addPlanOptions, type PlanOverrides } from '../cli/plan/plan-overrides.ts';
+export { addBaselineOption, type BaselineOptions, withBaseline } from '../cli/results/baseline-option.ts';
+export {
+  allowedMsOf,
+  CommandFailure,
+  type CommandHost,
+  type Interrupts,
+  listenForInterrupts,
+  type RemoteRun,
+  type TemporaryCluster,
+} from '../cli/temporary/cluster.ts';
+export { runOnce } from '../cli/temporary/run-once.ts';
+export { describeProgress } from '../cli/terminal/progress-line.ts';
+export type { RunProgress } from '../cluster/coordinator/run-service.ts';

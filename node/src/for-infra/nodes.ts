@@ -1,0 +1,16 @@
+/** What a deployment must know of the nodes: their image, package, secrets and health. */
+
+export { nodeImageName } from '../cli/temporary/node-image.ts';
+export {
+  maskOf,
+  maxSecretBytes,
+  pemProblems,
+  readFiles,
+  readVariables,
+  valuesByName,
+  writeMasked,
+} from '../cli/temporary/node-values.ts';
+export { packageFiles } from '../cli/temporary/package-files.ts';
+export { tarOf } from '../cli/temporary/tar.ts';
+export type { ClusterHealth } from '../server/api/health.ts';
+export { healthObject } from '../server/discovery/bucket/names.ts';

@@ -1,0 +1,33 @@
+/**
+ * Judging several results together: comparisons, trends and the search for a capacity. This also runs in the
+ * browser.
+ */
+
+// Two runs
+export { compareRuns } from './judge/compare/compare.ts';
+export {
+  type Both,
+  type Change,
+  type ComparedFigure,
+  comparedFigures,
+  type ComparedMetric,
+  type ComparedStep,
+  type Comparison,
+} from './judge/compare/comparison.ts';
+export { distributionsOf, type SharedBin } from './judge/compare/distributions.ts';
+export { doubtAbout, sides } from './judge/compare/obstacles.ts';
+
+// Many runs
+export {
+  findRun,
+  type KeptRun,
+  nameOf,
+  newestFirst,
+  type RunList,
+  summarize,
+  type Trend,
+  trendsOf,
+} from './history/kept-run.ts';
+export type { Capacity, Conclusion, PlannedRun, SearchLimits, SearchRun } from './judge/capacity/capacity.ts';
+export { evidentOverload, judgeRun } from './judge/capacity/judge-run.ts';
+export { concluded, decisiveRuns, nextOf } from './judge/capacity/search.ts';
