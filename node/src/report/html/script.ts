@@ -38,4 +38,4 @@ for (const box of document.querySelectorAll('.rows')) {
 `;
 
 /** The page's policy lets only a script with this hash run. A test computes it, and shows the new one after a change. */
-export const script = { source, hash: 'sha256-r24KhCN5JELM8/yWOWsjM8jysdGZd+c/0VpQjsAxxN4=' } as const;
+export const script = { source, hash: 'sha256-QZD0qItUXw6c4LWJcoNuYWOk/nXfBQIaK2AO6CdqTcg=' } as const;
