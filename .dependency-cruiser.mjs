@@ -47,7 +47,7 @@ export default {
   forbidden: [
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'no-unresolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
-    enteredThrough('consensus', 'index', 'hosting', 'joining', 'network'),
+    enteredThrough('consensus', 'index', 'hosting', 'joining', 'consul', 'network'),
     // `tutti run` starts its generators before it loads the rest, so that both load at the same time.
     enteredThrough('load', '[^/]+', 'run/generators/generator-launcher'),
     {

@@ -5,7 +5,6 @@
 
 // Finding and admitting nodes
 export { apiServerDiscovery } from './discovery/api-server.ts';
-export { consulDiscovery } from './discovery/consul/consul-discovery.ts';
 export { announcedRole } from './discovery/discovered-cluster.ts';
 export { type Identify, type LocatedNode, locateNodes, type NodeInfo } from './discovery/membership/address-prober.ts';
 export {

@@ -1,4 +1,4 @@
-import { consulDiscovery } from '../../consensus/joining.ts';
+import { consulDiscovery } from '../../consensus/consul.ts';
 import type { ConsulAddress } from '../../integrations/consul/http.ts';
 import { deleteKeyIf, type KvEntry, readKey, writeKeyIf } from '../../integrations/consul/kv.ts';
 import { watchConsul } from '../../integrations/consul/watch.ts';
