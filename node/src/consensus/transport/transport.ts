@@ -55,6 +55,8 @@ export interface SnapshotChunk {
   readonly checksum: number;
   readonly offset: number;
   readonly data: Uint8Array;
+  /** The sender's current term, or 0 if it does not tell. `term` is that of the snapshot's last entry. */
+  readonly leaderTerm: number;
 }
 
 export interface SnapshotAck {

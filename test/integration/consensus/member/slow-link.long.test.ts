@@ -26,6 +26,7 @@ function sendingBy(transport: Transport, onEnded: () => void): SnapshotSender {
   const read = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(chunkBytes));
   const store = { newest: () => snapshot, keep: () => undefined, read } as unknown as SnapshotStore;
   return new SnapshotSender({
+    currentTerm: () => 1,
     store,
     transport,
     clock: systemClock,

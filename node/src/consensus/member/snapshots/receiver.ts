@@ -65,8 +65,11 @@ export class SnapshotReceiver {
   onChunk(from: NodeId, chunk: SnapshotChunk): void {
     this.#work = this.#work
       .then(async () => {
+        const { leaderId, term } = this.#options.core.status();
         // Ignore chunks from a deposed leader, which would restart the file again and again.
-        if (this.#stopped || this.#options.core.status().leaderId !== from) return;
+        if (this.#stopped || leaderId !== from) return;
+        // Until a heartbeat brings that term, this member could still follow a leader that lacks the snapshot's entries.
+        if (chunk.leaderTerm > term) return;
         this.#answer(from, chunk, await this.#takeOrRefuse(chunk));
       })
       .catch((error: unknown) => this.#options.onFailed(error));

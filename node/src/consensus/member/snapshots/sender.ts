@@ -20,6 +20,7 @@ export interface SnapshotSenderOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly maxBytesPerSecond: number;
+  readonly currentTerm: () => number;
   /** Called when a transfer has ended, whether or not the snapshot arrived. */
   readonly onEnded: (to: NodeId) => void;
   /**
@@ -151,7 +152,8 @@ export class SnapshotSender {
     const { metadata, fileBytes, checksum } = snapshot;
     window.sent(offset + data.length, this.#options.clock.nowMs());
     const { index, term } = metadata;
-    return this.#options.transport.send(to, { kind: 'snapshotChunk', index, term, fileBytes, checksum, offset, data });
+    const chunk = { index, term, fileBytes, checksum, offset, data, leaderTerm: this.#options.currentTerm() };
+    return this.#options.transport.send(to, { kind: 'snapshotChunk', ...chunk });
   }
 
   /** Resolves when the next chunk may be sent. */

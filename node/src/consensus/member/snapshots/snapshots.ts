@@ -37,6 +37,7 @@ export class Snapshots {
       ...options,
       recipients,
       maxBytesPerSecond: policy.maxBytesPerSecond,
+      currentTerm: () => core.status().term,
       onDoubted: (snapshot) => void this.#taker.examine(snapshot).catch(onFailed),
       onEnded: (id) => feed({ kind: 'snapshotEnded', id }),
     });

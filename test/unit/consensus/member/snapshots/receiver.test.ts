@@ -14,7 +14,7 @@ import { ScriptedCore } from '../test-doubles.ts';
 const membership = initialMembership({ clusterId: 'c', voters: [{ id: 'a', incarnation: '1' }], unmet: 0 });
 
 /** A snapshot at this entry, in two chunks. */
-function chunksAt(index: number): [SnapshotChunk, SnapshotChunk] {
+function chunksAt(index: number, leaderTerm = 0): [SnapshotChunk, SnapshotChunk] {
   const encoder = new SnapshotEncoder({ index, term: 1, membership, membershipIndex: 1 });
   const data = Buffer.from(`the state after entry ${index}`);
   encoder.add(data);
@@ -23,8 +23,8 @@ function chunksAt(index: number): [SnapshotChunk, SnapshotChunk] {
   if ('what' in decoded) throw new Error(decoded.what);
   const about = { kind: 'snapshotChunk', index, term: 1, fileBytes: file.length, checksum: decoded.checksum } as const;
   return [
-    { ...about, offset: 0, data: file.subarray(0, 50) },
-    { ...about, offset: 50, data: file.subarray(50) },
+    { ...about, leaderTerm, offset: 0, data: file.subarray(0, 50) },
+    { ...about, leaderTerm, offset: 50, data: file.subarray(50) },
   ];
 }
 
@@ -69,6 +69,20 @@ it('chunks from a deposed leader are not answered, and do not disturb those from
     { to: 'b', frame: { index: 9, offset: first.fileBytes, isDone: true } },
   ]);
 });
+
+it.each([
+  { term: 2, expected: [] },
+  { term: 4, expected: [9] },
+])(
+  'in term $term, a member installs $expected from its leader, who was elected again in term 4',
+  async ({ term, expected }) => {
+    const { core, receiving, installed } = receivingWith();
+    core.state = { ...core.state, term };
+    for (const chunk of chunksAt(9, 4)) receiving.onChunk('b', chunk);
+    await receiving.close();
+    expect(installed).toEqual(expected);
+  },
+);
 
 it('a partial snapshot is removed once the log has caught up, and at the end', async () => {
   const disk = new SimulatedDisk();

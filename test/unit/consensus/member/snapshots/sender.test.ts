@@ -39,6 +39,7 @@ async function begun(): Promise<Begun> {
     clock,
     log: silentLog,
     maxBytesPerSecond: Infinity,
+    currentTerm: () => 4,
     recipients: new SnapshotRecipients(new ScriptedCore(), store, clock),
     transport: { send: (_to, frame) => chunks.push(frame as SnapshotChunk) > 0 },
     onEnded: (to) => ended.push(to),
@@ -55,6 +56,11 @@ async function begun(): Promise<Begun> {
 }
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+it('every chunk carries the current term of its sender', async () => {
+  const { chunks } = await begun();
+  expect(new Set(chunks.map(({ leaderTerm }) => leaderTerm))).toEqual(new Set([4]));
+});
 
 it('a peer that refuses is left alone for a while, though it still answers earlier chunks (W8)', async () => {
   const { sending, clock, chunks, ended } = await begun();

@@ -66,6 +66,7 @@ const kinds = {
   snapshotChunk: fc.record({
     index: count,
     term: count,
+    leaderTerm: count,
     fileBytes: count,
     checksum: fc.nat({ max: 2 ** 32 - 1 }),
     offset: count,

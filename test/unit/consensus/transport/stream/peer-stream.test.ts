@@ -56,6 +56,7 @@ describe('peer stream', () => {
       kind: 'snapshotChunk',
       index: 1,
       term: 1,
+      leaderTerm: 1,
       fileBytes: 1e9,
       checksum: 7,
       offset,
