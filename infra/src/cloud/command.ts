@@ -1,5 +1,5 @@
 import type { ExitCode } from '../../../node/src/for-infra/helpers.ts';
-import type { Engine } from './engine/engine.ts';
+import type { Engine } from './pulumi/engine.ts';
 import { CloudFailure } from './failure.ts';
 import type { Compute } from './google/compute.ts';
 import type { Logging } from './google/logging.ts';

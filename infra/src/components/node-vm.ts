@@ -73,7 +73,7 @@ export class NodeVm extends ComponentResource {
       { parent: this, deleteBeforeReplace: true },
     );
     this.selfLink = machine.selfLink;
-    // This output outlasts the machine, and so tells that the disk has been used (../cloud/engine/automation.ts).
+    // This output outlasts the machine, and so tells that the disk has been used (../cloud/pulumi/automation.ts).
     this.registerOutputs({ selfLink: this.selfLink });
   }
 }

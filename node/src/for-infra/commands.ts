@@ -18,7 +18,7 @@ export {
   listenForInterrupts,
   type RemoteRun,
   type TemporaryCluster,
-} from '../cli/temporary/cluster.ts';
-export { runOnce } from '../cli/temporary/run-once.ts';
+} from '../cli/temporary-cluster/cluster.ts';
+export { runOnce } from '../cli/temporary-cluster/run-once.ts';
 export { describeProgress } from '../cli/terminal/progress-line.ts';
 export type { RunProgress } from '../cluster/coordinator/run-service.ts';

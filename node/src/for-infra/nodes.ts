@@ -1,6 +1,6 @@
 /** What a deployment must know of the nodes: their image, package, secrets and health. */
 
-export { nodeImageName } from '../cli/temporary/node-image.ts';
+export { nodeImageName } from '../cli/temporary-cluster/node-image.ts';
 export {
   maskOf,
   maxSecretBytes,
@@ -9,8 +9,8 @@ export {
   readVariables,
   valuesByName,
   writeMasked,
-} from '../cli/temporary/node-values.ts';
-export { packageFiles } from '../cli/temporary/package-files.ts';
-export { tarOf } from '../cli/temporary/tar.ts';
+} from '../cli/temporary-cluster/node-values.ts';
+export { packageFiles } from '../cli/temporary-cluster/package-files.ts';
+export { tarOf } from '../cli/temporary-cluster/tar.ts';
 export type { ClusterHealth } from '../server/api/health.ts';
 export { healthObject } from '../server/discovery/bucket/names.ts';

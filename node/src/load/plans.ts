@@ -8,7 +8,7 @@ export { hasNoTimeLimit, meanPacingMs, peakOf, rateOf, regionShares, withFlow } 
 export { gracefulStopFor, journeyMs, requestsOf, weightedMean } from './plan/extent.ts';
 export { withFileName } from './plan/file-name.ts';
 export { iterationFlowOf, nodesOf, sequencesOf, sharedVariables, variablesSetIn, wholeFlowOf } from './plan/flow.ts';
-export { brakeLeadMs, defaultGracefulStopMs, stoppedGraceMs, timeToFinishMs } from './plan/graceful-stop.ts';
+export { brakeLeadMs, defaultGracefulStopMs, stoppedGraceMs, gracefulStopMsOf } from './plan/graceful-stop.ts';
 export { bodyOf, kindOf, requestOf } from './plan/kinds/kinds.ts';
 export { plainGet } from './plan/kinds/request/request-step.ts';
 export { planLimits } from './plan/limits.ts';

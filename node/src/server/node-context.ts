@@ -10,7 +10,7 @@ import type { Close } from './close-all.ts';
 import type { DiscoveredMember } from './discovery/discovery-method.ts';
 import type { NodeFiles } from './large-files/node-files.ts';
 import type { WriteResult } from './member/upload-results.ts';
-import type { OpenedSource } from './plan-source/open-source.ts';
+import type { OpenedSource } from './plan-source/configured-source.ts';
 import type { PeerSecurity } from './security.ts';
 
 export interface RunningNode {

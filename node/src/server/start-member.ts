@@ -16,7 +16,7 @@ import { uploadResults } from './member/upload-results.ts';
 import { watchUnreachable } from './member/watch-unreachable.ts';
 import type { ClusterBootstrap, NodeContext } from './node-context.ts';
 import { openOwnConsensus } from './own-consensus.ts';
-import { deliverPlans } from './plan-source/open-source.ts';
+import { deliverPlans } from './plan-source/configured-source.ts';
 import { reportInput } from '../cluster/state/views.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';

@@ -19,7 +19,7 @@ import { openNodeFiles, withPathCheck } from './large-files/node-files.ts';
 import { openResults } from './member/upload-results.ts';
 import type { NodeContext, NodeHooks, RunningNode } from './node-context.ts';
 import { openOwnDirectory, timingsOf } from './own-consensus.ts';
-import { openSource } from './plan-source/open-source.ts';
+import { openSource } from './plan-source/configured-source.ts';
 import { apiSecurity, checkBindAddresses, peerSecurity } from './security.ts';
 import { type OpenMethod, startByDiscovery } from './start-by-discovery.ts';
 import { startFromList } from './start-from-list.ts';

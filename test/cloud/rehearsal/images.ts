@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { nodeImageName } from '../../../node/src/cli/temporary/node-image.ts';
+import { nodeImageName } from '../../../node/src/cli/temporary-cluster/node-image.ts';
 import type { Image } from '../machine/images.ts';
 
 /** The reference of the image that this repository's Dockerfile builds. */

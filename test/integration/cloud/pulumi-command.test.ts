@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { shielded } from '../../../infra/src/cloud/engine/pulumi-command.ts';
+import { shielded } from '../../../infra/src/cloud/pulumi/pulumi-command.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 
 it("Pulumi is out of the terminal's reach, has this Node.js, and may finish after an interrupt", async () => {

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import { automationEngine } from '../../../infra/src/cloud/engine/automation.ts';
-import { upWithRetries } from '../../../infra/src/cloud/engine/retry.ts';
+import { automationEngine } from '../../../infra/src/cloud/pulumi/automation.ts';
+import { upWithRetries } from '../../../infra/src/cloud/pulumi/retry.ts';
 import { definitionOf } from '../../../infra/src/cloud/stacks/flags.ts';
 import { OwnStack } from '../../../infra/src/cloud/stacks/own-stacks.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';

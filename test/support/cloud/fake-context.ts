@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { CloudContext } from '../../../infra/src/cloud/command.ts';
-import type { Engine } from '../../../infra/src/cloud/engine/engine.ts';
+import type { Engine } from '../../../infra/src/cloud/pulumi/engine.ts';
 import type { Compute, Machine } from '../../../infra/src/cloud/google/compute.ts';
 import type { Inventory } from '../../../infra/src/cloud/google/inventory.ts';
 import type { ProjectFacts } from '../../../infra/src/cloud/google/project.ts';

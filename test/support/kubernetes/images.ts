@@ -1,7 +1,7 @@
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { nodeImageName } from '../../../node/src/cli/temporary/node-image.ts';
+import { nodeImageName } from '../../../node/src/cli/temporary-cluster/node-image.ts';
 import { installOnce, outputOf } from '../../apps/support/install.ts';
 
 /** The name of the stock Node.js image, under which the cluster has a stand-in. */

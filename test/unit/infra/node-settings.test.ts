@@ -8,7 +8,7 @@ import { definitionOf } from '../../../infra/src/cloud/stacks/flags.ts';
 import { readPlanValues } from '../../../infra/src/plan-file.ts';
 import { identityProblems, natWarnings } from '../../../infra/src/plan-limits.ts';
 import { unreachableHosts } from '../../../infra/src/cloud/plan-hosts.ts';
-import { settingKinds } from '../../../node/src/cli/temporary/setting-kinds.ts';
+import { settingKinds } from '../../../node/src/cli/temporary-cluster/setting-kinds.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import { readSettingsFolder } from '../../../node/src/settings/read.ts';

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { cloudInit } from '../../../infra/src/boot/cloud-init.ts';
-import { nodeImageName } from '../../../node/src/cli/temporary/node-image.ts';
+import { nodeImageName } from '../../../node/src/cli/temporary-cluster/node-image.ts';
 import { outputsSchema } from '../../../infra/src/outputs.ts';
 import { type ClusterPlan, planCluster } from '../../../infra/src/plan/cluster-plan.ts';
 import { machineTypes } from '../../../infra/src/plan/prices.ts';

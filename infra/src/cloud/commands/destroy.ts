@@ -1,6 +1,6 @@
 import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import { type CloudCommand, requireConfirmation } from '../command.ts';
-import { describeChanges } from '../engine/events.ts';
+import { describeChanges } from '../pulumi/events.ts';
 import { describeRemains, stackToDelete, isFree, tearDown } from '../teardown.ts';
 
 /** Runs `pulumi destroy`, then checks that nothing is left that costs money. */

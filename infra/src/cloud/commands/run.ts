@@ -2,7 +2,7 @@ import { type CommandHost, filesOf, runOnce, type TemporaryCluster } from '../..
 import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import { bucketOf } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, textsOf, requireConfirmation } from '../command.ts';
-import { upWithRetries } from '../engine/retry.ts';
+import { upWithRetries } from '../pulumi/retry.ts';
 import { CloudFailure } from '../failure.ts';
 import { saveEvidence } from '../run/evidence.ts';
 import { describeRun, prepareRun } from '../run/prepare.ts';

@@ -13,8 +13,8 @@ import {
 import { locationOf, deployedStack, machinesOf, outputsIfReadable } from '../deployed.ts';
 import { cloudRunFindings } from '../doctor/cloud-run-quotas.ts';
 import { findingLines, regionFindings } from '../doctor/examine.ts';
-import { describeChanges } from '../engine/events.ts';
-import { upWithRetries } from '../engine/retry.ts';
+import { describeChanges } from '../pulumi/events.ts';
+import { upWithRetries } from '../pulumi/retry.ts';
 import { CloudFailure } from '../failure.ts';
 import { grantLines } from '../run/invokers.ts';
 import { checkPlanFlags, definesStack, definitionOf, planFlags, stackFlags } from '../stacks/flags.ts';

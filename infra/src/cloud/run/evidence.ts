@@ -8,7 +8,7 @@ import type { Machine } from '../google/compute.ts';
 import type { LogEntry } from '../google/logging.ts';
 import { askCluster, type ClusterReport } from '../tunnel/cluster-report.ts';
 import type { PreparedRun } from './prepare.ts';
-import { type NodeEvidence, whatStandsOut } from './stands-out.ts';
+import { type NodeEvidence, whatStandsOut } from './failure-summary.ts';
 
 /** The stack costs money meanwhile. */
 const timeoutMs = 60_000;

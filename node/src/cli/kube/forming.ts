@@ -1,6 +1,6 @@
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { ClusterHealth } from '../../server/api/health.ts';
-import { CommandFailure } from '../temporary/cluster.ts';
+import { CommandFailure } from '../temporary-cluster/cluster.ts';
 import { nodeIdsOf } from './objects.ts';
 import { isReady, isRunning, type Pod, type PodProblem, ProblemTracker } from './pod-problems.ts';
 import { uploadFile } from './pod/file-exchange.ts';

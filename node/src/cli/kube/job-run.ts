@@ -6,7 +6,7 @@ import type { RunReport } from '../../load/results.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { notesOn, sendPlan } from '../cluster/submit.ts';
 import { currentRun, resultOf } from '../cluster/watch.ts';
-import { allowedMsOf, CommandFailure, type RemoteRun } from '../temporary/cluster.ts';
+import { allowedMsOf, CommandFailure, type RemoteRun } from '../temporary-cluster/cluster.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
 import { isRunning, ProblemTracker } from './pod-problems.ts';
 import { observe, type Session } from './session.ts';

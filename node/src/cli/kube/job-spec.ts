@@ -17,9 +17,9 @@ import { generatorsFor, neededMemoryBytes } from '../../load/running.ts';
 import { readOtlpSettings } from '../../settings/outputs.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
-import { nodeImageName } from '../temporary/node-image.ts';
-import { pemProblems, readFiles, readVariables, valuesByName } from '../temporary/node-values.ts';
-import { allowsCode, isFileSetting, settingKinds } from '../temporary/setting-kinds.ts';
+import { nodeImageName } from '../temporary-cluster/node-image.ts';
+import { pemProblems, readFiles, readVariables, valuesByName } from '../temporary-cluster/node-values.ts';
+import { allowsCode, isFileSetting, settingKinds } from '../temporary-cluster/setting-kinds.ts';
 import type { KubeOptions } from './options.ts';
 import type { JobSpec, Texts, Toleration } from './objects.ts';
 

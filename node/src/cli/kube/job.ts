@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { CommandFailure, type CommandHost } from '../temporary/cluster.ts';
+import { CommandFailure, type CommandHost } from '../temporary-cluster/cluster.ts';
 import { createClusterKeys } from './certificates.ts';
 import { createFromInput, type Kubectl, listOf } from './kubectl.ts';
 import {

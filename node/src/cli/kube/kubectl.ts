@@ -2,7 +2,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { CommandFailure } from '../temporary/cluster.ts';
+import { CommandFailure } from '../temporary-cluster/cluster.ts';
 
 const isWindows = process.platform === 'win32';
 /** The terminal's Ctrl-C must not reach kubectl, which still has to stop the run and delete it. */

@@ -1,4 +1,4 @@
-import { CommandFailure } from '../temporary/cluster.ts';
+import { CommandFailure } from '../temporary-cluster/cluster.ts';
 import { createFromInput, type Kubectl, listOf } from './kubectl.ts';
 
 const budgets = 'poddisruptionbudgets';

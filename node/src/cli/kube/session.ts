@@ -1,7 +1,7 @@
 import { exitCodes } from '../../lib/exit-codes.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import type { LoadedPlan } from '../plan/plan-file.ts';
-import { CommandFailure, type CommandHost } from '../temporary/cluster.ts';
+import { CommandFailure, type CommandHost } from '../temporary-cluster/cluster.ts';
 import type { KubeOptions } from './options.ts';
 import type { Job } from './job.ts';
 import type { Kubectl } from './kubectl.ts';

@@ -1,5 +1,5 @@
 import type { Generators, GeneratorsListener, SharedValues } from '../../load/running.ts';
-import { brakeLeadMs, timeToFinishMs } from '../../load/plans.ts';
+import { brakeLeadMs, gracefulStopMsOf } from '../../load/plans.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
 import { tracksVisits } from '../state/reducer/visits.ts';
@@ -183,7 +183,7 @@ export class LocalRun {
     const end = run.phase.name === 'draining' ? run.phase.stop : this.#ownEnd(run, runClock.runMs(nowMs));
     if (end !== null && this.#drainAtMs === Infinity) this.#drain(generators, end.atMs, end.deadlineMs);
     this.#lowerHorizon(generators);
-    // A stop, or the shutdown of this node, shortens the time to finish.
+    // A stop, or the shutdown of this node, shortens the graceful stop.
     const ownMs = this.#lastLoadAtMs === null ? Infinity : this.#lastLoadAtMs - startMs + endingGraceMs;
     const deadlineMs = Math.max(this.#drainAtMs, Math.min(end?.deadlineMs ?? Infinity, ownMs));
     if (deadlineMs < this.#deadlineMs - minSlewMs) this.#drain(generators, this.#drainAtMs, deadlineMs);
@@ -194,7 +194,7 @@ export class LocalRun {
     const isSending = this.#startedWithMs !== null && this.#runMs() < this.#horizonGivenMs;
     const brakedAtMs = Math.max(0, Math.floor(this.#runMs()) + (isSending ? brakeLeadMs : 0));
     this.#intervals.brakedAtMs = brakedAtMs;
-    const deadlineMs = Math.min(this.#deadlineMs, brakedAtMs + timeToFinishMs(run.plan, 'stopped'));
+    const deadlineMs = Math.min(this.#deadlineMs, brakedAtMs + gracefulStopMsOf(run.plan, 'stopped'));
     this.#drain(generators, Math.min(brakedAtMs, this.#horizonGivenMs, this.#drainAtMs), deadlineMs);
   }
 

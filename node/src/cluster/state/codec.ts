@@ -151,7 +151,7 @@ export const command = z.discriminatedUnion('kind', [
     ...common,
     runId,
     intervals: z.array(interval).min(1),
-    // The reducer decodes and checks the measurements (results/encoding.ts).
+    // The reducer decodes and checks the measurements (load/measure/encoding/encoding.ts).
     regions: z.array(
       z.strictObject({ region: z.string(), measurements: z.array(z.any()), windows: z.array(z.any()).exactOptional() }),
     ),

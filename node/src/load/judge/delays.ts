@@ -1,6 +1,6 @@
 import { formatMs } from '../../lib/text/format-number.ts';
 import { lateAboveMs } from '../measure/usage.ts';
-import { changesOutcome, changesPercentiles, type Delays } from './late-effect.ts';
+import { changesOutcome, changesPercentiles, type Delays } from './generator-delays.ts';
 import {
   afterStall,
   inOutages,

@@ -46,7 +46,7 @@ export interface StepDetails {
   /** Wait times of the requests that failed without a response, except timeouts and immediate failures. */
   broken: Times | null;
   /**
-   * For each request that was abandoned when the time to finish ran out, how long its iteration had taken. `requests`,
+   * For each request that was abandoned when the graceful stop ran out, how long its iteration had taken. `requests`,
    * `failed` and `errors` count these requests as timeouts, but their iterations have not ended.
    */
   givenUpUs: Histogram | null;

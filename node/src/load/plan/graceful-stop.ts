@@ -8,7 +8,7 @@ export const stoppedGraceMs = 5_000;
 export const brakeLeadMs = 50;
 
 /** Returns how long iterations in flight may go on after the load has ended. */
-export function timeToFinishMs(plan: Pick<Plan, 'gracefulStopMs'>, ended: 'completed' | 'stopped'): number {
+export function gracefulStopMsOf(plan: Pick<Plan, 'gracefulStopMs'>, ended: 'completed' | 'stopped'): number {
   const { gracefulStopMs = defaultGracefulStopMs } = plan;
   return ended === 'stopped' ? Math.min(gracefulStopMs, stoppedGraceMs) : gracefulStopMs;
 }

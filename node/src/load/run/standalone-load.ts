@@ -1,7 +1,7 @@
 import { deferred } from '../../lib/async/deferred.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { brakeLeadMs, stoppedGraceMs, timeToFinishMs } from '../plan/graceful-stop.ts';
+import { brakeLeadMs, stoppedGraceMs, gracefulStopMsOf } from '../plan/graceful-stop.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { mayEndEarly } from '../schedule/pools.ts';
 import type { LoadChange } from '../schedule/requested-change.ts';
@@ -121,7 +121,7 @@ export class StandaloneLoad {
     this.#planEnd();
   }
 
-  /** Stops the load at once. If the load has already ended, this only shortens the time to finish. */
+  /** Stops the load at once. If the load has already ended, this only shortens the graceful stop. */
   stop(): void {
     const { deadlineMs = 0, endMs, state } = this.status;
     const atMs = Math.min(endMs, this.#horizonMs, Math.ceil(this.elapsedMs) + brakeLeadMs);
@@ -184,7 +184,7 @@ export class StandaloneLoad {
     // account for the last arrivals.
     if (this.#horizonMs < atMs) this.#generators.setHorizon(atMs);
     this.status = { state: 'draining', ended, endMs: atMs };
-    this.#setDeadline(atMs + timeToFinishMs(this.#options.plan, ended));
+    this.#setDeadline(atMs + gracefulStopMsOf(this.#options.plan, ended));
   }
 
   #setDeadline(deadlineMs: number): void {

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { JobRun } from '../../../../node/src/cli/kube/job-run.ts';
 import { Kubectl } from '../../../../node/src/cli/kube/kubectl.ts';
 import type { Session } from '../../../../node/src/cli/kube/session.ts';
-import { CommandFailure } from '../../../../node/src/cli/temporary/cluster.ts';
+import { CommandFailure } from '../../../../node/src/cli/temporary-cluster/cluster.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 
 const result = { runId: 'run-1', state: 'finished', run: { id: 'run-1' } };

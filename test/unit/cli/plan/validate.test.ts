@@ -67,7 +67,7 @@ setup: [{ ${get} }]`;
       'an iteration of "look" has 20s of think time, so a run of 10s is too short to reach a steady load; set config.duration or load.duration to at least 40s',
     ],
     [
-      'iterations that are longer than the time to finish',
+      'iterations that are longer than the graceful stop',
       thinking(minimal.replace('duration: 10s', 'duration: 10m'), '35s'),
       'an iteration of "look" has 35s of think time, but gets only 30s to finish after the load, so the last ones are cut short; set config.gracefulStop to 40s',
     ],

@@ -6,7 +6,7 @@ import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
 import { chooseStack } from '../../../../infra/src/cloud/stacks/choose.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { OwnStack } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
-import { settingKinds } from '../../../../node/src/cli/temporary/setting-kinds.ts';
+import { settingKinds } from '../../../../node/src/cli/temporary-cluster/setting-kinds.ts';
 import { fakeContext, type Parts } from '../../../support/cloud/fake-context.ts';
 import { failed, flags, folder, own, planFile, planText, start, storage, useFakeProject } from './fake-project.ts';
 

@@ -9,7 +9,7 @@ import { status } from '../../../../infra/src/cloud/commands/status.ts';
 import { tunnel } from '../../../../infra/src/cloud/commands/tunnel.ts';
 import { up } from '../../../../infra/src/cloud/commands/up.ts';
 import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
-import { automationEngine } from '../../../../infra/src/cloud/engine/automation.ts';
+import { automationEngine } from '../../../../infra/src/cloud/pulumi/automation.ts';
 import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
 import { loggingOf } from '../../../../infra/src/cloud/google/logging.ts';
 import { networksOf } from '../../../../infra/src/cloud/google/networks.ts';

@@ -6,9 +6,9 @@ import {
   type UpOptions,
 } from '@pulumi/pulumi/automation/index.js';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { automationEngine } from '../../../../infra/src/cloud/engine/automation.ts';
-import { DownloadProgress } from '../../../../infra/src/cloud/engine/downloads.ts';
-import { EventFormatter } from '../../../../infra/src/cloud/engine/events.ts';
+import { automationEngine } from '../../../../infra/src/cloud/pulumi/automation.ts';
+import { DownloadProgress } from '../../../../infra/src/cloud/pulumi/downloads.ts';
+import { EventFormatter } from '../../../../infra/src/cloud/pulumi/events.ts';
 
 const urn = 'urn:pulumi:dev::tutti::tutti:infra:NodeVm$gcp:compute/instance:Instance::tutti-dev-us-east1-1';
 const metadata = { op: 'create', urn, type: 'gcp:compute/instance:Instance' };

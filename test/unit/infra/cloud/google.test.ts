@@ -5,7 +5,7 @@ import { projectFactsOf } from '../../../../infra/src/cloud/google/project.ts';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
 import { type GoogleRest, googleRest } from '../../../../infra/src/cloud/google/requests.ts';
 import { secretsOf } from '../../../../infra/src/cloud/google/secrets.ts';
-import { type Engine, rememberProject } from '../../../../infra/src/cloud/engine/engine.ts';
+import { type Engine, rememberProject } from '../../../../infra/src/cloud/pulumi/engine.ts';
 import { fakeContext } from '../../../support/cloud/fake-context.ts';
 import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandOptions } from '../../../../infra/src/cloud/command.ts';
 import { checkApis, examineProject, neededApis } from '../../../../infra/src/cloud/doctor/examine.ts';
-import type { Engine, NodeDisk } from '../../../../infra/src/cloud/engine/engine.ts';
-import { upWithRetries } from '../../../../infra/src/cloud/engine/retry.ts';
+import type { Engine, NodeDisk } from '../../../../infra/src/cloud/pulumi/engine.ts';
+import { upWithRetries } from '../../../../infra/src/cloud/pulumi/retry.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import type { StackConfig } from '../../../../infra/src/config/schema.ts';
 import { planCluster } from '../../../../infra/src/plan/cluster-plan.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Engine } from '../../../../infra/src/cloud/engine/engine.ts';
-import { upWithRetries } from '../../../../infra/src/cloud/engine/retry.ts';
+import type { Engine } from '../../../../infra/src/cloud/pulumi/engine.ts';
+import { upWithRetries } from '../../../../infra/src/cloud/pulumi/retry.ts';
 import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import { fakeContext } from '../../../support/cloud/fake-context.ts';
 

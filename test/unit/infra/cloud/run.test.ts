@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import type { Engine } from '../../../../infra/src/cloud/engine/engine.ts';
+import type { Engine } from '../../../../infra/src/cloud/pulumi/engine.ts';
 import type { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import type { Compute } from '../../../../infra/src/cloud/google/compute.ts';
 import { issueCertificate, makeAuthority } from '../../../../infra/src/cloud/keys/certificates.ts';

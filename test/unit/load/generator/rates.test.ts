@@ -190,7 +190,7 @@ describe('a rate', () => {
 
 it.each([
   ['journeys that outlast the run', { ...users, duration: '2s', steps: pages(8) }, true],
-  ['journeys that outlast the time to finish', { ...users, duration: '1m', steps: pages(20, '20s') }, true],
+  ['journeys that outlast the graceful stop', { ...users, duration: '1m', steps: pages(20, '20s') }, true],
   ['journeys of most of the run', { config: 'workers: 100', steps: pages(8) }, true],
   ['users who think for most of the run', { ...users, steps: pages(1, '8s') }, true],
   ['arrivals that think after their only request', { config: 'workers: 100', steps: pages(1, '8s') }, false],

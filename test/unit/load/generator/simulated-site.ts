@@ -3,7 +3,7 @@ import type { OnReadOpts, Socket } from 'node:net';
 import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
 import type { EventLoop } from '../../../../node/src/load/generator/event-loop.ts';
 import type { Network } from '../../../../node/src/load/generator/http/network.ts';
-import { timeToFinishMs } from '../../../../node/src/load/plan/graceful-stop.ts';
+import { gracefulStopMsOf } from '../../../../node/src/load/plan/graceful-stop.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type {
   EncodedInterval,
@@ -166,7 +166,7 @@ export function runAgainst(
     else engine.extendHorizon(Math.min(endMs, atMs + 2_000));
   }
   const ended = endMs < plan.durationMs ? 'stopped' : 'completed';
-  const graceMs = timeToFinishMs(plan, ended);
+  const graceMs = gracefulStopMsOf(plan, ended);
   engine.drain(leavesAtMs ?? endMs, endMs + graceMs);
   machine.clock.advanceTo(endMs + graceMs + 1_000);
   const reportInput = (): ReportInput => result.reportInput({ state: 'finished', ended, endMs });

@@ -62,7 +62,7 @@ describe('a request without an answer', () => {
     expect(report.thresholds).toMatchObject([{ passed: false, atLeast: true }]);
   });
 
-  it('is a failed request if it had all the time to finish, except by the first rules', () => {
+  it('is a failed request if it had the whole graceful stop, except by the first rules', () => {
     const thresholds = [
       'failedRequests, expect: share < 1%',
       'failedIterations, expect: share < 1%',

@@ -5,7 +5,7 @@ import {
   loadTimes,
   schedulesOf,
   stoppedGraceMs,
-  timeToFinishMs,
+  gracefulStopMsOf,
 } from '../../../load/plans.ts';
 import { agentOfKey, assignedNow, byAgent, everAssigned } from '../../state/by-agent.ts';
 import { busyHolders, loadEndMs } from '../../state/reducer/pools.ts';
@@ -49,7 +49,7 @@ export class FinishController implements Controller {
     // After an election the horizon may still lag behind. It must reach the end first, so that generators account for
     // all arrivals.
     if (run.phase.name === 'running' && runMs !== null && runMs >= durationMs && run.horizonMs >= durationMs) {
-      const deadlineMs = durationMs + timeToFinishMs(run.plan, 'completed');
+      const deadlineMs = durationMs + gracefulStopMsOf(run.plan, 'completed');
       await beginDraining(this.#context, run.id, () => ({ reason: 'completed', atMs: durationMs, deadlineMs }));
     } else if (run.phase.name === 'running' && runMs !== null && mayEndEarly(run.plan)) {
       await this.#endWithIterations(run, runMs);
@@ -68,7 +68,7 @@ export class FinishController implements Controller {
     if (atMs > Math.min(runMs, run.horizonMs)) return;
     // Another load may still have iterations in flight, and users may still have to run their `onStop`.
     const mayBeBusy = countsByLoad(plan) || plan.scenarios.some(({ onStop }) => onStop !== undefined);
-    const deadlineMs = runMs + (mayBeBusy ? timeToFinishMs(plan, 'completed') : stoppedGraceMs);
+    const deadlineMs = runMs + (mayBeBusy ? gracefulStopMsOf(plan, 'completed') : stoppedGraceMs);
     await beginDraining(this.#context, run.id, () => ({ reason: 'completed', atMs, deadlineMs }));
   }
 
@@ -139,7 +139,7 @@ export function stopRun(context: LeaderContext, runId: string): Promise<boolean>
     const { atMs: stoppedAtMs, threshold } = context.brakeOf(runId) ?? {};
     // If the stop came after the planned end, as it may if there was no leader for a while, the run is complete.
     const isOver = atMs === durationMs && (stoppedAtMs ?? context.runMs(runId) ?? 0) >= durationMs;
-    const deadlineMs = atMs + timeToFinishMs(run.plan, 'stopped');
+    const deadlineMs = atMs + gracefulStopMsOf(run.plan, 'stopped');
     if (isOver) return { reason: 'completed', atMs, deadlineMs };
     return { reason: 'stopped', atMs, deadlineMs, ...(threshold !== undefined && { threshold }) };
   });

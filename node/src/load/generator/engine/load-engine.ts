@@ -2,7 +2,7 @@ import { invariant } from '../../../lib/invariant.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { Interval, Measurements } from '../../measure/measurements.ts';
 import { lateAboveMs } from '../../measure/usage.ts';
-import { defaultGracefulStopMs, timeToFinishMs } from '../../plan/graceful-stop.ts';
+import { defaultGracefulStopMs, gracefulStopMsOf } from '../../plan/graceful-stop.ts';
 import { scheduleOf } from '../../plan/schedules.ts';
 import type { Block } from '../../schedule/blocks.ts';
 import { durationWithChanges } from '../../schedule/load-changes.ts';
@@ -245,7 +245,7 @@ export class LoadEngine implements RunnerHost {
     this.#isOver = true;
     this.#disarm();
     // A gracefulStop below the default must not turn slow requests into failed ones.
-    const shortenedMs = Math.max(0, defaultGracefulStopMs - timeToFinishMs(this.#options.plan, 'completed'));
+    const shortenedMs = Math.max(0, defaultGracefulStopMs - gracefulStopMsOf(this.#options.plan, 'completed'));
     this.#runner.abandon(this.#round.nowMs - (this.#round.runMs - this.#limits.endMs) - shortenedMs);
     this.#group.close();
     this.#recorder.closeUntil(this.#round.runMs);

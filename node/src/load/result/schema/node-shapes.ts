@@ -13,7 +13,7 @@ export const iterations = iterationCounts.extend({
   /** The iterations that were in flight at the last measurement of their node. */
   unanswered: amount,
   /**
-   * The `unanswered` iterations for which the target is not to blame: the time to finish ran out while the user was
+   * The `unanswered` iterations for which the target is not to blame: the graceful stop ran out while the user was
    * thinking, was holding a socket or a stream, or had only just sent a request. Present if `run.rules` is 3 or more.
    */
   cutShort: optional(amount),

@@ -2,7 +2,7 @@ import { inFlightLimit } from '../../schedule/arrivals.ts';
 import { Deck } from '../../schedule/deck.ts';
 import { hasNoTimeLimit, meanPacingMs, rateOf, withFlow } from '../../plan/estimates.ts';
 import { iterationFlowOf } from '../../plan/flow.ts';
-import { timeToFinishMs } from '../../plan/graceful-stop.ts';
+import { gracefulStopMsOf } from '../../plan/graceful-stop.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
@@ -116,7 +116,7 @@ function cutShortJourneys(plan: Plan, schedule: Schedule): string[] {
   // Without a duration, a fixed number of iterations all run to their end.
   if (hasNoTimeLimit(schedule)) return [];
   // The iterations of a load that ends early have the rest of the run too.
-  const allowedMs = plan.durationMs - schedule.endMs + timeToFinishMs(plan, 'completed');
+  const allowedMs = plan.durationMs - schedule.endMs + gracefulStopMsOf(plan, 'completed');
   return plan.scenarios.flatMap((scenario) => {
     const { name, onStop } = scenario;
     const ending = withFlow(scenario, [...iterationFlowOf(scenario), ...(onStop ?? [])]);
