@@ -143,7 +143,7 @@ function describeExtras(plan: Plan): readonly Line[] {
       each.flow && ['flow', `${describeRequests(each)} in an iteration of "${each.name}"`],
       ...(['onStart', 'onStop'] as const).map(
         (key): Line | undefined =>
-          each[key] && [key, `${describeRequests(withFlow(each, each[key]))} more for each user of "${each.name}"`],
+          each[key] && [key, `${describeRequests(withFlow(each, each[key]))} for each user of "${each.name}"`],
       ),
       each.measured === false ? ['totals', `leave out "${each.name}"`] : undefined,
       each.retry && [

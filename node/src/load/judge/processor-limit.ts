@@ -74,8 +74,8 @@ function remedyFor(usage: NodeUsage): string {
   const { cpuMs, elapsedMs, generators } = usage;
   const usedCores = (cpuMs / Math.max(1, elapsedMs)) * generators;
   const cores = Math.max(neededCores(usage), Math.floor(usedCores) + 1);
-  const enough = `${formatCounted(cores, 'core')} would have been enough`;
+  const needed = formatCounted(cores, 'core');
   return cores > generators
-    ? `${enough}; add cores or machines, and run a generator on each core (GENERATORS was ${formatCount(generators)})`
-    : `${enough}, if nothing else had used ${cores === 1 ? 'it' : 'them'} (the generators got ${usedCores.toFixed(1)} on average)`;
+    ? `${needed} would have been enough; add cores or machines, and run a generator on each core (GENERATORS was ${formatCount(generators)})`
+    : `they needed up to ${needed}, but got ${usedCores.toFixed(1)} on average; move other programs, such as the target, to another machine`;
 }

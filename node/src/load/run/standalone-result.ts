@@ -206,7 +206,8 @@ export class StandaloneResult {
       nodesFiring: inStripes ? 1 : 0,
       nodes: [{ node: standaloneNode, region: 'local', acknowledged: state !== 'preparing', lastInterval, inStripes }],
     });
-    const draining = { remainingMs: Math.max(0, deadlineMs - elapsedMs), nodes: [] };
+    // Draining can begin a moment before the load ends, and the graceful stop must not look longer than the plan says.
+    const draining = { remainingMs: Math.max(0, deadlineMs - Math.max(endMs, elapsedMs)), nodes: [] };
     return { ...progress, reason: ended, ...(state === 'draining' && { draining }) };
   }
 

@@ -115,7 +115,7 @@ describe('what tutti validate says of several loads', () => {
       load      d: stages from 0 to 8 iterations/s for 8s after 30s
                   requests: 32 in 32 iterations, if all succeed
       flow      1 request in an iteration of "b"
-      onStart   1 request more for each user of "b""
+      onStart   1 request for each user of "b""
     `);
   });
 
