@@ -16,9 +16,12 @@ if (!existsSync(compiler)) {
     process.exit(1);
   }
 } else {
-  const { ownNode = process.execPath } = await import('./native-parts.mjs');
+  await import('./native-parts.mjs');
+  const ownNode = ['node', 'node-bin']
+    .map((name) => `node_modules/${name}-${process.platform}-${process.arch}/bin/node`)
+    .find((path) => existsSync(path));
   // The bundler cannot load without styleText, which Node.js 18 lacks.
-  const node = 'styleText' in util ? process.execPath : ownNode;
+  const node = 'styleText' in util ? process.execPath : (ownNode ?? process.execPath);
   for (const args of [
     ['scripts/bundle.mjs', 'node/dist'],
     [compiler, '-p', 'node/tsconfig.build.json'],
