@@ -13,19 +13,20 @@ load:
   model: rps
   target: 50
 
+# Each iteration takes a row of the sets that it uses. The files travel with the plan to all nodes.
+data:
+  account: { path: data/users.csv, strategy: random }
+  product: { path: data/products.json, strategy: cycle }
+
 scenarios:
   - name: member
     weight: 50
-    # A row for each iteration; its columns are variables. The file travels with the plan to all nodes.
-    dataFile:
-      path: data/users.csv
-      strategy: random
     steps:
       - name: log in
         request:
           method: POST
           path: /login
-          json: { user: '${email}', password: '${password}' }
+          json: { user: '${account.email}', password: '${account.password}' }
         extract:
           - { type: jsonPath, name: token, jsonPath: $.token }
       - name: change profile
@@ -33,21 +34,18 @@ scenarios:
           method: PUT
           path: /profile
           headers: { Authorization: 'Bearer ${token}' }
-          json: { city: '${city}' }
+          json: { city: '${account.city}' }
         assertions:
-          - { type: jsonPath, path: $.user, expected: '${email}' }
+          - { type: jsonPath, path: $.user, expected: '${account.email}' }
 
   - name: visitor
     weight: 50
-    dataFile:
-      path: data/products.json
-      strategy: cycle
     steps:
       - name: search
         request:
           method: GET
           path: /search
-          queryParams: { q: '${name}' }
+          queryParams: { q: '${product.name}' }
         assertions:
-          - { type: jsonPath, path: '$.items[0].name', expected: '${name}' }
-          - { type: jsonPath, path: '$.items[0].price', expected: '${price}' }
+          - { type: jsonPath, path: '$.items[0].name', expected: '${product.name}' }
+          - { type: jsonPath, path: '$.items[0].price', expected: '${product.price}' }

@@ -9,15 +9,16 @@ metadata:
 config:
   baseUrl: http://127.0.0.1:18080
   duration: 10s
-  workers: 20
 
 # Twenty visitors, each of whom comes back as soon as the last visit has ended.
 load:
   model: concurrent
+  users: 20
 
 scenarios:
   - name: member
-    steps:
+    # Each visitor signs in once, before its first visit.
+    onStart:
       # The form has a hidden token, without which the shop refuses the login.
       - name: load form
         request:
@@ -28,9 +29,6 @@ scenarios:
             name: token
             css: input[name=token]
             attribute: value
-        # Each visitor signs in only once. In later visits, both steps are left out.
-        cache:
-          ttl: 1h
 
       # The shop answers with a cookie and a redirect to the account. Both work as in a browser.
       - name: sign in
@@ -41,9 +39,8 @@ scenarios:
             user: visitor-${user}
             password: secret
             token: ${token}
-        cache:
-          ttl: 1h
 
+    steps:
       # Without the cookie, this would be a redirect to the form, and the step would fail.
       - name: account
         request:

@@ -19,6 +19,9 @@ load:
   model: rps
   target: 50
 
+data:
+  account: { path: data/users.csv, strategy: cycle }
+
 scenarios:
   - name: service
     steps:
@@ -28,17 +31,16 @@ scenarios:
           - { type: jsonPath, path: $.user, expected: sample-app }
 
   - name: member
-    dataFile: { path: data/users.csv, strategy: cycle }
     # The password grant: each account gets a token of its own.
     auth:
       type: oauth2
       tokenUrl: /oauth/token
       clientId: sample-app
       clientSecret: secret-of-the-sample-app
-      user: ${email}
-      password: ${password}
+      user: ${account.email}
+      password: ${account.password}
     steps:
       - name: profile
         request: { method: GET, path: /profile }
         assertions:
-          - { type: jsonPath, path: $.user, expected: '${email}' }
+          - { type: jsonPath, path: $.user, expected: '${account.email}' }

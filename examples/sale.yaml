@@ -7,12 +7,12 @@ metadata:
 config:
   baseUrl: http://127.0.0.1:18080
   timeout: 10s
-  # The most visitors at the same time. At 200 per second, each of whom stays for 12 seconds, there are 2,400.
-  workers: 4000
 
 # Visitors per second: a calm start, a quick rise when the sale opens, and half an hour at that level.
 load:
   model: rps
+  # The most visitors at the same time. At 200 per second, each of whom stays for 12 seconds, there are 2,400.
+  maxInFlight: 4000
   start: 10
   stages:
     - { target: 10, duration: 5m }

@@ -12,10 +12,10 @@ config:
   baseUrl: http://127.0.0.1:3000
   duration: 10m
   gracefulStop: 3m # lets the last customers finish their stay
-  workers: 200
 
 load:
   model: concurrent
+  users: 200
 
 scenarios:
   - name: order

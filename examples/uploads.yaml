@@ -35,7 +35,7 @@ scenarios:
 
   - name: documents
     weight: 50
-    steps:
+    onStart:
       - name: log in
         request:
           method: POST
@@ -43,7 +43,7 @@ scenarios:
           json: { user: 'user-${user}', password: secret }
         extract:
           - { type: jsonPath, name: token, jsonPath: $.token }
-        cache: { ttl: 5m }
+    steps:
       - name: upload form
         request:
           method: POST

@@ -8,10 +8,10 @@ config:
   baseUrl: http://127.0.0.1:18080
   duration: 5m
   timeout: 5s
-  workers: 500
 
 load:
   model: concurrent
+  users: 500
 
 scenarios:
   - name: live prices

@@ -188,7 +188,7 @@ async function start(context: TestContext, server: Server, size: Size, environme
 
   const plan = parseDocument(readFileSync(plans[server], 'utf8'));
   plan.setIn(['config', 'baseUrl'], `${hasTls ? 'https' : 'http'}://127.0.0.1:${port}`);
-  plan.setIn(['config', 'workers'], users);
+  plan.setIn(['load', 'users'], users);
   plan.setIn(['config', 'timeout'], '2m');
   plan.setIn(['load', 'iterations'], users);
   // A busy machine must not fail the threshold on times.
