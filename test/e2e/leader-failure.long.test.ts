@@ -94,7 +94,7 @@ describe('a cluster whose leader goes during a run', () => {
     const missing = Array.from({ length: books.planned! - 90 }, (_, number) => number).filter((n) => !arrived.has(n));
     const missingOf = (stripe: number): number => missing.filter((number) => number % 3 === stripe).length;
     const missingOfSurvivors = missing.length - Math.max(missingOf(0), missingOf(1), missingOf(2));
-    expect(missingOfSurvivors).toBeLessThanOrEqual(books.notFired + books.dropped);
+    expect(missingOfSurvivors).toBe(0);
 
     expect(timeline!.reduce((sum, { requests }) => sum + requests, 0)).toBe(totals.requests);
     for (const { id, api } of cluster.members) {
@@ -120,6 +120,7 @@ describe('a cluster whose leader goes during a run', () => {
     const report = await reportBeyondHorizon();
     expect(report.stripeChanges.map(({ reason }) => reason)).toContain(`${leader} is shutting down`);
     expect(report.nodes.filter(({ lost }) => lost !== null).map(({ node }) => node)).toEqual([]);
+    expect(report.books).toMatchObject({ notFired: 0, dropped: 0 });
     const planned = await expectPlannedUntilStop(cluster, ratePerSecond);
     expect(await expectFiredOnce(cluster, recorder, planned)).toBe(earlier);
   });

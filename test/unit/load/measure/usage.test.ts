@@ -92,7 +92,7 @@ describe('the verdict', () => {
   it('does not advise more generators if they had to share their cores', () => {
     const starved = { cpuMs: 300, saturatedMs: 1_000, demandMs: 600 };
     expect(reasonsOf(used([starved, starved, starved], 4))).toContain(
-      'they needed up to 4 cores, but got 1.2 on average; move other programs',
+      'they needed up to 4 cores, but got 1.5 on average; move other programs',
     );
   });
 
