@@ -34,7 +34,11 @@ function pack(version: string): void {
   mkdirSync(folder, { recursive: true });
   const checksums = Object.entries({ tutti: [], 'tutti-cloud': ['--workspace', 'infra'] }).map(([name, args]) => {
     const { status, error } = spawnSync('npm', ['pack', ...args, '--pack-destination', folder], { stdio: 'inherit' });
-    if (status !== 0) program.error(`cannot pack ${name}: ${error?.message ?? 'see the output of npm above'}`);
+    if (status !== 0) {
+      // npm skips this script after a failure, which would leave infra/package.json changed.
+      spawnSync('npm', ['run', 'postpack', '--if-present', ...args], { stdio: 'inherit' });
+      program.error(`cannot pack ${name}: ${error?.message ?? 'see the output of npm above'}`);
+    }
     const archive = `${name}-${version}.tgz`;
     const bytes = readFileSync(join(folder, archive));
     return `${createHash('sha256').update(bytes).digest('hex')}  ${archive}\n`;

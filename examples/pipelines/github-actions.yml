@@ -24,6 +24,7 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 24
+          package-manager-cache: false
 
       # The package "tutti" in npm's public registry is somebody else's.
       - name: Install tutti
