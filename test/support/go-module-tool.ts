@@ -7,6 +7,9 @@ import { findProgram } from './find-program.ts';
 import { buildOnce, runGo } from './go-build.ts';
 import { Unavailable } from './unavailable.ts';
 
+/** Shortens a build, but makes the program a little slower, so it is not for the peers of a benchmark. */
+export const withoutInlining = '-gcflags=all=-l -dwarf=false';
+
 /** A program that its authors publish as a Go module. */
 export interface GoModuleTool {
   /** The name of the executable, also on the PATH. */
@@ -70,7 +73,8 @@ async function build(go: string, tool: GoModuleTool, directory: string, output: 
   const goMod = await readFile(join(downloaded.Dir, 'go.mod'), 'utf8');
   await writeFile(join(directory, 'go.mod'), `${withoutLocalReplacements(goMod)}\nrequire ${module} ${version}\n`);
   await copyFile(join(downloaded.Dir, 'go.sum'), join(directory, 'go.sum'));
-  const env = { GOFLAGS: '-mod=mod', CGO_ENABLED: '0' };
+  // The compiler is faster if it collects its garbage less often.
+  const env = { GOFLAGS: '-mod=mod', CGO_ENABLED: '0', GOGC: '400' };
   const command = ['build', '-v', '-trimpath', ...flags, '-ldflags', ldflags, '-o', output, mainPackage];
   await runGo(go, command, { cwd: directory, env });
 }

@@ -1,17 +1,9 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { goModuleTool } from './go-module-tool.ts';
+import { condaProgram } from '../apps/support/install.ts';
 
 /** Returns the path of grpcurl in the pinned version: a gRPC client in Go for the command line. @throws Unavailable */
-export const findGrpcurl = (): Promise<string> =>
-  goModuleTool({
-    name: 'grpcurl',
-    module: 'github.com/fullstorydev/grpcurl',
-    version: 'v1.9.3',
-    sum: 'h1:PC1Xi3w+JAvEE2Tg2Gf2RfVgPbf9+tbuQr1ZkyVU3jk=',
-    package: 'github.com/fullstorydev/grpcurl/cmd/grpcurl',
-    versionCommand: null,
-  });
+export const findGrpcurl = (): Promise<string> => condaProgram('grpcurl', 'grpcurl=1.9.3');
 
 export interface GrpcAnswer {
   /** The response, or an empty object after an error. */

@@ -1,8 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { goModuleTool } from '../go-module-tool.ts';
+import { condaProgram } from '../../apps/support/install.ts';
 
-const version = '2.40.3';
 /** The first minor version of docker compose 2 that supports everything in docker-compose.yml. */
 const oldestMinor = 24;
 
@@ -16,16 +15,7 @@ export async function findDockerCompose(): Promise<readonly string[]> {
 }
 
 /** Returns the path of the pinned version, which also runs without the docker command. @throws Unavailable */
-export const pinnedDockerCompose = (): Promise<string> =>
-  goModuleTool({
-    name: 'docker-compose',
-    module: 'github.com/docker/compose/v2',
-    version: `v${version}`,
-    sum: 'h1:XeYkQu1svDtyfZPv5nTwFryQ25ZJMkIlc4pz9HalMPI=',
-    package: 'github.com/docker/compose/v2/cmd',
-    ldflags: `-s -w -X github.com/docker/compose/v2/internal.Version=v${version}`,
-    versionCommand: { args: ['version', '--short'], prints: `${version}\n` },
-  });
+export const pinnedDockerCompose = (): Promise<string> => condaProgram('docker-compose', 'docker-compose=2.40.1');
 
 async function isNewEnough(): Promise<boolean> {
   try {

@@ -1,4 +1,4 @@
-import { goModuleTool } from '../go-module-tool.ts';
+import { goModuleTool, withoutInlining } from '../go-module-tool.ts';
 
 /** Returns the path of fake-gcs-server in the pinned version. @throws Unavailable */
 export const findFakeGcs = (): Promise<string> =>
@@ -7,5 +7,6 @@ export const findFakeGcs = (): Promise<string> =>
     module: 'github.com/fsouza/fake-gcs-server',
     version: 'v1.56.1',
     sum: 'h1:K03sAvbLvDz4hAynpCCUqnNRp+ik9JFSvHbkD/wTPOU=',
+    flags: [withoutInlining],
     versionCommand: null,
   });

@@ -1,4 +1,4 @@
-import { goModuleTool } from '../go-module-tool.ts';
+import { goModuleTool, withoutInlining } from '../go-module-tool.ts';
 
 const version = '3.250.0';
 /** The last version that is published as a module of its own. Its protocol with the engine has not changed since. */
@@ -24,6 +24,7 @@ const findCli = (): Promise<string> =>
     package: 'github.com/pulumi/pulumi/pkg/v3/cmd/pulumi',
     // The Automation API reads the version from here.
     ldflags: `-s -w -X github.com/pulumi/pulumi/sdk/v3/go/common/version.Version=v${version}`,
+    flags: [withoutInlining],
     versionCommand: { args: ['version'], prints: `v${version}\n` },
   });
 
@@ -34,5 +35,6 @@ const findLanguageHost = (): Promise<string> =>
     version: `v${hostVersion}`,
     sum: 'h1:JWn3DGJhzoWL8bNbUdyLSSPeKS2F9mv14/EL9QeVT3w=',
     package: 'github.com/pulumi/pulumi/sdk/v3/nodejs/cmd/pulumi-language-nodejs',
+    flags: [withoutInlining],
     versionCommand: null,
   });
