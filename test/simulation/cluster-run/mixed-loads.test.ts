@@ -70,9 +70,11 @@ async function checked(sim: SimulatedCluster) {
       accounted += accountedIn(books) + (lost?.arrivals ?? 0);
       expect(books.fired).toBe(books.answered + books.failed + inFlight);
       const seen = sent[index]!.filter(({ slot }) => slot === agentKey(node)).length;
+      // An iteration is in flight while it waits for its unique rows, which a node that is cut off never gets.
+      const mayAwaitRows = schedule.scenarios.some((at) => run.plan.scenarios[at]!.sets !== undefined) ? inFlight : 0;
       if (node.state === 'finished' && node.books.lost + node.inFlight === 0)
         expect(books.fired, `${schedule.name} on ${node.node}`).toBe(seen);
-      else expect(books.fired, `${schedule.name} on ${node.node}`).toBeLessThanOrEqual(seen);
+      else expect(books.fired, `${schedule.name} on ${node.node}`).toBeLessThanOrEqual(seen + mayAwaitRows);
     }
     if (planned !== null) expect(accounted, schedule.name).toBe(planned);
     const { regions } = schedule.load;
