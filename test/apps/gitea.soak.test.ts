@@ -1,5 +1,6 @@
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Page } from 'playwright-core';
 import { expect } from 'vitest';
 import { account, pause, type Sandbox } from './support/application.ts';
 import { describeImport } from './support/describe-import.ts';
@@ -36,6 +37,7 @@ describeImport('Gitea', {
   async source(page) {
     const button = (name: string) => page.getByRole('button', { name, exact: true });
     const editor = page.getByPlaceholder('Leave a comment').filter({ visible: true });
+    await keepResponses(page);
     await page.goto('/');
     await page.getByRole('link', { name: 'Sign In' }).click();
     await page.getByLabel('Username or Email Address').fill(account.user);
@@ -64,6 +66,27 @@ describeImport('Gitea', {
     await page.getByRole('button', { name: 'Reopen' }).waitFor();
   },
 });
+
+/**
+ * Holds the response to each POST back from the page until it is recorded. Gitea leaves the page at once, so a busy
+ * Chromium would lose the body with the issue's number, which then only a replay can find.
+ */
+async function keepResponses(page: Page): Promise<void> {
+  let body: Promise<unknown> | undefined;
+  page.on('response', (response) => {
+    if (response.request().method() === 'POST' && response.ok()) body = response.body();
+  });
+  await page.exposeFunction('untilRecorded', async () => void (await body));
+  await page.addInitScript(`{
+    const original = fetch;
+    window.fetch = async (...args) => {
+      const response = await original(...args);
+      await response.clone().arrayBuffer();
+      await untilRecorded();
+      return response;
+    };
+  }`);
+}
 
 /** Puts Gitea and its settings into the sandbox, and returns the command that runs it there. */
 async function prepareGitea(sandbox: Sandbox): Promise<readonly string[]> {
