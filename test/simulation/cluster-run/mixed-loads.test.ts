@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { plannedArrivals } from '../../../node/src/cluster/state/reducer/settle.ts';
 import { agentKey } from '../../../node/src/cluster/state/state.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
@@ -77,11 +78,13 @@ async function checked(sim: SimulatedCluster) {
       else expect(books.fired, `${schedule.name} on ${node.node}`).toBeLessThanOrEqual(seen + mayAwaitRows);
     }
     if (planned !== null) expect(accounted, schedule.name).toBe(planned);
+    // After a stop, a node that missed it sends its part for longer than the others.
+    const untilHorizon = plannedArrivals(run, schedule);
     const { regions } = schedule.load;
     const total = (regions ?? []).reduce((sum, { weight }) => sum + weight, 0);
     for (const { name, weight } of schedule.isClosed ? [] : (regions ?? []))
       expect(sent[index]!.filter(({ slot }) => regionOf(slot) === name).length).toBeLessThan(
-        (planned! * weight) / total + 1,
+        (untilHorizon! * weight) / total + 1,
       );
   }
   return { run, input, sent, report: buildReport(input), rowOf };
