@@ -134,6 +134,18 @@ it.for(paths)(
   },
 );
 
+it.runIf(depth === 'soak')('a distant node that has just connected gets a large plan compressed', async (context) => {
+  const { cluster, network, target } = await distantClusterForTest(context);
+  for (const id of ['us', 'eu']) cluster.startNode(id, { timings: 'auto' });
+  const leader = await cluster.leader();
+  await cluster.submit(`${target.plan('1s')}# ${'x'.repeat(1_000_000)}`, 'key');
+  const { applied_index: index } = await cluster.health(leader);
+  await network.shape({ mbitPerSecond: 1 });
+  cluster.startNode('asia', { timings: 'auto' });
+  await cluster.until('asia to have the plan', async () => (await cluster.health('asia')).applied_index >= index);
+  expect(await network.bytes(leader, 'asia')).toBeLessThan(500_000);
+});
+
 it.runIf(depth === 'soak')('a distant node of 0.4.0 gets a large plan whole, and runs it', async (context) => {
   const older = await releaseOrSkip(context, 'fourth');
   const { cluster, network, target } = await distantClusterForTest(context);

@@ -192,7 +192,7 @@ export class OutboundLink implements PeerLink {
       else if (this.#pongs < firstExchanges) this.#ping();
       this.#pongWaiters.get(frame.sequence)?.(true);
       const isMeasuring = untilMs === null && this.#pongs < firstExchanges;
-      this.#bulk.onPong(frame, isMeasuring ? 0 : (this.clockOffset.best()?.roundTripMs ?? 0));
+      this.#bulk.onPong(frame, isMeasuring ? null : (this.clockOffset.best()?.roundTripMs ?? 0));
     } else if (frame.kind === 'partAck') {
       this.#keepPinging();
       this.#bulk.parts.acknowledged();

@@ -31,7 +31,7 @@ interface Path {
 }
 
 /** A path of 10 Mbit/s that buffers any amount, as a kernel nearly does. */
-function openPath(): Path {
+function openPath(roundTripMs: number | null = 2 * oneWayMs): Path {
   const clock = new ManualClock();
   const arrived: Path['arrived'] = [];
   const open = (own: FakeConnection, other: FakeConnection, onFrame: (frame: WireFrame) => void): PeerStream => {
@@ -49,7 +49,7 @@ function openPath(): Path {
     open(near, far, () => sender.parts.acknowledged()),
     clock,
   );
-  sender.onPong(pong, 2 * oneWayMs);
+  sender.onPong(pong, roundTripMs);
   return { clock, sender, arrived };
 }
 
@@ -94,6 +94,21 @@ it.each([
   expect(arrived.map(({ frame }) => frame.kind)).toEqual(['request', 'raft']);
   for (const sentMs of [-1, -1, clock.nowMs()]) sender.onPong({ ...pong, readsParts, sentMs }, roundTripMs);
   expect(onProgress).toHaveBeenCalledTimes(2);
+});
+
+it.each([
+  ['distant', 250, true],
+  ['near', 1, false],
+])('holds large frames on a new stream until it knows that the peer is %s', (_, roundTripMs, isBacklogged) => {
+  const { clock, sender, arrived } = openPath(null);
+  const frames = [append(1, 70_000), append(2, 10), request(10)];
+  for (const frame of frames) sender.send(frame);
+  clock.advance(1_000);
+  expect(arrived).toHaveLength(1);
+  sender.onPong(pong, roundTripMs);
+  expect(sender.logTransfer).toMatchObject({ isBacklogged });
+  clock.advance(5_000);
+  expect(arrived.map(({ frame }) => frame)).toEqual([frames[2], frames[0], frames[1]]);
 });
 
 it('refuses parts that are damaged or would use unbounded memory', () => {
