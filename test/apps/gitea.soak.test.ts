@@ -76,7 +76,7 @@ async function keepResponses(page: Page): Promise<void> {
   page.on('response', (response) => {
     if (response.request().method() === 'POST' && response.ok()) body = response.body();
   });
-  await page.exposeFunction('untilRecorded', async () => void (await body));
+  await page.exposeFunction('untilRecorded', () => body?.then(() => undefined));
   await page.addInitScript(`{
     const original = fetch;
     window.fetch = async (...args) => {
