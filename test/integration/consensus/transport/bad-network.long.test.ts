@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { silentAfterMs } from '../../../../node/src/consensus/transport/stream/liveness.ts';
 import { progressIntervalMs } from '../../../../node/src/consensus/transport/stream/peer-stream.ts';
 import { networkTransports } from './support/loopback.ts';
@@ -24,9 +24,20 @@ describe.concurrent.each(pairs)('%s transport on a bad network', (_, connect) =>
   });
 });
 
+/** Connects a pair, and waits until it has measured a short round trip, after which it sends large frames whole. */
+const connectNear: typeof connectOver = async (create) => {
+  const pair = await connectOver(create);
+  const { a, atB } = pair;
+  a.send('b', numbered(0, 16 * 1024));
+  await atB.until(() => atB.frames.length === 1);
+  await vi.waitUntil(() => a.clockOffset('b')!.roundTripMs < 10, 120_000);
+  atB.frames.length = atB.parts.length = 0;
+  return pair;
+};
+
 describe.concurrent.each(networkTransports)('%s transport on a slow network', (_, create) => {
   it('a peer stays up while it receives bulk data for longer than the silence limit', async ({ onTestFinished }) => {
-    const slow = await connectOver(create);
+    const slow = await connectNear(create);
     onTestFinished(() => slow.close());
     const { a, atA, atB } = slow;
     slow.slowDown();
@@ -43,7 +54,7 @@ describe.concurrent.each(networkTransports)('%s transport on a slow network', (_
   it('a long frame is reported while it arrives, because all later frames wait behind it', async ({
     onTestFinished,
   }) => {
-    const slow = await connectOver(create);
+    const slow = await connectNear(create);
     onTestFinished(() => slow.close());
     const { a, atB } = slow;
     slow.slowDown();
@@ -61,7 +72,7 @@ describe.concurrent.each(networkTransports)('%s transport on a slow network', (_
   it('a frame of 200 KiB needs no answer on its way, which a distant peer would wait for', async ({
     onTestFinished,
   }) => {
-    const distant = await connectOver(create);
+    const distant = await connectNear(create);
     onTestFinished(() => distant.close());
     const { a, atA, atB } = distant;
     distant.holdAnswers();
@@ -73,7 +84,7 @@ describe.concurrent.each(networkTransports)('%s transport on a slow network', (_
   it('a frame of 1 MiB arrives over a link with 1 Mbit/s, although no answer can overtake it', async ({
     onTestFinished,
   }) => {
-    const slow = await connectOver(create);
+    const slow = await connectNear(create);
     onTestFinished(() => slow.close());
     const { a, atA, atB } = slow;
     slow.slowDown(128 * 1024);
@@ -84,7 +95,7 @@ describe.concurrent.each(networkTransports)('%s transport on a slow network', (_
   });
 
   it('neither side mistakes one frame of the largest size for silence', async ({ onTestFinished }) => {
-    const slow = await connectOver(create);
+    const slow = await connectNear(create);
     onTestFinished(() => slow.close());
     const { a, atA, atB } = slow;
     slow.slowDown();
