@@ -74,7 +74,7 @@ it.each([
   { term: 2, expected: [] },
   { term: 4, expected: [9] },
 ])(
-  'in term $term, a member installs $expected from its leader, who was elected again in term 4',
+  'a snapshot sent in term 4 is installed only if the member has reached that term (its term: $term)',
   async ({ term, expected }) => {
     const { core, receiving, installed } = receivingWith();
     core.state = { ...core.state, term };
