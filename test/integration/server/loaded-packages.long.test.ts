@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 /** Prints whether the client of Consul is loaded with the server, and whether it is once the plan source is open. */
 const program = `
   import { createRequire } from 'node:module';
-  import { openSource } from './node/src/server/plan-source/open-source.ts';
+  import { openSource } from './node/src/server/plan-source/configured-source.ts';
   import { readSettings } from './node/src/settings/read.ts';
   import './node/src/server/start.ts';
   const isLoaded = () => Object.keys(createRequire(import.meta.url).cache).some((file) => file.includes('/node_modules/consul/'));
