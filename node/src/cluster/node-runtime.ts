@@ -96,7 +96,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     newRunId,
     deliveryOf: (runId) => outputs.deliveryOf(runId),
     leaderId: () => consensus.status().leaderId,
-    live: () => liveRunOf({ state, presence: coordinator.presence, runMs }),
+    live: () => liveRunOf({ state, presence: coordinator.presence, runMs, clock }),
   });
   return {
     runs: { ...runs, stop: (request, signal) => brake.stop(request, signal) },

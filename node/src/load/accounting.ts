@@ -69,7 +69,8 @@ export { addSample, decodeSample, type EncodedSample, encodeSample, type Sample 
 export { addToWindows, createWindows, type MeasuredRegion } from './judge/thresholds/windows.ts';
 
 // Building the result
-export { buildReport, type ReportInput, type ReportNode } from './aggregate/build-report.ts';
+export { prepareReport } from './aggregate/report-summary.ts';
+export { buildReport, buildReportInSlices, type ReportInput, type ReportNode } from './aggregate/build-report.ts';
 export { buildLiveRun, stopEvent } from './aggregate/live-run.ts';
 export { type Hook, hooks, setupFailure } from './aggregate/setup-teardown.ts';
 export { baselineTag, progressOf, reportInputOf, type RunTally } from './aggregate/tally.ts';

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { randomBytes } from 'node:crypto';
 import { createNodeRuntime } from '../cluster/node-runtime.ts';
 import { createReplicatedState, type ReplicatedState } from '../cluster/replicated-state.ts';
@@ -20,7 +21,7 @@ import { deliverPlans } from './plan-source/configured-source.ts';
 import { reportInput } from '../cluster/state/views.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
-import { buildReport } from '../load/accounting.ts';
+import { buildReportInSlices } from '../load/accounting.ts';
 import type { History } from '../load/saved-results.ts';
 import type { Consensus } from '../consensus/index.ts';
 
@@ -116,7 +117,7 @@ function recordingHistory(replicated: ReplicatedState, history: History, log: Lo
     if (run === null || run.id === keptId || !isOver(run.phase)) return;
     keptId = run.id;
     history
-      .keep(run.id, run.submittedAtUnixMs, () => buildReport(reportInput(run)))
+      .keep(run.id, run.submittedAtUnixMs, () => buildReportInSlices(reportInput(run), nextTurn))
       .catch((error: unknown) => log.warn({ run: run.id }, TuttiError.from(error).message));
   };
   return {

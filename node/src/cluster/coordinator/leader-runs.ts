@@ -1,7 +1,15 @@
+import { sleepUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { schedulesOf, type SecretValues, travellingBytes } from '../../load/plans.ts';
 import { planHash } from '../../load/running.ts';
-import { buildReport, changedLoads, type LoadChange, termFields, termsOf } from '../../load/accounting.ts';
+import {
+  buildReportInSlices,
+  prepareReport,
+  changedLoads,
+  type LoadChange,
+  termFields,
+  termsOf,
+} from '../../load/accounting.ts';
 import type { LiveRun, RunReport } from '../../load/results.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { passedValuesFormat } from '../state/compat/formats.ts';
@@ -199,18 +207,24 @@ export function progressOf(context: LeaderContext, runMs: (runId: string) => num
 }
 
 /** Like `progressOf`, plus the data for the live page. Any node can compute it, without asking the leader. */
-export function liveRunOf(node: Pick<LeaderContext, 'state' | 'presence' | 'runMs'>): LiveRun | null {
+export async function liveRunOf(
+  node: Pick<LeaderContext, 'state' | 'presence' | 'runMs' | 'clock'>,
+): Promise<LiveRun | null> {
   const { run } = node.state();
-  return run === null ? null : liveRun(run, elapsedMs(run, node.runMs), isConnected(node));
+  if (run === null) return null;
+  await prepareReport(reportInput(run), () => nextTurn(node));
+  return liveRun(run, elapsedMs(run, node.runMs), isConnected(node));
 }
 
 function elapsedMs(run: Run, runMs: (runId: string) => number | null): number {
   return run.phase.name === 'finished' ? Infinity : Math.max(0, runMs(run.id) ?? countedSeconds(run) * 1_000);
 }
 
-export function reportOf(context: LeaderContext): RunReport {
-  return buildReport(reportInput(currentRun(context.state()), isConnected(context)));
+export function reportOf(context: LeaderContext): Promise<RunReport> {
+  return buildReportInSlices(reportInput(currentRun(context.state()), isConnected(context)), () => nextTurn(context));
 }
+
+const nextTurn = ({ clock }: Pick<LeaderContext, 'clock'>): Promise<void> => sleepUntil(clock, clock.nowMs());
 
 /** A connection that recovers at once does not count as lost, just as for the assignment of stripes. */
 function isConnected({ presence }: Pick<LeaderContext, 'presence'>): (key: string) => boolean {

@@ -84,5 +84,5 @@ export interface RunService {
    */
   report(): Promise<RunReport>;
   /** Returns the current run or the last one as this node has it, without asking the leader. Null if there is none. */
-  live(): LiveRun | null;
+  live(): Promise<LiveRun | null> | LiveRun | null;
 }

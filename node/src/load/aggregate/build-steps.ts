@@ -82,27 +82,28 @@ export const subtotalsOf = (steps: StepMeasurements): Subtotals => ({
   lateness: percentiles(steps.latenessUs),
 });
 
-export function scenariosOf(plan: ReportInput['plan'], measurements: Measurements): readonly ScenarioReport[] {
-  return measurements.scenarios.map((scenario, index) => {
-    const { name, measured, steps, groups = [] } = plan.scenarios[index]!;
-    const ranges = stepRanges(flowKeys.flatMap((key) => plan.scenarios[index]![key] ?? []));
-    return {
-      name,
-      ...(measured === false && { measured }),
-      succeeded: scenario.succeeded,
-      failed: scenario.failed,
-      ...(scenario.unfinishedStops !== undefined && { unfinishedStops: scenario.unfinishedStops }),
-      duration: percentiles(scenario.durationUs),
-      ...duringLoadOf(scenario),
-      steps: scenario.steps.map((step, position) => stepOf(steps[position]!, step)),
-      ...(groups.length > 0 && {
-        groups: groups.map((group, position) => ({
-          ...groupOf(group.name, scenario, position),
-          ...ranges.get(position),
-        })),
-      }),
-    };
-  });
+export function scenarioOf(
+  planned: ReportInput['plan']['scenarios'][number],
+  scenario: ScenarioMeasurements,
+): ScenarioReport {
+  const { name, measured, steps, groups = [] } = planned;
+  const ranges = stepRanges(flowKeys.flatMap((key) => planned[key] ?? []));
+  return {
+    name,
+    ...(measured === false && { measured }),
+    succeeded: scenario.succeeded,
+    failed: scenario.failed,
+    ...(scenario.unfinishedStops !== undefined && { unfinishedStops: scenario.unfinishedStops }),
+    duration: percentiles(scenario.durationUs),
+    ...duringLoadOf(scenario),
+    steps: scenario.steps.map((step, position) => stepOf(steps[position]!, step)),
+    ...(groups.length > 0 && {
+      groups: groups.map((group, position) => ({
+        ...groupOf(group.name, scenario, position),
+        ...ranges.get(position),
+      })),
+    }),
+  };
 }
 
 export function withExamples(

@@ -49,7 +49,7 @@ export class History {
    * Saves a result under this id and time, and deletes the oldest results beyond the limits. Does not call `report` if
    * the run is already saved, or is too old to keep. Rejects with OUTPUT_FAILED.
    */
-  keep(id: string, atUnixMs: number, report: () => RunReport): Promise<void> {
+  keep(id: string, atUnixMs: number, report: () => RunReport | Promise<RunReport>): Promise<void> {
     const time = new Date(atUnixMs).toISOString().replaceAll(':', '');
     const key = `${time}-${id.replace(/[^\w-]/g, '_').slice(0, 60)}`;
     const kept = this.#writing.then(() => this.#keep(key, report));
@@ -143,14 +143,14 @@ export class History {
     return summarize(await this.open(key), key, timeOf(key));
   }
 
-  async #keep(key: string, build: () => RunReport): Promise<void> {
+  async #keep(key: string, build: () => RunReport | Promise<RunReport>): Promise<void> {
     const { historyMaxRuns, historyMaxMib } = this.#limits;
     if (historyMaxRuns === 0) return;
     const keys = keysIn(await this.#names());
     // Skip a run that is already saved or too old to keep. A node that restarts replays its log, and so tries to save
     // old runs again.
     if (keys.includes(key) || keys.filter((other) => other > key).length >= historyMaxRuns) return;
-    const report = build();
+    const report = await build();
     const result = await promisify(gzip)(await jsonInSlices(report));
     if (result.length > historyMaxMib * mib) throw new Error(`it is larger than HISTORY_MAX_MIB (${historyMaxMib})`);
     await mkdir(this.folder, { recursive: true, mode: 0o700 });

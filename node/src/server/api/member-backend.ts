@@ -11,7 +11,7 @@ import type { Consensus } from '../../consensus/index.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { renderMetrics } from '../../report/metrics/prometheus.ts';
 import { memberIds } from '../../consensus/joining.ts';
-import { buildReport } from '../../load/accounting.ts';
+import { buildReportInSlices } from '../../load/accounting.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { PlanDelivery } from '../plan-source/source.ts';
 import { systemClock } from '../../lib/clock.ts';
@@ -52,7 +52,7 @@ export function createBackend(parts: {
       const run = state().run;
       return run === null ? null : { runId: run.id, text: run.planText };
     },
-    metrics() {
+    async metrics() {
       const run = state().run;
       const status = consensus.status();
       const figures = {
@@ -68,7 +68,7 @@ export function createBackend(parts: {
       };
       if (run === null) return renderMetrics(null, figures);
       const measured = { ...reportInput(run), regions: regionsFromStart(run) };
-      return renderMetrics(buildReport(measured), figures, { pause: nextTurn, measured });
+      return renderMetrics(await buildReportInSlices(measured, nextTurn), figures, { pause: nextTurn, measured });
     },
   };
 }

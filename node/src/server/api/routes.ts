@@ -111,10 +111,10 @@ export function runRoutes(
   const { backend, cluster, guard, log } = parts;
   answerTogether(server, '/run', () => backend.runs.progress().then((progress) => json(progress.runId, progress)));
   answerTogether(server, '/result', () => backend.runs.report().then((report) => json(report.run.id, report)));
-  answerTogether(server, '/live', () => {
-    const { nodeId } = backend.status();
-    const view: LiveView = { nodeId, needsToken: guard.needsToken, ...cluster(), run: backend.runs.live() };
-    return Promise.resolve(json(view.run?.progress.runId ?? null, view));
+  answerTogether(server, '/live', async () => {
+    const run = await backend.runs.live();
+    const view: LiveView = { nodeId: backend.status().nodeId, needsToken: guard.needsToken, ...cluster(), run };
+    return json(run?.progress.runId ?? null, view);
   });
 
   acceptPlans(server);

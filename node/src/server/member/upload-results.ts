@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type NewObject, writeNewObject } from '../../integrations/google/storage/write-object.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { gcsClient } from '../clients/gcs-access.ts';
@@ -13,7 +14,7 @@ import type { Log } from '../../lib/log.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import { ReportRenderer } from '../../report/thread/report-renderer.ts';
 import { jsonInSlices } from '../../load/saved-results.ts';
-import { buildReport } from '../../load/accounting.ts';
+import { buildReportInSlices } from '../../load/accounting.ts';
 import { contentTypes, derivedFormats } from '../../report/formats.ts';
 import { type RetryPolicy, withRetries } from '../../integrations/google/request.ts';
 
@@ -96,7 +97,7 @@ class ResultUploader {
     const { clock, log } = this.#options;
     const renderer = new ReportRenderer({ clock });
     try {
-      const report = buildReport(reportInput(run));
+      const report = await buildReportInSlices(reportInput(run), nextTurn);
       for (const format of ['json', ...derivedFormats] as const) {
         const plan = format === 'html' ? { masked: await renderer.maskPlan(run.planText) } : undefined;
         const content = await (format === 'json' ? jsonInSlices(report) : renderer.render(format, report, plan));

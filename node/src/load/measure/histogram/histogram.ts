@@ -113,6 +113,7 @@ export class Histogram {
     // The first and the last value are known exactly.
     const values = ranks.map((rank) => (rank === 1 ? this.min : this.max));
     let next = ranks.findIndex((rank) => rank > 1);
+    if (next === -1) return values;
     let seen = 0;
     for (let octave = 0; octave < this.#octaves.length; octave++) {
       const counts = this.#octaves[octave];
@@ -122,6 +123,7 @@ export class Histogram {
         for (; seen >= ranks[next]!; next++) {
           if (ranks[next]! >= this.count) return values;
           values[next] = Math.min(this.max, Math.max(this.min, middleOf((octave << mantissaBits) + sub)));
+          if (next === ranks.length - 1) return values;
         }
       }
     }

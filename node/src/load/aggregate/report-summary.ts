@@ -1,0 +1,115 @@
+import { codeUsageOf } from '../judge/code-limit.ts';
+import { samplesOf } from '../judge/thresholds/windows.ts';
+import type { Measurements, StepMeasurements } from '../measure/measurements.ts';
+import { addMeasurements, createMeasurements, sumOfSteps } from '../measure/merge.ts';
+import { isMeasured } from '../plan/metrics.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
+import type { RegionReport, RunReport, ScenarioReport } from '../result/schema/report.ts';
+import { regionTotals, scenarioOf, subtotalsOf, withExamples } from './build-steps.ts';
+import type { ReportInput } from './report-input.ts';
+
+/** The parts of a report that depend only on the plan and the measurements. */
+interface Summary extends Pick<RunReport, 'scenarios' | 'regions' | 'code'> {
+  readonly plan: ReportInput['plan'];
+  readonly hasBodies: boolean;
+  readonly whole: Measurements;
+  /** Leaves out the scenarios with `measured: false`. */
+  readonly allSteps: StepMeasurements;
+  readonly stepsOfLoads: readonly StepMeasurements[];
+  /** The p25 response time of each step. */
+  readonly usualMs: readonly number[];
+  readonly samples: ReturnType<typeof samplesOf>;
+}
+
+/** Work that can be paused. Each piece yields how many steps it has dealt with. */
+type Work<Result> = Generator<number, Result>;
+
+/** A few milliseconds of work. */
+const stepsPerSlice = 50;
+
+/** A cache, because a report is often requested several times before new measurements arrive. */
+const summaries = new WeakMap<ReportInput['regions'], Summary>();
+
+/** Returns the summary. Throws an InvariantViolation if the measurements do not have the shape of the plan. */
+export function summaryOf(input: ReportInput): Summary {
+  const work = summarize(input);
+  for (;;) {
+    const piece = work.next();
+    if (piece.done === true) return piece.value;
+  }
+}
+
+/**
+ * Does most of the work of `buildReport` in advance, and awaits `pause` between slices, so that a large plan does not
+ * hold up a leader's heartbeats. The measurements must not change meanwhile. Fails like `summaryOf`.
+ */
+export async function prepareReport(input: ReportInput, pause: () => Promise<unknown>): Promise<void> {
+  let steps = 0;
+  for (const piece of summarize(input)) {
+    steps += piece;
+    if (steps < stepsPerSlice) continue;
+    steps = 0;
+    await pause();
+  }
+}
+
+function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summary> {
+  const known = summaries.get(regions);
+  const hasBodies = run.bodies === 'shown' || run.bodies === 'terminal';
+  if (known?.plan === plan && known.hasBodies === hasBodies) return known;
+  const stepCount = plan.scenarios.reduce((sum, { steps }) => sum + steps.length, 0);
+  const whole = createMeasurements(plan);
+  for (const { measurements } of regions) {
+    addMeasurements(whole, measurements);
+    yield stepCount;
+  }
+  // A scenario with `measured: false` counts only in a sum that has no other scenarios.
+  const sumOf = (positions: readonly number[], from = whole): StepMeasurements => {
+    const measured = positions.filter((at) => isMeasured(plan.scenarios[at]!));
+    return sumOfSteps({ scenarios: (measured.length > 0 ? measured : positions).map((at) => from.scenarios[at]!) });
+  };
+  const all = [...plan.scenarios.keys()];
+  const allSteps = sumOf(all);
+  const stepsOfLoads = loads.map(({ schedule }) => sumOf(schedule.scenarios));
+  yield stepCount;
+  const byRegion: RegionReport[] = [];
+  for (const { region, measurements } of regions) {
+    const scenarios = yield* scenariosOf(plan, measurements);
+    const totals = regionTotals(regions.length === 1 ? allSteps : sumOf(all, measurements));
+    byRegion.push({ region, scenarios, totals });
+  }
+  const counted = byRegion.length === 1 ? byRegion[0]!.scenarios : yield* scenariosOf(plan, whole);
+  const hasSubtotals = rulesOf(run).hasSubtotals && counted.length > 1;
+  const scenarios: ScenarioReport[] = [];
+  for (const [at, scenario] of withExamples(counted, whole, hasBodies).entries()) {
+    scenarios.push(hasSubtotals ? { ...scenario, totals: subtotalsOf(sumOf([at])) } : scenario);
+    yield scenario.steps.length;
+  }
+  const samples = samplesOf(plan, regions);
+  const usualMs = whole.scenarios.flatMap(({ steps }) =>
+    steps.map(({ responseUs }) => (responseUs.count === 0 ? 0 : responseUs.quantile(0.25) / 1_000)),
+  );
+  const summary = {
+    plan,
+    hasBodies,
+    whole,
+    allSteps,
+    stepsOfLoads,
+    usualMs,
+    samples,
+    scenarios,
+    regions: byRegion,
+    ...codeUsageOf(plan, whole.scenarios[0]!),
+  };
+  summaries.set(regions, summary);
+  return summary;
+}
+
+function* scenariosOf(plan: ReportInput['plan'], measurements: Measurements): Work<readonly ScenarioReport[]> {
+  const reports: ScenarioReport[] = [];
+  for (const [at, scenario] of measurements.scenarios.entries()) {
+    reports.push(scenarioOf(plan.scenarios[at]!, scenario));
+    yield scenario.steps.length;
+  }
+  return reports;
+}
