@@ -10,9 +10,7 @@ const withMocks = ['test/unit/**/{node-disk,dial,entry-point,start-member}.test.
 /** These run last, one at a time. */
 const alone = [
   // These require that no load is late or lost, and generators yield the processor to any other program.
-  'test/e2e/{sound-run,leader-failure,true-figures}.long.test.ts',
-  // This requires that no election happens during minutes on a saturated path.
-  ...(depth === 'soak' ? ['test/e2e/distant-bytes.long.test.ts'] : []),
+  'test/e2e/{sound-run,leader-failure,true-figures,distant-bytes}.long.test.ts',
   // A machine has one Kubernetes, whose pods take the processor from other tests, and a hundred nodes need 16 GB.
   'test/e2e/{helm-chart,kube-run,large-cluster}.soak.test.ts',
 ];

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { setPriority } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { planLimits } from '../../node/src/load/plan/limits.ts';
@@ -60,12 +59,6 @@ function writeLargestPlan(directory: string, baseUrl: string, seconds: number): 
   return planFile(directory, `${text}\n# ${noise(planLimits.textBytes - text.length - 3)}`);
 }
 
-/** Generators yield to all other processes, so the tests beside this one would starve those of so large a plan. */
-function raiseGenerators(nodePid: number): void {
-  for (const pid of readFileSync(`/proc/${nodePid}/task/${nodePid}/children`, 'utf8').match(/\d+/g)!)
-    for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), 0);
-}
-
 it.for(paths)(
   'the largest plan runs from a laptop at $laptopMbit Mbit/s, with $nodeMbit Mbit/s between continents ($transport)',
   { timeout: 900_000 },
@@ -103,7 +96,6 @@ it.for(paths)(
     expect(await network.bytes(follower, leader), 'the plan is forwarded once').toBeLessThan(1.5 * planBytes);
 
     await cluster.runReaches('running', 0, 300_000);
-    for (const id of first) raiseGenerators(cluster.processes.pidOf(id));
     // If this plan entered the log, the horizon would wait behind it for most of a minute.
     if (nodeMbit === 1)
       expect((await tuttiIn(leader, ['submit', plan, '--node', urlOf(leader)])).stderr).toContain('is in progress');

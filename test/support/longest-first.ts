@@ -20,7 +20,6 @@ const longest = [
   'e2e/live-page.long.test.ts',
   'e2e/cluster.test.ts',
   'e2e/try.test.ts',
-  'e2e/distant-bytes.long.test.ts',
   'e2e/kube-run.long.test.ts',
   'e2e/rehearse-cloud.soak.test.ts',
   'e2e/install-from-git.soak.test.ts',
