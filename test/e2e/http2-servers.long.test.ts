@@ -71,6 +71,7 @@ const servers: readonly Server[] = [
       http {
         ${['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path temp;`).join(' ')}
         access_log logs/nginx.log; client_max_body_size 0; proxy_buffer_size 32k; proxy_buffers 8 32k;
+        keepalive_requests 10000; # After its GOAWAY, nginx drops the connection at a CONTINUATION frame.
         server {
           listen 127.0.0.1:${sandbox.port} ssl http2; ssl_certificate ${identity}; ssl_certificate_key ${identity};
           location / { proxy_pass http://${backend}; }

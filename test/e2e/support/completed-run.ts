@@ -11,6 +11,9 @@ export function expectCompleted({ code, stdout, stderr }: Ended): RunReport {
   expect(stdout, stderr).not.toBe('');
   const report = JSON.parse(stdout) as RunReport;
   expectEndedAsJudged(code, report);
-  expect(report.books.failed).toBe(0);
+  const failures = report.scenarios
+    .flatMap(({ steps }) => steps.filter(({ failed }) => failed > 0))
+    .map(({ name, statuses, errorReasons }) => ({ name, statuses, errorReasons }));
+  expect(report.books.failed, JSON.stringify(failures)).toBe(0);
   return report;
 }
