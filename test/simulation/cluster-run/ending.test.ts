@@ -6,7 +6,7 @@ import { checkFinished } from './checks.ts';
 import { closedPlanText, others, planText, runningAt, SimulatedCluster } from './simulated-cluster.ts';
 
 describe('a node that shuts down in an orderly way during a run', () => {
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  it.each(depth === 'quick' ? [1, 5] : [1, 2, 3, 4, 5, 6, 7, 8])(
     'fires its stripe until the others take it over, and reports everything it measured, so nothing is missing (seed %i)',
     async (seed) => {
       const sim = await runningAt(2_000 + 137 * seed, { seed });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { agentKey } from '../../../node/src/cluster/state/state.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
 import { arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
+import { depth } from '../../support/depth.ts';
 import { ownerOf } from '../../support/stripes.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
@@ -10,9 +11,10 @@ import { checkFinished } from './checks.ts';
 import { closedPlanText, others, runningAt, SimulatedCluster } from './simulated-cluster.ts';
 
 const horizonMs = 1_500;
+const seeds = depth === 'quick' ? [1, 2] : [1, 2, 3, 4, 5];
 
 describe('a leader that is killed during a run', () => {
-  it.each([1, 2, 3, 4, 5])(
+  it.each(seeds)(
     'costs only its own stripe, for at most the horizon plus 300 ms, and interrupts no other node (seed %i)',
     async (seed) => {
       const sim = await runningAt(4_000 + 37 * seed, { seed });
@@ -38,7 +40,7 @@ describe('a leader that is killed during a run', () => {
 });
 
 describe('a majority that is lost during a run', () => {
-  it.each([1, 2, 3, 4, 5])(
+  it.each(seeds)(
     'is reported with its start, its end and the number of arrivals that were due (seed %i)',
     async (seed) => {
       const sim = await runningAt(3_000, { seed, seconds: 14 });
@@ -75,7 +77,7 @@ describe('a majority that is lost during a run', () => {
 });
 
 describe('a closed model without a leader', () => {
-  it.each([1, 2, 3, 4, 5])(
+  it.each(seeds)(
     'reports once how long its users were held back, over all leaders, and a long time affects the verdict (seed %i)',
     async (seed) => {
       const sim = new SimulatedCluster(seed, 3);
@@ -154,7 +156,7 @@ describe('a node that hears nothing from the cluster', () => {
 });
 
 describe('a node whose generators have all died', () => {
-  it.each([1, 2, 3, 4, 5])(
+  it.each(seeds)(
     'reports that even with nothing else left to report, and the others take over its stripe (seed %i)',
     async (seed) => {
       const sim = await runningAt(3_000, { seed, seconds: 12 });
@@ -248,7 +250,7 @@ describe('a node that restarts during a run', () => {
 });
 
 describe('a quorum that returns long after the end of the plan', () => {
-  it.each([1, 2, 3, 4, 5])(
+  it.each(seeds)(
     'completes the run: what the nodes kept is counted, and what is unknown is named (seed %i)',
     async (seed) => {
       const sim = await runningAt(3_000, { seed, seconds: 6 });
