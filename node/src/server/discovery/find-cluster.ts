@@ -43,7 +43,10 @@ export async function findCluster(options: FindClusterOptions): Promise<KnownClu
   });
   const { identify } = listener;
   let waitsFor = '';
-  await listener.listen();
+  // The listener says that this node has no cluster, so nodes with new disks could found a second one. A restarting
+  // member therefore stays silent until its log is open, unless it must defend its name in a registry.
+  const isRestartingMember = known !== null && known.clusterId === null;
+  if (!isRestartingMember || method.isRegistered) await listener.listen();
   try {
     const { founding, joins } = await method.findCluster({
       self,
