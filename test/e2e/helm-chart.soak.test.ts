@@ -56,7 +56,7 @@ it(
       await cluster.shell(`${upgrade} nodes=${nodes}`);
       await expectSenders(cluster, target, nodes);
     }
-    await cluster.shell('kubectl delete pvc/data-tutti-1 pod/tutti-1');
+    await cluster.replace('pvc/data-tutti-1 pod/tutti-1');
     await expectSenders(cluster, target, 3);
     await cluster.call('/stop', '');
     const { books, nodes } = await cluster.result();
@@ -90,7 +90,7 @@ it('a run outlives all pods, and the manual recovers its result from the last vo
   await cluster.hasMembers(3);
   await cluster.call('/config', target.plan('20m', 20));
   await expectSenders(cluster, target, 3);
-  await cluster.shell('kubectl delete pods --all');
+  await cluster.replace('pods tutti-0 tutti-1 tutti-2');
   await expectSenders(cluster, target, 3);
   await cluster.call('/stop', '');
   const { books, run, verdict } = await cluster.result();
@@ -101,7 +101,7 @@ it('a run outlives all pods, and the manual recovers its result from the last vo
   expect(paths.length).toBeGreaterThanOrEqual(books.fired);
   expect(paths.length).toBeLessThanOrEqual(books.fired + books.lost);
 
-  await cluster.shell('kubectl delete pvc/data-tutti-0 pvc/data-tutti-1 pod/tutti-0 pod/tutti-1');
+  await cluster.replace('pvc/data-tutti-0 pvc/data-tutti-1 pod/tutti-0 pod/tutti-1');
   await cluster.shell(/^kubectl debug [^`]*/m.exec(await readFile('docs/reference/operation.md', 'utf8'))![0]);
   await cluster.hasMembers(3);
   expect((await cluster.result()).books).toEqual(books);
@@ -115,7 +115,8 @@ it('a node knows the limits of its container', { timeout }, async (context) => {
   await cluster.until('a refusal', async () =>
     expect(await cluster.shell('kubectl logs tutti-0')).toMatch(/limit is 200 MiB, .* or lower GENERATORS/),
   );
-  await cluster.shell(`${upgrade} resources.limits.memory=512Mi,env.GENERATORS=; kubectl delete pod tutti-0`);
+  await cluster.shell(`${upgrade} resources.limits.memory=512Mi,env.GENERATORS=`);
+  await cluster.replace('pod/tutti-0');
   await cluster.hasMembers(1);
   const users = target
     .plan('10s')

@@ -41,6 +41,18 @@ export class StandingCluster {
     }
   }
 
+  /** Deletes pods or volumes that the StatefulSet creates again, and waits until the old ones are gone. */
+  async replace(objects: string): Promise<void> {
+    const uidsOf = async (selection: string): Promise<string[]> =>
+      (await this.shell(`kubectl get ${selection} --no-headers -o custom-columns=:metadata.uid`)).trim().split(/\s+/);
+    const old = await uidsOf(objects);
+    // kubectl's own wait can mistake the new object for the old one, and then never ends (kubernetes#135562).
+    await this.shell(`kubectl delete --wait=false ${objects}`);
+    await this.until(`the deletion of ${objects}`, async () =>
+      expect((await uidsOf('pods,pvc')).filter((uid) => old.includes(uid))).toEqual([]),
+    );
+  }
+
   /** Waits until the cluster has exactly so many members, and no problems. */
   hasMembers(peers: number): Promise<ClusterHealth> {
     return this.until(`${peers} members`, async () => {
