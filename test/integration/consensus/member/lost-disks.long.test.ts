@@ -72,6 +72,8 @@ it('the survivor of three members is recovered, and the others take part again w
   const founders = await Promise.all(['a', 'b', 'c'].map((id) => open(id, list, 'grpc')));
   await write('precious');
   await eventually('c to have it', () => founders[2]!.ledger.applied.includes('precious'));
+  // Two founders can commit before they have met the third, which changes the membership once more.
+  await eventually('c to know all founders', () => founders[2]!.consensus.status().membership?.unmet === 0);
   await expect(inspectMember(dataOf('c'))).rejects.toMatchObject({ code: 'DATA_DIR_UNUSABLE' });
   const before = founders[2]!.consensus.status();
   for (const node of founders) await stop(node);
