@@ -119,6 +119,13 @@ export class FakeCluster {
     this.elect();
   }
 
+  /** Makes the leader step down and win the next term. */
+  reelect(): void {
+    const leader = this.leader!;
+    leader.loseLeadership('deposed');
+    this.#crown(leader);
+  }
+
   elect(): void {
     const isLed = (): boolean => this.leader !== null && this.leader.isAlive && this.hasQuorum(this.leader);
     if (this.#isElecting || isLed()) return;

@@ -127,7 +127,11 @@ export class Coordinator {
       readers: () => this.#readers(),
       propose: async (body: CommandBody) => {
         checkAllCanRead(body, state(), () => this.#readers());
-        return (await consensus.propose(encodeCommand({ term, ...body }))).result;
+        const { result } = await consensus.propose(encodeCommand({ term, ...body }));
+        // If this node was elected again meanwhile, the log refuses the command for its term alone, so a retry can succeed.
+        if (!result.ok && result.code === 'STALE_COMMAND' && consensus.status().term !== term)
+          throw new TuttiError('NOT_LEADER', `this node's leadership of term ${term} has ended`);
+        return result;
       },
       exclusively: (step) => {
         const turn = tail.then(step);
