@@ -31,7 +31,6 @@ export async function checkLosses(kinds: Readonly<Record<string, StorageKind>>, 
   await write('all');
   for (const { id, ledger } of nodes) {
     await eventually(`${id} to have everything`, () => ledger.applied.includes('all'));
-    // A write whose answer was lost may have been repeated.
-    expect([...new Set(ledger.applied)]).toEqual([...written, 'all']);
+    expect(ledger.applied).toEqual([...written, 'all']);
   }
 }

@@ -120,7 +120,16 @@ export async function insist(ask: () => Promise<unknown>): Promise<void> {
   }
 }
 
-export const write = (text: string): Promise<void> => asLeader((consensus) => consensus.propose(Buffer.from(text)));
+/** Writes a new text exactly once: after a failed attempt, a linearizable read shows whether it took effect. */
+export function write(text: string): Promise<void> {
+  let wasProposed = false;
+  return insist(async () => {
+    const { consensus, ledger } = await leader();
+    if (wasProposed && (await consensus.read(() => ledger.applied.includes(text)))) return;
+    wasProposed = true;
+    await consensus.propose(Buffer.from(text));
+  });
+}
 
 /** All open members have applied the same commands in the same order. */
 export const areEven = (): boolean => new Set(nodes.map(({ ledger }) => ledger.applied.join())).size === 1;

@@ -88,6 +88,6 @@ describe('a member with a store of its own', () => {
     await open('a', list, 'grpc', undefined, { storage });
     const { consensus, ledger } = await leader();
     expect(consensus.status().snapshotIndex).toBeGreaterThan(0);
-    expect([...new Set(ledger.applied)]).toEqual(['one', 'two']);
+    expect(ledger.applied).toEqual(['one', 'two']);
   });
 });
