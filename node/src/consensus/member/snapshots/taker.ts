@@ -130,7 +130,10 @@ export class SnapshotTaker {
     if (this.#stopped) throw shuttingDown();
     const newest = this.#options.store.newest();
     if (newest !== null && newest !== this.#damaged && this.#outstanding() === 0) return newest;
-    return (this.#current ??= this.#take().finally(() => (this.#current = null)));
+    const stored = await (this.#current ??= this.#take().finally(() => (this.#current = null)));
+    // The next snapshot may have become due meanwhile, and no further entry may come to trigger it.
+    if (this.#bytesSince >= this.#options.policy.logBytes) this.takeIfDue();
+    return stored;
   }
 
   #outstanding(): number {

@@ -60,6 +60,19 @@ describe('snapshots of a member', () => {
     await cluster.time.until('the next one', () => leader.machine.snapshots === 2);
   });
 
+  it('are taken for the bytes that arrived during the previous one, even if no more follow', async () => {
+    const { cluster, leader } = await alone({ ...onRequest, logBytes: 3_000 });
+    const disk = Promise.withResolvers<void>();
+    cluster.snapshotSyncs.set('a', () => disk.promise);
+    await write(cluster, leader, 'x'.repeat(3_000));
+    await cluster.time.until('the first to begin', () => leader.machine.snapshots === 1);
+    await write(cluster, leader, 'y'.repeat(3_000));
+    disk.resolve();
+    const { appliedIndex } = leader.consensus.status();
+    await cluster.time.until('a snapshot of all', () => leader.consensus.status().snapshotIndex === appliedIndex);
+    expect(leader.machine.snapshots).toBe(2);
+  });
+
   it('have the same bytes on all members at the same index, and are not taken again without changes', async () => {
     const cluster = await trio();
     await write(cluster, await cluster.leader(), 'one', 'two');
