@@ -7,7 +7,7 @@ import { others, planText, runningAt, SimulatedCluster } from './simulated-clust
 async function reelectDuring<Answer>(sim: SimulatedCluster, kind: string, ask: () => Promise<Answer>): Promise<Answer> {
   const leader = sim.leader()!;
   const propose = leader.consensus.propose.bind(leader.consensus);
-  const released = Promise.withResolvers<void>();
+  const released = Promise.withResolvers<undefined>();
   let isHeld = false;
   vi.spyOn(leader.consensus, 'propose').mockImplementation((data) => {
     if (isHeld || decodeCommand(data, 0).kind !== kind) return propose(data);
@@ -20,7 +20,7 @@ async function reelectDuring<Answer>(sim: SimulatedCluster, kind: string, ask: (
   expect(await sim.until(() => isHeld)).toBe(true);
   sim.cluster.reelect();
   expect(await sim.until(() => leader.consensus.status().leading)).toBe(true);
-  released.resolve();
+  released.resolve(undefined);
   expect(await sim.until(() => isAnswered)).toBe(true);
   return answer;
 }

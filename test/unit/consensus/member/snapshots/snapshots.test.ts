@@ -62,12 +62,12 @@ describe('snapshots of a member', () => {
 
   it('are taken for the bytes that arrived during the previous one, even if no more follow', async () => {
     const { cluster, leader } = await alone({ ...onRequest, logBytes: 3_000 });
-    const disk = Promise.withResolvers<void>();
+    const disk = Promise.withResolvers<undefined>();
     cluster.snapshotSyncs.set('a', () => disk.promise);
     await write(cluster, leader, 'x'.repeat(3_000));
     await cluster.time.until('the first to begin', () => leader.machine.snapshots === 1);
     await write(cluster, leader, 'y'.repeat(3_000));
-    disk.resolve();
+    disk.resolve(undefined);
     const { appliedIndex } = leader.consensus.status();
     await cluster.time.until('a snapshot of all', () => leader.consensus.status().snapshotIndex === appliedIndex);
     expect(leader.machine.snapshots).toBe(2);
