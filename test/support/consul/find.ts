@@ -1,15 +1,15 @@
-import { goModuleTool, withoutInlining } from '../go-module-tool.ts';
+import { resolve } from 'node:path';
+import { condaProgram } from '../../apps/support/install.ts';
+import { exists } from '../find-program.ts';
+import { Unavailable } from '../unavailable.ts';
 
-/** Later versions require modules of Consul's own repository that were never published. */
-const version = '1.20.6';
-
-/** Returns the path of Consul in the pinned version. @throws Unavailable */
-export const findConsul = (): Promise<string> =>
-  goModuleTool({
-    name: 'consul',
-    module: 'github.com/hashicorp/consul',
-    version: `v${version}`,
-    sum: 'h1:eR9c/s/EObDfbLcpIlz1TMRVChT3n1zfeu4JIBTKOOM=',
-    flags: [withoutInlining],
-    versionCommand: { args: ['version'], prints: `Consul v${version}\n` },
-  });
+/**
+ * Returns the path of Consul: the program that TUTTI_TEST_CONSUL names, or conda-forge's. Newer versions are not built
+ * here, because they need Go modules without an open-source licence. @throws Unavailable
+ */
+export async function findConsul(): Promise<string> {
+  const named = process.env.TUTTI_TEST_CONSUL ?? '';
+  if (named === '') return condaProgram('consul', 'consul=1.7.3');
+  if (await exists(named)) return resolve(named);
+  throw new Unavailable(`TUTTI_TEST_CONSUL: there is no file ${named}; give the path of Consul's program`);
+}
