@@ -31,6 +31,7 @@ const finders: readonly (() => Promise<unknown>)[] = [
   () => findRelease('second'),
   () => findRelease('third'),
   () => findRelease('fourth'),
+  () => findRelease('fifth'),
   () => goTool('strict-manifests', 'test/integration/deploy/strict'),
   () => goTool('otlp-decoder', 'test/e2e/support/otlp-decoder'),
 ];
