@@ -1,0 +1,26 @@
+/** The objects and keys beside a shared plan, on which nodes, stacks and commands must agree. */
+
+/** Returns the object or key whose content, `stop`, `stop all` or `stop RUN`, asks the leader to stop. */
+export const stopNameOf = (plan: string): string => `${plan}.stop`;
+
+/** Returns the key in Consul that holds the newest status records. */
+export const statusNameOf = (plan: string): string => `${plan}.status`;
+
+/**
+ * Returns the object that a stack creates after its nodes, and therefore deletes before them. When it disappears, the
+ * nodes stop the run and save its result (GCS_STACK_OBJECTS).
+ */
+export const stackMarkerOf = (plan: string): string => `${plan}.deployed`;
+
+/**
+ * Returns the object that holds the `StackProfiles` as JSON. They are not settings, because a machine reads new settings
+ * only when it restarts, and until then uploads would go to the wrong target.
+ */
+export const stackProfilesOf = (plan: string): string => `${plan}.profiles`;
+
+export interface StackProfiles {
+  /** tutti:profile, which applies only to the stack's own plan. */
+  readonly profile: string | null;
+  /** tutti:uploadProfile, with which every plan in the bucket runs. */
+  readonly uploadProfile: string | null;
+}

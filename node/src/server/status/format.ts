@@ -1,0 +1,23 @@
+import { parseDocument, stringify } from 'yaml';
+import { type StatusRecord, statusRecord } from '../../cluster/state/status-record.ts';
+
+/** The folder of the status records in the results bucket. */
+export const statusFolder = 'status/';
+
+/** Returns a name that sorts by time. It depends on the record alone, so a new leader does not write it twice. */
+export const statusObjectOf = ({ time, state }: StatusRecord): string =>
+  `${statusFolder}${time.replaceAll(':', '')}-${state}.yaml`;
+
+/** Formats records as items of a YAML list, so that several texts in a row are a list too. */
+export const formatStatus = (records: readonly StatusRecord[]): string =>
+  stringify(
+    records.map((record) => statusRecord.parse(record)),
+    { lineWidth: 0 },
+  );
+
+/** Returns the records in a text. Skips anything else, such as a state that only a later version knows. */
+export function parseStatus(text: string): readonly StatusRecord[] {
+  const document = parseDocument(text);
+  const items: unknown = document.errors.length === 0 ? document.toJS() : null;
+  return Array.isArray(items) ? items.flatMap((item) => statusRecord.safeParse(item).data ?? []) : [];
+}
