@@ -16,6 +16,11 @@ import { freePorts } from '../ports.ts';
 const startTimeoutMs = 60_000;
 const name = 'consul';
 
+interface Version {
+  readonly major: number;
+  readonly minor: number;
+}
+
 export interface ConsulOptions {
   /** Denies every request without a token. `managementToken` may do everything. */
   readonly acl?: boolean;
@@ -27,6 +32,14 @@ export interface ConsulOptions {
     /** The name in the certificate, if it is not the address. */
     readonly serverName?: string;
   };
+}
+
+/** Returns the major and minor version of the program. Rejects if it does not print Consul's version. */
+async function versionOf(program: string): Promise<Version> {
+  const { stdout } = await promisify(execFile)(program, ['version']);
+  const match = /^Consul v?(\d+)\.(\d+)/.exec(stdout);
+  if (match === null) throw new Error(`${program} is not Consul: its version is ${JSON.stringify(stdout)}`);
+  return { major: Number(match[1]), minor: Number(match[2]) };
 }
 
 /** A single Consul server on loopback, which keeps its data when it is restarted. It runs until `stop`. */
@@ -41,11 +54,13 @@ export class ConsulAgent {
   };
   readonly #processes = new Processes(this.#directory);
   readonly #program: string;
+  readonly #version: Version;
   readonly #options: ConsulOptions;
   readonly #ports: { readonly http: number; readonly dns: number; readonly server: number; readonly lan: number };
 
-  private constructor(program: string, options: ConsulOptions, ports: readonly number[]) {
+  private constructor(program: string, version: Version, options: ConsulOptions, ports: readonly number[]) {
     this.#program = program;
+    this.#version = version;
     this.#options = options;
     this.#ports = { http: ports[0]!, dns: ports[1]!, server: ports[2]!, lan: ports[3]! };
     const { tls } = options;
@@ -57,7 +72,7 @@ export class ConsulAgent {
 
   /** Starts the program that `findConsul` returned, and waits until it has elected itself. */
   static async start(program: string, options: ConsulOptions = {}): Promise<ConsulAgent> {
-    const agent = new ConsulAgent(program, options, await freePorts(4));
+    const agent = new ConsulAgent(program, await versionOf(program), options, await freePorts(4));
     try {
       agent.#spawn();
       await agent.#ready();
@@ -155,10 +170,17 @@ export class ConsulAgent {
     this.#processes.start(name, [this.#program, 'agent', '-config-file', file]);
   }
 
+  #isAtLeast(major: number, minor: number): boolean {
+    return this.#version.major > major || (this.#version.major === major && this.#version.minor >= minor);
+  }
+
+  /** Consul refuses keys that it does not know, so each version gets the names of its time. */
   #configuration(): object {
     const { http, dns, server, lan } = this.#ports;
     const { acl, tls } = this.#options;
     const off = -1;
+    const token = this.managementToken;
+    const certificates = { ca_file: this.files.ca, cert_file: this.files.cert, key_file: this.files.key };
     return {
       node_name: 'consul-of-the-test',
       server: true,
@@ -174,24 +196,26 @@ export class ConsulAgent {
         serf_lan: lan,
         serf_wan: off,
         grpc: off,
-        grpc_tls: off,
+        ...(this.#isAtLeast(1, 14) && { grpc_tls: off }),
       },
       // Elects itself as fast as with `-dev`.
       performance: { raft_multiplier: 1 },
       disable_update_check: true,
       connect: { enabled: false },
       log_level: 'warn',
-      ...(tls !== undefined && {
-        tls: {
-          defaults: { ca_file: this.files.ca, cert_file: this.files.cert, key_file: this.files.key },
-          https: { verify_incoming: true },
-        },
-      }),
+      ...(tls !== undefined &&
+        (this.#isAtLeast(1, 12)
+          ? { tls: { defaults: certificates, https: { verify_incoming: true } } }
+          : { ...certificates, verify_incoming_https: true })),
       ...(acl === true && {
         acl: {
           enabled: true,
           default_policy: 'deny',
-          tokens: { initial_management: this.managementToken, agent: this.managementToken, dns: this.managementToken },
+          tokens: {
+            [this.#isAtLeast(1, 11) ? 'initial_management' : 'master']: token,
+            agent: token,
+            ...(this.#isAtLeast(1, 17) && { dns: token }),
+          },
         },
       }),
     };
