@@ -29,6 +29,7 @@ async function run(): Promise<Outputs> {
 
 const outputs = await run();
 export const { project, stack, clusterNodes, plan, planValues, results, keepResults, keys } = outputs;
+export const { status, stop, profile, uploadProfile } = outputs;
 export const { nodes, timings, cost, cloudRun, googleAudiences, allowsCode, apiToken, next } = outputs;
 
 const { egressOfPlan } = cost;

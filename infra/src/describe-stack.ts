@@ -1,4 +1,5 @@
 import type { Output, Unwrap } from '@pulumi/pulumi';
+import { statusFolder, stopNameOf } from '../../node/src/for-infra/nodes.ts';
 import type { StackConfig } from './config/schema.ts';
 import type { CloudRunOutputs, StackOutputs } from './outputs.ts';
 import type { ClusterPlan } from './plan/cluster-plan.ts';
@@ -24,6 +25,10 @@ interface StackDescription {
   readonly clusterNodes: string;
   readonly plan: Output<string>;
   readonly results: Output<string>;
+  readonly status: Output<string>;
+  readonly stop: Output<string>;
+  readonly profile: string | null;
+  readonly uploadProfile: string | null;
   readonly keepResults: boolean;
   readonly keys: StackConfig['keys'];
   readonly nodes: NodeOutput[];
@@ -68,6 +73,10 @@ export function describeStack(
   const { clusterNodes, timings } = cluster;
   return {
     ...made,
+    status: made.results.apply((bucket) => `${bucket}/${statusFolder}*`),
+    stop: made.plan.apply(stopNameOf),
+    profile: config.profile ?? null,
+    uploadProfile: config.uploadProfile ?? null,
     project,
     stack,
     // Nodes on Cloud Run have no fixed addresses.

@@ -57,6 +57,14 @@ export const outputsSchema = z.object({
   plan: z.string().regex(objectUrl),
   /** gs://bucket */
   results: z.string().regex(bucketUrl),
+  /** Matches all status records, for `gcloud storage cat`. Null, like `stop`, if an older version deployed the stack. */
+  status: z.string().regex(objectUrl).nullable().default(null),
+  /** The object that asks the leader to stop. */
+  stop: z.string().regex(objectUrl).nullable().default(null),
+  /** The profile of the stack's own plan. */
+  profile: z.string().nullable().default(null),
+  /** The profile with which every plan in the bucket runs. */
+  uploadProfile: z.string().nullable().default(null),
   /** Whether `pulumi destroy` keeps the results bucket. */
   keepResults: z.boolean(),
   /** What creates the keys of the nodes (./config/schema.ts). */

@@ -9,8 +9,8 @@ import {
   withBaseline,
 } from '../../node/src/for-infra/commands.ts';
 import type { PlanPayload } from '../../node/src/for-infra/google.ts';
-import { TuttiError } from '../../node/src/for-infra/helpers.ts';
-import { isOutside, normalized, type Plan, secretsIn } from '../../node/src/load/plans.ts';
+import { readTextFile, TuttiError } from '../../node/src/for-infra/helpers.ts';
+import { isOutside, normalized, type Plan, planLimits, secretsIn } from '../../node/src/load/plans.ts';
 import { StackConfigError } from './config/parse.ts';
 import { identityProblems, regionProblems } from './plan-limits.ts';
 import { type Egress, egressOf } from './plan/egress.ts';
@@ -33,8 +33,8 @@ export interface PlanValueSources extends GivenSettings {
   readonly env: readonly string[];
 }
 
-/** The objects that the stack itself keeps in the config bucket. */
-const ownObjects = /^(plan\.yaml|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
+/** The objects that the stack itself keeps in the config bucket, and the request to stop. */
+const ownObjects = /^(plan\.yaml(\.(stop|deployed|profiles))?|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
 
 const codeProblem =
   'the nodes do not allow code; if you trust the plan, create the stack with --allow-code (PLAN_ALLOW_CODE in tutti:settings)';
@@ -96,9 +96,11 @@ function valueProblem(name: string): string {
   return `the nodes have no value for \${${name}}; create the stack with ${remedy}`;
 }
 
-type Profiled = { readonly profile?: string | undefined };
+type Profiled = { readonly profile?: string | undefined; readonly uploadProfile?: string | undefined };
 
-export const profileOf = ({ profile }: Profiled): PlanOverrides => (profile === undefined ? {} : { profile });
+/** Returns the profile with which a stack's own plan runs. */
+export const profileOf = ({ uploadProfile, profile = uploadProfile }: Profiled): PlanOverrides =>
+  profile === undefined ? {} : { profile };
 
 /** Loads a stack's plan, if it has one. A path is relative to the current folder. Rejects with StackConfigError. */
 export async function loadStackPlan(
@@ -107,10 +109,15 @@ export async function loadStackPlan(
 ): Promise<DeployedPlan | null> {
   if (typeof config.plan !== 'string') return null;
   try {
-    return await loadCloudPlan(config.plan, provisionsOf(config), config.regions, profileOf(config));
+    const loaded = await loadCloudPlan(config.plan, provisionsOf(config), config.regions, profileOf(config));
+    if (config.profile !== undefined || config.uploadProfile === undefined) return loaded;
+    // The nodes apply this profile. If it were written into the text, a change of it would run the plan again.
+    return { ...loaded, text: await readTextFile(config.plan, planLimits.textBytes) };
   } catch (thrown) {
     const { code, message } = TuttiError.from(thrown);
-    throw code === 'PLAN_INVALID' ? new StackConfigError([`tutti:plan: ${message}`]) : thrown;
+    throw code === 'PLAN_INVALID' || code === 'SETTINGS_INVALID'
+      ? new StackConfigError([`tutti:plan: ${message}`])
+      : thrown;
   }
 }
 

@@ -52,7 +52,7 @@ export function parseStackConfig({ project, stack, values }: RawConfig): StackCo
     ...misplaced,
     ...sizeProblems(parsed.data),
     ...placeProblems(parsed.data),
-    ...profileProblems(parsed.data),
+    ...planProblems(parsed.data),
     ...memoryProblems(parsed.data),
     ...settingProblems(parsed.data),
   ];
@@ -132,10 +132,20 @@ function placeProblems({ regions, zones = [], nodeZones = {}, runtime }: StackCo
   ];
 }
 
-const profileProblems = ({ plan, profile }: StackConfig): readonly string[] =>
-  profile !== undefined && plan === undefined
-    ? ['tutti:profile: applies only to tutti:plan; set that too, or pass --profile to tutti cloud upload']
-    : [];
+function planProblems({ plan, profile, uploadProfile, wait }: StackConfig): readonly string[] {
+  const problems: string[] = [];
+  if (profile !== undefined && plan === undefined)
+    problems.push(
+      'tutti:profile: applies only to tutti:plan; set that too, or pass --profile to tutti cloud upload, or set tutti:uploadProfile for all uploads',
+    );
+  if (profile !== undefined && uploadProfile !== undefined && profile !== uploadProfile)
+    problems.push(
+      `tutti:profile: is "${profile}", but tutti:uploadProfile runs every plan with "${uploadProfile}"; remove one of them`,
+    );
+  if (wait && plan === undefined)
+    problems.push('tutti:wait: waits for the result of tutti:plan; set that too, or run `pulumi config rm tutti:wait`');
+  return problems;
+}
 
 function memoryProblems({ runtime }: StackConfig): readonly string[] {
   if (runtime.kind !== 'cloudrun') return [];
@@ -146,7 +156,7 @@ function memoryProblems({ runtime }: StackConfig): readonly string[] {
 
 const count = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? '' : 's'}`;
 
-const texts: ReadonlySet<string> = new Set(['plan', 'profile', 'keys', 'bucketLocation']);
+const texts: ReadonlySet<string> = new Set(['plan', 'profile', 'uploadProfile', 'keys', 'bucketLocation']);
 
 /**
  * Parses a value as JSON, which Pulumi uses for lists, maps, numbers and booleans. Other text stays as it is, for the

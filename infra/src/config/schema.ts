@@ -95,6 +95,12 @@ export const stackSchema = z.strictObject({
   /** The plan that starts once the cluster has formed. Without one, the nodes wait for an upload. */
   plan: z.string().min(1, 'must be the path of a plan file, relative to the folder infra').optional(),
   profile: z.string().min(1, "must be the name of one of the plan's profiles").optional(),
+  /** The profile with which every plan in the bucket runs, including the stack's own plan. */
+  uploadProfile: z.string().min(1, 'must be the name of a profile').optional(),
+  /** Whether plain `pulumi up` waits for the result of `plan`, and fails if the test does. */
+  wait: z.boolean({ error: 'must be true or false' }).default(false),
+  /** Replaces the time limit that follows from the plan. */
+  waitMinutes: wholeNumber(1, 720 * 60).optional(),
   nodesPerRegion: wholeNumber(1, 7).default(1),
   loadNodesPerRegion: wholeNumber(0, 50).default(0),
   /**

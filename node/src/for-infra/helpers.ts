@@ -10,3 +10,4 @@ export { startTimeOf } from '../lib/process/start-time.ts';
 export { readUpTo } from '../lib/read-up-to.ts';
 export { formatCount } from '../lib/text/format-number.ts';
 export { parseJson } from '../lib/text/parse-json.ts';
+export { readTextFile } from '../lib/text/read-text.ts';

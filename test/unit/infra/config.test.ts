@@ -39,6 +39,7 @@ describe('the configuration of a stack', () => {
       keys: 'state',
       bucketLocation: 'US',
       keepResults: true,
+      wait: false,
     });
   });
 
@@ -46,6 +47,10 @@ describe('the configuration of a stack', () => {
     expect(() => parseStackConfig({ project: undefined, stack: 'dev', values: {} })).toThrow(
       /2 problem.*\n {2}gcp:project: is required; run `pulumi config set gcp:project[^]*tutti:regions: is required/,
     );
+  });
+
+  it('refuses to wait without a plan', () => {
+    expect(problemsOf({ regions: least.regions, wait: 'true' }).join()).toMatch(/^tutti:wait: .* tutti:plan/);
   });
 
   it.each<[string, Record<string, string>, string]>([
@@ -71,6 +76,7 @@ describe('the configuration of a stack', () => {
     ['zones on Cloud Run', { zones: '["us-east1-b"]', runtime: '{"kind":"cloudrun"}' }, 'chooses the zones itself'],
     ['a node in another region', { nodeZones: '{"us-east1-1":"europe-west1-b"}' }, 'not in the region of this node'],
     ['regions with one code', { regions: '["us-east1","europ-west1","europe-west1"]' }, 'would share'],
+    ['two different profiles', { profile: 'smoke', uploadProfile: '1' }, 'runs every plan with "1"; remove one'],
     ['no region', { regions: '[]' }, 'tutti:regions: must name at least one region'],
     ['too few nodes', { regions: '["us-east1","us-west1"]' }, '`pulumi config set tutti:nodesPerRegion 2`'],
     [

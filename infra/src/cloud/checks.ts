@@ -1,0 +1,41 @@
+/** The checks before a change of a stack, which both `tutti cloud up` and plain `pulumi up` make. */
+
+import type { Plan } from '../../../node/src/load/plans.ts';
+import type { StackConfig } from '../config/schema.ts';
+import { natWarnings, timeLimitWarnings } from '../plan-limits.ts';
+import { planCluster } from '../plan/cluster-plan.ts';
+import { CloudFailure } from './failure.ts';
+import type { Storage } from './google/storage.ts';
+import { hostWarnings } from './plan-hosts.ts';
+import { isActive, storedReport } from './tunnel/cluster-report.ts';
+
+/** Warns of the hosts, the duration and the connections of a plan, if they may not suit the stack. */
+export const planWarnings = (plan: Plan, config: StackConfig): readonly string[] => [
+  ...hostWarnings(plan),
+  ...timeLimitWarnings(plan, config.runtime),
+  ...(config.runtime.kind === 'cloudrun' ? natWarnings(plan, planCluster(config).nodes) : []),
+];
+
+/**
+ * Throws CloudFailure if the new configuration removes half or more of the voters. Once their machines are deleted, the
+ * remaining voters have no majority and cannot even agree to remove the deleted voters (ADR 114).
+ */
+export function requireMajority(
+  voterIds: readonly string[],
+  config: StackConfig,
+  tool: 'tutti cloud' | 'pulumi' = 'tutti cloud',
+): void {
+  const wanted = new Set(planCluster(config).nodes.map(({ id }) => id));
+  const gone = voterIds.filter((id) => !wanted.has(id));
+  if (gone.length === 0 || gone.length * 2 < voterIds.length) return;
+  throw CloudFailure.input(
+    `this would remove ${gone.length} of ${voterIds.length} voters at once (${gone.join(', ')}), and the cluster would lose its majority; ` +
+      `remove fewer than half, run ${tool} up, then remove the others; or start afresh: ${tool} destroy, ${tool} up`,
+  );
+}
+
+/** Returns the id of the run in progress on Cloud Run, or null. A cluster without a recent report has no leader or run. */
+export async function activeRunOf(storage: Storage, healthUrl: string): Promise<string | null> {
+  const { run = null } = (await storedReport(storage, healthUrl).catch(() => null)) ?? {};
+  return run !== null && isActive(run) ? run.runId : null;
+}
