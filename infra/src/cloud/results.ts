@@ -1,88 +1,93 @@
-import type { RunReport } from '../../../node/src/load/results.ts';
 import { exitCodes } from '../../../node/src/for-infra/helpers.ts';
 import type { CloudContext } from './command.ts';
 import { CloudFailure } from './failure.ts';
 import { mayRetry } from './google/requests.ts';
-import type { Storage } from './google/storage.ts';
+import {
+  type ReadableStorage,
+  type Upload,
+  type UploadOutcome,
+  type UploadResult,
+  type UploadState,
+  UploadTracker,
+} from './uploads/upload-tracker.ts';
+
+export type { UploadOutcome } from './uploads/upload-tracker.ts';
 
 const pollMs = 3_000;
 const reportEveryMs = 30_000;
+/** By default, the nodes stop after a day. */
+const defaultMaxQueuedMs = 86_400_000;
 
-/** A result in the results bucket. */
-export interface StoredResult {
-  readonly name: string;
-  readonly report: RunReport;
+export interface FollowContext extends Pick<CloudContext, 'nowMs' | 'pause' | 'signal'> {
+  readonly storage: ReadableStorage;
+  readonly progress: (line: string) => void;
 }
 
-/** The leader names a result by the time of submission, so that names sort by time, and by the id of the run. */
-const resultName = /^\d{4}-\d\d-\d\dT\d{6}Z-.+\.json$/;
-
-/** Lists the names of the results, oldest first. */
-export async function resultNames(storage: Storage, bucket: string): Promise<readonly string[]> {
-  return (await storage.list(bucket)).map(({ name }) => name).filter((name) => resultName.test(name));
-}
-
-/** Reads a result. Rejects with a CloudFailure if the object is not a result that this version can read. */
-export async function readResult(storage: Storage, bucket: string, name: string): Promise<StoredResult> {
-  const text = await storage.read(bucket, name);
-  try {
-    const report = JSON.parse(text) as RunReport;
-    // Another version may have written it, with another schema.
-    if ((report.schema as string) === 'tutti.report/1') return { name, report };
-  } catch (error) {
-    throw new CloudFailure(`gs://${bucket}/${name} is not JSON`, exitCodes.unexpected, { cause: error });
-  }
-  throw new CloudFailure(`gs://${bucket}/${name} is not a result that this version can read (tutti.report/1)`);
-}
-
-export interface AwaitedResult {
-  readonly bucket: string;
-  /** The name under which the leader submits the plan: gs://bucket/object#generation. */
-  readonly submission: string;
+export interface FollowedUpload extends Upload {
   readonly timeoutMs: number;
-  /** Omits the "still waiting" lines, for a caller that shows progress itself. */
+  /** How much time in the queue does not count towards the timeout. */
+  readonly maxQueuedMs?: number;
+  /** Asked now and then while the plan is queued. The time counts while the nodes are stopped. */
+  readonly areNodesStopped?: () => Promise<boolean>;
+  /** Reports only warnings and failures, for a caller that shows the run itself. */
   readonly isSilent?: true;
 }
 
-/** Whether a result belongs to an uploaded plan. For a plan with files, the leader appends "+..." to `submission`. */
-export const isResultOf = ({ run }: RunReport, submission: string): boolean =>
-  run.submission?.split('+')[0] === submission;
-
-/** Waits for the result of a submission. Rejects with a CloudFailure after the timeout, which does not stop the run. */
-export async function awaitResult(context: CloudContext, awaited: AwaitedResult): Promise<StoredResult> {
-  const { nowMs, pause, printer, signal, storage } = context;
-  const { bucket, submission, timeoutMs, isSilent = false } = awaited;
+/**
+ * Follows an upload until it has a result, can no longer get one, or the time is up, which does not stop the run. Rejects
+ * if the signal aborts, if Google refuses a request for good, or if the result is unreadable.
+ */
+export async function followUpload(context: FollowContext, upload: FollowedUpload): Promise<UploadOutcome> {
+  const { nowMs, pause, progress, signal, storage } = context;
+  const { submission, timeoutMs, maxQueuedMs = defaultMaxQueuedMs, areNodesStopped, isSilent = false } = upload;
+  const tracker = new UploadTracker(storage, upload);
+  const told = new Set<string>();
+  const tell = (line: string): void => {
+    if (!told.has(line)) progress(line);
+    told.add(line);
+  };
   const startedMs = nowMs();
-  const others = new Set<string>();
-  let reportedMs = startedMs;
-  let lastProblem = '';
+  let [checkedMs, reportedMs, concludedMs] = [startedMs, startedMs, startedMs];
+  let queuedMs = 0;
+  let isStopped = false;
+  let state: UploadState = { record: null, lines: [], conclusion: null };
   for (;;) {
-    // A test may take hours, and the user's network may fail in between.
-    const names = await resultNames(storage, bucket).catch((thrown: unknown) => {
-      if (signal.aborted || !mayRetry(thrown)) throw thrown;
-      const { message } = thrown as Error;
-      if (message !== lastProblem) printer.progress(`cannot look for the result; retrying: ${message}`);
-      lastProblem = message;
-      return [];
-    });
-    // Newest first, since that is most likely the awaited result. No result is read twice.
-    for (const name of names.toReversed()) {
-      if (others.has(name)) continue;
-      const result = await readResult(storage, bucket, name);
-      if (isResultOf(result.report, submission)) return result;
-      others.add(name);
+    const before = state;
+    try {
+      state = await tracker.check();
+    } catch (thrown) {
+      // A test may take hours, and the user's network may fail in between.
+      if (signal.aborted || thrown instanceof CloudFailure || !mayRetry(thrown)) throw thrown;
+      tell(`cannot look for the result; retrying: ${(thrown as Error).message}`);
     }
-    const passedMs = nowMs() - startedMs;
-    if (passedMs >= timeoutMs)
-      throw new CloudFailure(
-        `no result of ${submission} within ${Math.round(passedMs / 1000)} s`,
-        exitCodes.noCluster,
-        { whileUp: 'to see what the cluster is doing: tutti cloud status, tutti cloud logs' },
-      );
-    if (!isSilent && nowMs() - reportedMs >= reportEveryMs) {
-      reportedMs = nowMs();
-      printer.progress(`still waiting for the result of ${submission} after ${Math.round(passedMs / 1000)} s`);
+    const { conclusion, lines, record } = state;
+    for (const line of lines) if (!isSilent || line.startsWith('warning:')) tell(line);
+    if (before.record?.state === 'queued' && !isStopped) queuedMs += nowMs() - checkedMs;
+    checkedMs = nowMs();
+    const isTimeUp = checkedMs - startedMs - Math.min(queuedMs, maxQueuedMs) >= timeoutMs;
+    if (conclusion?.outcome.kind !== before.conclusion?.outcome.kind) concludedMs = checkedMs;
+    if (conclusion !== null && (isTimeUp || (state !== before && checkedMs - concludedMs >= conclusion.graceMs)))
+      return conclusion.outcome;
+    const passed = `${Math.round((checkedMs - startedMs) / 1000)} s${record === null ? '' : ` (${record.state})`}`;
+    if (isTimeUp)
+      return { kind: 'timeout', exitCode: exitCodes.noCluster, message: `no result of ${submission} within ${passed}` };
+    if (checkedMs - reportedMs >= reportEveryMs) {
+      reportedMs = checkedMs;
+      if (!isSilent) progress(`still waiting for the result of ${submission} after ${passed}`);
+      isStopped = record?.state === 'queued' && (await areNodesStopped?.()) === true;
     }
     await pause(pollMs);
   }
+}
+
+/** Waits for the result of an upload. Rejects with a CloudFailure after any other outcome of `followUpload`. */
+export async function awaitResult(context: CloudContext, upload: FollowedUpload): Promise<UploadResult> {
+  const outcome = await followUpload({ ...context, progress: context.printer.progress }, upload);
+  if (outcome.kind === 'result') return outcome;
+  const whileUp = 'to see what the cluster is doing: tutti cloud status, tutti cloud logs';
+  throw new CloudFailure(
+    outcome.message,
+    outcome.exitCode,
+    outcome.exitCode === exitCodes.noCluster ? { whileUp } : {},
+  );
 }

@@ -3,7 +3,7 @@ import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { Machine } from './google/compute.ts';
 import type { Inventory } from './google/inventory.ts';
 import type { StoredObject } from './google/storage.ts';
-import { isResultOf } from './results.ts';
+import { versionOf } from './uploads/stored-results.ts';
 import type { ClusterReport } from './tunnel/cluster-report.ts';
 import { describeProgress } from '../../../node/src/for-infra/commands.ts';
 import { mapTexts, visibleText } from '../../../node/src/for-infra/helpers.ts';
@@ -86,7 +86,7 @@ export function joinStatus(sources: StatusSources): CloudStatus {
     plan:
       submission === null
         ? null
-        : { submission, updated: plan!.updated, hasResult: newest !== null && isResultOf(newest.report, submission) },
+        : { submission, updated: plan!.updated, hasResult: newest !== null && versionOf(newest.report) === submission },
     results: {
       bucket: outputs.results,
       count: sources.resultCount,

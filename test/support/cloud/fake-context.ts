@@ -150,8 +150,8 @@ export class FakeStorage implements Storage {
     return Promise.resolve(found === undefined ? null : { name: object, bytes: found.text.length, ...found });
   };
 
-  list: Storage['list'] = (bucket) => {
-    const names = [...this.objects.keys()].filter((key) => key.startsWith(`${bucket}/`)).sort();
+  list: Storage['list'] = (bucket, prefix = '') => {
+    const names = [...this.objects.keys()].filter((key) => key.startsWith(`${bucket}/${prefix}`)).sort();
     const found = names.map((key) => ({ name: key.slice(bucket.length + 1), bytes: 0, ...this.objects.get(key)! }));
     return Promise.resolve(found);
   };

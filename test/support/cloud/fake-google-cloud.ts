@@ -205,7 +205,8 @@ export class FakeGoogleCloud extends FakeCompute {
   #storage(rest: string, query: URLSearchParams): Answer {
     const [, bucket = '', object] = /^b\/([^/]+)\/o(?:\/(.+))?$/.exec(rest) ?? [];
     if (object === undefined) {
-      const names = [...this.objects.keys()].filter((key) => key.startsWith(`${bucket}/`)).sort();
+      const prefix = `${bucket}/${query.get('prefix') ?? ''}`;
+      const names = [...this.objects.keys()].filter((key) => key.startsWith(prefix)).sort();
       // One item on each page, to test that the client reads all pages.
       const at = Number(query.get('pageToken') ?? 0);
       const next = at + 1 < names.length ? { nextPageToken: String(at + 1) } : {};

@@ -5,7 +5,8 @@ import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
-import { awaitResult, readResult, resultNames, type StoredResult } from '../results.ts';
+import { awaitResult } from '../results.ts';
+import { readResult, resultNames, type StoredResult } from '../uploads/stored-results.ts';
 
 /** Prints the newest result, the result of a given run, or the result of the current plan once it exists. */
 export const result: CloudCommand = {
@@ -27,7 +28,7 @@ export const result: CloudCommand = {
     const { printer, storage } = context;
     const bucket = bucketOf(outputs.results);
     if (options.list === true) {
-      const names = await resultNames(storage, bucket);
+      const names = resultNames(await storage.list(bucket));
       printer.result({ bucket, names }, () => names.map((name) => `gs://${bucket}/${name}`));
       return exitCodes.ok;
     }
@@ -52,7 +53,7 @@ async function currentSubmission({ storage }: CloudContext, { plan }: StackOutpu
 }
 
 async function stored({ storage }: CloudContext, bucket: string, run: string | null): Promise<StoredResult> {
-  const names = await resultNames(storage, bucket);
+  const names = resultNames(await storage.list(bucket));
   const name = names.findLast((one) => run === null || one.endsWith(`-${run}.json`));
   if (name !== undefined) return readResult(storage, bucket, name);
   throw new CloudFailure(

@@ -5,7 +5,7 @@ import { locationOf, deployedStack, machinesOf } from '../deployed.ts';
 import { type Machine, mayBeRunning } from '../google/compute.ts';
 import type { Inventory } from '../google/inventory.ts';
 import { askCluster } from '../tunnel/cluster-report.ts';
-import { readResult, resultNames } from '../results.ts';
+import { readResult, resultNames } from '../uploads/stored-results.ts';
 import { joinStatus, type StatusSources, statusLines } from '../status.ts';
 
 /** Shows what Compute Engine, the buckets and the cluster itself report about a stack. */
@@ -74,7 +74,7 @@ async function storedOf(
 ): Promise<Pick<StatusSources, 'plan' | 'resultCount' | 'newest'>> {
   const { bucket, object } = objectOf(outputs.plan);
   const results = bucketOf(outputs.results);
-  const [plan, names] = await Promise.all([storage.stat(bucket, object), resultNames(storage, results)]);
+  const [plan, names] = await Promise.all([storage.stat(bucket, object), storage.list(results).then(resultNames)]);
   const name = names.at(-1);
   return {
     plan,

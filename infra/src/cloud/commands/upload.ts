@@ -10,7 +10,7 @@ import { natWarnings } from '../../plan-limits.ts';
 import { type CloudCommand, numberOf, textsOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { awaitResult } from '../results.ts';
-import { uploadPlan } from '../upload-plan.ts';
+import { uploadPlan } from '../uploads/upload-plan.ts';
 
 /**
  * Time beyond the plan's own duration: for the leader to find the plan, prepare the run, drain requests and upload the

@@ -13,7 +13,7 @@ import { type ApiOptions, type Attempts, bodyText, credentialsFor, maxResponseBy
 export interface StoredObject {
   readonly name: string;
   readonly generation: string;
-  /** RFC 3339 */
+  /** When this generation was written (RFC 3339). A change of its metadata does not count. */
   readonly updated: string;
   readonly bytes: number;
 }
@@ -22,8 +22,8 @@ export interface StoredObject {
 export interface Storage {
   /** Returns the metadata of an object, or null if it does not exist. */
   stat(bucket: string, object: string): Promise<StoredObject | null>;
-  /** Lists all objects, sorted by name. */
-  list(bucket: string): Promise<readonly StoredObject[]>;
+  /** Lists all objects, or those whose names have a prefix, sorted by name. */
+  list(bucket: string, prefix?: string): Promise<readonly StoredObject[]>;
   read(bucket: string, object: string): Promise<string>;
   /** Creates or overwrites an object and returns its new metadata. */
   write(bucket: string, object: string, text: string, type: string): Promise<StoredObject>;
@@ -56,8 +56,9 @@ export function storageOf(options: ApiOptions): Storage {
           return storedOf(metadata);
         }),
       ),
-    async list(bucket) {
-      const [files] = await request(bucket, 'retry', (library) => library.bucket(bucket).getFiles());
+    async list(bucket, prefix) {
+      const query = prefix === undefined ? {} : { prefix };
+      const [files] = await request(bucket, 'retry', (library) => library.bucket(bucket).getFiles(query));
       return files.map(({ metadata }) => storedOf(metadata)).sort((a, b) => (a.name < b.name ? -1 : 1));
     },
     read: (bucket, object) =>
@@ -111,6 +112,6 @@ function loadClient(options: ApiOptions): Promise<StorageClient> {
   });
 }
 
-function storedOf({ name = '', generation = '', updated = '', size = 0 }: FileMetadata): StoredObject {
-  return { name, generation: String(generation), updated, bytes: Number(size) };
+function storedOf({ name = '', generation = '', timeCreated, updated = '', size = 0 }: FileMetadata): StoredObject {
+  return { name, generation: String(generation), updated: timeCreated ?? updated, bytes: Number(size) };
 }

@@ -150,7 +150,8 @@ async function openStack(chosen: OwnStack | PulumiStack, onInstall: ProgressList
   const workspace = await LocalWorkspace.create({
     workDir: folder,
     pulumiCommand,
-    envVars: isOwn ? chosen.prepare() : {},
+    // The commands check and wait by themselves. A program that waited would keep them from starting stopped machines.
+    envVars: { ...(isOwn && chosen.prepare()), TUTTI_CLOUD_COMMAND: 'true' },
   });
   const name = chosen.name ?? (await workspace.stack())?.name;
   if (name === undefined)

@@ -4,7 +4,7 @@ import type { CloudContext, CommandOptions } from '../command.ts';
 import { apiOf, deployedStack } from '../deployed.ts';
 import { awaitResult } from '../results.ts';
 import { waitForCluster, waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
-import { uploadPlan } from '../upload-plan.ts';
+import { uploadPlan } from '../uploads/upload-plan.ts';
 import { awaitGrants, grantLines } from './invokers.ts';
 import { endingMinutes, formingMinutes, type PreparedRun, startingMinutes } from './prepare.ts';
 

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { result } from '../../../../infra/src/cloud/commands/result.ts';
 import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
-import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
+import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { derivedFormats } from '../../../../node/src/report/formats.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
@@ -146,7 +146,7 @@ describe('upload', () => {
     const submission = 'gs://my-plans/plan.yaml#2+files:0123456789abcdef';
     const pause = (): Promise<void> => Promise.resolve(void put('2026-11-22T020000Z-run-c.json', submission));
     const list = storage.list;
-    storage.list = () => ((storage.list = list), Promise.reject(new CloudFailure('no network')));
+    storage.list = () => ((storage.list = list), Promise.reject(new GoogleFailure('transient', 'no network')));
     expect(await upload.run(fakeContext({ storage, pause }).context, [planFile], { ...options, wait: true })).toBe(121);
     expect(storage.objects.get('my-plans/users.csv')).toMatchObject({ text: 'user\nada\n', generation: '1' });
   });

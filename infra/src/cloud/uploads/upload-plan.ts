@@ -1,12 +1,13 @@
-import { objectOf, type StackOutputs } from '../outputs.ts';
-import type { DeployedPlan } from '../plan-file.ts';
-import type { CloudContext } from './command.ts';
+import { objectOf, type StackOutputs } from '../../outputs.ts';
+import type { DeployedPlan } from '../../plan-file.ts';
+import type { CloudContext } from '../command.ts';
 
 export interface UploadedPlan {
   /** The name under which the leader submits it: gs://bucket/object#generation. */
   readonly submission: string;
   readonly generation: string;
   readonly bytes: number;
+  readonly uploadedAt: string;
 }
 
 /** Uploads the files of a plan and then the plan itself, which the leader starts as soon as it sees it. */
@@ -20,6 +21,6 @@ export async function uploadPlan(
     printer.progress(`uploading ${file.object} ...`);
     await storage.writeFile(bucket, file.object, file.location);
   }
-  const { bytes, generation } = await storage.write(bucket, object, text, 'application/yaml');
-  return { submission: `${outputs.plan}#${generation}`, generation, bytes };
+  const { bytes, generation, updated } = await storage.write(bucket, object, text, 'application/yaml');
+  return { submission: `${outputs.plan}#${generation}`, generation, bytes, uploadedAt: updated };
 }

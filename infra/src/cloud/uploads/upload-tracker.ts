@@ -1,0 +1,190 @@
+import { type ExitCode, exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import type { StatusRecord } from '../../../../node/src/for-infra/nodes.ts';
+import { exitCodeOf } from '../../../../node/src/load/results.ts';
+import { objectOf } from '../../outputs.ts';
+import type { Storage, StoredObject } from '../google/storage.ts';
+import { changesAfter, type KnownPlan, wasAppliedTo } from './older-nodes.ts';
+import { isDecisionOn, isRecord, recordLines, runOf, stateOf, StatusLog, writtenSince } from './status-log.ts';
+import { readResult, resultNameOf, resultNames, type StoredResult, versionOf } from './stored-results.ts';
+
+/** How long a record may arrive after a later record, or after its result. */
+const lateRecordMs = 15_000;
+/** How long a result may arrive after the next run has started. */
+const lateResultMs = 60_000;
+
+export type ReadableStorage = Pick<Storage, 'list' | 'read' | 'stat'>;
+
+export interface Upload {
+  /** The results bucket. */
+  readonly bucket: string;
+  /** The version of the plan: gs://bucket/object#generation. */
+  readonly submission: string;
+  /** Google's time of the upload. Without it, the time is read from the plan, unless that has been overwritten. */
+  readonly uploadedAt?: string;
+  /** With older nodes, the plan is needed to recognize a run whose load it changed. */
+  readonly deployed?: KnownPlan;
+}
+
+export interface UploadResult extends StoredResult {
+  readonly kind: 'result';
+  readonly exitCode: ExitCode;
+  /** The gs:// URLs of the reports, JSON first. Older nodes may still be writing further formats. */
+  readonly reports: readonly string[];
+}
+
+export interface UploadFailure {
+  /** `overwritten` means that the version never ran, and `lost` that its run left no result. */
+  readonly kind: 'refused' | 'superseded' | 'overwritten' | 'lost' | 'timeout';
+  readonly exitCode: ExitCode;
+  readonly message: string;
+}
+
+export type UploadOutcome = UploadResult | UploadFailure;
+
+interface Conclusion {
+  readonly outcome: UploadOutcome;
+  /** How long the outcome must stay the same before it is certain, because an object may be late. */
+  readonly graceMs: number;
+}
+
+export interface UploadState {
+  /** The record that says where the upload stands. */
+  readonly record: StatusRecord | null;
+  /** Everything that the user should have been told so far. */
+  readonly lines: readonly string[];
+  readonly conclusion: Conclusion | null;
+}
+
+/** Works out from the buckets where one upload stands. Reads nothing that is older than the upload. */
+export class UploadTracker {
+  readonly #storage: ReadableStorage;
+  readonly #upload: Upload;
+  readonly #log: StatusLog;
+  /** The versions that have replaced the upload. Google does not promise that generations increase. */
+  readonly #laterVersions = new Set<string>();
+  readonly #results = new Map<string, StoredResult>();
+  #uploadedAt: string | null;
+
+  constructor(storage: ReadableStorage, upload: Upload) {
+    this.#storage = storage;
+    this.#upload = upload;
+    this.#log = new StatusLog(storage, upload.bucket);
+    this.#uploadedAt = upload.uploadedAt ?? null;
+  }
+
+  /** Rejects as Storage and `readResult` do. */
+  async check(): Promise<UploadState> {
+    const { bucket, submission } = this.#upload;
+    await this.#checkPlan();
+    const all = await this.#storage.list(bucket);
+    const objects = writtenSince(all, this.#uploadedAt);
+    const records = await this.#log.read(objects, (one) => isDecisionOn(one, submission));
+    const record = stateOf(records, submission);
+    if (record === null) return { record, ...(await this.#withoutRecord(all, objects, records)) };
+    const run = runOf(record);
+    const lines = records
+      .filter((one) => (one.state === 'stopping' ? one.run === run : one.plan === submission))
+      .filter(({ state }) => ['queued', 'started', 'applied', 'stopping'].includes(state))
+      .flatMap(recordLines);
+    return { record, lines, conclusion: await this.#conclude(record, objects, records) };
+  }
+
+  async #checkPlan(): Promise<void> {
+    const [url = '', generation] = this.#upload.submission.split('#');
+    const { bucket, object } = objectOf(url);
+    const plan = await this.#storage.stat(bucket, object);
+    if (plan === null) return;
+    if (plan.generation === generation) this.#uploadedAt ??= plan.updated;
+    else this.#laterVersions.add(`${url}#${plan.generation}`);
+  }
+
+  async #conclude(
+    record: StatusRecord,
+    objects: readonly StoredObject[],
+    records: readonly StatusRecord[],
+  ): Promise<Conclusion | null> {
+    const { submission } = this.#upload;
+    const { message, state } = record;
+    if (state === 'refused' || state === 'superseded') return failure(state, `${submission} was ${state}: ${message}`);
+    const run = runOf(record);
+    const next = records.slice(records.indexOf(record)).find((one) => one.state === 'started' && one.run !== run);
+    // A new cluster on Cloud Run writes nothing about the plans and runs of an earlier cluster.
+    if (run === null)
+      return this.#laterVersions.has(next?.plan ?? '') ? this.#overwritten('while it was queued', lateRecordMs) : null;
+    const name = resultNameOf(objects, run);
+    if (name !== null) return this.#found(await this.#result(name), objects, state === 'ended' ? 0 : lateRecordMs);
+    const lost = `${run} has left no result in gs://${this.#upload.bucket}`;
+    if (state === 'ended') return failure('lost', `${lost}: ${message}`, record.reports?.length ? lateRecordMs : 0);
+    return next === undefined ? null : failure('lost', `${lost}, and another run has started`, lateResultMs);
+  }
+
+  /** The leader has not read the upload, or its record is late, or the nodes are too old to write records. */
+  async #withoutRecord(
+    all: readonly StoredObject[],
+    objects: readonly StoredObject[],
+    records: readonly StatusRecord[],
+  ): Promise<Omit<UploadState, 'record'>> {
+    const { deployed, submission } = this.#upload;
+    const uploadedAt = this.#uploadedAt;
+    const lines = [...this.#laterVersions].map((later) => `another upload has replaced the plan: ${later}`);
+    const hasEarlierRecords = all.filter(isRecord).length > objects.filter(isRecord).length;
+    const others: StoredResult[] = [];
+    // Newest first, since that is most likely the awaited result.
+    for (const name of resultNames(objects).toReversed()) {
+      if (records.some(({ run, state }) => state === 'started' && name.endsWith(`-${run ?? ''}.json`))) continue;
+      const result = await this.#result(name);
+      if (versionOf(result.report) === submission) return { lines, conclusion: this.#found(result, objects) };
+      others.push(result);
+    }
+    const isLater = ({ report }: StoredResult): boolean => this.#laterVersions.has(versionOf(report));
+    if (uploadedAt !== null && !hasEarlierRecords)
+      for (const result of others.filter((other) => !isLater(other))) {
+        const { id } = result.report.run;
+        if (deployed !== undefined && wasAppliedTo(result.report, uploadedAt, deployed))
+          return {
+            lines: [...lines, `judging by its result, ${id} continued with the load of this plan`],
+            conclusion: this.#found(result, objects),
+          };
+        if (changesAfter(result.report, uploadedAt).length > 0)
+          lines.push(
+            `the load of ${id} changed right after the upload; if this plan changed it, no other result will come: tutti cloud result --run ${id}`,
+          );
+      }
+    const ofLater = records.filter(({ plan = '' }) => this.#laterVersions.has(plan));
+    if (hasEarlierRecords && ofLater.length > 0)
+      return { lines, conclusion: this.#overwritten('before the leader read it', lateRecordMs) };
+    // Older nodes may have started the upload before they were upgraded. Only a later run rules that out.
+    const hasLaterRun = ofLater.some(({ state }) => state === 'started') || others.some(isLater);
+    return { lines, conclusion: hasLaterRun ? this.#overwritten('and has no result of its own', lateResultMs) : null };
+  }
+
+  #overwritten(detail: string, graceMs: number): Conclusion {
+    const message = `${this.#upload.submission} was overwritten ${detail}; to run it, upload it again`;
+    return failure('overwritten', message, graceMs);
+  }
+
+  #found(result: StoredResult, objects: readonly StoredObject[], graceMs = 0): Conclusion {
+    const stem = result.name.replace(/json$/, '');
+    const names = new Set([result.name, ...objects.map(({ name }) => name).filter((name) => name.startsWith(stem))]);
+    const reports = [...names].map((name) => `gs://${this.#upload.bucket}/${name}`);
+    return { outcome: { kind: 'result', ...result, exitCode: exitCodeOf(result.report), reports }, graceMs };
+  }
+
+  async #result(name: string): Promise<StoredResult> {
+    const result = this.#results.get(name) ?? (await readResult(this.#storage, this.#upload.bucket, name));
+    this.#results.set(name, result);
+    return result;
+  }
+}
+
+const failureCodes = {
+  refused: exitCodes.invalidInput,
+  superseded: exitCodes.unexpected,
+  overwritten: exitCodes.unexpected,
+  lost: exitCodes.noCluster,
+} as const;
+
+const failure = (kind: keyof typeof failureCodes, message: string, graceMs = 0): Conclusion => ({
+  outcome: { kind, exitCode: failureCodes[kind], message },
+  graceMs,
+});
