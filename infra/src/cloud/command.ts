@@ -52,6 +52,8 @@ export interface CloudCommand {
   readonly options: readonly (readonly [flags: string, description: string, fallback?: string | readonly []])[];
   /** Whether `--project` and `--regions` are required. */
   readonly needsStackFlags?: true;
+  /** Whether the command can use a stack that tutti has deleted. */
+  readonly worksAfterDestroy?: true;
   /** Whether the command takes the options that override a plan, such as `--duration`, and `--baseline`. */
   readonly overridesPlan?: true;
   /** Present if the command takes `--out`. `when` begins the help text of that option. */

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Interrupts } from '../../../node/src/for-infra/commands.ts';
-import { type CloudContext, type CommandOptions, textOf } from './command.ts';
+import { type CloudCommand, type CloudContext, type CommandOptions, textOf } from './command.ts';
 import { automationEngine } from './pulumi/automation.ts';
 import { rememberProject } from './pulumi/engine.ts';
 import { computeRequests, googleRest, userCredentials } from './google/requests.ts';
@@ -22,11 +22,11 @@ import { gcloudTunnels } from './tunnel/gcloud.ts';
 const infra = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Connects a command to Pulumi, Google and the terminal, and warns of stacks that earlier runs have left. */
-export function contextOf(options: CommandOptions, interrupts: Interrupts): CloudContext {
+export function contextOf(command: CloudCommand, options: CommandOptions, interrupts: Interrupts): CloudContext {
   const printer = createPrinter(process.stdout, process.stderr, options.json === true);
   const folders = { own: stacksFolder(process.env), infra };
   for (const warning of leftoverWarnings(ownStacksIn(folders.own))) printer.progress(warning);
-  const chosen = chooseStack(options, folders);
+  const chosen = chooseStack(options, folders, command);
   const { engine, projectId } = rememberProject(automationEngine(chosen, printer.progress));
   const quotaProject = (): string | null => projectId() ?? textOf(options, 'project');
   const credentials = userCredentials();

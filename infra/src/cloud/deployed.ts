@@ -1,3 +1,4 @@
+import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
 import { exitCodes } from '../../../node/src/for-infra/helpers.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { CloudContext } from './command.ts';
@@ -46,6 +47,23 @@ export async function machinesOf({ compute, pools }: CloudContext, outputs: Stac
   if (cloudRun === null) return compute.machines(project, stack);
   const regions = nodes.map(({ region }) => region);
   return { items: await pools.list(project, stack, regions), unreachable: [] };
+}
+
+const stoppedStates = new Set(['STOPPING', 'STOPPED', 'TERMINATED', 'SUSPENDING', 'SUSPENDED']);
+
+/** Returns the nodes that are running or starting. If Google does not say, it warns and returns all nodes. */
+export async function runningNodes(context: CloudContext, outputs: StackOutputs): Promise<readonly NodeOutputs[]> {
+  try {
+    const { items, unreachable } = await machinesOf(context, outputs);
+    return outputs.nodes.filter(({ instance }) => {
+      const machine = items.find(({ name }) => name === instance);
+      return machine === undefined ? unreachable.length > 0 : !stoppedStates.has(machine.status);
+    });
+  } catch (thrown) {
+    if (!(thrown instanceof GoogleFailure)) throw thrown;
+    context.printer.progress(`cannot tell whether the nodes are running: ${thrown.message}`);
+    return outputs.nodes;
+  }
 }
 
 /** Finds a node by its id or by the name of its machine. Throws CloudFailure if there is none. */

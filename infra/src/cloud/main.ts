@@ -18,6 +18,7 @@ import { result } from './commands/result.ts';
 import { roll } from './commands/roll.ts';
 import { run } from './commands/run.ts';
 import { status } from './commands/status.ts';
+import { stop } from './commands/stop.ts';
 import { tunnel } from './commands/tunnel.ts';
 import { up } from './commands/up.ts';
 import { upload } from './commands/upload.ts';
@@ -25,7 +26,20 @@ import { contextOf } from './context.ts';
 import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
 
 /** The commands, in the order in which users need them. */
-const commands: readonly CloudCommand[] = [run, doctor, up, keys, status, upload, result, logs, tunnel, roll, destroy];
+const commands: readonly CloudCommand[] = [
+  run,
+  doctor,
+  up,
+  keys,
+  status,
+  upload,
+  stop,
+  result,
+  logs,
+  tunnel,
+  roll,
+  destroy,
+];
 
 const exitCodeHelp = `
 Exit codes:
@@ -86,6 +100,6 @@ function add(program: Command, given: CloudCommand, interrupts: Interrupts): voi
     .action(async (...parsed: unknown[]) => {
       const chosen = parsed.at(-2) as CommandOptions;
       const args = parsed.slice(0, -2).filter((arg) => typeof arg === 'string');
-      process.exitCode = await given.run(contextOf(chosen, interrupts), args, chosen);
+      process.exitCode = await given.run(contextOf(given, chosen, interrupts), args, chosen);
     });
 }

@@ -1,8 +1,10 @@
+import type { StatusRecord } from '../../../node/src/for-infra/nodes.ts';
 import type { RunReport } from '../../../node/src/load/results.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { Machine } from './google/compute.ts';
 import type { Inventory } from './google/inventory.ts';
 import type { StoredObject } from './google/storage.ts';
+import { recordLines } from './uploads/status-log.ts';
 import { versionOf } from './uploads/stored-results.ts';
 import type { ClusterReport } from './tunnel/cluster-report.ts';
 import { describeProgress } from '../../../node/src/for-infra/commands.ts';
@@ -18,6 +20,8 @@ export interface StatusSources {
   /** The report of the cluster, or why there is none. */
   readonly cluster: ClusterReport | { readonly unknown: string };
   readonly plan: StoredObject | null;
+  /** The status record that says where the plan stands. */
+  readonly record: StatusRecord | null;
   readonly resultCount: number;
   readonly newest: { readonly name: string; readonly report: RunReport } | null;
 }
@@ -53,7 +57,13 @@ export interface CloudStatus {
   readonly unknown: string | null;
   readonly run: ClusterReport['run'];
   /** The plan in the config bucket. `submission` is its name and generation: gs://bucket/object#generation. */
-  readonly plan: { readonly submission: string; readonly updated: string; readonly hasResult: boolean } | null;
+  readonly plan: {
+    readonly submission: string;
+    readonly updated: string;
+    readonly hasResult: boolean;
+    /** Null until the leader has read the plan, and with nodes up to 0.5.0. */
+    readonly status: StatusRecord | null;
+  } | null;
   readonly results: {
     readonly bucket: string;
     readonly count: number;
@@ -63,10 +73,11 @@ export interface CloudStatus {
 
 /** Combines the reports. Pure. */
 export function joinStatus(sources: StatusSources): CloudStatus {
-  const { outputs, cluster, plan, newest } = sources;
+  const { outputs, cluster, plan, record, newest } = sources;
   const report = 'unknown' in cluster ? null : cluster;
   const submission = plan === null ? null : `${outputs.plan}#${plan.generation}`;
   const newestSubmission = newest?.report.run.submission ?? null;
+  const hasResult = record?.exitCode !== undefined || (newest !== null && versionOf(newest.report) === submission);
   return {
     stack: outputs.stack,
     project: outputs.project,
@@ -83,10 +94,7 @@ export function joinStatus(sources: StatusSources): CloudStatus {
           },
     unknown: 'unknown' in cluster ? cluster.unknown : null,
     run: report?.run ?? null,
-    plan:
-      submission === null
-        ? null
-        : { submission, updated: plan!.updated, hasResult: newest !== null && versionOf(newest.report) === submission },
+    plan: submission === null ? null : { submission, updated: plan!.updated, hasResult, status: record },
     results: {
       bucket: outputs.results,
       count: sources.resultCount,
@@ -168,6 +176,11 @@ export function statusLines(given: CloudStatus, paint: Printer['paint']): readon
     ]
       .join('  ')
       .trimEnd();
+  // A message may have several lines, which `visibleText` would escape.
+  const answer = given.plan?.status ? recordLines(given.plan.status).join('\n').split('\n') : [];
+  const noResult = ['refused', 'superseded', 'ended'].includes(plan?.status?.state ?? '')
+    ? 'no result'
+    : 'no result yet';
   const standing = cluster === null ? '' : cluster.formed ? paint('green', 'formed') : paint('yellow', 'not formed');
   return [
     `stack    ${status.stack} in ${status.project}`,
@@ -177,7 +190,8 @@ export function statusLines(given: CloudStatus, paint: Printer['paint']): readon
     ...nodes.map(row),
     ...(cluster?.problems ?? []).map((problem) => `  problem at ${problem}`),
     ...(cluster === null ? [] : [`run      ${run === null ? 'none yet' : `${run.runId}: ${describeProgress(run)}`}`]),
-    `plan     ${plan === null ? 'none; to upload one: tutti cloud upload PLAN' : `${plan.submission}, uploaded ${plan.updated}, ${plan.hasResult ? 'result available' : 'no result yet'}`}`,
+    `plan     ${plan === null ? 'none; to upload one: tutti cloud upload PLAN' : `${plan.submission}, uploaded ${plan.updated}, ${plan.hasResult ? 'result available' : noResult}`}`,
+    ...answer.map((line) => `         ${line}`),
     `results  ${results.count} in ${results.bucket}${results.newest === null ? '' : `; newest: ${results.newest.name} (${results.newest.verdict})`}`,
   ];
 }

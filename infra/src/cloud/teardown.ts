@@ -1,4 +1,4 @@
-import { bucketOf } from '../outputs.ts';
+import { bucketOf, type StackOutputs } from '../outputs.ts';
 import { poolNetworkOf } from '../plan/pool-network.ts';
 import type { CloudContext } from './command.ts';
 import { outputsIfReadable } from './deployed.ts';
@@ -15,6 +15,8 @@ export interface StackToDelete {
   readonly network: string;
   /** gs://bucket, if the results outlive the stack. */
   readonly results: string | null;
+  /** Null if `up` has not finished, or its outputs are unreadable. */
+  readonly outputs: StackOutputs | null;
 }
 
 /** What a stack has left behind. */
@@ -40,7 +42,14 @@ export async function stackToDelete(context: CloudContext): Promise<StackToDelet
   const network = poolNetworkOf({ stack, regions }).name;
   const bucket = isDeployed ? outputs.keepResults && bucketOf(outputs.results) : await context.engine.retainedBucket();
   const results = typeof bucket === 'string' ? `gs://${bucket}` : null;
-  return { project, stack, poolRegions: isCloudRun ? regions : [], network, results };
+  return {
+    project,
+    stack,
+    poolRegions: isCloudRun ? regions : [],
+    network,
+    results,
+    outputs: isDeployed ? outputs : null,
+  };
 }
 
 /** Runs `pulumi destroy`, deletes the network that it retains if Google allows that, and looks for what is left. */
@@ -57,6 +66,7 @@ export async function tearDown(context: CloudContext, target: StackToDelete): Pr
       for (const line of describeLeft(left, project)) printer.progress(line);
       throw thrown;
     });
+  if (results !== null) own?.rememberResults(results);
   const [billed, isNetworkGone] = await Promise.all([
     findBilled(context, target),
     unlessDisabled(networks.remove(project, network), true),
@@ -107,7 +117,8 @@ export function describeRemains(remains: Remains, target: StackToDelete): readon
     unreachable.length > 0 && `  check again in a few minutes: ${again}`,
     network !== undefined &&
       `Cloud Run holds the network ${network} for up to two hours. It is free, and this stack uses it again; to delete it later: ${again}`,
-    results !== null && `the results are kept in ${results}; to delete them: gcloud storage rm --recursive ${results}`,
+    results !== null &&
+      `the results are kept in ${results}; to read them: tutti cloud result --stack ${stack}; to delete them: gcloud storage rm --recursive ${results}`,
   ].filter((line) => line !== false);
 }
 

@@ -6,6 +6,7 @@
 export { ClusterClient } from '../cli/cluster/client.ts';
 export { tokenOf } from '../cli/cluster/connect.ts';
 export { type NodeRequest, sendRequest } from '../cli/cluster/node-request.ts';
+export { describeLoadEnd, stopCurrentRun, stopRun } from '../cli/cluster/stop-run.ts';
 export { addSummaryOptions, checkOutputFiles, fail, filesOf, printReport, wantsColor } from '../cli/output.ts';
 export { loadPlanOrUrl } from '../cli/plan/plan-file.ts';
 export { addPlanOptions, type PlanOverrides } from '../cli/plan/plan-overrides.ts';

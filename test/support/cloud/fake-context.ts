@@ -137,11 +137,13 @@ export const machine = (name: string, zone: string, status = 'RUNNING'): Machine
 export class FakeStorage implements Storage {
   readonly objects = new Map<string, { text: string; generation: string; updated: string }>();
   reads = 0;
+  /** The time that new objects get. */
+  now = '2026-11-22T00:00:00Z';
   #generation = 0;
 
   put(bucket: string, object: string, text: string): string {
     const generation = String(++this.#generation);
-    this.objects.set(`${bucket}/${object}`, { text, generation, updated: '2026-11-22T00:00:00Z' });
+    this.objects.set(`${bucket}/${object}`, { text, generation, updated: this.now });
     return generation;
   }
 
@@ -171,6 +173,11 @@ export class FakeStorage implements Storage {
 
   writeFile: Storage['writeFile'] = (bucket, object, path) =>
     Promise.resolve(void this.put(bucket, object, readFileSync(path, 'utf8')));
+
+  buckets: Storage['buckets'] = (_project, prefix) => {
+    const names = new Set([...this.objects.keys()].map((key) => key.split('/')[0]!));
+    return Promise.resolve([...names].filter((name) => name.startsWith(prefix)));
+  };
 
   removeBucket: Storage['removeBucket'] = async (bucket) => {
     for (const { name } of await this.list(bucket)) this.objects.delete(`${bucket}/${name}`);

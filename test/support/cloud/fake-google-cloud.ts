@@ -28,6 +28,8 @@ export class FakeGoogleCloud extends FakeCompute {
   requiresEnabledApis = false;
   /** Keys are "bucket/object". */
   readonly objects = new Map<string, { text: string; generation: number; type: string }>();
+  /** The buckets that a listing of the project shows. */
+  buckets: { readonly name: string; readonly timeCreated: string }[] = [];
   /** The versions of each secret, keyed by its full name. An empty list is a secret without a version. */
   readonly secrets = new Map<string, string[]>();
   /** The worker pools, whose names are "projects/PROJECT/locations/REGION/workerPools/NAME". */
@@ -203,6 +205,10 @@ export class FakeGoogleCloud extends FakeCompute {
   }
 
   #storage(rest: string, query: URLSearchParams): Answer {
+    if (rest === 'b') {
+      const found = this.buckets.filter(({ name }) => name.startsWith(query.get('prefix') ?? ''));
+      return answer({ items: found.map((bucket) => ({ id: bucket.name, ...bucket })) });
+    }
     const [, bucket = '', object] = /^b\/([^/]+)\/o(?:\/(.+))?$/.exec(rest) ?? [];
     if (object === undefined) {
       const prefix = `${bucket}/${query.get('prefix') ?? ''}`;

@@ -1,41 +1,54 @@
 import { checkOutputFiles, printReport } from '../../../../node/src/for-infra/commands.ts';
 import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import { exitCodeOf } from '../../../../node/src/load/results.ts';
-import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
+import { bucketOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
-import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
+import { unlessRefused } from '../google/requests.ts';
+import type { StoredObject } from '../google/storage.ts';
 import { awaitResult } from '../results.ts';
-import { readResult, resultNames, type StoredResult } from '../uploads/stored-results.ts';
+import { findKeptBucket } from '../stacks/kept-results.ts';
+import { awaitRun } from '../uploads/save-run.ts';
+import { readStateOf, recordLines, runOf, StatusLog } from '../uploads/status-log.ts';
+import { readResult, resultNameOf, resultNames, type StoredResult } from '../uploads/stored-results.ts';
+import { currentUpload } from '../uploads/upload-plan.ts';
+
+interface ResultSource {
+  readonly bucket: string;
+  /** Null if only the bucket is known. */
+  readonly outputs: StackOutputs | null;
+}
 
 /** Prints the newest result, the result of a given run, or the result of the current plan once it exists. */
 export const result: CloudCommand = {
   usage: 'result',
-  description: 'Print the newest result in the results bucket, as `tutti result` does.',
+  description: 'Print the newest result in the results bucket, as `tutti result` does, also after a destroy.',
   options: [
     ['--run <id>', 'print the result of this run instead'],
     ['--list', 'list all results, oldest first'],
-    ['--wait', 'wait for the result of the plan that is currently in the bucket'],
-    ['--timeout <seconds>', 'how long to wait', '3600'],
+    ['--wait', 'wait for the result of --run, or else of the plan that is currently in the bucket'],
+    ['--timeout <seconds>', 'how long to wait; a queued plan gets as long again for its turn', '3600'],
+    ['--bucket <name>', 'read this results bucket, which needs no stack'],
   ],
+  worksAfterDestroy: true,
   out: {},
   examples: ['tutti cloud result', 'tutti cloud result --wait --json > result.json', 'tutti cloud result --list'],
   async run(context, _args, options) {
     const timeoutMs = numberOf(options, 'timeout', 1, 30 * 86_400) * 1000;
     const out = textsOf(options, 'out');
     await checkOutputFiles(out);
-    const outputs = await deployedStack(context);
     const { printer, storage } = context;
-    const bucket = bucketOf(outputs.results);
+    const source = await findSource(context, textOf(options, 'bucket'));
+    const { bucket } = source;
     if (options.list === true) {
       const names = resultNames(await storage.list(bucket));
       printer.result({ bucket, names }, () => names.map((name) => `gs://${bucket}/${name}`));
       return exitCodes.ok;
     }
-    const found =
-      options.wait === true
-        ? await awaitResult(context, { bucket, submission: await currentSubmission(context, outputs), timeoutMs })
-        : await stored(context, bucket, textOf(options, 'run'));
+    const run = textOf(options, 'run');
+    const found = await (options.wait === true
+      ? awaited(context, source, run, timeoutMs)
+      : stored(context, source, run));
     printer.progress(`gs://${bucket}/${found.name}`);
     const plan = { missing: `the results bucket has it only in ${found.name.replace(/json$/, 'html')}` };
     await printReport(found.report, { json: printer.json, verbose: options.verbose === true, out, plan });
@@ -43,23 +56,71 @@ export const result: CloudCommand = {
   },
 };
 
-/** Returns the name under which the leader submits the plan that is in the bucket now. */
-async function currentSubmission({ storage }: CloudContext, { plan }: StackOutputs): Promise<string> {
-  const { bucket, object } = objectOf(plan);
-  const now = await storage.stat(bucket, object);
-  if (now === null)
-    throw new CloudFailure(`${plan} does not exist; to upload a plan: tutti cloud upload PLAN`, exitCodes.noCluster);
-  return `${plan}#${now.generation}`;
+async function findSource(context: CloudContext, given: string | null): Promise<ResultSource> {
+  const { engine, own, printer } = context;
+  if (given !== null) {
+    const bucket = /^(?:gs:\/\/)?([a-z0-9][\w.-]+)\/?$/.exec(given)?.[1];
+    if (bucket === undefined) throw CloudFailure.input('--bucket: expected NAME or gs://NAME');
+    return { bucket, outputs: null };
+  }
+  if (own?.keptResults) {
+    printer.progress(`stack ${own.name} is deleted; reading the results that it has left`);
+    return { bucket: bucketOf(own.keptResults.url), outputs: null };
+  }
+  const outputs = await engine.outputs();
+  return { bucket: outputs === null ? await findKeptBucket(context) : bucketOf(outputs.results), outputs };
 }
 
-async function stored({ storage }: CloudContext, bucket: string, run: string | null): Promise<StoredResult> {
-  const names = resultNames(await storage.list(bucket));
-  const name = names.findLast((one) => run === null || one.endsWith(`-${run}.json`));
-  if (name !== undefined) return readResult(storage, bucket, name);
+async function awaited(
+  context: CloudContext,
+  { bucket, outputs }: ResultSource,
+  run: string | null,
+  timeoutMs: number,
+): Promise<StoredResult> {
+  if (run !== null) return readResult(context.storage, bucket, await awaitRun(context, bucket, run, timeoutMs));
+  // An old result must not pass for the test that a pipeline waits for.
+  if (outputs === null)
+    throw new CloudFailure(
+      `without a deployed stack, there is no plan to wait for; for the newest result in gs://${bucket}, leave out --wait`,
+      exitCodes.noCluster,
+    );
+  const upload = await currentUpload(context, outputs);
+  if (upload !== null) return awaitResult(context, { bucket, ...upload, timeoutMs, maxQueuedMs: timeoutMs });
+  throw new CloudFailure(
+    `${outputs.plan} does not exist; to upload a plan: tutti cloud upload PLAN`,
+    exitCodes.noCluster,
+  );
+}
+
+async function stored(context: CloudContext, source: ResultSource, run: string | null): Promise<StoredResult> {
+  const { bucket, outputs } = source;
+  const objects = await context.storage.list(bucket);
+  if (run === null) await warnOfLaterPlan(context, source, objects);
+  const name = run === null ? (resultNames(objects).at(-1) ?? null) : resultNameOf(objects, run);
+  if (name !== null) return readResult(context.storage, bucket, name);
   throw new CloudFailure(
     run === null
-      ? `no results in gs://${bucket} yet; to wait for one: tutti cloud result --wait`
+      ? `no results in gs://${bucket}${outputs === null ? '' : ' yet; to wait for one: tutti cloud result --wait'}`
       : `no result of ${run} in gs://${bucket}; to see all: tutti cloud result --list`,
     exitCodes.noCluster,
   );
+}
+
+/** Says what became of the last plan if it has no result, so that nobody takes an earlier result for its own. */
+async function warnOfLaterPlan(
+  context: CloudContext,
+  { bucket, outputs }: ResultSource,
+  objects: readonly StoredObject[],
+): Promise<void> {
+  const log = new StatusLog(context.storage, bucket);
+  // A user may have access to the results alone.
+  const upload = outputs === null ? null : await unlessRefused(currentUpload(context, outputs));
+  const record =
+    upload === null
+      ? ((await log.read(objects, ({ state }) => state === 'started')).findLast(({ state }) => state === 'started') ??
+        null)
+      : await readStateOf(log, objects, upload);
+  const run = runOf(record);
+  if (record === null || (run !== null && resultNameOf(objects, run) !== null)) return;
+  context.printer.progress(`warning: the last plan has no result; ${recordLines(record)[0]!}`);
 }

@@ -9,6 +9,7 @@ import { describeRun, prepareRun } from '../run/prepare.ts';
 import { submitToStack } from '../run/submit.ts';
 import { stackFlags } from '../stacks/flags.ts';
 import { describeRemains, stackToDelete, isFree, tearDown } from '../teardown.ts';
+import { isRecord } from '../uploads/status-log.ts';
 
 /** The clock of this machine may be ahead of Google's. */
 const clockErrorMs = 60_000;
@@ -100,8 +101,9 @@ async function cleanUp(interruptible: CloudContext, isResultDelivered: () => boo
       return tearDown(context, target);
     });
     const removeResults = async (bucket: string): Promise<boolean> => {
-      if (!isResultDelivered() && (await storage.list(bucket)).length > 0) return false;
+      if (!isResultDelivered() && !(await storage.list(bucket)).every(isRecord)) return false;
       await storage.removeBucket(bucket);
+      own?.forgetResults();
       printer.progress(`  deleted Bucket ${bucket}`);
       return true;
     };

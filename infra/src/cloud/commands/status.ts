@@ -5,6 +5,8 @@ import { locationOf, deployedStack, machinesOf } from '../deployed.ts';
 import { type Machine, mayBeRunning } from '../google/compute.ts';
 import type { Inventory } from '../google/inventory.ts';
 import { askCluster } from '../tunnel/cluster-report.ts';
+import { readStateOf, StatusLog } from '../uploads/status-log.ts';
+import { uploadOf } from '../uploads/upload-plan.ts';
 import { readResult, resultNames } from '../uploads/stored-results.ts';
 import { joinStatus, type StatusSources, statusLines } from '../status.ts';
 
@@ -71,13 +73,15 @@ async function lastOperationsOf(
 async function storedOf(
   { storage }: CloudContext,
   outputs: StackOutputs,
-): Promise<Pick<StatusSources, 'plan' | 'resultCount' | 'newest'>> {
+): Promise<Pick<StatusSources, 'plan' | 'record' | 'resultCount' | 'newest'>> {
   const { bucket, object } = objectOf(outputs.plan);
   const results = bucketOf(outputs.results);
-  const [plan, names] = await Promise.all([storage.stat(bucket, object), storage.list(results).then(resultNames)]);
+  const [plan, objects] = await Promise.all([storage.stat(bucket, object), storage.list(results)]);
+  const names = resultNames(objects);
   const name = names.at(-1);
   return {
     plan,
+    record: plan === null ? null : await readStateOf(new StatusLog(storage, results), objects, uploadOf(outputs, plan)),
     resultCount: names.length,
     newest: name === undefined ? null : await readResult(storage, results, name),
   };

@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import type { StackConfig } from '../../config/schema.ts';
-import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
-import { planCluster } from '../../plan/cluster-plan.ts';
+import type { StackOutputs } from '../../outputs.ts';
+import { activeRunOf, requireMajority } from '../checks.ts';
 import {
   type CloudCommand,
   type CloudContext,
@@ -18,7 +18,6 @@ import { upWithRetries } from '../pulumi/retry.ts';
 import { CloudFailure } from '../failure.ts';
 import { grantLines } from '../run/invokers.ts';
 import { checkPlanFlags, definesStack, definitionOf, planFlags, stackFlags } from '../stacks/flags.ts';
-import { isActive, storedReport } from '../tunnel/cluster-report.ts';
 import { waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
 
 /** Runs `pulumi up`, then waits for the cluster to form. */
@@ -85,7 +84,8 @@ export async function bringUp(
   const before = await outputsIfReadable(context);
   if (before !== null && before !== 'unread') {
     const config = await engine.config();
-    if (before.cloudRun === null) requireMajority(before.nodes, config);
+    const voters = before.nodes.filter(({ role }) => role === 'voter').map(({ id }) => id);
+    if (before.cloudRun === null) requireMajority(voters, config);
     else await preparePools(context, before, before.cloudRun.health, config);
   }
   if (options.yes !== true) {
@@ -126,27 +126,11 @@ async function preparePools(
     // cluster.
     return context.engine.configure('tutti:runtime.generation', String(randomInt(2, 1_000_000)));
   }
-  // A cluster without a report has no leader, and so no run that a change could end.
-  const { run = null } = (await storedReport(context.storage, health).catch(() => null)) ?? {};
-  if (run !== null && isActive(run))
+  const run = await activeRunOf(context.storage, health);
+  if (run !== null)
     throw new CloudFailure(
-      `${run.runId} is in progress, and a change on Cloud Run replaces all nodes; wait for it: tutti cloud result --wait`,
+      `${run} is in progress, and a change on Cloud Run replaces all nodes; wait for it: tutti cloud result --wait; or end it: tutti cloud stop`,
     );
-}
-
-/**
- * Throws CloudFailure if the new configuration removes half or more of the voters. Once their machines are deleted, the
- * remaining voters have no majority and cannot even agree to remove the deleted voters (ADR 114).
- */
-function requireMajority(nodes: readonly NodeOutputs[], config: StackConfig): void {
-  const wanted = new Set(planCluster(config).nodes.map(({ id }) => id));
-  const voters = nodes.filter(({ role }) => role === 'voter');
-  const gone = voters.filter(({ id }) => !wanted.has(id)).map(({ id }) => id);
-  if (gone.length === 0 || gone.length * 2 < voters.length) return;
-  throw CloudFailure.input(
-    `this would remove ${gone.length} of ${voters.length} voters at once (${gone.join(', ')}), and the cluster would lose its majority; ` +
-      'remove fewer than half, run tutti cloud up, then remove the others; or start afresh: tutti cloud destroy, tutti cloud up',
-  );
 }
 
 /** Starts machines that have stopped by themselves. Pulumi does not, since their configuration has not changed. */

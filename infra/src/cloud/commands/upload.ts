@@ -1,15 +1,16 @@
 import { allowedMsOf, checkOutputFiles, printReport } from '../../../../node/src/for-infra/commands.ts';
 import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import { exitCodeOf } from '../../../../node/src/load/results.ts';
-import { bucketOf } from '../../outputs.ts';
+import { bucketOf, type NodeOutputs, type StackOutputs } from '../../outputs.ts';
 import { describeNat } from '../../plan/cost.ts';
 import { describeEgress } from '../../plan/egress.ts';
 import { loadCloudPlan } from '../../plan-file.ts';
 import { hostWarnings } from '../plan-hosts.ts';
 import { natWarnings } from '../../plan-limits.ts';
-import { type CloudCommand, numberOf, textsOf } from '../command.ts';
-import { deployedStack } from '../deployed.ts';
+import { type CloudCommand, type CloudContext, numberOf, textsOf } from '../command.ts';
+import { deployedStack, runningNodes } from '../deployed.ts';
 import { awaitResult } from '../results.ts';
+import { profileWarnings, withUploadProfile } from '../uploads/profiles.ts';
 import { uploadPlan } from '../uploads/upload-plan.ts';
 
 /**
@@ -24,13 +25,18 @@ export const upload: CloudCommand = {
   description: 'Check a plan and upload it with its files to the config bucket; the cluster runs it within seconds.',
   options: [
     ['--wait', 'wait for the result and print it'],
-    ['--timeout <seconds>', 'with --wait: how long to wait beyond the duration of the plan', String(overheadMs / 1000)],
+    [
+      '--timeout <seconds>',
+      'with --wait: how long to wait beyond the duration of the plan and its time in the queue',
+      String(overheadMs / 1000),
+    ],
   ],
   overridesPlan: true,
   out: { when: 'with --wait: ' },
   examples: ['tutti cloud upload examples/checkout.yaml --wait'],
   notes:
-    'During a run, a plan that differs only in its load changes that run; any other plan starts when the run has ended.',
+    'During a run, a plan that differs only in its load changes that run; any other plan starts when the run has ended.\n' +
+    'With --wait, the exit code is 104 if the cluster refuses the plan, and 1 if a later upload or a stop drops it.',
   async run(context, [file = ''], options) {
     const aroundMs = numberOf(options, 'timeout', 1, 30 * 86_400) * 1000;
     const out = textsOf(options, 'out');
@@ -41,13 +47,18 @@ export const upload: CloudCommand = {
       context.printer.progress('warning: --verbose has no effect without --wait');
     const outputs = await deployedStack(context);
     const regions = outputs.nodes.map(({ region }) => region);
-    const deployed = await loadCloudPlan(file, outputs, regions, options);
+    const overrides = withUploadProfile(context, options, outputs.uploadProfile);
+    const deployed = await loadCloudPlan(file, outputs, regions, overrides);
     const { egress, plan, text } = deployed;
     context.printer.progress(describeEgress(egress));
     if (outputs.cloudRun !== null)
       for (const line of [describeNat(egress), ...natWarnings(plan, outputs.nodes)]) context.printer.progress(line);
     for (const line of hostWarnings(plan)) context.printer.progress(line);
-    const { bytes, generation, submission } = await uploadPlan(context, outputs, deployed);
+    if (overrides.profile === undefined)
+      for (const line of await profileWarnings(context, outputs, plan)) context.printer.progress(line);
+    const areNodesStopped = (): Promise<boolean> => warnIfStopped(context, outputs);
+    await areNodesStopped();
+    const { bytes, generation, submission, uploadedAt } = await uploadPlan(context, outputs, deployed);
     if (options.wait !== true) {
       const next = 'tutti cloud result --wait';
       context.printer.result({ submission, generation, bytes, next }, () => [
@@ -60,8 +71,20 @@ export const upload: CloudCommand = {
       `uploaded ${submission}; waiting for its result (the plan takes ${plan.durationMs / 1000} s)`,
     );
     const timeoutMs = allowedMsOf(plan) + aroundMs;
-    const { report } = await awaitResult(context, { bucket: bucketOf(outputs.results), submission, timeoutMs });
+    const uploaded = { bucket: bucketOf(outputs.results), submission, uploadedAt, deployed };
+    const { report } = await awaitResult(context, { ...uploaded, timeoutMs, areNodesStopped });
     await printReport(report, { json: context.printer.json, verbose: options.verbose === true, out, plan: { text } });
     return exitCodeOf(report);
   },
 };
+
+/** Warns and resolves with true if too few voters are running to elect a leader. */
+async function warnIfStopped(context: CloudContext, outputs: StackOutputs): Promise<boolean> {
+  const votersOf = (nodes: readonly NodeOutputs[]): number => nodes.filter(({ role }) => role === 'voter').length;
+  const [running, all] = [votersOf(await runningNodes(context, outputs)), votersOf(outputs.nodes)];
+  if (running * 2 > all) return false;
+  context.printer.progress(
+    `warning: ${all - running} of ${all} voting nodes are stopped, so the plan runs only once you start them: tutti cloud up`,
+  );
+  return true;
+}

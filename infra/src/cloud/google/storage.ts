@@ -29,6 +29,8 @@ export interface Storage {
   write(bucket: string, object: string, text: string, type: string): Promise<StoredObject>;
   /** Creates or overwrites an object with the content of a file of any size. */
   writeFile(bucket: string, object: string, path: string): Promise<void>;
+  /** Lists the names of a project's buckets that have a prefix, oldest first. */
+  buckets(project: string, prefix: string): Promise<readonly string[]>;
   /** Deletes a bucket without versions, and its objects. */
   removeBucket(bucket: string): Promise<void>;
 }
@@ -79,6 +81,13 @@ export function storageOf(options: ApiOptions): Storage {
         pipeline(createReadStream(path), library.bucket(bucket).file(object).createWriteStream(settings));
       // No plan uses the object yet, so the upload can be retried.
       return request(`${bucket}/${object}`, 'retry', upload, Math.ceil(statSync(path).size / slowestBytesPerMs));
+    },
+    async buckets(project, prefix) {
+      const [buckets] = await request(`${prefix}*`, 'retry', (library) => library.getBuckets({ project, prefix }));
+      return buckets
+        .filter(({ name }) => name.startsWith(prefix))
+        .sort((a, b) => Date.parse(a.metadata.timeCreated ?? '') - Date.parse(b.metadata.timeCreated ?? ''))
+        .map(({ name }) => name);
     },
     removeBucket: (bucket) =>
       request(bucket, 'once', async (library) => {

@@ -5,9 +5,7 @@ import { parseStackConfig } from '../../config/parse.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { outputsSchema, type StackOutputs } from '../../outputs.ts';
 import { loadCloudPlan, profileOf, provisionsOf, readPlanValues } from '../../plan-file.ts';
-import { hostWarnings } from '../plan-hosts.ts';
-import { natWarnings, timeLimitWarnings } from '../../plan-limits.ts';
-import { planCluster } from '../../plan/cluster-plan.ts';
+import { planWarnings } from '../checks.ts';
 import { CloudFailure, orInputFailure } from '../failure.ts';
 import type { PulumiStack } from '../stacks/choose.ts';
 import { OwnStack } from '../stacks/own-stacks.ts';
@@ -92,9 +90,7 @@ export function automationEngine(chosen: OwnStack | PulumiStack, tell: ProgressL
             config.regions,
             profileOf(config),
           );
-          for (const warning of [...hostWarnings(plan), ...timeLimitWarnings(plan, config.runtime)]) tell(warning);
-          if (config.runtime.kind === 'cloudrun')
-            for (const warning of natWarnings(plan, planCluster(config).nodes)) tell(warning);
+          for (const warning of planWarnings(plan, config)) tell(warning);
         }
       } catch (thrown) {
         const { code, message } = TuttiError.from(thrown);

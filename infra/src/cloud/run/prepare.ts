@@ -15,6 +15,7 @@ import { examineProject, findingLines, localFindings } from '../doctor/examine.t
 import { CloudFailure, orInputFailure } from '../failure.ts';
 import { definitionOf } from '../stacks/flags.ts';
 import type { OwnStack, StackDefinition } from '../stacks/own-stacks.ts';
+import { withUploadProfile } from '../uploads/profiles.ts';
 import { forgottenSettings } from './forgotten-settings.ts';
 import { grantingMinutes, nodeAccounts } from './invokers.ts';
 import { planRefusals } from './refusals.ts';
@@ -54,7 +55,8 @@ export async function prepareRun(
         `to delete it: tutti cloud destroy --stack ${own.name}`,
     );
   const values = await orInputFailure(() => readPlanValues(config));
-  const deployed = await loadCloudPlan(file, provisionsOf(config), config.regions, options);
+  const overrides = withUploadProfile(context, options, config.uploadProfile ?? null);
+  const deployed = await loadCloudPlan(file, provisionsOf(config), config.regions, overrides);
   const problems = planRefusals(deployed.plan, config, values);
   if (problems.length > 0) throw CloudFailure.input([...problems, 'nothing was created'].join('\n'));
   // A plan that ends only after a number of iterations is given the largest possible duration.

@@ -25,12 +25,15 @@ export const stackFlags: CloudCommand['options'] = [
 export const planFlags: CloudCommand['options'] = [
   ['--plan <file>', 'with --project: the plan that runs first (default: none)'],
   ['--profile <name>', "with --plan: take the variables from this one of the plan's profiles"],
+  ['--upload-profile <name>', 'with --project: run every plan with this profile, however it is uploaded'],
 ];
 
 /** Throws CloudFailure if one of `planFlags` would have no effect. */
 export function checkPlanFlags(options: CommandOptions): void {
   if (textOf(options, 'profile') !== null && textOf(options, 'plan') === null)
-    throw CloudFailure.input('--profile needs --plan; for a later plan, pass it to tutti cloud upload');
+    throw CloudFailure.input(
+      '--profile needs --plan; for a later plan, pass it to tutti cloud upload, or use --upload-profile',
+    );
 }
 
 type Values = Record<string, unknown>;
@@ -44,6 +47,7 @@ export function definesStack(options: CommandOptions): boolean {
     (name) => textsOf(options, name).length > 0,
   );
   if (options.allowCode === true) given.push('allow-code');
+  if (textOf(options, 'uploadProfile') !== null) given.push('upload-profile');
   const lacking = ['project', 'regions'].filter((name) => !given.includes(name));
   if (given.length === 0 || lacking.length === 0) return given.length > 0;
   throw CloudFailure.input(`--${given[0]!} needs ${lacking.map((name) => `--${name}`).join(' and ')}`);
@@ -57,6 +61,7 @@ export function definitionOf(options: CommandOptions, stack: string, runtime: Va
   const regions = (textOf(options, 'regions') ?? '').split(',').map((region) => region.trim());
   const zones = textOf(options, 'zones')?.split(',');
   const [plan, profile] = [textOf(options, 'plan'), textOf(options, 'profile')];
+  const uploadProfile = textOf(options, 'uploadProfile');
   const secrets = pairsOf(options, 'secret', 'NAME=FILE').map(([name, file]) => [name, resolve(file)]);
   const env = textsOf(options, 'env');
   // The message does not repeat the option, whose value may be a secret.
@@ -69,6 +74,7 @@ export function definitionOf(options: CommandOptions, stack: string, runtime: Va
     ...(plan !== null && { plan: resolve(plan) }),
     // Without --plan, the profile belongs to the plan that `run` uploads.
     ...(plan !== null && profile !== null && { profile }),
+    ...(uploadProfile !== null && { uploadProfile }),
     ...(zones && { zones: zones.map((zone) => zone.trim()) }),
     ...(secrets.length > 0 && { secrets: Object.fromEntries(secrets) as Values }),
     ...(env.length > 0 && { env }),
@@ -76,6 +82,10 @@ export function definitionOf(options: CommandOptions, stack: string, runtime: Va
   };
   for (const [key, text] of pairsOf(options, 'set', 'KEY=VALUE'))
     setAt(values, key.replace(/^tutti:/, '').split('.'), /^(\d+|true|false)$/.test(text) ? JSON.parse(text) : text);
+  if ('wait' in values || 'waitMinutes' in values)
+    throw CloudFailure.input(
+      '--set: wait and waitMinutes apply only to plain `pulumi up`; use tutti cloud run, or tutti cloud result --wait',
+    );
   const texts = Object.entries(values).map(([key, value]) => [
     key,
     typeof value === 'string' ? value : JSON.stringify(value),

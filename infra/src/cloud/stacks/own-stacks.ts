@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { homedir, hostname } from 'node:os';
-import { extname, join } from 'node:path';
+import { dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
 import { readStateFile, replaceFile, startTimeOf } from '../../../../node/src/for-infra/helpers.ts';
@@ -92,11 +92,27 @@ export class OwnStack {
     // The rest of the file holds the salt of the passphrase.
     const rest = parse(this.#read(file) ?? '{}') as object;
     this.#write(file, stringify({ ...rest, config: { 'gcp:project': project, ...Object.fromEntries(own) } as object }));
-    this.#write('stack.json', JSON.stringify({ project, state }));
+    this.#writeRecord({ project, state });
   }
 
   mark(state: StackRecord['state']): void {
-    this.#write('stack.json', JSON.stringify({ ...this.record, state }));
+    this.#writeRecord({ ...this.record, state });
+  }
+
+  /** The results bucket that the stack left when it was deleted. Null once the stack is deployed again. */
+  get keptResults(): { readonly url: string; readonly deletedAtMs: number } | null {
+    const url = this.#isDeployed ? null : readStateFile(this.#resultsFile);
+    return url === null ? null : { url, deletedAtMs: statSync(this.#resultsFile).mtimeMs };
+  }
+
+  /** Notes the gs:// URL of the results in a file that outlives the folder of the stack. */
+  rememberResults(url: string): void {
+    mkdirSync(dirname(this.#resultsFile), { recursive: true });
+    replaceFile(this.#resultsFile, url, 0o600);
+  }
+
+  forgetResults(): void {
+    rmSync(this.#resultsFile, { force: true });
   }
 
   /** Makes the folder a Pulumi project of the currently installed program, and returns the environment for Pulumi. */
@@ -124,6 +140,19 @@ export class OwnStack {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
+  get #isDeployed(): boolean {
+    return (this.record?.state ?? 'empty') !== 'empty';
+  }
+
+  get #resultsFile(): string {
+    return join(resultsFolder(dirname(this.folder)), this.name);
+  }
+
+  #writeRecord(record: Partial<StackRecord>): void {
+    this.#write('stack.json', JSON.stringify(record));
+    if (this.#isDeployed) this.forgetResults();
+  }
+
   #read(file: string): string | null {
     return readStateFile(join(this.folder, file));
   }
@@ -135,6 +164,16 @@ export class OwnStack {
 
 export function stacksFolder({ XDG_STATE_HOME: state }: NodeJS.ProcessEnv): string {
   return join(state || join(homedir(), '.local', 'state'), 'tutti', 'cloud');
+}
+
+const resultsFolder = (stacks: string): string => `${stacks}-results`;
+
+/** Lists the deleted stacks that have left results, in the order of their deletion. */
+export function deletedStacksIn(folder: string): readonly OwnStack[] {
+  return (existsSync(resultsFolder(folder)) ? readdirSync(resultsFolder(folder)) : [])
+    .map((name) => new OwnStack(folder, name))
+    .filter(({ keptResults }) => keptResults !== null)
+    .sort((a, b) => a.keptResults!.deletedAtMs - b.keptResults!.deletedAtMs);
 }
 
 /** Lists the saved stacks, sorted by name. */

@@ -13,6 +13,8 @@ export interface ClusterCondition {
   readonly what: string;
   readonly timeoutMs: number;
   readonly isTrue: (report: ClusterReport) => boolean;
+  /** Ends the wait early by rejecting, if the condition can no longer be met. */
+  readonly throwIfHopeless?: () => Promise<void>;
 }
 
 /**
@@ -50,6 +52,7 @@ export async function waitForCluster(
         await tunnel?.close();
         tunnel = null;
       }
+      await condition.throwIfHopeless?.();
       if (nowMs() >= deadlineMs)
         throw new CloudFailure(
           `waited ${Math.round(condition.timeoutMs / 1000)} s for ${condition.what} (last state: ${seen})`,

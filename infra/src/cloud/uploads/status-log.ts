@@ -65,5 +65,15 @@ export const runOf = (record: StatusRecord | null): string | null =>
   record !== null && ['started', 'applied', 'ended'].includes(record.state) ? (record.run ?? null) : null;
 
 /** Formats a record and its warnings for a terminal. */
-export const recordLines = ({ message, state, warnings = [] }: StatusRecord): readonly string[] =>
+export const recordLines = ({ message, state, warnings = [] }: Omit<StatusRecord, 'time'>): readonly string[] =>
   [`${state}: ${message}`, ...warnings.map((warning) => `warning: ${warning}`)].map((line) => visibleLines(line));
+
+/** Returns the record that says where the plan in the bucket stands, given the objects of the results bucket. */
+export async function readStateOf(
+  log: StatusLog,
+  objects: readonly StoredObject[],
+  { submission, uploadedAt }: { readonly submission: string; readonly uploadedAt: string },
+): Promise<StatusRecord | null> {
+  const records = await log.read(writtenSince(objects, uploadedAt), (record) => isDecisionOn(record, submission));
+  return stateOf(records, submission);
+}

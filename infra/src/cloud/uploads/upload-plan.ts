@@ -1,6 +1,7 @@
 import { objectOf, type StackOutputs } from '../../outputs.ts';
 import type { DeployedPlan } from '../../plan-file.ts';
 import type { CloudContext } from '../command.ts';
+import type { StoredObject } from '../google/storage.ts';
 
 export interface UploadedPlan {
   /** The name under which the leader submits it: gs://bucket/object#generation. */
@@ -21,6 +22,19 @@ export async function uploadPlan(
     printer.progress(`uploading ${file.object} ...`);
     await storage.writeFile(bucket, file.object, file.location);
   }
-  const { bytes, generation, updated } = await storage.write(bucket, object, text, 'application/yaml');
-  return { submission: `${outputs.plan}#${generation}`, generation, bytes, uploadedAt: updated };
+  return uploadOf(outputs, await storage.write(bucket, object, text, 'application/yaml'));
 }
+
+/** Returns the plan that is in the bucket now, or null. Rejects as Storage does. */
+export async function currentUpload({ storage }: CloudContext, outputs: StackOutputs): Promise<UploadedPlan | null> {
+  const { bucket, object } = objectOf(outputs.plan);
+  const stored = await storage.stat(bucket, object);
+  return stored === null ? null : uploadOf(outputs, stored);
+}
+
+export const uploadOf = ({ plan }: StackOutputs, { bytes, generation, updated }: StoredObject): UploadedPlan => ({
+  submission: `${plan}#${generation}`,
+  generation,
+  bytes,
+  uploadedAt: updated,
+});

@@ -46,6 +46,7 @@ const routes: readonly Route[] = [
   [/^GET secretmanager (.+)\/versions\/[^/]+$/, (secret) => [need('secretmanager.versions', 'get', secret)]],
   [/^POST secretmanager (.+):addVersion$/, (secret) => [need('secretmanager.versions', 'add', secret)]],
   [/^GET secretmanager (.+\/secrets\/[^/]+)$/, (secret) => [need('secretmanager.secrets', 'get', secret)]],
+  [/^GET storage b$/, () => [need('storage.buckets', 'list')]],
   [/^GET storage (b\/[^/]+)\/o$/, (bucket) => [need('storage.objects', 'list', bucket)]],
   [
     /^(GET|DELETE) storage (b\/[^/]+)\/o\//,

@@ -62,14 +62,14 @@ describe.each(runtimes)("with Google's real roles, on %s", (runtime) => {
     expect((await findingsOf(stack)).find(({ what }) => what === 'roles')?.state).toBe('ok');
     expect(google.denied).toEqual([]);
     google.networks.set('tutti-dev-pools', ['regions/a/subnetworks/one']);
-    expect(await destroy.run(contextOf(stack).context, [], { yes: true })).toBe(0);
+    expect(await destroy.run(contextOf(stack).context, [], { yes: true, timeout: '120' })).toBe(0);
     expect(google.networks.size).toBe(0);
   });
 
   it('doctor and destroy work in a new project, whose APIs are still disabled', async () => {
     google.requiresEnabledApis = true;
     expect(await missingOf(stack)).toEqual([]);
-    expect(await destroy.run(contextOf(stack).context, [], { yes: true })).toBe(0);
+    expect(await destroy.run(contextOf(stack).context, [], { yes: true, timeout: '120' })).toBe(0);
   });
 
   it('both users may create and delete every resource, and doctor names each role without which they may not', async () => {
@@ -115,12 +115,14 @@ describe('doctor', () => {
 describe('destroy', () => {
   it('finds a disk that a stack on Cloud Run has kept from Compute Engine, if the user may list disks', async () => {
     google.disks.push({ name: 'old', zone: 'us-east1-b', labels });
-    expect(await destroy.run(contextOf(cloudRunConfig).context, [], { yes: true })).toBe(1);
+    expect(await destroy.run(contextOf(cloudRunConfig).context, [], { yes: true, timeout: '120' })).toBe(1);
   });
 
   it('does not report the disks of a stack on Compute Engine as deleted if it may not list them', async () => {
     google.user = Principal.user(...documentedRoles('cloudrun'));
-    await expect(destroy.run(contextOf(config).context, [], { yes: true })).rejects.toThrow('compute.disks.list');
+    await expect(destroy.run(contextOf(config).context, [], { yes: true, timeout: '120' })).rejects.toThrow(
+      'compute.disks.list',
+    );
   });
 });
 

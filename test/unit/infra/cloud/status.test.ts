@@ -12,6 +12,7 @@ import { input } from '../../load/result/sample.ts';
 const machines = stackOutputs.nodes.map(({ instance, zone }) => machine(instance, zone));
 const seen = (items: readonly Machine[]): Inventory<Machine> => ({ items, unreachable: [] });
 const sources = (given: Partial<StatusSources> = {}): StatusSources => ({
+  record: null,
   outputs: stackOutputs,
   machines: seen(machines),
   lastOperations: new Map(),

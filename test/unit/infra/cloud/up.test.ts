@@ -224,7 +224,7 @@ describe('destroy', () => {
 
   it('asks for confirmation', async () => {
     const { context, done } = fakeContext({ confirm: () => Promise.resolve(false) });
-    await expect(destroy.run(context, [], {})).rejects.toThrow('nothing was changed');
+    await expect(destroy.run(context, [], { timeout: '120' })).rejects.toThrow('nothing was changed');
     expect(done).toEqual([]);
   });
 });

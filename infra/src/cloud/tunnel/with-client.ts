@@ -1,0 +1,23 @@
+import { ClusterClient } from '../../../../node/src/for-infra/commands.ts';
+import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
+import type { CloudContext } from '../command.ts';
+import { apiOf } from '../deployed.ts';
+
+/** How long the client waits for a leader. An election between continents takes less. */
+const patienceMs = 10_000;
+
+/** Uses the API of a node through a tunnel, with the stack's token. Rejects if the token or the tunnel is unavailable. */
+export async function withClient<Result>(
+  { secrets, tunnels }: CloudContext,
+  outputs: StackOutputs,
+  node: NodeOutputs,
+  use: (client: ClusterClient) => Promise<Result>,
+): Promise<Result> {
+  const token = outputs.apiToken === null ? null : (await secrets.read(outputs.apiToken)).trim();
+  const tunnel = await tunnels.open(apiOf(outputs, node), 0);
+  try {
+    return await use(new ClusterClient({ nodes: [tunnel.url], token, patienceMs }));
+  } finally {
+    await tunnel.close();
+  }
+}

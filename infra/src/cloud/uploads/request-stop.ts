@@ -1,0 +1,106 @@
+import { describeLoadEnd, stopCurrentRun, stopRun } from '../../../../node/src/for-infra/commands.ts';
+import { exitCodes, TuttiError } from '../../../../node/src/for-infra/helpers.ts';
+import { statusFolder, type StatusRecord, stopNameOf } from '../../../../node/src/for-infra/nodes.ts';
+import { bucketOf, type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts';
+import type { CloudContext } from '../command.ts';
+import { CloudFailure } from '../failure.ts';
+import { withClient } from '../tunnel/with-client.ts';
+import { StatusLog, writtenSince } from './status-log.ts';
+
+const pollMs = 1_000;
+/** Between runs, the leader looks for a request every ten seconds, and an election may come in between. */
+export const answerTimeoutMs = 30_000;
+/** Any node that gets a stop tells the others. */
+const maxTunnels = 3;
+
+export interface StopRequest {
+  /** Limits the stop to this run. */
+  readonly run: string | null;
+  /** Whether to drop a queued or unread plan too. */
+  readonly all: boolean;
+  readonly timeoutMs: number;
+  /** The nodes that may be running. */
+  readonly nodes: readonly NodeOutputs[];
+}
+
+export interface StopAnswer {
+  /** gs://bucket/object#generation, or null if the stop went through a tunnel. */
+  readonly request: string | null;
+  /** The run that is being stopped, or null. */
+  readonly run: string | null;
+  readonly answers: readonly Omit<StatusRecord, 'time'>[];
+}
+
+/**
+ * Asks the leader through the bucket to stop, and returns its answer. Older nodes ignore the bucket, so they are asked
+ * through a tunnel. Rejects with a CloudFailure if no node answers, or as Storage does.
+ */
+export async function requestStop(
+  context: CloudContext,
+  outputs: StackOutputs,
+  stop: StopRequest,
+): Promise<StopAnswer> {
+  const { nowMs, pause, printer, storage } = context;
+  const results = bucketOf(outputs.results);
+  const hasRecords = async (): Promise<boolean> => (await storage.list(results, statusFolder)).length > 0;
+  if (outputs.stop === null && !(await hasRecords()))
+    return stopThroughTunnel(context, outputs, stop, 'the nodes of this stack are too old to read a stop request');
+  const url = stopNameOf(outputs.plan);
+  const { bucket, object } = objectOf(url);
+  const text = stop.all ? 'stop all' : `stop ${stop.run ?? ''}`.trimEnd();
+  const { generation, updated } = await storage.write(bucket, object, `${text}\n`, 'text/plain');
+  const request = `${url}#${generation}`;
+  if (stop.nodes.length === 0)
+    throw new CloudFailure(
+      `the nodes are stopped, so they send no load and cannot answer ${request}`,
+      exitCodes.noCluster,
+    );
+  printer.progress(`uploaded ${request}; waiting for the leader's answer ...`);
+  const log = new StatusLog(storage, results);
+  const readAnswers = async (): Promise<readonly StatusRecord[]> => {
+    await pause(pollMs);
+    const records = await log.read(writtenSince(await storage.list(results, statusFolder), updated));
+    return records.filter((record) => record.request === request);
+  };
+  const deadlineMs = nowMs() + stop.timeoutMs;
+  do {
+    if ((await readAnswers()).length === 0) continue;
+    // An answer may have two records, which are written one after the other.
+    const answers = await readAnswers();
+    return { request, run: answers.find(({ state }) => state === 'stopping')?.run ?? null, answers };
+  } while (nowMs() < deadlineMs);
+  const silence = `no answer to ${request} within ${stop.timeoutMs / 1000} s`;
+  // Machines run their old version until they are restarted, whichever version has updated the stack.
+  if (!(await hasRecords()))
+    return stopThroughTunnel(context, outputs, stop, `${silence}; nodes up to 0.5.0 do not read it`);
+  throw new CloudFailure(`${silence}, so a run may still be in progress`, exitCodes.noCluster, {
+    whileUp: 'to see whether the cluster has a leader: tutti cloud status',
+  });
+}
+
+async function stopThroughTunnel(
+  context: CloudContext,
+  outputs: StackOutputs,
+  { nodes, run }: StopRequest,
+  reason: string,
+): Promise<StopAnswer> {
+  context.printer.progress(`${reason}; trying a tunnel ...`);
+  const warnings = ['a plan that is waiting still starts, since a stop through a tunnel cannot drop it'];
+  let problem = nodes.length === 0 ? 'no node is running' : await context.tunnels.unavailableReason();
+  for (const node of problem === null ? nodes.slice(0, maxTunnels) : []) {
+    try {
+      const answer = await withClient(context, outputs, node, (client) =>
+        run === null ? stopCurrentRun(client) : stopRun(client, run),
+      );
+      const { run_id: id } = answer;
+      const message = `${id}: ${describeLoadEnd(answer)}`;
+      return { request: null, run: id, answers: [{ state: 'stopping', run: id, message, warnings }] };
+    } catch (thrown) {
+      context.signal.throwIfAborted();
+      problem = (thrown as Error).message;
+      if (TuttiError.from(thrown).code === 'RUN_NOT_FOUND')
+        return { request: null, run: null, answers: [{ state: 'ignored', message: problem }] };
+    }
+  }
+  throw new CloudFailure(`no node has confirmed the stop: ${problem ?? ''}`, exitCodes.noCluster);
+}
