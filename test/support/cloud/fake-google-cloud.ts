@@ -28,7 +28,7 @@ export class FakeGoogleCloud extends FakeCompute {
   requiresEnabledApis = false;
   /** Keys are "bucket/object". */
   readonly objects = new Map<string, { text: string; generation: number; type: string }>();
-  /** The buckets that a listing of the project shows. */
+  /** The buckets that a listing of my-project shows. */
   buckets: { readonly name: string; readonly timeCreated: string }[] = [];
   /** The versions of each secret, keyed by its full name. An empty list is a secret without a version. */
   readonly secrets = new Map<string, string[]>();
@@ -206,6 +206,7 @@ export class FakeGoogleCloud extends FakeCompute {
 
   #storage(rest: string, query: URLSearchParams): Answer {
     if (rest === 'b') {
+      if (query.get('project') !== 'my-project') return refuse(400, 'Unknown project id');
       const found = this.buckets.filter(({ name }) => name.startsWith(query.get('prefix') ?? ''));
       return answer({ items: found.map((bucket) => ({ id: bucket.name, ...bucket })) });
     }

@@ -83,7 +83,10 @@ export function storageOf(options: ApiOptions): Storage {
       return request(`${bucket}/${object}`, 'retry', upload, Math.ceil(statSync(path).size / slowestBytesPerMs));
     },
     async buckets(project, prefix) {
-      const [buckets] = await request(`${prefix}*`, 'retry', (library) => library.getBuckets({ project, prefix }));
+      const client = await loadClient(options, project);
+      const [buckets] = await send(options, `the buckets of ${project}`, 'retry', (asked) =>
+        client.request(asked, (library) => library.getBuckets({ prefix })),
+      );
       return buckets
         .filter(({ name }) => name.startsWith(prefix))
         .sort((a, b) => Date.parse(a.metadata.timeCreated ?? '') - Date.parse(b.metadata.timeCreated ?? ''))
@@ -97,12 +100,14 @@ export function storageOf(options: ApiOptions): Storage {
   };
 }
 
-function loadClient(options: ApiOptions): Promise<StorageClient> {
+function loadClient(options: ApiOptions, project?: string): Promise<StorageClient> {
   const { endpoint } = options;
   return loadStorageClient({ endpoint, credentials: credentialsFor(options) }, ({ defaults, interceptors }) => {
     defaults.responseType = 'json';
     interceptors.request.add({
       resolved(request) {
+        // The library replaces the project of a request with that of its client, which is a dummy.
+        if (project !== undefined) request.url.searchParams.set('project', project);
         // The library has no option for the path of the API, which a private endpoint may change. It would also send the
         // user's token to the host in STORAGE_EMULATOR_HOST.
         const path = request.url.pathname.replace('/storage/v1/', () => endpoint.pathname);

@@ -1,6 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { destroy } from '../../../../infra/src/cloud/commands/destroy.ts';
 import { status } from '../../../../infra/src/cloud/commands/status.ts';
+import { result } from '../../../../infra/src/cloud/commands/result.ts';
+import { stop } from '../../../../infra/src/cloud/commands/stop.ts';
+import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
 import { examineProject } from '../../../../infra/src/cloud/doctor/examine.ts';
 import type { Finding } from '../../../../infra/src/cloud/doctor/finding.ts';
 import { operatorRoles } from '../../../../infra/src/cloud/doctor/rights.ts';
@@ -126,15 +129,18 @@ describe('destroy', () => {
   });
 });
 
-it('status --no-tunnel and an upload need only the two roles that the manual names for them', async () => {
+it('status --no-tunnel, upload, stop and result need only the two roles that the manual names for them', async () => {
   const onBuckets = ['b/my-plans', 'b/my-results'].map((on) => ({ role: 'roles/storage.objectUser', on }));
   google.user = new Principal('a colleague', [{ role: 'roles/compute.viewer' }, ...onBuckets]);
   for (const { instance: name, zone } of stackOutputs.nodes)
     google.machines.push({ name, zone, labels, status: 'TERMINATED' });
   const { context, results } = contextOf(config, stackOutputs);
-  await context.storage.write('my-plans', 'plan.yaml', 'the plan', 'application/yaml');
+  const options = { timeout: '1' };
+  await upload.run(context, ['examples/mix.yaml'], options);
+  await expect(stop.run(context, [], options)).rejects.toThrow('the nodes are stopped');
+  await expect(result.run(context, [], { ...options, wait: true })).rejects.toThrow('no result of');
   await status.run(context, [], { tunnel: false });
-  expect([results.length, google.denied]).toEqual([1, []]);
+  expect([results.length, google.denied]).toEqual([2, []]);
   await expect(context.storage.list('another')).rejects.toThrow('storage.objects.list');
 });
 

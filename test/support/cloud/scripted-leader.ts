@@ -1,0 +1,59 @@
+import type { StatusRecord } from '../../../node/src/cluster/state/status-record.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
+import { formatStatus, statusObjectOf } from '../../../node/src/server/status/format.ts';
+import { input } from '../../unit/load/result/sample.ts';
+import { type FakeContext, fakeContext, FakeStorage, type Parts } from './fake-context.ts';
+
+const epochMs = Date.parse('2026-11-22T00:00:00Z');
+const sample = buildReport(input());
+
+/** Writes to fake buckets what a leader would, at given times of a clock that advances when the command pauses. */
+export class ScriptedLeader {
+  readonly storage = new FakeStorage();
+  nowMs = 0;
+  #records = 0;
+  readonly #steps = new Map<number, () => unknown>();
+
+  /** `script` maps seconds to what happens then. */
+  context(script: Readonly<Record<number, () => unknown>> = {}, parts: Parts = {}): FakeContext {
+    for (const [secs, step] of Object.entries(script)) this.#steps.set(Number(secs) * 1000, step);
+    const pause = (ms: number): Promise<void> => Promise.resolve(this.advance(ms));
+    return fakeContext({ storage: this.storage, nowMs: () => this.nowMs, pause, ...parts });
+  }
+
+  advance(ms: number): void {
+    this.nowMs += ms;
+    this.storage.now = new Date(epochMs + this.nowMs).toISOString();
+    for (const [atMs, step] of this.#steps) if (atMs <= this.nowMs && this.#steps.delete(atMs)) step();
+  }
+
+  /** Returns the current version of an object in the config bucket. */
+  version(object = 'plan.yaml'): string {
+    return `gs://my-plans/${object}#${this.storage.objects.get(`my-plans/${object}`)!.generation}`;
+  }
+
+  /** Uploads a plan, and returns its version. */
+  upload(): string {
+    this.storage.put('my-plans', 'plan.yaml', 'a plan');
+    return this.version();
+  }
+
+  record(state: StatusRecord['state'], fields: Partial<StatusRecord> = {}): void {
+    const time = new Date(epochMs + this.nowMs + this.#records++).toISOString();
+    const record = { time, state, message: `it is ${state}`, ...fields };
+    this.storage.put('my-results', statusObjectOf(record), formatStatus([record]));
+  }
+
+  /** Stores a valid result of a run that began at the start of the clock, and returns its URL. */
+  result(id: string, submission: string, loadChanges: RunReport['loadChanges'] = [], ofRun = {}): string {
+    const run = { ...sample.run, id, submission, startedAt: new Date(epochMs).toISOString(), ...ofRun };
+    const name = `2026-11-22T000000Z-${id}.json`;
+    this.storage.put('my-results', name, JSON.stringify({ ...sample, run, loadChanges }));
+    return `gs://my-results/${name}`;
+  }
+
+  end(run: string, plan: string): void {
+    this.record('ended', { run, plan, exitCode: 0, reports: [this.result(run, plan)] });
+  }
+}

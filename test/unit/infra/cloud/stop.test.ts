@@ -1,0 +1,152 @@
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { CloudContext } from '../../../../infra/src/cloud/command.ts';
+import { destroy } from '../../../../infra/src/cloud/commands/destroy.ts';
+import { result } from '../../../../infra/src/cloud/commands/result.ts';
+import { stop } from '../../../../infra/src/cloud/commands/stop.ts';
+import { storageOf } from '../../../../infra/src/cloud/google/storage.ts';
+import { chooseStack } from '../../../../infra/src/cloud/stacks/choose.ts';
+import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
+import { noCredentials } from '../../../../node/src/for-infra/google.ts';
+import { allOf, fakeContext, type Parts } from '../../../support/cloud/fake-context.ts';
+import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';
+import { Principal } from '../../../support/cloud/iam/principal.ts';
+import { documentedRoles } from '../../../support/cloud/iam/roles.ts';
+import { stackOutputs } from '../../../support/cloud/outputs.ts';
+import { ScriptedLeader } from '../../../support/cloud/scripted-leader.ts';
+import { failed, flags, folder, nodes, own, start, useFakeProject } from './fake-project.ts';
+
+useFakeProject();
+let leader: ScriptedLeader;
+beforeEach(() => void (leader = new ScriptedLeader()));
+const options = { timeout: '120', yes: true };
+const answer = (state: 'stopping' | 'ignored' | 'superseded') => (): void =>
+  leader.record(state, { request: leader.version('plan.yaml.stop'), ...(state === 'stopping' && { run: 'run-1' }) });
+const requestText = (): string | undefined => leader.storage.objects.get('my-plans/plan.yaml.stop')?.text;
+const noMachines: Parts = { compute: { machines: () => allOf([]) } };
+
+describe('stop', () => {
+  it.each([
+    [{}, 'stop\n'],
+    [{ all: true }, 'stop all\n'],
+    [{ run: 'run-1' }, 'stop run-1\n'],
+  ])('with %j prints the whole answer to its own request', async (given, text) => {
+    leader.record('ignored', { request: 'gs://my-plans/plan.yaml.stop#0' });
+    const { context, results } = leader.context({ 5: answer('superseded'), 6: answer('stopping') });
+    expect([await stop.run(context, [], { ...options, ...given }), requestText()]).toEqual([0, text]);
+    expect(results[0]!.lines).toEqual([
+      'superseded: it is superseded',
+      'stopping: it is stopping',
+      'next: tutti cloud result --wait --run run-1',
+    ]);
+  });
+
+  it.each([
+    [{ run: '' }, {}, 104, 'expected the id'],
+    [{ run: 'run-1', all: true }, {}, 104, 'does not go with'],
+    [{}, {}, 122, 'a run may still be in progress'],
+    [{}, noMachines, 122, 'the nodes are stopped'],
+  ])('claims no success without an answer (%#)', async (given, parts, exitCode, text) => {
+    leader.record('started', { run: 'run-1' });
+    const ended = stop.run(leader.context({}, parts).context, [], { ...options, ...given });
+    await expect(ended).rejects.toMatchObject({ exitCode, message: expect.stringContaining(text) as unknown });
+  });
+
+  it.each([
+    ['at once on an older stack', null, 0],
+    ['after the timeout on an updated stack', stackOutputs.stop, 120_000],
+  ])('asks older nodes through a tunnel, %s', async (_, url, waitedMs) => {
+    const stops: unknown[] = [];
+    nodes.onStop = (token) => stops.push([token, leader.nowMs]);
+    const engine = { outputs: () => Promise.resolve({ ...stackOutputs, stop: url }) };
+    const secrets = { read: () => Promise.resolve('token') };
+    const { context, results } = leader.context({}, { engine, secrets, tunnels: nodes.tunnels });
+    await stop.run(context, [], options);
+    expect([stops, results[0]!.value]).toMatchObject([[['Bearer token', waitedMs]], { request: null, run: 'run-1' }]);
+    const tunnels = { ...nodes.tunnels, open: failed('not authorized') };
+    await expect(stop.run({ ...context, tunnels }, [], options)).rejects.toThrow('confirmed the stop: not authorized');
+  });
+});
+
+describe('destroy', () => {
+  beforeEach(() => leader.record('started', { run: 'run-1' }));
+
+  it.each(['stopping', 'ignored'] as const)('waits for the reports of the last run after "%s"', async (state) => {
+    const script = { 2: answer(state), 60: () => leader.result('run-1', ''), 66: () => leader.end('run-1', '') };
+    const { context, progress } = leader.context(script);
+    expect([await destroy.run(context, [], options), requestText(), leader.nowMs]).toEqual([0, 'stop all\n', 67_000]);
+    expect(progress.slice(-2)).toEqual([
+      'saved gs://my-results/2026-11-22T000000Z-run-1.json',
+      'deleting stack dev ...',
+    ]);
+  });
+
+  it.each([
+    ['no answer', {}],
+    ['no result of run-1', { 2: answer('stopping') }],
+    ['no access', { 2: () => (leader.storage.list = failed('no access')) }],
+  ])('deletes the stack despite %s', async (problem, script) => {
+    const { context, done, progress } = leader.context(script);
+    expect([await destroy.run(context, [], options), done]).toEqual([0, ['destroy']]);
+    expect(progress.at(-2)).toContain(`may be lost: ${problem}`);
+    expect(leader.nowMs).toBeLessThanOrEqual(122_000);
+  });
+
+  it('deletes the stack although a request hangs', async () => {
+    const boundTo = (signal: AbortSignal): CloudContext =>
+      fakeContext({ compute: { machines: () => once(signal, 'abort').then(failed('aborted')) } }).context;
+    const { context, done, progress } = leader.context({}, { boundTo });
+    await destroy.run(context, [], { ...options, timeout: '0.01' });
+    expect([done, progress[0]]).toEqual([['destroy'], expect.stringContaining('gave up after 0.01 s')]);
+  });
+
+  it('stops nothing if the user declines or will not wait, or if no node runs', async () => {
+    const declining = leader.context({}, { confirm: () => Promise.resolve(false) }).context;
+    await expect(destroy.run(declining, [], { ...options, yes: false })).rejects.toThrow('nothing was changed');
+    await destroy.run(leader.context().context, [], { ...options, timeout: '0' });
+    await destroy.run(leader.context({}, noMachines).context, [], options);
+    expect([requestText(), leader.nowMs]).toEqual([undefined, 0]);
+  });
+});
+
+describe('result after a destroy', () => {
+  it("remembers the bucket of tutti's own stack, until that stack is deployed again", async () => {
+    const folders = { own: folder, infra: folder };
+    own.save(definitionOf(flags, 'dev'), 'kept');
+    leader.end('run-1', '');
+    leader.record('started', { run: 'run-2' });
+    await destroy.run(leader.context({}, { own }).context, [], options);
+    expect([existsSync(own.folder), chooseStack({}, folders, result)]).toEqual([false, own]);
+    expect(() => chooseStack({}, folders, stop)).toThrow('there is no stack');
+    const { context, progress } = leader.context({}, { own, engine: { outputs: failed('no Pulumi project') } });
+    expect(await result.run(context, [], options)).toBe(0);
+    expect(progress[1]).toContain('the last plan has no result');
+    await expect(result.run(context, [], { ...options, wait: true })).rejects.toThrow('leave out --wait');
+    await start().code;
+    expect(() => chooseStack({}, folders, result)).toThrow('there is no stack');
+    expect(() => chooseStack({ bucket: 'b' }, folders, result)).not.toThrow();
+  });
+
+  it("finds the newest bucket of the user's stack with the manual's roles, or takes its name", async () => {
+    const google = await FakeGoogleCloud.start();
+    onTestFinished(() => google.stop());
+    google.user = Principal.user(...documentedRoles('cloudrun'));
+    const endpoint = new URL(`${google.url}/storage/v1/`);
+    const storage = storageOf({ endpoint, credentials: noCredentials, signal: new AbortController().signal });
+    const { context, results } = fakeContext({ storage, engine: { outputs: () => Promise.resolve(null) } });
+    const list = { ...options, list: true };
+    await expect(result.run(context, [], list)).rejects.toThrow('has kept no results');
+    const bucket = 'tutti-dev-results-0a1b2c3';
+    google.buckets = [
+      { name: bucket, timeCreated: '2026-11-02T00:00:00Z' },
+      { name: 'tutti-dev-results-fffffff', timeCreated: '2026-11-01T00:00:00Z' },
+      { name: 'tutti-dev-results-results-1234567', timeCreated: '2026-11-03T00:00:00Z' },
+    ];
+    await result.run(context, [], list);
+    google.user = new Principal('a colleague', [{ role: 'roles/storage.objectUser', on: `b/${bucket}` }]);
+    await expect(result.run(context, [], list)).rejects.toThrow('--bucket');
+    await result.run(context, [], { ...list, bucket: `gs://${bucket}` });
+    expect(results.map(({ value }) => value)).toMatchObject([{ bucket }, { bucket }]);
+  });
+});
