@@ -4,6 +4,8 @@ import { fromStoredPlan, loadCurve, planShape, type StoredPlan, toStoredPlan } f
 import type { Command } from './commands.ts';
 import { checkReadable, firstFormat, formatOf } from './compat/formats.ts';
 import { packUsage, unpackUsage } from './compat/usage-in-log.ts';
+import { journalMarks } from './journal.ts';
+import { statusRecord } from './status-record.ts';
 
 const whole = z.number().int().nonnegative();
 /** A run time: never negative, possibly fractional. */
@@ -187,6 +189,12 @@ export const command = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('abortRun'), ...common, runId, reason: z.string() }),
   z.strictObject({ kind: z.literal('endStandby'), ...common, runId }),
   z.strictObject({ kind: z.literal('widenSteps'), ...common, runId, secondsPerStep: z.number().int().min(2) }),
+  z.strictObject({
+    kind: z.literal('changeJournal'),
+    ...common,
+    records: z.array(statusRecord.strict()),
+    marks: journalMarks,
+  }),
 ]) satisfies z.ZodType<StoredCommand>;
 
 /**

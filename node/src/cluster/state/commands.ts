@@ -10,6 +10,7 @@ import type {
   Visits,
 } from '../../load/accounting.ts';
 import type { Plan } from '../../load/plans.ts';
+import type { Journal } from './journal.ts';
 import type {
   Acknowledgement,
   AgentRef,
@@ -59,6 +60,8 @@ export type CommandBody =
       /** Whether a changed plan waits for the current run to end. */
       readonly isWaiting: boolean;
     }
+  /** Appends the records to the journal, and replaces its marks. */
+  | ({ readonly kind: 'changeJournal' } & Journal)
   /** Replaces everything that the cluster keeps about its hosts. */
   | { readonly kind: 'setHosts'; readonly hosts: HostsState }
   | { readonly kind: 'acknowledge'; readonly runId: string; readonly acknowledgement: Acknowledgement }

@@ -35,6 +35,7 @@ interface Snapshot {
   readonly run: EncodedRun | null;
   /** Omitted if there are none, as in the first release. */
   readonly hosts?: ClusterState['hosts'];
+  readonly journal?: ClusterState['journal'];
 }
 
 /** Encodes the state in one piece; see `snapshotPieces`. */
@@ -47,7 +48,7 @@ export function encodeSnapshot(state: ClusterState): Uint8Array {
  * new state leaves the objects of the old one as they are.
  */
 export function snapshotPieces(state: ClusterState): Iterable<Uint8Array> {
-  const { format: version, run, submissions, sources, sourceProblem, hosts } = state;
+  const { format: version, run, submissions, sources, sourceProblem, hosts, journal } = state;
   return jsonPieces({
     version,
     submissions,
@@ -55,6 +56,7 @@ export function snapshotPieces(state: ClusterState): Iterable<Uint8Array> {
     sourceProblem,
     run: run === null ? null : encodeRun(run, version),
     ...(hosts !== null && { hosts }),
+    ...(journal && { journal }),
   });
 }
 
@@ -91,10 +93,10 @@ function encodeStep(step: StepMeasurements): EncodedStep {
  */
 export function decodeSnapshot(bytes: Uint8Array): ClusterState {
   const snapshot = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)) as Snapshot;
-  const { version: format, submissions, sources, sourceProblem, run, hosts = null } = snapshot;
+  const { version: format, submissions, sources, sourceProblem, run, hosts = null, journal } = snapshot;
   checkReadable(format, 'the snapshot');
   invariant(format >= firstFormat, `a snapshot of version ${format} is older than any release`);
-  const common = { format, submissions, sources, sourceProblem, hosts };
+  const common = { format, submissions, sources, sourceProblem, hosts, ...(journal && { journal }) };
   if (run === null) return { ...common, run };
   const regions = run.regions.map(({ region, measurements, windows }) => ({
     region,

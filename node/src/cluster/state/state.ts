@@ -9,6 +9,7 @@ import type {
   Visits,
 } from '../../load/accounting.ts';
 import type { Plan } from '../../load/plans.ts';
+import type { Journal } from './journal.ts';
 
 /** One process of a node. A node that restarts becomes a new agent with a new session (ADR 2). */
 export interface AgentRef {
@@ -88,6 +89,8 @@ export interface ClusterState {
   readonly sourceProblem: SourceProblem | null;
   /** Null until a leader has accepted a desired state. */
   readonly hosts: HostsState | null;
+  /** Present once a leader has answered a shared source or saved a result, with no older node among the members. */
+  readonly journal?: Journal;
 }
 
 export interface Run {
@@ -260,7 +263,7 @@ export interface DrainOrder {
   readonly deadlineMs: number;
   /** The index of the threshold that stopped the run, if one did. */
   readonly threshold?: number;
-  /** Present if the run drains only for its teardown, and is then aborted. */
+  /** Present if the run drains only for its teardown or its last measurements, and is then aborted. */
   readonly abortReason?: string;
 }
 

@@ -130,6 +130,7 @@ export const laterFormats: readonly LogFormat[] = [
       command.kind === 'reportVisits' ||
       command.kind === 'giveUpVisits',
   },
+  { number: 25, feature: 'status records', isUsedBy: ({ kind }) => kind === 'changeJournal' },
 ];
 
 /** With more than 10,000 workers, older nodes would give several iterations the same number. */

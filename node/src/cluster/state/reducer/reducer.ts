@@ -1,6 +1,7 @@
 import { type Schedule, schedulesOf } from '../../../load/plans.ts';
 import type { Command } from '../commands.ts';
 import { firstFormat } from '../compat/formats.ts';
+import { withChange } from '../journal.ts';
 import { standbyOf } from '../standby.ts';
 import { agentKey, type ClusterState, type DrainOrder, type LostSpan, type Run } from '../state.ts';
 import {
@@ -56,6 +57,8 @@ export function apply(
   if (command.kind === 'noteSource') return noteSource(state, command);
   if (command.kind === 'setHosts')
     return { state: { ...state, hosts: command.hosts }, result: { ok: true, runId: '' } };
+  if (command.kind === 'changeJournal')
+    return { state: { ...state, journal: withChange(state.journal, command) }, result: { ok: true, runId: '' } };
   const { run } = state;
   if (run === null || run.id !== command.runId) {
     const message = run === null ? 'there is no run' : `the current run is ${run.id}, not ${command.runId}`;
@@ -75,7 +78,10 @@ export function apply(
   };
 }
 
-type RunCommand = Exclude<Command, { kind: 'submitRun' | 'noteSource' | 'setHosts' | 'changeLoad' | 'endStandby' }>;
+type RunCommand = Exclude<
+  Command,
+  { kind: 'submitRun' | 'noteSource' | 'setHosts' | 'changeJournal' | 'changeLoad' | 'endStandby' }
+>;
 
 function applyToRun(run: Run, command: RunCommand): RunOrRefusal {
   switch (command.kind) {
