@@ -189,7 +189,8 @@ function sendersFrom(run: Run, runMs: number): readonly string[] {
   return [...new Set(keys.map((key) => agentOfKey(run, key).node))];
 }
 
-const mayHaveLoad = (run: Run): boolean => !isOver(run.phase) || standbyOf(run) !== null;
+/** Returns whether the run is in progress, or is followed by standby load. */
+export const mayHaveLoad = (run: Run): boolean => !isOver(run.phase) || standbyOf(run) !== null;
 
 const matches = ({ runId, tenant }: StopRequest, { id, plan }: Run): boolean =>
   (runId === null || runId === id) && (tenant === null || tenant === plan.metadata.tenant);

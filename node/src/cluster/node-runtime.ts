@@ -28,9 +28,11 @@ export interface NodeRuntime {
   leading(): LeaderContext | null;
   /** Returns the run time as this node knows it, or null while it takes no part in the run. */
   runMs(runId: string): number | null;
+  /** Hands over this node's part of a run, while the node goes on voting and leading. */
+  handOverLoad(): Promise<void>;
   /**
-   * Hands over this node's part of a run, then stops all generators and closes the outputs. Call this before you close the consensus, because
-   * the hand-over goes through the log.
+   * Hands over the load unless the caller has, then stops all generators and closes the outputs. Call this before you
+   * close the consensus, because the hand-over goes through the log.
    */
   close(): Promise<void>;
 }
@@ -38,7 +40,10 @@ export interface NodeRuntime {
 export interface NodeRuntimeOptions
   extends
     Pick<AgentContext, 'createGenerators' | 'provideFiles' | 'warmUp' | 'writeUnsent' | 'resumeWithinMs'>,
-    Pick<CoordinatorOptions, 'state' | 'checkPlan' | 'rememberedFormat' | 'clock' | 'unixMs' | 'log' | 'onBug'> {
+    Pick<
+      CoordinatorOptions,
+      'state' | 'checkPlan' | 'rememberedFormat' | 'clock' | 'unixMs' | 'log' | 'onBug' | 'savesAtShutdown'
+    > {
   /** Must have been opened with the state machine of `createReplicatedState`. */
   readonly consensus: Consensus<CommandResult>;
   /** The node session must be the same as in the transport's handshake. */
@@ -98,13 +103,19 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     leaderId: () => consensus.status().leaderId,
     live: () => liveRunOf({ state, presence: coordinator.presence, runMs, clock }),
   });
+  let isEnding = false;
+  const handOverLoad = async (): Promise<void> => {
+    isEnding = true;
+    await Promise.all([agent.end(), standby.close()]);
+  };
   return {
     runs: { ...runs, stop: (request, signal) => brake.stop(request, signal) },
     calls,
     leading,
     runMs,
+    handOverLoad,
     close: async () => {
-      await Promise.all([agent.end(), standby.close()]);
+      await (isEnding ? standby.close() : handOverLoad());
       brake.close();
       coordinator.close();
       await agent.close();

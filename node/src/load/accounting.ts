@@ -74,3 +74,4 @@ export { buildReport, buildReportInSlices, type ReportInput, type ReportNode } f
 export { buildLiveRun, stopEvent } from './aggregate/live-run.ts';
 export { type Hook, hooks, setupFailure } from './aggregate/setup-teardown.ts';
 export { baselineTag, progressOf, reportInputOf, type RunTally } from './aggregate/tally.ts';
+export { shownTargetOf } from './aggregate/tally.ts';

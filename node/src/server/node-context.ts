@@ -9,7 +9,7 @@ import type { ApiCertificate } from './api/http/https.ts';
 import type { Close } from './close-all.ts';
 import type { DiscoveredMember } from './discovery/discovery-method.ts';
 import type { NodeFiles } from './large-files/node-files.ts';
-import type { WriteResult } from './member/upload-results.ts';
+import type { WriteResult } from './status/writers.ts';
 import type { OpenedSource } from './plan-source/configured-source.ts';
 import type { PeerSecurity } from './security.ts';
 

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { randomBytes } from 'node:crypto';
-import { createNodeRuntime } from '../cluster/node-runtime.ts';
+import { createNodeRuntime, type NodeRuntime } from '../cluster/node-runtime.ts';
 import { createReplicatedState, type ReplicatedState } from '../cluster/replicated-state.ts';
 import type { ClusterState } from '../cluster/state/state.ts';
 import { isOver } from '../cluster/state/reducer/transitions.ts';
@@ -13,11 +13,12 @@ import type { ApiBackend } from './api/backend.ts';
 import { createBackend, createAdminBackend } from './api/member-backend.ts';
 import { withOfferedFiles } from './large-files/node-files.ts';
 import { snapshotOnNewFormat, MemberFormats } from './member/member-formats.ts';
-import { uploadResults } from './member/upload-results.ts';
 import { watchUnreachable } from './member/watch-unreachable.ts';
 import type { ClusterBootstrap, NodeContext } from './node-context.ts';
 import { openOwnConsensus } from './own-consensus.ts';
 import { deliverPlans } from './plan-source/configured-source.ts';
+import { type Saving, startSaving } from './status/start-saving.ts';
+import { statusWriter } from './status/writers.ts';
 import { reportInput } from '../cluster/state/views.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
@@ -29,11 +30,11 @@ const newRunId = (): string => `run-${randomBytes(5).toString('hex')}`;
 
 /**
  * Opens the consensus and everything that depends on it. Returns the backend through which the API serves this member.
- * At shutdown, the order is the reverse: stop delivering plans and writing results, hand over the leadership, stop the
- * coordinator and the agent, leave the cluster if configured, and close the consensus.
+ * At shutdown, the order is the reverse: stop delivering plans, hand over the leadership and the load, save the result
+ * if no node remains, stop the coordinator and the agent, leave the cluster if configured, and close the consensus.
  */
 export async function startMember(node: NodeContext, cluster: ClusterBootstrap): Promise<ApiBackend> {
-  const { settings, hooks, checkPlan, readSecrets, source, files, writeResult: write, self, opened } = node;
+  const { settings, hooks, checkPlan, readSecrets, source, files, self, opened } = node;
   const { log, onFatal } = hooks;
   const replicated = recordingHistory(createReplicatedState(), node.history, log);
   const state = (): ClusterState => replicated.state();
@@ -53,6 +54,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   opened.push(snapshotOnNewFormat(consensus, () => state().format, log));
   opened.push(watchUnreachable(() => consensus.peers(), cluster.origin, systemClock, log));
 
+  const isSaving = source?.sharedBy === 'cluster' || node.writeResult !== null;
   const runtime = createNodeRuntime({
     consensus,
     state,
@@ -64,6 +66,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     clock: systemClock,
     unixMs: Date.now,
     resumeWithinMs: settings.resumeWithinSecs * 1000,
+    savesAtShutdown: isSaving,
     onBug: onFatal,
     createGenerators: createGeneratorPool({
       count: settings.generators,
@@ -86,18 +89,42 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     writeUnsent: unsentIntervalWriter(settings.dataDirectory),
   });
   opened.push(() => runtime.close());
+  const saving = isSaving ? openSaving(node, { consensus, runtime, state }) : null;
+  if (saving !== null) opened.push(saving.close);
   if (cluster.onMember !== undefined) opened.push(cluster.onMember({ consensus, runtime, state }));
   // `handOver` is in `opened` twice. This entry runs early in the shutdown. The earlier entry runs right before the
   // consensus closes, in case the node has become the leader again.
   opened.push(handOver);
 
-  if (write !== null)
-    opened.push(uploadResults({ write, consensus, runtime, state, clock: systemClock, random: Math.random, log }));
+  if (saving !== null) opened.push(saving.beginShutdown);
   const delivery =
-    source === null ? null : deliverPlans(source, settings, hooks, { checkPlan, consensus, runtime, state, newRunId });
+    source === null
+      ? null
+      : deliverPlans(source, settings, hooks, { checkPlan, consensus, runtime, state, newRunId, saving });
   opened.push(() => delivery?.close());
   const served = { ...runtime, runs: withOfferedFiles(runtime.runs, files) };
   return createBackend({ consensus, runtime: served, state, region: settings.region, delivery, admin });
+}
+
+function openSaving(
+  { settings, hooks, history, source: opened, writeResult }: NodeContext,
+  member: { readonly consensus: Consensus<unknown>; readonly runtime: NodeRuntime; readonly state: () => ClusterState },
+): Saving {
+  const source = opened?.sharedBy === 'cluster' ? opened.source : null;
+  return startSaving({
+    ...member,
+    source,
+    history,
+    writeResult,
+    writeStatus: statusWriter(source?.writeStatus, writeResult),
+    isDeployed: source?.stopRequests?.isDeployed,
+    timeoutMs: settings.shutdownSecs * 1000,
+    resumeWithinMs: settings.resumeWithinSecs * 1000,
+    clock: systemClock,
+    random: Math.random,
+    nextTurn,
+    log: hooks.log,
+  });
 }
 
 function currentRunId({ run }: ClusterState): string | undefined {

@@ -16,7 +16,7 @@ import type { HostAndPort } from './discovery/own-address.ts';
 import { RegistryDiscovery } from './discovery/registry/registry-discovery.ts';
 import { OwnToken } from './keys/own-token.ts';
 import { openNodeFiles, withPathCheck } from './large-files/node-files.ts';
-import { openResults } from './member/upload-results.ts';
+import { openResults } from './status/writers.ts';
 import type { NodeContext, NodeHooks, RunningNode } from './node-context.ts';
 import { openOwnDirectory, timingsOf } from './own-consensus.ts';
 import { openSource } from './plan-source/configured-source.ts';

@@ -1,4 +1,4 @@
-import { apiEndpoint, oneOf, setting, type Setting, text, wholeNumber, optional } from './fields.ts';
+import { apiEndpoint, oneOf, setting, type Setting, text, toggle, wholeNumber, optional } from './fields.ts';
 
 /** cloud.google.com/storage/docs/buckets#naming */
 const bucketName = text.regex(
@@ -32,10 +32,14 @@ export const gcsSettings = {
     'off',
     'How often the leader checks the object for a new generation, which it submits as a new plan. If not set, use `tutti reload` after a change.',
   ),
+  gcsStackObjects: toggle(
+    'GCS_STACK_OBJECTS',
+    'Whether the nodes read the two objects that the Pulumi program keeps beside the plan: the profile for uploads, and a marker whose deletion stops the run. The program sets this.',
+  ),
   gcsResultsBucket: optional(
     'GCS_RESULTS_BUCKET',
     bucketName,
-    'A bucket where the leader stores the result of each run as JSON, HTML, CSV, JUnit and Markdown. Works with every CLUSTER_CONFIG_SOURCE.',
+    'A bucket where the leader stores the result of each run as JSON, HTML, CSV, JUnit and Markdown. Works with every CLUSTER_CONFIG_SOURCE. With gcs or consul-kv, it also gets the status records.',
   ),
   gcsDiscoveryBucket: setting(
     'GCS_DISCOVERY_BUCKET',

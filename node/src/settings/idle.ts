@@ -104,7 +104,7 @@ function usesOf(read: Settings): readonly Use<SettingName>[] {
     {
       when: 'CLUSTER_CONFIG_SOURCE is gcs',
       isMet: configSource === 'gcs',
-      names: ['gcsBucket', 'gcsObject', 'gcsPollSecs'],
+      names: ['gcsBucket', 'gcsObject', 'gcsPollSecs', 'gcsStackObjects'],
     },
     {
       when: 'CLUSTER_CONFIG_SOURCE is gcs, GCS_RESULTS_BUCKET is set or DISCOVERY_MODE is gcs or gce',

@@ -1,13 +1,25 @@
 import type { ClusterState } from '../../../node/src/cluster/state/state.ts';
+import type { StatusRecord } from '../../../node/src/cluster/state/status-record.ts';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
 import type { PlanDelivery } from '../../../node/src/server/plan-source/source.ts';
 import { SharedDelivery } from '../../../node/src/server/plan-source/shared-delivery.ts';
-import type { PlanSource, SourceListener } from '../../../node/src/server/plan-source/source.ts';
+import type {
+  PlanSource,
+  SourceListener,
+  StopRequests,
+  StoredRequest,
+} from '../../../node/src/server/plan-source/source.ts';
+import { parseStatus } from '../../../node/src/server/status/format.ts';
+import { type Saving, startSaving } from '../../../node/src/server/status/start-saving.ts';
+import { statusWriter, type WriteResult } from '../../../node/src/server/status/writers.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 /** The content that the tests set, with numbers like those of Consul. It counts every read. */
 export class FakeSource {
   readonly reads: string[] = [];
+  hasMarker = true;
+  #stop: StoredRequest | null = null;
+  #stops = 0;
   #text: string | null = null;
   #index = 0;
   #down = false;
@@ -18,6 +30,10 @@ export class FakeSource {
     this.#text = text;
     this.#index += 1;
     for (const each of this.#listeners) this.#tell(each);
+  }
+
+  stop(text = 'stop'): void {
+    this.#stop = { version: `stop@${++this.#stops}`, order: this.#index + 0.5, content: Buffer.from(text) };
   }
 
   fail(isDown: boolean): void {
@@ -36,6 +52,7 @@ export class FakeSource {
       kind: 'consul-kv',
       sharedBy: 'cluster',
       name: 'consul-kv:k',
+      ...(isWatched && { stopRequests: this.#stopRequests() }),
       fetch: (signal) => {
         this.reads.push(node);
         if (this.#hangs) {
@@ -46,12 +63,24 @@ export class FakeSource {
       },
       watch: isWatched
         ? (since, listener) => {
-            const each = { listener, node, knownIndex: since === `k@${this.#index}` ? this.#index : -1 };
+            const each = { listener, node, knownIndex: since === `consul-kv:k@${this.#index}` ? this.#index : -1 };
             this.#listeners.add(each);
             this.#tell(each);
             return () => void this.#listeners.delete(each);
           }
         : null,
+    };
+  }
+
+  #stopRequests(): StopRequests {
+    const answer = <Value>(value: Value) => (this.#down ? Promise.reject(this.#failure()) : Promise.resolve(value));
+    return {
+      name: 'k.stop',
+      pollMs: 10_000,
+      read: () => answer(this.#stop),
+      storedPlan: () =>
+        answer(this.#text === null ? null : { version: this.#plan('').submissionId, order: this.#index }),
+      isDeployed: () => answer(this.hasMarker),
     };
   }
 
@@ -64,7 +93,7 @@ export class FakeSource {
   }
 
   #plan(text: string): { readonly text: string; readonly submissionId: string } {
-    return { text, submissionId: `k@${this.#index}` };
+    return { text, submissionId: `consul-kv:k@${this.#index}` };
   }
 
   #missing(): TuttiError {
@@ -77,6 +106,9 @@ export class FakeSource {
 }
 
 export interface Sourcing {
+  readonly seed?: number;
+  readonly electionTimeoutMaxMs?: number;
+  readonly resumeWithinMs?: number;
   readonly isWatched?: boolean;
   readonly onReload?: 'refuse' | 'next';
   readonly onConfigError?: (error: TuttiError) => void;
@@ -87,10 +119,19 @@ export class SourcedCluster {
   readonly sim: SimulatedCluster;
   readonly source = new FakeSource();
   readonly plans = new Map<string, PlanDelivery>();
+  isBucketDown = false;
+  readonly #bucket = new Map<string, string>();
+  readonly #savings = new Map<string, Saving>();
   readonly #sourcing: Sourcing;
 
   constructor(sourcing: Sourcing = {}, size = 3) {
-    this.sim = new SimulatedCluster(1, size);
+    this.sim = new SimulatedCluster(
+      sourcing.seed ?? 1,
+      size,
+      sourcing.electionTimeoutMaxMs,
+      sourcing.resumeWithinMs,
+      true,
+    );
     this.#sourcing = sourcing;
     for (const id of this.sim.nodes.keys()) this.open(id);
   }
@@ -98,6 +139,34 @@ export class SourcedCluster {
   open(id: string): void {
     const { clock, consensus, log, runtime } = this.sim.nodes.get(id)!;
     const { random } = this.sim.world;
+    const source = this.source.at(id, this.#sourcing.isWatched ?? false);
+    const toBucket: WriteResult = async ({ object, content }) => {
+      await new Promise((resolve) => this.sim.world.after(random.between(20, 200), () => resolve(null)));
+      if (this.isBucketDown || !consensus.isAlive) throw new Error('the bucket is away');
+      const isNew = !this.#bucket.has(object);
+      if (isNew) this.#bucket.set(object, String(content));
+      return { isNew, where: object };
+    };
+    const saving = startSaving({
+      clock,
+      consensus,
+      log,
+      runtime,
+      source,
+      state: () => consensus.replicated.state(),
+      random: () => random.next(),
+      nextTurn: () => Promise.resolve(),
+      history: {
+        list: () => Promise.resolve({ runs: [], problems: [] }),
+        open: () => Promise.reject(new Error('empty')),
+      },
+      writeResult: null,
+      writeStatus: statusWriter(undefined, toBucket),
+      isDeployed: source.stopRequests?.isDeployed,
+      timeoutMs: 10_000,
+      resumeWithinMs: this.#sourcing.resumeWithinMs ?? 0,
+    });
+    this.#savings.set(id, saving);
     this.plans.set(
       id,
       new SharedDelivery({
@@ -108,7 +177,8 @@ export class SourcedCluster {
         log,
         runtime,
         patienceMs: 30_000,
-        source: this.source.at(id, this.#sourcing.isWatched ?? false),
+        source,
+        saving,
         state: () => consensus.replicated.state(),
         newRunId: () => `run-${random.next()}`,
         random: () => random.next(),
@@ -122,6 +192,33 @@ export class SourcedCluster {
     this.plans.get(id)!.close();
     this.plans.delete(id);
     this.sim.kill(id);
+  }
+
+  restart(id: string): void {
+    if (this.sim.nodes.has(id)) this.kill(id);
+    this.sim.boot(id);
+    this.open(id);
+  }
+
+  /** Simulates SIGTERM, in the order of a real node. */
+  async end(id: string): Promise<void> {
+    const node = this.sim.nodes.get(id)!;
+    this.plans.get(id)!.close();
+    await this.#savings.get(id)!.beginShutdown();
+    if (node === this.sim.leader()) this.sim.cluster.depose();
+    await this.#savings.get(id)!.close();
+    await node.runtime.close();
+    this.kill(id);
+  }
+
+  /** Returns the records in the bucket, as `gcloud storage cat` prints them. */
+  records(): readonly StatusRecord[] {
+    return parseStatus(
+      [...this.#bucket.keys()]
+        .sort()
+        .map((name) => this.#bucket.get(name))
+        .join(''),
+    );
   }
 
   state(id = 'n0'): ClusterState {

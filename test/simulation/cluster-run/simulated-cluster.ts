@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { ProvideFiles } from '../../../node/src/cluster/agent/context.ts';
 import type { SecretValues } from '../../../node/src/load/plan/secrets.ts';
 import type { GeneratorsJob, PrepareOutcome } from '../../../node/src/load/run/generators/generators.ts';
@@ -60,9 +61,11 @@ export class SimulatedCluster {
   provideFiles: ProvideFiles = () => Promise.reject(new Error('these plans have no large files'));
   #sessions = 0;
   readonly #resumeWithinMs: number;
+  readonly #savesAtShutdown: boolean;
   readonly #electionTimeoutMaxMs: number;
 
-  constructor(seed: number, size: number, electionTimeoutMaxMs = 300, resumeWithinMs = 0) {
+  constructor(seed: number, size: number, electionTimeoutMaxMs = 300, resumeWithinMs = 0, savesAtShutdown = false) {
+    this.#savesAtShutdown = savesAtShutdown;
     this.#resumeWithinMs = resumeWithinMs;
     this.#electionTimeoutMaxMs = electionTimeoutMaxMs;
     this.world = new World(seed);
@@ -107,6 +110,7 @@ export class SimulatedCluster {
       clock,
       unixMs: () => this.world.nowMs + this.wallClockErrorMs,
       resumeWithinMs: this.#resumeWithinMs,
+      savesAtShutdown: this.#savesAtShutdown,
       newRunId: () => (this.lastRunId = `run-${random.next()}`),
       writeUnsent: (_runId, text) => {
         this.unsent.push({ node: id, text });
@@ -173,13 +177,16 @@ export class SimulatedCluster {
     return this.world.run(isDone, this.world.nowMs + withinMs);
   }
 
-  /** Waits until the run has ended on every running node. */
+  /** Waits until the run has ended on every running node. If its end is recorded, they must have the same records. */
   untilOver(withinMs?: number): Promise<boolean> {
+    const journalOf = (node?: SimulatedNode | null) => node?.consensus.replicated.state().journal;
     return this.until(
       () =>
         [...this.nodes.keys()].every((id) => {
           const phase = this.run(id)?.phase;
-          return phase !== undefined && isOver(phase);
+          const isBehind =
+            this.#savesAtShutdown && !isDeepStrictEqual(journalOf(this.nodes.get(id)), journalOf(this.leader()));
+          return phase !== undefined && isOver(phase) && !isBehind;
         }),
       withinMs,
     );

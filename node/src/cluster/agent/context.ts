@@ -67,7 +67,7 @@ export interface AgentContext {
 }
 
 /** Lists the ids of the other nodes that this node is connected to. */
-export const connectedNodes = (consensus: AgentConsensus): string[] =>
+export const connectedNodes = (consensus: Pick<AgentConsensus, 'peers'>): string[] =>
   consensus
     .peers()
     .flatMap(({ identity, state }) => (state === 'connected' && identity !== null ? [identity.nodeId] : []));

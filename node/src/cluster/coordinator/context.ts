@@ -55,6 +55,8 @@ export interface LeaderContext {
   readonly configTimeoutMs: number;
   /** How long all nodes may be away from a run that then goes on. Default: 0. */
   readonly resumeWithinMs?: number;
+  /** Whether the last nodes stay at their shutdown until the result is saved. */
+  readonly savesAtShutdown?: boolean;
   readonly horizonLengthMs: number;
 }
 

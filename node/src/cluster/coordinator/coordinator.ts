@@ -26,7 +26,7 @@ import { horizonLengthMs, memberWaitMs } from './timings.ts';
 
 export interface CoordinatorOptions extends Pick<
   LeaderContext,
-  'checkPlan' | 'shareValues' | 'brake' | 'brakeOf' | 'resumeWithinMs'
+  'checkPlan' | 'shareValues' | 'brake' | 'brakeOf' | 'resumeWithinMs' | 'savesAtShutdown'
 > {
   readonly consensus: Consensus<CommandResult>;
   readonly self: AgentRef;
@@ -150,6 +150,7 @@ export class Coordinator {
       log,
       configTimeoutMs,
       resumeWithinMs: this.#options.resumeWithinMs ?? 0,
+      savesAtShutdown: this.#options.savesAtShutdown ?? false,
       // With `auto`, the timings may change during a term.
       get horizonLengthMs() {
         return horizonLengthMs(electionTimeoutMaxMs());

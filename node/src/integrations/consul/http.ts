@@ -96,10 +96,13 @@ export async function askConsul(
   const text = response.body?.toString('utf8') ?? '';
   if (![200, 404, ...alsoAccepts].includes(status)) {
     const why = `it responded with ${status}: ${text.trim().slice(0, maxReasonChars)}${status === 403 ? forbidden(consul) : ''}`;
-    throw new TuttiError('CONSUL_FAILED', `Consul at ${shown(consul.url)}: ${why}`);
+    throw new (status === 403 ? ConsulDenied : TuttiError)('CONSUL_FAILED', `Consul at ${shown(consul.url)}: ${why}`);
   }
   return { status, index: indexOf(response.headers['x-consul-index']), text };
 }
+
+/** CONSUL_FAILED, because the token lacks a right. */
+export class ConsulDenied extends TuttiError {}
 
 /** The errors of the package. */
 type Failure = NodeJS.ErrnoException & { readonly isTimeout?: true } & (

@@ -11,7 +11,24 @@ export interface KvEntry {
   readonly text: string;
 }
 
-const entries = z.tuple([z.object({ ModifyIndex: z.number().int().positive(), Value: z.base64().nullable() })]);
+/** An entry whose value need not be text. */
+export interface KvBytes {
+  /** Changes only when the key is deleted and written again. */
+  readonly createIndex: number;
+  readonly modifyIndex: number;
+  /** A number that the last writer chose; `consul kv put` writes 0. */
+  readonly flags: number;
+  readonly bytes: Buffer;
+}
+
+const entries = z.tuple([
+  z.object({
+    CreateIndex: z.number().default(0),
+    ModifyIndex: z.number().int().positive(),
+    Flags: z.number().default(0),
+    Value: z.base64().nullable(),
+  }),
+]);
 
 /**
  * Reads a key, or, with `blocking`, waits until it has changed since that index. The value is null if there is no such
@@ -24,8 +41,13 @@ export async function readKey(
 ): Promise<{ readonly index: number; readonly value: KvEntry | null }> {
   const { index, value } = await readKeyBytes(consul, key, asked);
   if (value === null) return { index, value };
+  return { index, value: { modifyIndex: value.modifyIndex, text: textOfKey(key, value) } };
+}
+
+/** Throws CONSUL_FAILED if the value is not text. */
+export function textOfKey(key: string, { bytes }: KvBytes): string {
   try {
-    return { index, value: { modifyIndex: value.modifyIndex, text: decodeUnicode(value.bytes) } };
+    return decodeUnicode(bytes);
   } catch (error) {
     const why = TuttiError.from(error).message;
     throw new TuttiError('CONSUL_FAILED', `the value of ${key} in Consul: ${why}`, { cause: error });
@@ -43,10 +65,7 @@ export async function readKeyBytes(
   consul: ConsulAddress,
   key: string,
   asked: KeyRequest,
-): Promise<{
-  readonly index: number;
-  readonly value: { readonly modifyIndex: number; readonly bytes: Buffer } | null;
-}> {
+): Promise<{ readonly index: number; readonly value: KvBytes | null }> {
   const { blocking, signal, timeoutMs } = asked;
   const limits = { timeoutMs, ...(signal !== undefined && { signal }) };
   const { index, status, text } = await askConsul(consul, limits, (client, options) =>
@@ -54,8 +73,12 @@ export async function readKeyBytes(
     client.kv.get({ key: encoded(key), ...(blocking ?? { consistent: true }), ...options }),
   );
   if (status === 404) return { index, value: null };
-  const [{ ModifyIndex: modifyIndex, Value: value }] = parseResponse(consul, entries, text);
-  return { index, value: { modifyIndex, bytes: Buffer.from(value ?? '', 'base64') } };
+  const [{ CreateIndex: createIndex, ModifyIndex: modifyIndex, Flags: flags, Value: value }] = parseResponse(
+    consul,
+    entries,
+    text,
+  );
+  return { index, value: { createIndex, modifyIndex, flags, bytes: Buffer.from(value ?? '', 'base64') } };
 }
 
 interface Condition {
@@ -68,10 +91,15 @@ interface Condition {
  * Writes the text if the key has not changed since that index; of several simultaneous writes Consul accepts one.
  * Returns false if another write came first. After CONSUL_FAILED the text may or may not have been written.
  */
-export async function writeKeyIf(consul: ConsulAddress, key: string, text: string, when: Condition): Promise<boolean> {
-  const { cas, timeoutMs } = when;
+export async function writeKeyIf(
+  consul: ConsulAddress,
+  key: string,
+  text: string,
+  when: Condition & { readonly flags?: number },
+): Promise<boolean> {
+  const { timeoutMs, ...stored } = when;
   const response = await askConsul(consul, { timeoutMs }, (client, options) =>
-    client.kv.set({ key: encoded(key), value: text, cas, ...options }),
+    client.kv.set({ key: encoded(key), value: text, ...stored, ...options }),
   );
   return response.text.trim() === 'true';
 }

@@ -9,6 +9,8 @@ export interface PollingOptions<Result> extends RetryTiming {
   /** Called after each failed request. The pause before the next request begins at this call. */
   readonly onFailure: (error: TuttiError) => void;
   readonly backoff: Backoff;
+  /** Returns whether a failure makes the next pause longer. By default, every failure does. */
+  readonly isOutage?: (error: TuttiError) => boolean;
   /** The shortest pause after a failure, even if `backoff` gives a shorter one. */
   readonly minPauseMs?: number;
 }
@@ -28,7 +30,7 @@ export function startPolling<Result>(options: PollingOptions<Result>): () => voi
     if (!signal.aborted) cancelNext = clock.at(atMs, poll);
   };
   const failed = (error: TuttiError): void => {
-    failures += 1;
+    failures = options.isOutage?.(error) === false ? 1 : failures + 1;
     const fromMs = clock.nowMs();
     onFailure(error);
     next(fromMs + Math.max(minPauseMs, backoffMs(failures, random, backoff)));

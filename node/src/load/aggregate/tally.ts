@@ -109,7 +109,7 @@ export function reportInputOf(
       plannedDurationMs: plan.durationMs,
       load: describeLoad(plan),
       ...(iterations !== undefined && { plannedIterations: iterations }),
-      target: plan.shownTarget ?? new PlanValueMask().url(plan.baseUrl),
+      target: shownTargetOf(plan),
       ...(plan.traceUrl !== undefined && { traceUrl: plan.traceUrl }),
       ...(baseline !== undefined && { baseline }),
       ...(rules !== undefined && { rules, bodies: plan.showBodies ? 'shown' : 'withheld' }),
@@ -181,3 +181,6 @@ export function progressOf(
     ...(recent && { recent }),
   };
 }
+
+/** Returns the base URL of a plan without its secrets. */
+export const shownTargetOf = (plan: Plan): string => plan.shownTarget ?? new PlanValueMask().url(plan.baseUrl);

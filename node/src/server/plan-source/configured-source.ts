@@ -8,13 +8,15 @@ import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { ClusterState } from '../../cluster/state/state.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { filesBeside, fileSource } from './file.ts';
-import { gcsSource, objectsBeside } from './gcs.ts';
+import { gcsSource, objectsBeside, readStackProfiles } from './gcs.ts';
 import type { PlanDelivery, PlanSource, SourcedPlan, StartedPlans } from './source.ts';
 import { consulAddress } from '../clients/consul-address.ts';
 import { FileDelivery, readFirstPlan, type StartHooks } from './file-delivery.ts';
 import { objectAddress } from '../clients/gcs-access.ts';
 import { SharedDelivery } from './shared-delivery.ts';
 import type { NodeFiles } from '../large-files/node-files.ts';
+import type { Saving } from '../status/start-saving.ts';
+import type { StackProfiles } from './names.ts';
 import { type FilesOptions, withFiles } from './with-files.ts';
 
 const defaultKey = 'loadtest/config';
@@ -34,7 +36,7 @@ export async function openSource(
   files: NodeFiles,
   hooks: StartHooks,
 ): Promise<OpenedSource | null> {
-  const source = await sourceOf(settings, reader, files);
+  const source = await sourceOf(settings, reader, files, hooks.log);
   if (source === null) return null;
   if (source.sharedBy === 'cluster') return { source, sharedBy: 'cluster', started: null };
   return { source, sharedBy: 'node', plan: await readFirstPlan(source, checkPlan, { ...hooks, clock: systemClock }) };
@@ -44,10 +46,20 @@ async function sourceOf(
   settings: Settings,
   { filesNamedIn, withProfile }: Pick<PlanChecker, 'filesNamedIn' | 'withProfile'>,
   files: NodeFiles,
+  log: Log,
 ): Promise<PlanSource | null> {
-  const reading = (readBeside: FilesOptions['readFile']): FilesOptions => ({
+  const reading = (
+    readBeside: FilesOptions['readFile'],
+    readProfiles?: (signal: AbortSignal) => Promise<StackProfiles>,
+  ): FilesOptions => ({
     filesNamedIn,
-    ...(settings.configProfile !== null && { profile: { name: settings.configProfile, writeInto: withProfile } }),
+    profiles: {
+      read: async (signal) => {
+        const { profile = null, uploadProfile = null } = (await readProfiles?.(signal)) ?? {};
+        return { profile, uploadProfile: settings.configProfile ?? uploadProfile };
+      },
+      writeInto: withProfile,
+    },
     readFile: async (path, signal) => (await readBeside(path, signal)) ?? files.readOffered(path, signal),
     summarize: async (file, signal) => {
       const summary = await files.large.summarize(file, signal);
@@ -77,6 +89,7 @@ async function sourceOf(
         isWatched: settings.consulConfigWatch,
         clock: systemClock,
         random: Math.random,
+        log,
       });
       return withFiles(source, reading(keysBeside(at)));
     }
@@ -84,7 +97,14 @@ async function sourceOf(
       const address = await objectAddress(settings);
       const timing = { clock: systemClock, random: Math.random };
       const pollMs = settings.gcsPollSecs === null ? null : settings.gcsPollSecs * 1000;
-      return withFiles(gcsSource({ address, pollMs, ...timing }), reading(objectsBeside(address, timing)));
+      const isInStack = settings.gcsStackObjects;
+      return withFiles(
+        gcsSource({ address, pollMs, isInStack, ...timing }),
+        reading(
+          objectsBeside(address, timing),
+          isInStack ? (signal) => readStackProfiles(address, { ...timing, signal }) : undefined,
+        ),
+      );
     }
   }
 }
@@ -100,6 +120,8 @@ export function deliverPlans(
     readonly runtime: NodeRuntime;
     readonly state: () => ClusterState;
     readonly newRunId: () => string;
+    /** A shared source needs it. */
+    readonly saving: Saving | null;
   },
 ): PlanDelivery {
   const { checkPlan, consensus, newRunId, runtime, state } = member;
@@ -117,6 +139,7 @@ export function deliverPlans(
   return new SharedDelivery({
     ...common,
     runtime,
+    saving: member.saving!,
     newRunId,
     random: Math.random,
     patienceMs,

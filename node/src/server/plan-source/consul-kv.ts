@@ -1,15 +1,23 @@
 import { createHash } from 'node:crypto';
-import { type ConsulAddress, shown } from '../../integrations/consul/http.ts';
-import { type KvEntry, readKey, readKeyBytes } from '../../integrations/consul/kv.ts';
+import { recentRecords } from '../../cluster/state/journal.ts';
+import { type ConsulAddress, ConsulDenied, shown } from '../../integrations/consul/http.ts';
+import { deleteKeyIf, type KvBytes, readKeyBytes, textOfKey, writeKeyIf } from '../../integrations/consul/kv.ts';
 import { watchConsul } from '../../integrations/consul/watch.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import type { Log } from '../../lib/log.ts';
 import { normalized } from '../../load/plans.ts';
-import type { PlanSource, SourcedPlan } from './source.ts';
+import { formatStatus, parseStatus } from '../status/format.ts';
+import type { WriteStatus } from '../status/writers.ts';
+import { statusNameOf, stopNameOf } from './names.ts';
+import { type PlanSource, type SourcedPlan, type StopRequests, VersionError, versionOf } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 
 /** Consul normally responds within milliseconds. After this time, the attempt fails and is retried. */
 const fetchTimeoutMs = 5_000;
+const stopPollMs = 1_000;
+/** The flags of the status key ("tutti" in ASCII), which tell it from a plan's file of the same name. */
+const statusFlags = 0x74_75_74_74_69;
 
 export interface ConsulKvOptions {
   readonly consul: ConsulAddress;
@@ -18,14 +26,17 @@ export interface ConsulKvOptions {
   readonly isWatched: boolean;
   readonly clock: Clock;
   readonly random: () => number;
+  readonly log: Log;
 }
 
 /**
  * Reads the plan from a key of Consul's KV. The key's ModifyIndex and a digest of the text identify the submission.
- * Locks and flags change the index too, so a new index with an unchanged text is still the same submission.
+ * Locks and flags change the index too, so a new index with an unchanged text is still the same submission, unless
+ * the key was deleted in between.
  */
-export function consulKvSource({ consul, key, isWatched, clock, random }: ConsulKvOptions): PlanSource {
-  const planOf = (entry: KvEntry | null, since: string | null): SourcedPlan => {
+export function consulKvSource(options: ConsulKvOptions): PlanSource {
+  const { consul, key, isWatched, clock, random } = options;
+  const planOf = (entry: KvBytes | null, since: string | null): SourcedPlan => {
     if (entry === null) {
       const remedy = `consul kv put ${key} @config.yaml`;
       throw new TuttiError(
@@ -33,20 +44,24 @@ export function consulKvSource({ consul, key, isWatched, clock, random }: Consul
         `Consul at ${shown(consul.url)} has no key ${key}; write a plan there: ${remedy}`,
       );
     }
-    return { text: entry.text, submissionId: submissionIdOf(key, entry, since) };
+    const submissionId = submissionIdOf(key, entry, since);
+    try {
+      return { text: textOfKey(key, entry), submissionId };
+    } catch (thrown) {
+      throw new VersionError(submissionId, TuttiError.from(thrown), true);
+    }
   };
   return {
     kind: 'consul-kv',
     sharedBy: 'cluster',
     name: `consul-kv:${key}`,
-    fetch: async (signal, since) =>
-      planOf((await readKey(consul, key, { timeoutMs: fetchTimeoutMs, signal })).value, since),
+    fetch: async (signal, since) => planOf(await read(consul, key, signal), since),
     watch: !isWatched
       ? null
       : (since, { onPlan, onFailure }) => {
           let last = since;
-          return watchConsul<KvEntry | null>({
-            ask: (asked) => readKey(consul, key, asked),
+          return watchConsul<KvBytes | null>({
+            ask: (asked) => readKeyBytes(consul, key, asked),
             fromIndex: indexOf(since, key),
             onValue(entry) {
               try {
@@ -64,12 +79,83 @@ export function consulKvSource({ consul, key, isWatched, clock, random }: Consul
             random,
           });
         },
+    ...(isWatched && { stopRequests: stopKey(options) }),
+    writeStatus: statusKey(options),
   };
 }
 
-function submissionIdOf(key: string, { modifyIndex, text }: KvEntry, since: string | null): string {
-  const digest = createHash('sha256').update(text).digest('hex').slice(0, 16);
-  if (since?.startsWith(`consul-kv:${key}@`) === true && since.endsWith(`:${digest}`)) return since;
+const read = async (consul: ConsulAddress, key: string, signal: AbortSignal): Promise<KvBytes | null> =>
+  (await readKeyBytes(consul, key, { timeoutMs: fetchTimeoutMs, signal })).value;
+
+function stopKey({ consul, key, log }: ConsulKvOptions): StopRequests {
+  const name = stopNameOf(key);
+  let keptVersion = '';
+  return {
+    name,
+    pollMs: stopPollMs,
+    async read(signal) {
+      const entry = await read(consul, name, signal);
+      return (
+        entry && { version: `consul-kv:${name}@${entry.modifyIndex}`, order: entry.modifyIndex, content: entry.bytes }
+      );
+    },
+    async storedPlan(signal, since) {
+      const entry = await read(consul, key, signal);
+      return entry && { version: submissionIdOf(key, entry, since && versionOf(since)), order: entry.modifyIndex };
+    },
+    async remove({ version, order }) {
+      if (version === keptVersion) return;
+      await deleteKeyIf(consul, name, { cas: order, timeoutMs: fetchTimeoutMs }).catch((thrown: unknown) => {
+        if (!(thrown instanceof ConsulDenied)) throw thrown;
+        keptVersion = version;
+        log.warn({}, `the token may not delete ${name}; delete it yourself before you request the next stop`);
+      });
+    },
+  };
+}
+
+/** Adds the records to those in the key, so that neither a deposed leader nor a new cluster takes any away. */
+function statusKey({ consul, key, log }: ConsulKvOptions): WriteStatus {
+  const name = statusNameOf(key);
+  let lastObstacle = '';
+  const skip = (why: string): void => {
+    if (why !== lastObstacle) log.warn({}, `not writing the status of plans to ${name}: ${why}`);
+    lastObstacle = why;
+  };
+  return async ({ records }, signal) => {
+    try {
+      const entry = await read(consul, name, signal);
+      if (entry !== null && entry.flags !== statusFlags)
+        return skip('tutti did not write this key; rename or delete it');
+      const stored = parseStatus(entry?.bytes.toString() ?? '');
+      const byTime = new Map([...stored, ...records].map((record) => [record.time, record]));
+      const newest = [...byTime.values()].sort((a, b) => (a.time < b.time ? -1 : 1)).slice(-recentRecords);
+      const when = { cas: entry?.modifyIndex ?? 0, flags: statusFlags, timeoutMs: fetchTimeoutMs };
+      if (!(await writeKeyIf(consul, name, formatStatus(newest), when)))
+        throw new TuttiError('CONSUL_FAILED', `${name} has changed in the meantime`);
+    } catch (thrown) {
+      if (!(thrown instanceof ConsulDenied)) throw thrown;
+      skip(`the token needs the right key "${name}" { policy = "write" }`);
+    }
+  };
+}
+
+/** Older nodes hash the decoded text, and must get the same id. */
+function digestOf(key: string, entry: KvBytes): string {
+  const hash = createHash('sha256');
+  try {
+    hash.update(textOfKey(key, entry));
+  } catch {
+    hash.update(entry.bytes); // A value that is not text needs an id for its refusal.
+  }
+  return hash.digest('hex').slice(0, 16);
+}
+
+function submissionIdOf(key: string, entry: KvBytes, since: string | null): string {
+  const { createIndex, modifyIndex } = entry;
+  const digest = digestOf(key, entry);
+  const isSameKey = since?.startsWith(`consul-kv:${key}@`) === true && createIndex <= indexOf(since, key);
+  if (isSameKey && since.endsWith(`:${digest}`)) return since;
   return `consul-kv:${key}@${modifyIndex}:${digest}`;
 }
 
@@ -83,10 +169,7 @@ function indexOf(submissionId: string | null, key: string): number {
 /** Returns a function that reads keys by their paths relative to the key with the plan. */
 export function keysBeside({ consul, key }: Pick<ConsulKvOptions, 'consul' | 'key'>): FilesOptions['readFile'] {
   return async (path, signal) => {
-    const { value } = await readKeyBytes(consul, normalized(`${key}/../${path}`), {
-      timeoutMs: fetchTimeoutMs,
-      signal,
-    });
-    return value?.bytes ?? null;
+    const entry = await read(consul, normalized(`${key}/../${path}`), signal);
+    return entry === null || entry.flags === statusFlags ? null : entry.bytes;
   };
 }

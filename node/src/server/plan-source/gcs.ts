@@ -1,30 +1,46 @@
-import type { ObjectAddress, StoredText } from '../../integrations/google/storage/read-object.ts';
+import { z } from 'zod';
+import { statObject } from '../../integrations/google/storage/download.ts';
+import { type ObjectAddress, type StoredText, UnusableObject } from '../../integrations/google/storage/read-object.ts';
+import type { RetryContext } from '../../integrations/google/request.ts';
 import { pollObject } from '../../integrations/google/storage/poll.ts';
 import { readFile, readText } from '../../integrations/google/storage/read-text.ts';
 import type { RetryTiming } from '../../lib/clock.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { parseJson } from '../../lib/text/parse-json.ts';
 import { normalized, planLimits } from '../../load/plans.ts';
-import type { PlanSource, SourcedPlan } from './source.ts';
+import { stackMarkerOf, type StackProfiles, stackProfilesOf, stopNameOf } from './names.ts';
+import { type PlanSource, type SourcedPlan, type StopRequests, type StoredRequest, VersionError } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
+
+/** A larger object is no stop request, so its download is cut short. */
+const maxRequestBytes = 256;
 
 export interface GcsOptions extends RetryTiming {
   readonly address: ObjectAddress;
   /** The polling interval (GCS_POLL_SECS), or null if the object is read only on request. */
   readonly pollMs: number | null;
+  /** GCS_STACK_OBJECTS. */
+  readonly isInStack?: boolean;
 }
 
 /**
  * Reads the plan from an object in Cloud Storage. The object's generation identifies the submission: every upload
  * changes it, even with the same text, and nothing else does.
  */
-export function gcsSource({ address, pollMs, clock, random }: GcsOptions): PlanSource {
+export function gcsSource(options: GcsOptions): PlanSource {
+  const { address, pollMs, clock, random } = options;
   const name = `gs://${address.bucket}/${address.object}`;
   const planOf = ({ generation, text }: StoredText): SourcedPlan => ({ text, submissionId: `${name}#${generation}` });
+  const withVersion = (error: TuttiError): TuttiError =>
+    error.cause instanceof UnusableObject ? new VersionError(`${name}#${error.cause.generation}`, error, true) : error;
   return {
     kind: 'gcs',
     sharedBy: 'cluster',
     name,
     async fetch(signal) {
-      const stored = await readText(address, null, { clock, random, signal });
+      const stored = await readText(address, null, { clock, random, signal }).catch((thrown: unknown) => {
+        throw withVersion(TuttiError.from(thrown));
+      });
       return planOf(stored!);
     },
     watch:
@@ -36,11 +52,49 @@ export function gcsSource({ address, pollMs, clock, random }: GcsOptions): PlanS
               everyMs: pollMs,
               clock,
               random,
-              onFailure,
+              onFailure: (error) => onFailure(withVersion(error)),
               known: generationOf(since, name),
               onText: (stored) => onPlan(planOf(stored)),
             }),
+    ...(pollMs !== null && { stopRequests: stopObject(options, pollMs) }),
   };
+}
+
+function stopObject({ address, clock, isInStack, random }: GcsOptions, pollMs: number): StopRequests {
+  const object = stopNameOf(address.object);
+  const urlOf = (name: string): string => `gs://${address.bucket}/${name}`;
+  const find = async (name: string, signal: AbortSignal): ReturnType<StopRequests['storedPlan']> => {
+    const found = await statObject({ ...address, object: name }, { clock, random, signal });
+    // Google does not promise any order between the generations of different objects.
+    return found && { version: `${urlOf(name)}#${found.generation}`, order: found.createdAtUnixMs };
+  };
+  let last: StoredRequest | null = null;
+  return {
+    name: urlOf(object),
+    pollMs,
+    async read(signal) {
+      const found = await find(object, signal);
+      if (found === null) return null;
+      if (found.version === last?.version) return last;
+      const content = await readFile({ ...address, object, maxBytes: maxRequestBytes }, { clock, random, signal });
+      return (last = content === null ? null : { ...found, content: content === 'tooLarge' ? Buffer.of() : content });
+    },
+    storedPlan: (signal) => find(address.object, signal),
+    ...(isInStack === true && {
+      isDeployed: async (signal) => (await find(stackMarkerOf(address.object), signal)) !== null,
+    }),
+  };
+}
+
+const stackProfiles = z.object({ profile: z.string().nullable(), uploadProfile: z.string().nullable() });
+
+/** Reads the profiles of the stack. Rejects with GCS_FAILED if they are missing too, since they may choose the target. */
+export async function readStackProfiles(address: ObjectAddress, timing: RetryContext): Promise<StackProfiles> {
+  const object = stackProfilesOf(address.object);
+  const profiles = parseJson(stackProfiles, String(await readFile({ ...address, object }, timing)));
+  if (profiles !== null) return profiles;
+  const remedy = 'restore it with: pulumi up --refresh';
+  throw new TuttiError('GCS_FAILED', `the stack's gs://${address.bucket}/${object} is missing or damaged; ${remedy}`);
 }
 
 /** Returns the generation of an earlier submission from this object, so that a new leader skips that plan. */

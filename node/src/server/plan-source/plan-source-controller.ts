@@ -1,16 +1,16 @@
-import type { LeaderContext } from '../../cluster/coordinator/context.ts';
 import type { Reloaded } from '../../cluster/coordinator/run-service.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
-import type { SourcedPlan } from './source.ts';
+import { type SourcedPlan, VersionError, versionOf } from './source.ts';
+import { StopWatcher } from './stop-watcher.ts';
 import { PlanSubmitter, type PlanSubmitterOptions } from './plan-submitter.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
 
-/** The pause after a failure that has nothing to do with the plan, such as the loss of the leader. */
+/** The pause after a failure that may pass by itself, such as a file that has not arrived yet. */
 const retryAfterMs = 1_000;
 
-export interface PlanSourceControllerOptions extends PlanSubmitterOptions {
+export interface PlanSourceControllerOptions extends Omit<PlanSubmitterOptions, 'stops' | 'isRefusalFinal'> {
   /** Resolves once no member is missing, or the wait for them has timed out. */
   readonly untilComplete: () => Promise<void>;
   /** In [0, 1). */
@@ -36,9 +36,10 @@ const configErrors: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 export class PlanSourceController {
   readonly #options: PlanSourceControllerOptions;
   readonly #submitter: PlanSubmitter;
+  readonly #stops: StopWatcher | null;
   readonly #closed = new AbortController();
   /** Attempts run one at a time, whether started by a timer, a change of the source or a person. */
-  readonly #queue = taskQueue();
+  readonly #inTurn = taskQueue();
   /** Resolves when a person asks for the plan, which ends the wait for missing members. */
   #asked = deferred<undefined>();
   /** Aborts an automatic read, so that a reload need not wait for it. */
@@ -47,32 +48,39 @@ export class PlanSourceController {
   #cancelRetry: () => void = () => undefined;
   #endWatch: () => void = () => undefined;
 
-  /** A new leader does not read the source again if the cluster has already decided on its plan. */
+  /** A new leader does not read the source again if its plan has had its answer. */
   constructor(options: PlanSourceControllerOptions) {
     this.#options = options;
-    this.#submitter = new PlanSubmitter(options);
-    const { context, source } = options;
-    const decided = this.#submitter.decision();
+    const { context, journal, onConfigError, source } = options;
+    const { stopRequests: requests } = source;
+    const isTaken = (version: string): Promise<boolean> => this.#submitter.isTaken(version);
+    this.#stops = requests === undefined ? null : new StopWatcher({ ...options, requests, isTaken });
+    // A node that exits on an error, or waits for its only plan, is meant to run that plan once the error is mended.
+    const isRefusalFinal = source.watch !== null && onConfigError === null;
+    this.#submitter = new PlanSubmitter({ ...options, stops: this.#stops, isRefusalFinal });
     if (source.watch !== null) {
-      this.#endWatch = source.watch(decided?.submissionId ?? null, {
-        onPlan: (plan) => void this.#attempt(() => Promise.resolve(plan)),
-        onFailure: (error) => void this.#attempt(() => Promise.reject(error)),
+      const readsAgain = !isRefusalFinal && journal.answerTo()?.state === 'refused';
+      this.#endWatch = source.watch(readsAgain ? (journal.decision()?.submissionId ?? null) : journal.lastVersion(), {
+        onVersion: (version) => this.#submitter.found(version),
+        onPlan: (plan) => this.#offer(this.#found(plan)),
+        onFailure: (error) => {
+          this.#notFound(error);
+          void this.#attempt(() => Promise.reject(error));
+        },
       });
-    } else if (decided === undefined || context.state().sourceProblem?.isWaiting === true) this.#fetch();
-  }
-
-  get context(): LeaderContext {
-    return this.#options.context;
+    } else if (journal.decision() === undefined || context.state().sourceProblem?.isWaiting === true) this.#fetch();
   }
 
   /** Call this when the replicated state has changed. */
   poke(): void {
+    this.#stops?.poke();
     const plan = this.#submitter.takeWaiting();
-    if (plan !== null) void this.#attempt(() => Promise.resolve(plan));
+    if (plan !== null) this.#offer(plan);
   }
 
   close(): void {
     this.#closed.abort();
+    this.#stops?.close();
     this.#cancelRetry();
     this.#endWatch();
   }
@@ -90,12 +98,13 @@ export class PlanSourceController {
     return this.#inTurn(async () => {
       this.#asked = deferred();
       try {
-        const plan = await this.#read(this.#closed.signal);
+        const plan = await this.#recording(this.#read(this.#closed.signal));
+        if (this.#options.source.watch === null) this.#cancelRetry();
         return await this.#submitter.submit(plan, true, () => Promise.resolve());
       } catch (thrown) {
         const error = this.#closed.signal.aborted ? noLongerLeads() : TuttiError.from(thrown);
         // The caller gets the error. An automatic retry follows only while the cluster has no plan.
-        if (this.#submitter.decision() === undefined) await this.#failed(error, () => this.#fetch());
+        if (this.#options.journal.decision() === undefined) await this.#failed(error, () => this.#fetch());
         else if (configErrors.has(error.code)) await this.#submitter.note(error.message);
         throw error;
       }
@@ -114,8 +123,45 @@ export class PlanSourceController {
     });
   }
 
-  #read(signal: AbortSignal): Promise<SourcedPlan> {
-    return this.#options.source.fetch(signal, this.#submitter.decision()?.submissionId ?? null);
+  /** Submits a plan that has been read. Each retry looks for its missing files again. */
+  #offer(plan: SourcedPlan): void {
+    let attempts = 0;
+    void this.#attempt(async () => {
+      if (attempts++ === 0 || plan.missing === undefined) return plan;
+      return plan.missing.readAgain(this.#closed.signal).catch((thrown: unknown) => {
+        if (thrown instanceof VersionError && thrown.isPermanent) throw thrown;
+        // A file that cannot be read now is still missing.
+        return plan;
+      });
+    });
+  }
+
+  async #read(signal: AbortSignal): Promise<SourcedPlan> {
+    const { journal, source } = this.#options;
+    try {
+      return this.#found(await source.fetch(signal, journal.queuedVersion() ?? journal.lastVersion()));
+    } catch (thrown) {
+      this.#notFound(TuttiError.from(thrown));
+      throw thrown;
+    }
+  }
+
+  #found(plan: SourcedPlan): SourcedPlan {
+    this.#submitter.found(versionOf(plan.submissionId));
+    return plan;
+  }
+
+  #notFound(error: TuttiError): void {
+    if (error instanceof VersionError) this.#submitter.found(error.version);
+    else if (error.code === 'SOURCE_FAILED') this.#submitter.found(null);
+  }
+
+  /** Passes on the outcome of a read, after recording a failure. */
+  #recording<Read>(read: Promise<Read>): Promise<Read> {
+    return read.catch(async (thrown: unknown) => {
+      await this.#submitter.recordFailedRead(TuttiError.from(thrown));
+      throw thrown;
+    });
   }
 
   /**
@@ -125,8 +171,8 @@ export class PlanSourceController {
   #attempt(read: () => Promise<SourcedPlan | null>): Promise<void> {
     return this.#inTurn(async () => {
       try {
-        const plan = await read();
-        if (plan === null) return;
+        const plan = await this.#recording(read());
+        if (plan === null || this.#closed.signal.aborted) return;
         await this.#submitter.submit(plan, false, () => this.#untilComplete());
         this.#failures = 0;
       } catch (thrown) {
@@ -138,13 +184,6 @@ export class PlanSourceController {
   async #untilComplete(): Promise<void> {
     await Promise.race([this.#options.untilComplete(), this.#asked.promise]);
     if (this.#closed.signal.aborted) throw noLongerLeads();
-  }
-
-  #inTurn<Result>(step: () => Promise<Result>): Promise<Result> {
-    return this.#queue(() => {
-      this.#cancelRetry();
-      return step();
-    });
   }
 
   async #failed(error: TuttiError, again: () => void): Promise<void> {
@@ -165,7 +204,7 @@ export class PlanSourceController {
     }
     await this.#submitter.note(message);
     // Once the cluster has decided on a plan, it does no harm if the source is unavailable or empty for a moment.
-    const isNeeded = code === 'PLAN_INVALID' || this.#submitter.decision() === undefined;
+    const isNeeded = code === 'PLAN_INVALID' || this.#options.journal.decision() === undefined;
     if (onConfigError !== null && this.#submitter.currentRunId() === null && isNeeded) return onConfigError(error);
     this.#failures += 1;
     if (source.watch === null) this.#retryAfter(backoffMs(this.#failures, random, sharedServiceBackoff), again);

@@ -2,13 +2,16 @@ import { problemOfSource } from '../../cluster/state/reducer/submissions.ts';
 import type { CommandResult } from '../../cluster/state/commands.ts';
 import type { ClusterState } from '../../cluster/state/state.ts';
 import type { Consensus } from '../../consensus/index.ts';
+import type { LeaderContext } from '../../cluster/coordinator/context.ts';
 import type { LeaderCall } from '../../cluster/coordinator/leader-calls.ts';
 import { memberNames, missingMembers, whenAllConnected } from '../../cluster/coordinator/missing-members.ts';
 import type { Reloaded } from '../../cluster/coordinator/run-service.ts';
-import type { Clock } from '../../lib/clock.ts';
+import { type Clock, sleep } from '../../lib/clock.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
+import { type WhileLeading, whileLeading } from '../member/while-leading.ts';
+import type { Saving } from '../status/start-saving.ts';
 import type { PlanDelivery, DeliveryProblem } from './source.ts';
 import { PlanSourceController, type PlanSourceControllerOptions } from './plan-source-controller.ts';
 
@@ -16,11 +19,14 @@ import { PlanSourceController, type PlanSourceControllerOptions } from './plan-s
 const reloadTimeoutMs = 10_000;
 /** How long a leader waits for PLAN_MIN_NODES. Machines that were created together have booted by then. */
 const enoughNodesWithinMs = 300_000;
+/** How long a plan waits for the result of the last run to be saved, so that the records tell both in their order. */
+const lastResultWithinMs = 10_000;
 
 export interface SharedDeliveryOptions extends Omit<
   PlanSourceControllerOptions,
-  'context' | 'clusterId' | 'untilComplete'
+  'context' | 'clusterId' | 'journal' | 'untilComplete'
 > {
+  readonly saving: Pick<Saving, 'journal' | 'pendingResult'>;
   readonly consensus: Pick<Consensus<CommandResult>, 'subscribe' | 'peers' | 'status'>;
   readonly runtime: Pick<NodeRuntime, 'leading' | 'calls'>;
   readonly state: () => ClusterState;
@@ -42,7 +48,7 @@ export class SharedDelivery implements PlanDelivery {
   readonly #options: SharedDeliveryOptions;
   readonly #reload: LeaderCall<object, Reloaded>;
   readonly #unsubscribe: () => void;
-  #controller: PlanSourceController | null = null;
+  readonly #controllers: WhileLeading<PlanSourceController>;
   #cancelWait: (() => void) | null = null;
 
   constructor(options: SharedDeliveryOptions) {
@@ -53,8 +59,9 @@ export class SharedDelivery implements PlanDelivery {
       local: () => this.#asLeader().reload(),
     };
     options.runtime.calls.register(this.#reload);
-    this.#unsubscribe = options.consensus.subscribe(() => this.#follow());
-    this.#follow();
+    this.#controllers = whileLeading(options, (context) => this.#controllerFor(context));
+    this.#unsubscribe = options.consensus.subscribe(() => this.#watchForPlan());
+    this.#watchForPlan();
   }
 
   problem(): DeliveryProblem | null {
@@ -69,33 +76,25 @@ export class SharedDelivery implements PlanDelivery {
 
   close(): void {
     this.#unsubscribe();
-    this.#controller?.close();
-    this.#controller = null;
+    this.#controllers.close();
     this.#cancelWait?.();
   }
 
-  /** Keeps a controller exactly while this node leads, and creates a new one for each term. */
-  #follow(): void {
-    const context = this.#options.runtime.leading();
-    if (this.#controller !== null && this.#controller.context !== context) {
-      this.#controller.close();
-      this.#controller = null;
-    }
-    if (context !== null && this.#controller === null) {
-      const { clock, consensus, patienceMs } = this.#options;
-      const sinceMs = clock.nowMs();
-      this.#controller = new PlanSourceController({
-        ...this.#options,
-        context,
-        clusterId: () => consensus.status().membership?.clusterId ?? '',
-        untilComplete: async () => {
-          await this.#untilEnoughNodes(sinceMs + enoughNodesWithinMs);
-          await new Promise((resolve) => void whenAllConnected(consensus, clock, sinceMs + patienceMs, resolve));
-        },
-      });
-    }
-    this.#controller?.poke();
-    this.#watchForPlan();
+  #controllerFor(context: LeaderContext): PlanSourceController {
+    const { clock, consensus, patienceMs, saving } = this.#options;
+    const sinceMs = clock.nowMs();
+    return new PlanSourceController({
+      ...this.#options,
+      context,
+      journal: saving.journal()!,
+      clusterId: () => consensus.status().membership?.clusterId ?? '',
+      untilComplete: async () => {
+        const lastResult = saving.pendingResult();
+        if (lastResult !== null) await Promise.race([lastResult, sleep(clock, lastResultWithinMs)]);
+        await this.#untilEnoughNodes(sinceMs + enoughNodesWithinMs);
+        await new Promise((resolve) => void whenAllConnected(consensus, clock, sinceMs + patienceMs, resolve));
+      },
+    });
   }
 
   /** Delays the first run of a cluster for nodes that are not members yet, and that nothing else would wait for. */
@@ -119,9 +118,9 @@ export class SharedDelivery implements PlanDelivery {
   }
 
   #asLeader(): PlanSourceController {
-    this.#follow();
-    if (this.#controller === null) throw new TuttiError('NOT_LEADER', 'this node is not the leader');
-    return this.#controller;
+    const controller = this.#controllers.current();
+    if (controller === null) throw new TuttiError('NOT_LEADER', 'this node is not the leader');
+    return controller;
   }
 
   /** If a follower gets no plan from its leader, it logs that once, with the reason if there is one. */

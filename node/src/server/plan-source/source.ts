@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { Reloaded, PlanSubmission } from '../../cluster/coordinator/run-service.ts';
 import type { PlanFiles } from '../../load/plans.ts';
-import type { TuttiError } from '../../lib/errors.ts';
+import { TuttiError } from '../../lib/errors.ts';
 import type { SourceDecision } from '../../cluster/state/state.ts';
+import type { WriteStatus } from '../status/writers.ts';
 
 /** The text of a plan with its files, and an id that identifies this content as one submission. */
 export interface SourcedPlan {
@@ -10,9 +11,59 @@ export interface SourcedPlan {
   /** Absent if the source has none of the files that the plan names. */
   readonly files?: PlanFiles;
   readonly submissionId: string;
+  /** The files that were not found, if there are any, and a function that reads this version's files again. */
+  readonly missing?: {
+    readonly paths: readonly string[];
+    readonly readAgain: (signal: AbortSignal) => Promise<SourcedPlan>;
+  };
+  /** The profile of the stack's own plan, if it does not apply to uploads. */
+  readonly stackProfile?: string;
+}
+
+/** Returns the part of a submission id that identifies one upload, whatever its files and its profile are. */
+export const versionOf = (submissionId: string): string =>
+  submissionId.split(/\+(?:profile:|files:|[\da-f-]{36}$)/, 1)[0]!;
+
+/** A version of the plan was found, but it or its files could not be read. It has the code and message of its cause. */
+export class VersionError extends TuttiError {
+  readonly version: string;
+  /** Whether only another version can help. */
+  readonly isPermanent: boolean;
+
+  constructor(version: string, cause: TuttiError, isPermanent: boolean) {
+    super(cause.code, cause.message, { cause });
+    this.version = version;
+    this.isPermanent = isPermanent;
+  }
+}
+
+/** One write of an object or a key. Later writes to the same source have a higher `order`. */
+export interface StoredVersion {
+  readonly version: string;
+  readonly order: number;
+}
+
+export interface StoredRequest extends StoredVersion {
+  /** May be empty if it is too long for a request. */
+  readonly content: Buffer;
+}
+
+/** The place beside a plan where users ask for a stop. Its functions reject with CONSUL_FAILED or GCS_FAILED. */
+export interface StopRequests {
+  readonly name: string;
+  readonly pollMs: number;
+  readonly read: (signal: AbortSignal) => Promise<StoredRequest | null>;
+  /** Identifies the plan that the source holds. `since` is as in `PlanSource.fetch`. */
+  readonly storedPlan: (signal: AbortSignal, since: string | null) => Promise<StoredVersion | null>;
+  /** Deletes a request that has its answer, if the source would not notice the same request again. */
+  readonly remove?: (request: StoredRequest) => Promise<void>;
+  /** Resolves with whether the stack's marker exists. Absent if the nodes belong to no stack. */
+  readonly isDeployed?: (signal: AbortSignal) => Promise<boolean>;
 }
 
 export interface SourceListener {
+  /** Announces a version whose files are still being read. */
+  readonly onVersion?: (version: string) => void;
   readonly onPlan: (plan: SourcedPlan) => void;
   /** The source holds no plan or could not be read. It is read again. */
   readonly onFailure: (error: TuttiError) => void;
@@ -30,7 +81,7 @@ export interface PlanSource {
   /** The name in messages; problems of the plan begin with it. */
   readonly name: string;
   /**
-   * Reads the current plan. `since` is the last submission from this source that the cluster has decided on. Rejects
+   * Reads the current plan. `since` is the last submission from this source that has had its answer. Rejects
    * with SETTINGS_INVALID (a file that cannot be read), SOURCE_FAILED (there is no plan; the message says how to put
    * one there), CONSUL_FAILED or GCS_FAILED.
    */
@@ -40,6 +91,10 @@ export interface PlanSource {
    * function that stops watching. `watch` is null if the source cannot be watched, or the settings turn it off.
    */
   readonly watch: ((since: string | null, listener: SourceListener) => () => void) | null;
+  /** Present if the source is watched. */
+  readonly stopRequests?: StopRequests;
+  /** Present if the status records have a place beside the plan. */
+  readonly writeStatus?: WriteStatus;
 }
 
 /**

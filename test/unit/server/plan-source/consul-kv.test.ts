@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { TuttiError } from '../../../../node/src/lib/errors.ts';
+import { silentLog } from '../../../../node/src/lib/log.ts';
 import { consulKvSource, keysBeside } from '../../../../node/src/server/plan-source/consul-kv.ts';
 import type { PlanSource, SourcedPlan } from '../../../../node/src/server/plan-source/source.ts';
 import { FakeConsul, kvBody } from '../../integrations/consul/fake-consul.ts';
@@ -24,7 +25,14 @@ describe('a plan in Consul’s KV', () => {
 
   let clock: ManualClock;
   const source = (key = 'loadtest/config', token: string | null = null): PlanSource =>
-    consulKvSource({ consul: { ...consul.address, token }, key, isWatched: true, clock, random: () => 0 });
+    consulKvSource({
+      consul: { ...consul.address, token },
+      key,
+      isWatched: true,
+      clock,
+      random: () => 0,
+      log: silentLog,
+    });
 
   it('is read as text, with the token and a consistent read', async () => {
     consul.onRequest = (request) => request.answer(200, 7, kvBody('version: "1.0" # ü', 7));

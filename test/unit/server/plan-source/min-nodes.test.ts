@@ -6,7 +6,7 @@ import { ManualClock } from '../../../support/manual-clock.ts';
 import { newLeader } from './new-leader.ts';
 
 it.each(['a learner connects', 'five minutes have passed'])('PLAN_MIN_NODES delays a plan until %s', async (event) => {
-  const { context, proposed } = newLeader();
+  const { context, journal, proposed } = newLeader();
   const clock = new ManualClock();
   const listeners = new Set<() => void>();
   const learner = { state: 'connecting', address: 'b:7000', identity: { nodeId: 'b' } };
@@ -28,6 +28,7 @@ it.each(['a learner connects', 'five minutes have passed'])('PLAN_MIN_NODES dela
     patienceMs: 30_000,
     minNodes: 2,
     started: null,
+    saving: { journal: () => journal, pendingResult: () => null },
     log: silentLog,
   } as unknown as SharedDeliveryOptions);
   const hasStarted = (): Promise<boolean> => Promise.race([proposed.then(() => true), nextTurn(false)]);

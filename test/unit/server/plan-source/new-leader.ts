@@ -2,10 +2,16 @@ import type { LeaderContext } from '../../../../node/src/cluster/coordinator/con
 import { createReplicatedState } from '../../../../node/src/cluster/replicated-state.ts';
 import type { CommandBody } from '../../../../node/src/cluster/state/commands.ts';
 import { deferred } from '../../../../node/src/lib/async/deferred.ts';
+import { LeaderJournal } from '../../../../node/src/server/status/leader-journal.ts';
+import { ManualClock } from '../../../support/manual-clock.ts';
 import { aPlan } from '../../load/generator/fixtures.ts';
 
 /** A leader with an empty log. `proposed` resolves when it proposes a run, which is never committed. */
-export function newLeader(): { readonly context: LeaderContext; readonly proposed: Promise<unknown> } {
+export function newLeader(): {
+  readonly context: LeaderContext;
+  readonly journal: LeaderJournal;
+  readonly proposed: Promise<unknown>;
+} {
   const state = createReplicatedState().state();
   const { promise: proposed, resolve } = deferred<CommandBody>();
   const context = {
@@ -15,9 +21,11 @@ export function newLeader(): { readonly context: LeaderContext; readonly propose
     timingsAdvice: () => null,
     waitForMembers: () => Promise.resolve([]),
     members: () => [],
+    clock: new ManualClock(),
     unixMs: () => 0,
     propose: (command: CommandBody) =>
-      command.kind === 'noteSource' ? Promise.resolve({}) : new Promise(() => resolve(command)),
+      command.kind !== 'submitRun' ? Promise.resolve({}) : new Promise(() => resolve(command)),
   } as unknown as LeaderContext;
-  return { context, proposed };
+  const journal = new LeaderJournal(context, { source: null, writeStatus: () => Promise.resolve(), random: () => 0 });
+  return { context, journal, proposed };
 }

@@ -10,10 +10,13 @@ import { newLeader } from './new-leader.ts';
 
 /** Resolves with whether a leader whose log has no plan proposes a run for this one. */
 async function starts(store: MemoryStore, clusterId: string, submissionId: string, isAsked = false): Promise<boolean> {
-  const { context, proposed } = newLeader();
+  const { context, journal, proposed } = newLeader();
   const submitter = new PlanSubmitter({
     source: { kind: 'gcs', name: 'gs://plans/plan.yaml' } as PlanSource,
     context,
+    journal,
+    stops: null,
+    isRefusalFinal: true,
     started: startedPlansIn(store),
     clusterId: () => clusterId,
     newRunId: () => 'run-1',

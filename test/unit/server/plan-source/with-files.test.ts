@@ -5,8 +5,13 @@ import { expect, it } from 'vitest';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import { withProfile } from '../../../../node/src/load/plan/yaml/edit.ts';
 import { filesBeside, fileSource } from '../../../../node/src/server/plan-source/file.ts';
-import type { PlanSource, SourcedPlan, SourceListener } from '../../../../node/src/server/plan-source/source.ts';
-import { withFiles, withoutFiles } from '../../../../node/src/server/plan-source/with-files.ts';
+import {
+  type PlanSource,
+  type SourcedPlan,
+  type SourceListener,
+  versionOf,
+} from '../../../../node/src/server/plan-source/source.ts';
+import { withFiles } from '../../../../node/src/server/plan-source/with-files.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const patient = new AbortController().signal;
@@ -45,12 +50,16 @@ it('follows included files within the folder, and submits a plan anew for anothe
   const readFile = (path: string): Promise<Buffer> => Promise.resolve(Buffer.from(path === 'b.yaml' ? '[]' : steps));
   const writeInto = (...given: [string, string]): Promise<string> => Promise.resolve(withProfile(...given));
   const read = (name: string): Promise<SourcedPlan> =>
-    withFiles(source, { ...common, readFile, profile: { name, writeInto } }).fetch(patient, null);
+    withFiles(source, {
+      ...common,
+      readFile,
+      profiles: { read: () => Promise.resolve({ profile: null, uploadProfile: name }), writeInto },
+    }).fetch(patient, null);
   const [smoke, full] = [await read('smoke'), await read('full')];
   expect(Object.keys(smoke.files!)).toEqual(['flows/a.yaml', 'b.yaml']);
   expect(smoke.text).toBe(`${text}\nprofile: "smoke"`);
   expect(smoke.submissionId).not.toBe(full.submissionId);
-  expect(withoutFiles(smoke.submissionId)).toBe((await source.fetch(patient, null)).submissionId);
+  expect(versionOf(smoke.submissionId)).toBe((await source.fetch(patient, null)).submissionId);
 });
 
 it('a watched plan is delivered with its files, even if they can be read only later', async () => {

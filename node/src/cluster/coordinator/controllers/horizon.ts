@@ -14,6 +14,12 @@ import {
 } from '../timings.ts';
 import type { WhyNotFiring } from './interval-collector.ts';
 
+/** Why a run is aborted when its last nodes shut down. */
+export const shutDownReason = 'all nodes were shut down';
+
+/** How long those nodes wait for responses, out of the ten seconds that a shutdown may take. */
+const lastResponsesMs = 1_500;
+
 const notFiringTexts = { shuttingDown: 'is shutting down', noGenerator: 'has no generator left' };
 
 /**
@@ -75,19 +81,24 @@ export class HorizonController implements Controller {
     return readyAgents(run).some((key) => this.#whyNotFiring(key) === 'noGenerator');
   }
 
-  /** Aborts the run. A node that has lost its generators can start one for the teardown, so the run drains first. */
+  /**
+   * Aborts the run. It drains first if a node that has lost its generators can start one for the teardown, or if the
+   * nodes that are shutting down stay to have their last measurements counted.
+   */
   async #abortWithoutAgents(run: Run): Promise<void> {
-    const { log, propose } = this.#context;
+    const { log, propose, savesAtShutdown = false } = this.#context;
     const { horizonMs: atMs, id: runId } = run;
-    const reason = 'no node is left that can send load';
-    if (awaitsTeardown(run) && this.#hasNodeWithoutGenerators(run)) {
-      const stop = { reason: 'stopped', atMs, deadlineMs: atMs, abortReason: reason } as const;
+    const isShutdown = savesAtShutdown && assignedAgents(run).some((key) => this.#whyNotFiring(key) === 'shuttingDown');
+    const reason = isShutdown ? shutDownReason : 'no node is left that can send load';
+    if (isShutdown || (awaitsTeardown(run) && this.#hasNodeWithoutGenerators(run))) {
+      const deadlineMs = atMs + (isShutdown ? lastResponsesMs : 0);
+      const stop = { reason: 'stopped', atMs, deadlineMs, abortReason: reason } as const;
       try {
         await propose({ kind: 'beginDraining', runId, stop });
         return;
       } catch (thrown) {
         if (TuttiError.from(thrown).code !== 'UPGRADE_NEEDED') throw thrown;
-        log.warn({ run: runId }, 'skipping the teardown, because not every member is upgraded');
+        log.warn({ run: runId }, 'aborting at once and skipping any teardown, because not every member is upgraded');
       }
     }
     await propose({ kind: 'abortRun', runId, reason });

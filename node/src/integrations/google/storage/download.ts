@@ -10,18 +10,20 @@ type Address = Omit<ObjectAddress, 'maxBytes'>;
 /** A download may take any time, but fails after this long without data. */
 const silenceMs = 20_000;
 
-/** Returns the size and generation of an object, or null if there is none. Rejects with GCS_FAILED. */
+/** Returns the size, generation and time of creation of an object, or null if there is none. Rejects with GCS_FAILED. */
 export function statObject(
   address: Address,
   timing: RetryContext,
-): Promise<{ readonly bytes: number; readonly generation: string } | null> {
+): Promise<{ readonly bytes: number; readonly generation: string; readonly createdAtUnixMs: number } | null> {
   const { client, bucket, object } = address;
   return retryBriefly(async (timeoutMs) => {
     const request = requestFor(address, timeoutMs, timing.signal);
     const found = await unlessMissing(
       client.request(request, (storage) => storage.bucket(bucket).file(object).getMetadata()),
     );
-    return found === null ? null : { bytes: Number(found[0].size), generation: String(found[0].generation) };
+    if (found === null) return null;
+    const [{ size, generation, timeCreated = '' }] = found;
+    return { bytes: Number(size), generation: String(generation), createdAtUnixMs: Date.parse(timeCreated) };
   }, timing);
 }
 

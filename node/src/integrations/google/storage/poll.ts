@@ -43,6 +43,8 @@ export function pollObject({
       onFailure(error);
     },
     backoff: sharedServiceBackoff,
+    // A missing or unusable object is no outage, and a user is about to replace it.
+    isOutage: ({ code }) => code !== 'SOURCE_FAILED',
     minPauseMs: everyMs,
     clock,
     random,

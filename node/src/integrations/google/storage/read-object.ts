@@ -38,7 +38,7 @@ export async function readObject(
     return { generation: stored.generation, text: decodeUnicode(stored.bytes) };
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw unusable(`gs://${address.bucket}/${address.object}: ${why}`, error);
+    throw new UnusableObject(`gs://${address.bucket}/${address.object}: ${why}`, stored.generation, error);
   }
 }
 
@@ -82,13 +82,19 @@ export async function readObjectBytes(
   if (!/^\d+$/.test(generation))
     throw new GoogleFailure('permanent', 'the response has no generation; is this Cloud Storage?', { about });
   if (bytes.length > maxBytes)
-    throw unusable(`${about} is larger than ${maxBytes} bytes, the limit for a plan`, tooLarge);
+    throw new UnusableObject(`${about} is larger than ${maxBytes} bytes, the limit for a plan`, generation, tooLarge);
   return { generation, bytes };
 }
 
 /** The cause of the failure if an object has more than `maxBytes`. */
 export const tooLarge = new Error('the object is too large');
 
-function unusable(message: string, cause?: unknown): GoogleFailure {
-  return new GoogleFailure('permanent', message, { code: 'SOURCE_FAILED', cause });
+/** A generation of an object is too large, or is not text. */
+export class UnusableObject extends GoogleFailure {
+  readonly generation: string;
+
+  constructor(message: string, generation: string, cause: unknown) {
+    super('permanent', message, { code: 'SOURCE_FAILED', cause });
+    this.generation = generation;
+  }
 }

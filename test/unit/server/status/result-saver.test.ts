@@ -1,6 +1,14 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { LeaderContext } from '../../../../node/src/cluster/coordinator/context.ts';
-import { uploadResults, type UploadResultsOptions } from '../../../../node/src/server/member/upload-results.ts';
+import { reportInput } from '../../../../node/src/cluster/state/views.ts';
+import { TuttiError } from '../../../../node/src/lib/errors.ts';
+import { buildReportInSlices } from '../../../../node/src/load/accounting.ts';
+import { History } from '../../../../node/src/load/history/history.ts';
+import { startSaving } from '../../../../node/src/server/status/start-saving.ts';
+import type { WriteResult } from '../../../../node/src/server/status/writers.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { Script } from '../../cluster/state/reducer/script.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
@@ -18,35 +26,48 @@ class Keeper {
   attempts = 0;
   failsWith: string | null = null;
   readonly #events = new Set<() => void>();
-  readonly end: () => void;
+  readonly history = new History(mkdtempSync(join(tmpdir(), 'tutti-runs-')), { historyMaxRuns: 9, historyMaxMib: 9 });
 
-  constructor() {
+  constructor({ hasOlderMember = false } = {}) {
     const say = (fields: { readonly where?: unknown }, message: string): void => {
       if (typeof fields.where !== 'string' || fields.where.endsWith('.json')) this.logged.push(message);
     };
-    const options: UploadResultsOptions = {
-      consensus: {
-        subscribe: (listener) => {
-          const tell = (): void => listener({ kind: 'status' } as never);
-          this.#events.add(tell);
-          return () => void this.#events.delete(tell);
-        },
-      },
-      runtime: { leading: () => (this.leads ? ({} as LeaderContext) : null) },
-      state: () => this.script.state,
-      write: ({ object: name, content, contentType }) => {
-        if (name.endsWith('.json')) this.attempts += 1;
-        if (this.failsWith !== null) return Promise.reject(new Error(this.failsWith));
-        const isNew = !this.bucket.has(name);
-        if (isNew) this.bucket.set(name, { text: content.toString(), contentType });
-        return Promise.resolve({ isNew, where: `gs://results/${name}` });
-      },
-      clock: this.clock,
-      random: () => 0,
-      log: { debug: say, info: say, warn: say, error: say },
+    const writeResult: WriteResult = ({ object: name, content, contentType }) => {
+      if (name.endsWith('.json')) this.attempts += 1;
+      if (this.failsWith !== null) return Promise.reject(new Error(this.failsWith));
+      const isNew = !this.bucket.has(name);
+      if (isNew) this.bucket.set(name, { text: content.toString(), contentType });
+      return Promise.resolve({ isNew, where: `gs://results/${name}` });
     };
-    this.end = uploadResults(options);
-    onTestFinished(this.end);
+    const context = {
+      state: () => this.script.state,
+      clock: this.clock,
+      unixMs: () => 0,
+      log: { debug: say, info: say, warn: say, error: say },
+      propose: (command: never) =>
+        hasOlderMember
+          ? Promise.reject(new TuttiError('UPGRADE_NEEDED', 'old'))
+          : Promise.resolve(this.script.do(command)),
+    };
+    startSaving({
+      ...context,
+      consensus: { subscribe: (tell: () => void) => this.#events.add(tell), handle: () => undefined },
+      runtime: { leading: () => (this.leads ? context : null) },
+      source: null,
+      history: this.history,
+      writeResult,
+      nextTurn,
+      random: () => 0,
+    } as never);
+    onTestFinished(() => {
+      this.end();
+      rmSync(this.history.folder, { recursive: true });
+    });
+  }
+
+  end(): void {
+    this.leads = false;
+    this.changed();
   }
 
   changed(): void {
@@ -82,7 +103,7 @@ describe('the result of a run', () => {
   });
 
   it('is written in every format, under one name, and the next leader writes those that are missing', async () => {
-    const keeper = new Keeper();
+    const keeper = new Keeper({ hasOlderMember: true });
     keeper.ended('run-1');
     await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
     expect(new Set([...keeper.bucket.keys()].map((name) => name.split('.')[0])).size).toBe(1);
@@ -137,18 +158,23 @@ describe('the result of a run', () => {
     expect(keeper.logged).toEqual([expect.stringMatching(/: forbidden$/), 'wrote the result']);
   });
 
-  it('is reported as lost if the next run ends before it could be written', async () => {
+  it('comes from the history, under the same name, if another run and another leader came first', async () => {
     const keeper = new Keeper();
-    keeper.failsWith = 'forbidden';
     keeper.ended('run-1');
-    await vi.waitFor(() => expect(keeper.logged).toHaveLength(1), patient);
-    keeper.failsWith = null;
+    await vi.waitFor(() => expect(keeper.script.state.journal).toBeDefined(), patient);
+    keeper.end();
     keeper.ended('run-2');
-    await vi.waitFor(() => expect(runsIn(keeper)).toEqual(['run-2']), patient);
-    expect(keeper.logged).toContainEqual(expect.stringContaining('gave up'));
+    const run = keeper.script.state.run!;
+    await keeper.history.keep(run.id, run.submittedAtUnixMs, () => buildReportInSlices(reportInput(run), nextTurn));
+    keeper.ended('run-3');
+    keeper.leads = true;
+    keeper.changed();
+    await vi.waitFor(() => expect(keeper.bucket.size).toBe(15), patient);
+    expect(runsIn(keeper)).toEqual(['run-1', 'run-2', 'run-3']);
+    expect(new Set([...keeper.bucket.keys()].map((name) => name.split('-run-')[0])).size).toBe(1);
   });
 
-  it('is not written after the node has closed', async () => {
+  it('is not written after the term has ended', async () => {
     const keeper = new Keeper();
     keeper.failsWith = 'forbidden';
     keeper.ended('run-1');

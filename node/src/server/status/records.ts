@@ -1,0 +1,88 @@
+import type { ClusterState, Run, SourceDecision } from '../../cluster/state/state.ts';
+import type { StatusRecord } from '../../cluster/state/status-record.ts';
+import { shownTargetOf } from '../../load/accounting.ts';
+import { formatDurationMs } from '../../load/plans.ts';
+import { exitCodeOf, headlineOf, type RunReport } from '../../load/results.ts';
+import { keyFigures } from '../../report/content/summary.ts';
+import { versionOf } from '../plan-source/source.ts';
+
+/** A record before the journal gives it its time. */
+export type NewRecord = Omit<StatusRecord, 'time'>;
+
+/** With these limits, twenty records fit into a value of Consul. */
+const maxMessageLength = 4_000;
+const maxWarningLength = 600;
+const maxWarnings = 5;
+
+const shortened = (text: string, length: number): string =>
+  text.length <= length ? text : `${text.slice(0, length).replace(/\p{Cs}$/u, '')}...`;
+
+export const shortMessage = (message: string): string => shortened(message, maxMessageLength);
+
+/** Gives new records times that follow those of the `earlier` ones, even if this node's clock is behind. */
+export function stamped(
+  records: readonly NewRecord[],
+  earlier: readonly StatusRecord[],
+  unixMs: number,
+): readonly StatusRecord[] {
+  const last = earlier.at(-1);
+  const firstMs = Math.max(unixMs, last === undefined ? 0 : Date.parse(last.time) + 1);
+  return records.map(({ message, warnings = [], ...record }, at) => ({
+    time: new Date(firstMs + at).toISOString(),
+    ...record,
+    message: shortMessage(message),
+    ...(warnings.length > 0 && {
+      warnings: warnings.slice(0, maxWarnings).map((text) => shortened(text, maxWarningLength)),
+    }),
+  }));
+}
+
+/** Returns the version of the source's plan that started a run, or undefined if a client submitted the plan. */
+export function versionThatStarted({ submissions }: ClusterState, runId: string, source: string): string | undefined {
+  const { submissionId = '' } = submissions.find((each) => each.runId === runId) ?? {};
+  return submissionId.startsWith(source) ? versionOf(submissionId) : undefined;
+}
+
+/** Describes the cluster's decision on a plan from the source with this name. */
+export function decisionRecord(
+  state: ClusterState,
+  { submissionId, runId: run, refusal }: SourceDecision,
+  source: string,
+  warnings: readonly string[],
+): NewRecord {
+  const plan = versionOf(submissionId);
+  if (run === null) {
+    const remedy = 'wait until the run has ended, or stop it, and then send the plan again';
+    return { state: 'refused', plan, message: `${refusal ?? 'a run is in progress'}; ${remedy}` };
+  }
+  if (versionThatStarted(state, run, source) !== plan)
+    return { state: 'applied', plan, run, message: `${run} continues with the load of this plan`, warnings };
+  if (state.run?.id !== run) return { state: 'started', plan, run, message: `the plan became ${run}`, warnings };
+  const message = describeStart(state.run);
+  return { state: 'started', plan, run, message, warnings: [...warnings, ...(state.run.plan.warnings ?? [])] };
+}
+
+function describeStart({ plan, expected }: Run): string {
+  const nodes = expected.length === 1 ? '1 node tests' : `${expected.length} nodes test`;
+  const duration = plan.load.iterations === undefined ? ` for ${formatDurationMs(plan.durationMs)}` : '';
+  const profile = plan.profile === undefined ? '' : `, with the profile ${plan.profile}`;
+  return `${nodes} ${shownTargetOf(plan)}${duration}${profile}`;
+}
+
+/** Describes the end of a run. `report` is null if this node does not have the result. */
+export function endRecord(run: string, report: RunReport | null, reports: readonly string[]): NewRecord {
+  if (report === null) {
+    const message = 'the leader does not have the result of this run; look for it in the history of the other nodes';
+    return { state: 'ended', run, message };
+  }
+  const { outcome, reason } = headlineOf(report);
+  const figures = keyFigures(report).map(({ label, value }) => `${label.toLowerCase()} ${value}`);
+  return {
+    state: 'ended',
+    run,
+    verdict: report.verdict.kind,
+    exitCode: exitCodeOf(report),
+    ...(reports.length > 0 && { reports }),
+    message: `${outcome}: ${reason}\n${figures.join(', ')}`,
+  };
+}
