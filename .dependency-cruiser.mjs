@@ -119,7 +119,7 @@ export default {
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
     except(pureOfPlatform('load/plan'), 'load/plan/expression/'),
     except(pureOfPlatform('report'), 'report/thread/'),
-    onlyInfra('plan', `${ours}(load/plans|for-infra/settings).ts`),
+    onlyInfra('plan', `${ours}(load/traffic|load/plans|for-infra/settings).ts`),
     onlyInfra('config', 'plan/'),
     onlyInfra('boot', 'plan/', `${ours}for-infra/settings.ts`),
     onlyInfra('bundle', 'config/', 'plan/', `${ours}for-infra/(nodes|helpers).ts`),

@@ -9,6 +9,10 @@ export const bootDiskGib = 10;
 /** A plan does not say how large its responses are, so the estimate for Cloud NAT assumes this size. */
 export const assumedResponseBytes = 20_000;
 
+/** A plan that only calls its code has no requests, and so no responses. */
+const receivedPerSent = (bytesPerRequest: number): number =>
+  bytesPerRequest === 0 ? 0 : assumedResponseBytes / bytesPerRequest;
+
 /** At 1 Gbit/s. */
 const gbPerHour = 3600 / 8;
 
@@ -38,7 +42,7 @@ export function costOf(
   const { running, kept, natUsdPerGb } = pricesOfNode(runtime);
   const perHour = nodes * (running + kept);
   const withNat = 1 + natUsdPerGb / prices.egressUsdPerGb;
-  const withResponses = withNat + ((withNat - 1) * assumedResponseBytes) / bytesPerRequest;
+  const withResponses = withNat + (withNat - 1) * receivedPerSent(bytesPerRequest);
   return {
     usdPerHour: cents(perHour),
     usdUntilStopped: cents((perHour * maxRunSecs(runtime)) / 3600),
@@ -66,7 +70,7 @@ export function describeNat({
   const price = `Cloud NAT adds ${natUsdPerGb} USD per GB, also for responses`;
   if (gb === null || isPartial)
     return `${price}: ${(gbPerHour * natUsdPerGb).toFixed(2)} USD an hour for each node that receives 1 Gbit/s`;
-  const usd = Math.max(0.01, gb * (1 + assumedResponseBytes / bytesPerRequest) * natUsdPerGb);
+  const usd = Math.max(0.01, gb * (1 + receivedPerSent(bytesPerRequest)) * natUsdPerGb);
   return `${price}: about ${usd.toFixed(2)} USD if a response has ${assumedResponseBytes / 1000} kB`;
 }
 

@@ -1,6 +1,6 @@
 import { type Demand, meanPacingMs, peakOf, rateOf, regionShares } from '../plan/estimates.ts';
-import { weightedMean } from '../plan/extent.ts';
-import { childrenOf, firstSteps, iterationFlowOf, stepsAtOnce, wholeFlowOf } from '../plan/flow.ts';
+import { type Costs, extentOf, timeCosts, weightedMean } from '../plan/extent.ts';
+import { firstSteps, iterationFlowOf, stepsAtOnce, wholeFlowOf } from '../plan/flow.ts';
 import type { FlowNode, Plan, Step } from '../plan/plan.ts';
 import { planOf, regionsNamedIn, type Schedule, schedulesOf } from '../plan/schedules.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
@@ -136,7 +136,7 @@ function turnoverWarning(plan: Plan, limits: ConnectionLimits): string | null {
 }
 
 /** Returns whether the connection of a step ends with its response. */
-function closesConnection({ connections, headers, httpVersion, pool }: Plan, step: Step): boolean {
+export function closesConnection({ connections, headers, httpVersion, pool }: Plan, step: Step): boolean {
   const request = requestOf(step);
   if (request === null || opensConnection(step)) return false;
   if (connections === 'perRequest' || pool.maxIdlePerHost === 0) return true;
@@ -152,7 +152,7 @@ const connectsPerUser = ({ connections, scenarios }: Plan): boolean =>
   connections === 'perIteration' ||
   scenarios.some(({ steps }) => steps.some(opensConnection));
 
-const opensConnection = (step: Step): boolean => kindOf(step).connection === 'own';
+export const opensConnection = (step: Step): boolean => kindOf(step).connection === 'own';
 
 /** Returns the share of a load that one machine sends. */
 export type ShareOf = (schedule: Schedule) => number;
@@ -204,16 +204,25 @@ export function connectionNeeds(plan: Plan, shareOf: ShareOf, blockedMs: number)
 /** A share such as a fifth is not exact, and its error must not add a connection. */
 const roundedUp = (count: number): number => Math.ceil(count * (1 - 1e-12));
 
-/** `plan` has only the scenarios of this load. The figures are for all machines. */
-function needsOfLoad(plan: Plan, schedule: Schedule): Readonly<Record<'open' | 'newPerSecond' | 'lastsMs', number>> {
+interface LoadNeeds extends Pick<ConnectionNeeds, 'open' | 'newPerSecond'> {
+  readonly lastsMs: number;
+  /** The connections that an iteration opens for its user or to replace old ones, and not for a single step. */
+  readonly renewedPerIteration: number;
+}
+
+/** Estimates the connections of one load on all machines. `plan` has only the scenarios of this load. */
+export function needsOfLoad(plan: Plan, schedule: Schedule): LoadNeeds {
   const { connections, httpVersion, pool } = plan;
   const { isClosed, load, workers } = schedule;
   const lengthMs = schedule.endMs - schedule.startMs;
   const mean = (of: (flow: readonly FlowNode[], steps: readonly Step[]) => number): number =>
     weightedMean(plan, (scenario) => of(iterationFlowOf(scenario), scenario.steps));
   const times = (counts: (step: Step) => boolean): number =>
-    mean((flow, steps) => timesIn(flow, (at) => counts(steps[at]!)));
-  const iterationMs = Math.max(1, mean(durationOf));
+    mean((flow, steps) => costOf(flow, { step: (at) => Number(counts(steps[at]!)) }));
+  const iterationMs = Math.max(
+    1,
+    mean((flow, steps) => costOf(flow, timeCosts(steps, quickResponseMs))),
+  );
   const cycleMs = Math.max(iterationMs, meanPacingMs(schedule));
   const perSecond = rateOf(schedule) ?? (workers! * 1000) / cycleMs;
   const lastsMs = Math.min(lengthMs, ((load.iterations ?? Infinity) * 1000) / perSecond);
@@ -233,27 +242,12 @@ function needsOfLoad(plan: Plan, schedule: Schedule): Readonly<Record<'open' | '
   const closed = times((step) => closesConnection(plan, step));
   const sockets = times(opensConnection);
   const aged = Math.min(requests - sockets, (open * 1000) / (pool.maxLifetimeMs ?? Infinity) / perSecond);
-  return { open, newPerSecond: perSecond * (Math.max(ofUser, closed, aged) + sockets), lastsMs };
+  const pooled = Math.max(ofUser, closed, aged);
+  return { open, newPerSecond: perSecond * (pooled + sockets), lastsMs, renewedPerIteration: pooled - closed };
 }
 
 /** A loop whose length depends on the responses counts once, since its `max` is often far above the truth. */
-const roundsOf = (node: FlowNode): number => (node.type === 'repeat' && node.until === null ? node.max : 1);
-
-/** Counts how often an iteration runs the steps at the chosen positions. */
-const timesIn = (flow: readonly FlowNode[], counts: (at: number) => boolean): number =>
-  sum(flow, (node) => Number('step' in node && counts(node.step)) + roundsOf(node) * timesIn(childrenOf(node), counts));
-
-/** Estimates how long a flow takes on a fast target, with its rounds and pauses. */
-function durationOf(flow: readonly FlowNode[], steps: readonly Step[]): number {
-  const pauseMs = (range: Step['thinkTime']): number => (range ? (range.minMs + range.maxMs) / 2 : 0);
-  return sum(flow, (node) => {
-    if (node.type === 'pause') return pauseMs(node);
-    if (node.type === 'parallel') return Math.max(0, ...node.steps.map((branch) => durationOf([branch], steps)));
-    const own = 'step' in node ? quickResponseMs + pauseMs(steps[node.step]!.thinkTime) : 0;
-    const between = node.type === 'repeat' ? (roundsOf(node) - 1) * node.everyMs : 0;
-    return own + between + roundsOf(node) * durationOf(childrenOf(node), steps);
-  });
-}
+const costOf = (flow: readonly FlowNode[], costs: Costs): number => extentOf(flow, { ...costs, rounds: () => 1 }).most;
 
 const sum = <Item>(items: readonly Item[], of: (item: Item) => number): number =>
   items.reduce((total, item) => total + of(item), 0);

@@ -1,6 +1,6 @@
 import { iterationFlowOf } from './flow.ts';
 import { planLimits } from './limits.ts';
-import type { FlowNode, Plan, Scenario } from './plan.ts';
+import type { FlowNode, Plan, Scenario, Step } from './plan.ts';
 
 /** How much one iteration does, at least and at most, if all its steps succeed at the first attempt. */
 export interface Extent {
@@ -10,14 +10,13 @@ export interface Extent {
 
 /** Counts the requests of an iteration. Calls and messages count too, and so does a step with a cache. */
 export function requestsOf(scenario: Scenario): Extent {
-  return extentOf(iterationFlowOf(scenario), { step: () => 1, pause: () => 0, parallel: sum });
+  return extentOf(iterationFlowOf(scenario), { step: () => 1 });
 }
 
 /** Returns the least time that an iteration pauses, if each think time takes its `minMs` or its `maxMs`. */
 export function leastThinkMs(scenario: Scenario, limit: 'minMs' | 'maxMs'): number {
-  const pause: Costs['pause'] = (time) => Math.max(time.minMs, time[limit]);
-  const step = (index: number): number => pause(scenario.steps[index]!.thinkTime ?? { minMs: 0, maxMs: 0 });
-  return extentOf(iterationFlowOf(scenario), { step, pause, parallel: (times) => Math.max(...times) }).least;
+  const costs = timeCosts(scenario.steps, 0, (time) => Math.max(time.minMs, time[limit]));
+  return extentOf(iterationFlowOf(scenario), costs).least;
 }
 
 /** Returns the mean time that an iteration pauses, on the shortest way through its flow. */
@@ -35,40 +34,72 @@ export function weightedMean({ scenarios }: Plan, figureOf: (scenario: Scenario)
   return sum(scenarios.map((each) => each.weight * figureOf(each))) / sum(scenarios.map(({ weight }) => weight));
 }
 
-interface Costs {
+export type Loop = Extract<FlowNode, { type: 'forEach' | 'repeat' }>;
+type Pause = Readonly<Record<'minMs' | 'maxMs', number>>;
+
+/** What the parts of a flow cost, in a unit such as requests, bytes or milliseconds. */
+export interface Costs {
+  /** `index` is a position in `steps` of the scenario. */
   readonly step: (index: number) => number;
-  readonly pause: (time: { readonly minMs: number; readonly maxMs: number }) => number;
-  readonly parallel: (ofBranches: readonly number[]) => number;
+  /** By default, pauses cost nothing. */
+  readonly pause?: (time: Pause) => number;
+  /** By default, parallel branches add up. */
+  readonly parallel?: (ofBranches: readonly number[]) => number;
+  /** The rounds to assume for a loop without a fixed length. By default, it may run any number up to its `max`. */
+  readonly rounds?: (loop: Loop) => number | undefined;
 }
+
+const meanMs = ({ minMs, maxMs }: Pause): number => (minMs + maxMs) / 2;
+
+/** Returns the costs in milliseconds, if each step takes `responseMs` before its think time. */
+export const timeCosts = (steps: readonly Step[], responseMs: number, pause = meanMs): Costs => ({
+  step: (index) => responseMs + pause(steps[index]!.thinkTime ?? { minMs: 0, maxMs: 0 }),
+  pause,
+  parallel: (times) => Math.max(0, ...times),
+});
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 const exactly = (cost: number): Extent => ({ least: cost, most: cost });
 
-function extentOf(flow: readonly FlowNode[], costs: Costs, combine = sum): Extent {
-  const extents = flow.map((node) => extentOfNode(node, costs));
+/** Returns the costs of the cheapest and the most expensive way through a flow. */
+export const extentOf = (flow: readonly FlowNode[], costs: Costs): Extent => combined(flow, costs, sum);
+
+function combined(nodes: readonly FlowNode[], costs: Costs, combine: typeof sum): Extent {
+  const extents = nodes.map((node) => extentOfNode(node, costs));
   return { least: combine(extents.map(({ least }) => least)), most: combine(extents.map(({ most }) => most)) };
 }
 
 function extentOfNode(node: FlowNode, costs: Costs): Extent {
-  if (node.type === 'step') return exactly(costs.step(node.step));
-  if (node.type === 'set' || node.type === 'call' || node.type === 'record') return exactly(0);
-  if (node.type === 'pause') return exactly(costs.pause(node));
-  const { least, most } = extentOf(node.steps, costs, node.type === 'parallel' ? costs.parallel : sum);
   switch (node.type) {
+    case 'step':
+      return exactly(costs.step(node.step));
+    case 'set':
+    case 'call':
+    case 'record':
+      return exactly(0);
+    case 'pause':
+      return exactly(costs.pause?.(node) ?? 0);
     case 'if': {
-      const other = extentOf(node.else, costs);
-      return { least: Math.min(least, other.least), most: Math.max(most, other.most) };
+      const [one, other] = [extentOf(node.steps, costs), extentOf(node.else, costs)];
+      return { least: Math.min(one.least, other.least), most: Math.max(one.most, other.most) };
     }
     case 'forEach':
-      return { least: 0, most: most * node.max };
     case 'repeat': {
-      const between = costs.pause({ minMs: node.everyMs, maxMs: node.everyMs }) * (node.max - 1);
-      return { least: node.until === null ? least * node.max + between : least, most: most * node.max + between };
+      const [round, rounds] = [extentOf(node.steps, costs), roundsOf(node, costs)];
+      const between = node.type === 'repeat' ? (costs.pause?.({ minMs: node.everyMs, maxMs: node.everyMs }) ?? 0) : 0;
+      const total = (end: keyof Extent): number => round[end] * rounds[end] + between * (rounds[end] - 1);
+      return { least: total('least'), most: total('most') };
     }
     case 'scope':
-      return { least: least + costs.step(node.step), most: most + costs.step(node.step) };
+      return extentOf([{ type: 'step', step: node.step }, ...node.steps], costs);
     case 'group':
+      return extentOf(node.steps, costs);
     case 'parallel':
-      return { least, most };
+      return combined(node.steps, costs, costs.parallel ?? sum);
   }
+}
+
+function roundsOf(loop: Loop, costs: Costs): Extent {
+  const known = loop.type === 'repeat' && loop.until === null ? loop.max : costs.rounds?.(loop);
+  return known === undefined ? { least: loop.type === 'repeat' ? 1 : 0, most: loop.max } : exactly(known);
 }

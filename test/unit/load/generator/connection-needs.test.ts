@@ -14,6 +14,7 @@ const page = {
   scenarios: [{ name: 'page', weight: 1, steps: branches.map(() => aStep()), flow }],
 };
 const rate = { load: { model: 'rps', ratePerSecond: 2_000 }, durationMs: 300_000, connections: 'perRequest' } as const;
+const either = [{ type: 'if', condition: 'a', steps: branches.slice(0, 1), else: branches.slice(1) }] as const;
 
 it.each<[Partial<Plan>, RegExp]>([
   [users, /^$/],
@@ -21,6 +22,10 @@ it.each<[Partial<Plan>, RegExp]>([
   [{ ...rate, baseUrl: 'https://shop.example' }, /1,000 connections a second.*466 a second.*SOURCE_ADDRESSES/],
   [{ ...rate, baseUrl: 'https://shop.example', durationMs: 20_000 }, /^$/],
   [rate, /^$/],
+  [
+    { ...rate, baseUrl: 'https://shop.example', scenarios: [{ ...page.scenarios[0]!, flow: either }] },
+    /2,000 connections a second/,
+  ],
   [page, /60,000 connections/],
   [
     { ...page, load: { model: 'concurrent', regions: [{ name: 'eu', weight: 1 }] } },

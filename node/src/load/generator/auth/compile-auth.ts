@@ -8,7 +8,12 @@ import { requestOf } from '../../plan/kinds/kinds.ts';
 import { headerNamesOf } from '../protocols/request/request-headers.ts';
 
 /** Returns the source of a step's Authorization header, or null if `auth` does not apply to the step. */
-export function compileAuth(plan: Plan, scenario: Scenario, step: Step, tokens: TokenCache): Authorizer | null {
+export function compileAuth(
+  plan: Plan,
+  scenario: Scenario,
+  step: Step,
+  tokens: Pick<TokenCache, 'usable' | 'get'>,
+): Authorizer | null {
   const auth = scenario.auth ?? plan.auth;
   if (auth === undefined || requestOf(step) === null || headerNamesOf(step).has('authorization')) return null;
   const template = new AuthTemplate(auth, columnVariables(plan));

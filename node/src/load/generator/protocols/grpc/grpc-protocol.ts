@@ -46,26 +46,15 @@ class GrpcProtocol extends ConversationProtocol {
       transcript,
       takesStream: method.requestStream === true,
       replayTotals: this.#replayTotals,
-      encode: (json: Buffer, request: HttpRequest) => encode(method.resolvedRequestType!, json, encodingOf(request)),
+      encode: (json: Buffer, request: HttpRequest) => encode(method.resolvedRequestType!, json, request),
     };
     const keepHeaders = HeaderSelection.of([...grpcHeaders, 'set-cookie', ...needs.headers]);
     const template = new RequestTemplate(plan, step, { isHead: false, keepBody: false, keepHeaders }, (url, dynamic) =>
       client.origin(url, dynamic, 'http2'),
     );
-    const ownHeaders = [
-      { name: 'content-type', value: 'application/grpc' },
-      { name: 'te', value: 'trailers' },
-      // With inner steps, the timeout covers only the opening, so the call has no deadline.
-      ...(step.hasSteps ? [] : [{ name: 'grpc-timeout', value: `${Math.ceil(needs.timeoutMs)}m` }]),
-    ];
     const toCall = (request: HttpRequest): HttpRequest | string => {
       const body = call.takesStream ? (request.body as Buffer) : call.encode(request.body as Buffer, request);
-      if (typeof body === 'string') return body;
-      const headers = [...request.headers.filter((header) => !httpOnly.test(header.name)), ...ownHeaders];
-      if (!headers.some(({ name }) => name.toLowerCase() === 'grpc-accept-encoding'))
-        headers.push({ name: 'grpc-accept-encoding', value: acceptedEncodings });
-      // The path of baseUrl does not apply.
-      return { ...request, path: `/${step.rpc}`, headers, body, expectsContinue: false, http1: null };
+      return typeof body === 'string' ? body : { ...asCall(request, step, needs.timeoutMs), body };
     };
     const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false });
     // A step without variables always renders the same request, which is then encoded only once.
@@ -96,6 +85,21 @@ class GrpcProtocol extends ConversationProtocol {
 /** The headers of an ordinary HTTP request that do not apply to a call. */
 const httpOnly = /^(?:accept|accept-encoding|content-type|content-length|expect|te|grpc-timeout)$/i;
 
+/** Gives a request the path and the headers of a call. */
+export function asCall(request: HttpRequest, step: GrpcStep, timeoutMs: number): HttpRequest {
+  const headers = [
+    ...request.headers.filter((header) => !httpOnly.test(header.name)),
+    { name: 'content-type', value: 'application/grpc' },
+    { name: 'te', value: 'trailers' },
+    // With inner steps, the timeout covers only the opening, so the call has no deadline.
+    ...(step.hasSteps ? [] : [{ name: 'grpc-timeout', value: `${Math.ceil(timeoutMs)}m` }]),
+  ];
+  if (!headers.some(({ name }) => name.toLowerCase() === 'grpc-accept-encoding'))
+    headers.push({ name: 'grpc-accept-encoding', value: acceptedEncodings });
+  // The path of baseUrl does not apply.
+  return { ...request, path: `/${step.rpc}`, headers, expectsContinue: false, http1: null };
+}
+
 /** Tells the target how many attempts came before this one (gRPC's proposal A6). */
 function asRetry(request: HttpRequest, retries: number): HttpRequest {
   const name = 'grpc-previous-rpc-attempts';
@@ -107,11 +111,11 @@ const encodingOf = ({ headers }: HttpRequest): string | undefined =>
   headers.find(({ name }) => name.length === 13 && name.toLowerCase() === 'grpc-encoding')?.value.trim();
 
 /** Returns the body of a call, or why the values of its variables do not fit. Throws if they are too large or too deep. */
-function encode(type: Type, text: Buffer, encoding: string | undefined): Buffer | string {
+export function encode(type: Type, text: Buffer, request: HttpRequest): Buffer | string {
   let json: unknown;
   try {
     json = parse(text.toString());
-    return frameOf(encodeMessage(type, json), encoding);
+    return frameOf(encodeMessage(type, json), encodingOf(request));
   } catch (error) {
     if (error instanceof LimitExceeded || isStackOverflow(error)) throw error;
     // The library's message quotes the value, which may be a secret.

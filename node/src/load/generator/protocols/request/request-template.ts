@@ -32,8 +32,7 @@ export class RequestTemplate {
     this.#headers = compileHeaders(plan, step, this.#body).map((header) => renderHeader(header, null) ?? header);
     this.#hasHost = this.#headers.some(({ name }) => name.toLowerCase() === 'host');
     this.#hasClientHeader = this.#headers.some(isClientHeader);
-    // Methods that may expect a body send Content-Length even if the body is empty (RFC 9110, section 8.6).
-    this.#sendsLength = this.#body !== null || !['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE'].includes(request.method);
+    this.#sendsLength = this.#body !== null || expectsBody(request.method);
     const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);
     this.#fixed = isFixed ? this.#render(null, null) : null;
   }
@@ -68,6 +67,9 @@ export class RequestTemplate {
     return this.#hasClientHeader ? withClientBehaviour(request) : request;
   }
 }
+
+/** Methods that may expect a body send Content-Length even if the body is empty (RFC 9110, section 8.6). */
+export const expectsBody = (method: string): boolean => !['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE'].includes(method);
 
 const isRendered = (header: HeaderTemplate | NameValue): header is NameValue => typeof header.value === 'string';
 
