@@ -65,7 +65,7 @@ it(
             Tags: ['forming', 'cluster-c'],
             Meta: { node_id: 'a "node"', region: 'north', cluster_id: 'c', api: apiAddress },
           },
-          Checks: [{ CheckID: 'serfHealth' }, { Type: 'http', Interval: '5s', Timeout: '2s' }],
+          Checks: [{ CheckID: 'serfHealth' }, { Type: 'http' }],
         },
       ]);
     }, patience);
@@ -80,7 +80,8 @@ it(
     await vi.waitFor(() => {
       clock.advance(1_000);
       expect(warned.join()).toMatch(/health check of this node is failing/);
-      expect(warned.join()).toContain(`Get "https://${apiAddress}/health/cluster"`);
+      // Only newer versions of Consul quote the URL.
+      expect(warned.join().replaceAll('"', '')).toContain(`Get https://${apiAddress}/health/cluster`);
     }, patience);
   },
 );

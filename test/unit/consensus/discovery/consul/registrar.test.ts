@@ -63,6 +63,7 @@ describe('the registration of a node with Consul', () => {
 
   it('asks Consul to remove the node after half a minute of failed checks', () => {
     const { check } = registrationOf(node, 'leader');
+    expect(check).toMatchObject({ interval: '5s', timeout: '2s' });
     expect(check).toMatchObject({ status: 'passing', deregistercriticalserviceafter: '1m' });
   });
 
