@@ -8,7 +8,8 @@ import { describeProgress } from '../terminal/progress-line.ts';
 import { addBaselineOption } from '../results/baseline-option.ts';
 import { addPassEnvOption } from './pass-env.ts';
 import { describeLoadEnd, stopCurrentRun } from './stop-run.ts';
-import { type Accepted, notesOn, submit } from './submit.ts';
+import { reload } from './reload.ts';
+import { submit } from './submit.ts';
 import { addPlanOptions } from '../plan/plan-overrides.ts';
 import { currentRun } from './watch.ts';
 
@@ -31,13 +32,19 @@ export function addClusterCommands(program: Command): void {
     )
     .action(submit);
   addPlanOptions(addBaselineOption(addSummaryOptions(addPassEnvOption(submitCommand), 'with --wait: ')));
-  command('reload', 'Read the plan from its source (CLUSTER_CONFIG_SOURCE) now, and run it if it is new.')
+  const reloadCommand = command(
+    'reload',
+    'Read the plan from its source (CLUSTER_CONFIG_SOURCE) now, and run it if it is new.',
+  )
+    .option('--wait', 'show the progress of this plan’s run, then print its result')
+    .option('--quiet', 'show no progress')
     .addHelpText(
       'after',
       '\nA plan that has already been accepted does not run again. With CLUSTER_CONFIG_SOURCE=file, the node that responds reads its own file.\n' +
         '\nExample:\n  tutti reload --node http://127.0.0.1:8081\n',
     )
     .action(reload);
+  addSummaryOptions(reloadCommand, 'with --wait: ');
   command('status', 'Show the state of the cluster and its current run.').action(status);
   const resultHelp = 'Print the result of the cluster’s current or last run, or of a run that tutti runs lists.';
   addSummaryOptions(command('result [run]', resultHelp)).action(result);
@@ -79,23 +86,6 @@ async function status(options: ClusterOptions): Promise<void> {
   if (cluster.warning !== undefined) printLine(`  warning: ${cluster.warning}`);
   const none = hasLeader ? 'none yet' : 'unknown until a leader is elected';
   printLine(`run      ${run === null ? none : `${run.runId}: ${describeProgress(run)}`}`);
-}
-
-interface ReloadAnswer {
-  /** Null while the plan waits for another run to end. */
-  readonly run_id: string | null;
-  readonly waits_for?: string;
-  readonly status: 'accepted' | 'changed' | 'waiting';
-}
-
-async function reload(options: ClusterOptions): Promise<void> {
-  const answer = await clientOf(options).post<Omit<Accepted, 'run_id'> & ReloadAnswer>('/reload', {}, null);
-  if (options.json) return printJson(answer);
-  const { created, run_id: runId, waits_for: waitsFor } = answer;
-  if (answer.status === 'changed') return printLine(`${runId ?? ''} continues with the new load`);
-  if (runId === null) return printLine(`the new plan will run when ${waitsFor ?? 'the current run'} has ended`);
-  printLine(created ? `accepted: ${runId}` : `nothing new: this plan has already been accepted as ${runId}`);
-  for (const note of notesOn(answer)) printLine(note);
 }
 
 async function result(run: string | undefined, options: ClusterOptions): Promise<void> {

@@ -36,8 +36,8 @@ export function addConnectionOptions(
   patienceSeconds = defaultPatienceSeconds,
 ): Command {
   addCredentialOptions(command.option('--node <urls>', nodeHelp));
-  const help = 'how long to keep trying until a node responds';
-  return command.option('--patience <seconds>', help, String(patienceSeconds));
+  const help = 'how long to keep trying until a node responds [TUTTI_PATIENCE_SECS]';
+  return command.option('--patience <seconds>', help, variable('TUTTI_PATIENCE_SECS') ?? String(patienceSeconds));
 }
 
 /** Adds the options for the API token and the trusted authorities. */

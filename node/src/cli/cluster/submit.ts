@@ -26,12 +26,7 @@ export async function submit(
     PassEnvOptions &
     BaselineOptions & { readonly wait?: true; readonly stopOnExit?: true; readonly idempotencyKey?: string },
 ): Promise<void> {
-  const flag = (['out', 'verbose'] as const).find((name) => options[name] !== undefined);
-  if (flag !== undefined && options.wait !== true)
-    throw new TuttiError(
-      'SETTINGS_INVALID',
-      `--${flag} needs --wait, because there is no result before the run has ended`,
-    );
+  checkSummaryOptions(options);
   if (options.stopOnExit && options.wait !== true)
     throw new TuttiError(
       'SETTINGS_INVALID',
@@ -62,6 +57,16 @@ export async function submit(
   process.exitCode = report.run.ended === null ? exitCodes.stopped : exitCodeOf(report);
   for (const problem of await outputProblems(client, accepted.run_id, cancelled.signal))
     printNote(`warning: ${problem}`);
+}
+
+/** Throws SETTINGS_INVALID if an option asks for a result for which the command does not wait. */
+export function checkSummaryOptions(options: ClusterOptions & { readonly wait?: true }): void {
+  const flag = (['out', 'verbose'] as const).find((name) => options[name] !== undefined);
+  if (flag !== undefined && options.wait !== true)
+    throw new TuttiError(
+      'SETTINGS_INVALID',
+      `--${flag} needs --wait, because there is no result before the run has ended`,
+    );
 }
 
 const rateLimitsIn = ({ plan: { thresholds = [] } }: LoadedPlan): number =>

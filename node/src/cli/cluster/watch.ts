@@ -38,10 +38,20 @@ async function watch(options: ClusterOptions & { readonly next?: true }): Promis
     throw new TuttiError('RUN_NOT_FOUND', 'this cluster has had no run yet; to wait for one: tutti watch --next');
   if (run === current && hasEnded(run))
     line.say(`${run.runId} has already ended; to wait for the next run: tutti watch --next`);
-  const report = await followRun(client, run.runId, line, options);
+  await followToResult(client, run.runId, line, options);
+}
+
+/** Follows the run, prints its result and sets its exit code. Rejects as `followRun` does. */
+export async function followToResult(
+  client: ClusterClient,
+  runId: string,
+  line: ProgressLine,
+  options: ClusterOptions,
+): Promise<void> {
+  const report = await followRun(client, runId, line, options);
   await printReport(report, { ...options, plan: { client } });
   process.exitCode = exitCodeOf(report);
-  for (const problem of await outputProblems(client, run.runId)) printNote(`warning: ${problem}`);
+  for (const problem of await outputProblems(client, runId)) printNote(`warning: ${problem}`);
 }
 
 /**

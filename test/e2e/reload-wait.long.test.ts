@@ -1,0 +1,27 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { buildReport } from '../../node/src/load/aggregate/build-report.ts';
+import { openServer } from '../integration/load/generator/run-iterations.ts';
+import { input } from '../unit/load/result/sample.ts';
+import { tutti } from './support/tutti.ts';
+
+// The rehearsal of Docker Compose follows new and refused plans on real nodes.
+const last = buildReport(input());
+
+it.each([
+  { answer: { run_id: last.run.id }, said: 'this plan has already run', hasResult: true },
+  { answer: { run_id: 'run-older' }, said: 'run-older has ended, and', hasResult: false },
+  { answer: { run_id: null, waits_for: last.run.id }, said: 'repeat this command then', hasResult: false },
+])('reload --wait does not present the last result as a new one: $said', async ({ answer, said, hasResult }) => {
+  const answers: Readonly<Record<string, object>> = {
+    '/reload': { created: false, missing: [], ...answer },
+    '/run': { runId: last.run.id, state: 'finished' },
+    '/result': last,
+  };
+  const { url, close } = await openServer((request, response) =>
+    response.end(JSON.stringify(answers[request.url!] ?? {})),
+  );
+  onTestFinished(close);
+  const { code, stdout, stderr } = await tutti(['reload', '--wait', '--quiet', '--node', url, '--patience', '120']);
+  expect(stderr).toContain(said);
+  expect({ isPrinted: stdout !== '', isOk: code === 0 }).toEqual({ isPrinted: hasResult, isOk: hasResult });
+});
