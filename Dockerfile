@@ -1,5 +1,7 @@
 # One image for everything: nodes, the command line, and the shop that the examples test.
 #   docker build -t tutti .
+# An image suits the processor that builds it. For x64 machines, such as the nodes on Google Cloud, on Apple silicon too:
+#   docker build --platform linux/amd64 -t tutti .
 # Without access to the public registry, use another base image with Node.js 22.18 or later, npm, sh and nice:
 #   docker build --build-arg NODE_IMAGE=registry.example/node:24 -t tutti .
 ARG NODE_IMAGE=docker.io/library/node:24.21.0-bookworm-slim

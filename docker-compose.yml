@@ -5,15 +5,14 @@
 #   heal           an api-server that starts three nodes, and starts them again when they die
 #   observability  Prometheus and Grafana, in addition to one of the above
 #   target         a small shop to test, in addition to one of the above (default)
-# Ports are published only on 127.0.0.1. Environment variables can change ports and images: see ${...} below.
+# Ports are published only on 127.0.0.1. Environment variables choose your plans, secrets, ports and images: see
+# docs/reference/containers.md.
 name: tutti
 
-x-node: &node
+x-container: &container
   image: ${TUTTI_IMAGE:-tutti}
-  build:
-    context: .
-    # Passed only if it is set; the Dockerfile has the default.
-    args: [NODE_IMAGE]
+  pull_policy: never
+  depends_on: [image]
   init: true
   read_only: true
   tmpfs: [/tmp]
@@ -24,6 +23,25 @@ x-node: &node
   stop_grace_period: 30s
   networks: [tutti]
 
+x-node: &node
+  <<: *container
+  env_file: ['${NODES_ENV_FILE:-examples/deploy/nodes.env}']
+  # Only Docker Desktop knows this name by itself.
+  extra_hosts: ['host.docker.internal:host-gateway']
+
+x-plans: &plans
+  type: bind
+  source: ${PLAN_DIR:-./examples}
+  target: /plans
+  read_only: true
+  bind: { create_host_path: false }
+
+x-secrets: &secrets
+  <<: *plans
+  # A mount cannot be optional. The nodes do not read this default.
+  source: ${PLAN_SECRETS_DIR:-./examples/data}
+  target: /secrets
+
 x-environment: &environment
   CLUSTER_BIND_ADDR: 0.0.0.0:7000
   CLUSTER_HEALTH_ADDR: 0.0.0.0:8080
@@ -33,6 +51,11 @@ x-environment: &environment
   # One generator for each node, because all containers share the cores of this machine.
   GENERATORS: '1'
   LOG_FORMAT: text
+  CLUSTER_FILES_DIR: /plans
+  PLAN_SECRETS_DIR: ${PLAN_SECRETS_DIR:+/secrets}
+  PLAN_ALLOW_CODE: '${PLAN_ALLOW_CODE:-false}'
+  # For commands right after `docker compose up`, when the nodes may still be electing their leader.
+  TUTTI_PATIENCE_SECS: '60'
 
 x-static-node: &static-node
   <<: *node
@@ -46,13 +69,14 @@ x-static-environment: &static-environment
 x-bucket-node: &bucket-node
   <<: *node
   profiles: [gcs]
-  volumes: [/data]
-  depends_on: [gcs]
+  volumes: [/data, *plans, *secrets]
+  depends_on: [image, gcs]
 
 x-bucket-environment: &bucket-environment
   <<: *environment
   CLUSTER_NODES: a=gcs-a:7000,b=gcs-b:7000,c=gcs-c:7000
   CLUSTER_CONFIG_SOURCE: gcs
+  CLUSTER_CONFIG_PROFILE: ${CLUSTER_CONFIG_PROFILE:-}
   GCS_CONFIG_BUCKET: plans
   GCS_CONFIG_OBJECT: plan.yaml
   GCS_POLL_SECS: '1'
@@ -60,6 +84,17 @@ x-bucket-environment: &bucket-environment
   GCS_API_ENDPOINT: http://gcs:4443
 
 services:
+  # Builds the image for all other services, and starts no container. Builds that share a tag would race each other.
+  image:
+    image: ${TUTTI_IMAGE:-tutti}
+    pull_policy: ${TUTTI_PULL_POLICY:-never}
+    build:
+      context: .
+      # Passed only if it is set; the Dockerfile has the default.
+      args: [NODE_IMAGE]
+    deploy: { replicas: 0 }
+    networks: [tutti]
+
   consul:
     profiles: [consul]
     image: ${CONSUL_IMAGE:-docker.io/hashicorp/consul:1.20.6}
@@ -73,7 +108,9 @@ services:
       - -ui
       # Makes this single server elect itself sooner.
       - -hcl=performance { raft_multiplier = 1 }
-    volumes: ['consul-data:/consul/data', './examples:/examples:ro']
+      - -hcl=disable_update_check = true
+    # Anonymous like the nodes' volumes, so that new nodes find neither the old founders nor the old plan after `down`.
+    volumes: [/consul/data, './examples:/examples:ro']
     ports: ['127.0.0.1:${CONSUL_PORT:-8500}:8500']
     healthcheck:
       # Consul already answers before it has a leader, but stores nothing until then.
@@ -95,27 +132,29 @@ services:
       # When `--scale` removes a container, its node leaves the cluster instead of staying as a dead member.
       CLUSTER_LEAVE_ON_STOP: 'true'
       CLUSTER_CONFIG_SOURCE: consul-kv
+      CLUSTER_CONFIG_PROFILE: ${CLUSTER_CONFIG_PROFILE:-}
       CONSUL_CONFIG_WATCH: 'true'
     # An anonymous volume, which each container keeps when it is recreated. Replicas would share a named one.
-    volumes: [/data]
+    volumes: [/data, *plans, *secrets]
     ports: ['127.0.0.1:${TUTTI_PORTS:-8081-8089}:8080']
     depends_on:
+      image: { condition: service_started }
       consul: { condition: service_healthy }
 
   node-a:
     <<: *static-node
     environment: { <<: *static-environment, CLUSTER_NODE_ID: a }
-    volumes: ['data-a:/data']
+    volumes: ['data-a:/data', *plans, *secrets]
     ports: ['127.0.0.1:${NODE_A_PORT:-8081}:8080']
   node-b:
     <<: *static-node
     environment: { <<: *static-environment, CLUSTER_NODE_ID: b }
-    volumes: ['data-b:/data']
+    volumes: ['data-b:/data', *plans, *secrets]
     ports: ['127.0.0.1:${NODE_B_PORT:-8082}:8080']
   node-c:
     <<: *static-node
     environment: { <<: *static-environment, CLUSTER_NODE_ID: c }
-    volumes: ['data-c:/data']
+    volumes: ['data-c:/data', *plans, *secrets]
     ports: ['127.0.0.1:${NODE_C_PORT:-8083}:8080']
 
   gcs:
@@ -158,13 +197,13 @@ services:
       # The nodes share this name, so that `tutti submit` in this container reaches one of them.
       API_HOST_NAMES: nodes
       TUTTI_NODES: http://nodes:8080
-    volumes: ['${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock', 'hosts:/hosts']
+    volumes: ['${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock', 'hosts:/hosts', *plans, *secrets]
     ports: ['127.0.0.1:${API_SERVER_PORT:-7070}:7070']
     # It stops the nodes first.
     stop_grace_period: 60s
 
   target:
-    <<: *node
+    <<: *container
     profiles: [target]
     entrypoint: [node, /app/examples/shop/server.ts]
     command: ['0.0.0.0:18080']
@@ -202,7 +241,7 @@ services:
 
   # Prints the addresses, then exits.
   where-consul:
-    <<: *node
+    <<: *container
     profiles: [consul]
     restart: 'no'
     entrypoint: [sh, -c]
@@ -212,12 +251,13 @@ services:
         echo '  Consul:  http://127.0.0.1:${CONSUL_PORT:-8500}/ui'
         echo '  API:     http://127.0.0.1 on ports ${TUTTI_PORTS:-8081-8089}, one for each node: docker compose ps tutti'
         echo '  Result:  /result on any of these, or: docker compose exec tutti tutti result'
-        echo 'Run a plan:  docker compose exec consul consul kv put loadtest/config @/examples/compose.yaml'
+        echo 'Run a plan:  docker compose exec -T consul consul kv put loadtest/config - <examples/compose.yaml'
+        echo 'Follow it:   docker compose exec tutti tutti reload --wait'
     healthcheck: { disable: true }
     depends_on:
       tutti: { condition: service_healthy }
   where-static:
-    <<: *node
+    <<: *container
     profiles: [static]
     restart: 'no'
     entrypoint: [sh, -c]
@@ -233,7 +273,7 @@ services:
       node-b: { condition: service_healthy }
       node-c: { condition: service_healthy }
   where-gcs:
-    <<: *node
+    <<: *container
     profiles: [gcs]
     restart: 'no'
     entrypoint: [sh, -c]
@@ -250,7 +290,7 @@ services:
       gcs-b: { condition: service_healthy }
       gcs-c: { condition: service_healthy }
   where-heal:
-    <<: *node
+    <<: *container
     profiles: [heal]
     restart: 'no'
     entrypoint: [sh, -c]
@@ -270,7 +310,6 @@ networks:
   tutti: {}
 
 volumes:
-  consul-data: {}
   data-a: {}
   data-b: {}
   data-c: {}

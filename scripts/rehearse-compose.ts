@@ -1,13 +1,13 @@
-import { type ProfileName, profiles } from '../test/support/docker/profiles.ts';
-import { rehearse } from '../test/support/docker/rehearsal.ts';
+import { type RehearsalName, rehearsalNames as known, rehearse } from '../test/support/docker/rehearsal.ts';
 import { Unavailable } from '../test/support/unavailable.ts';
 
-/** Rehearses docker-compose.yml, one profile after the other. Ends with 1 if anything is wrong. */
-const known = Object.keys(profiles) as ProfileName[];
+/** Rehearses docker-compose.yml, one profile or page after the other. Ends with 1 if anything is wrong. */
 const wanted = process.argv.slice(2);
-const unknown = wanted.filter((name) => !known.includes(name as ProfileName));
+const unknown = wanted.filter((name) => !known.includes(name as RehearsalName));
 if (unknown.length > 0) {
-  console.error(`scripts/rehearse-compose: unknown profile ${unknown.join(' ')} (there are ${known.join(' and ')})`);
+  console.error(
+    `scripts/rehearse-compose: unknown profile or page ${unknown.join(' ')} (there are ${known.join(', ')})`,
+  );
   process.exit(2);
 }
 
@@ -19,11 +19,11 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   });
 }
 try {
-  for (const name of wanted.length === 0 ? known : (wanted as ProfileName[])) {
+  for (const name of wanted.length === 0 ? known : (wanted as RehearsalName[])) {
     const startedMs = performance.now();
-    console.log(`== profile ${name}`);
+    console.log(`== ${name}`);
     await rehearse(name, (line) => console.log(line), interrupted.signal);
-    console.log(`== profile ${name}: passed in ${Math.round((performance.now() - startedMs) / 1000)} s`);
+    console.log(`== ${name}: passed in ${Math.round((performance.now() - startedMs) / 1000)} s`);
   }
 } catch (error) {
   if (interrupted.signal.aborted) process.exit(130);

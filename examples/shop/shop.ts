@@ -8,8 +8,11 @@ import { pages } from './pages.ts';
 
 /** Creates a shop, and returns the function that answers its requests. `random` decides which checkouts fail, and how long exports take. */
 export function createShop(random: () => number): (request: ShopRequest) => Answer {
+  const requests: Record<string, number> = {};
   const routes: Routes = {
     'GET /health': () => ({ status: 200, body: { status: 'ok' } }),
+    // How many requests each route has received, to compare with a result.
+    'GET /stats': () => ({ status: 200, body: requests }),
     // What arrived, for those who want to see what a plan sends.
     'GET /echo': echo,
     'POST /echo': echo,
@@ -25,8 +28,10 @@ export function createShop(random: () => number): (request: ShopRequest) => Answ
   return (request) => {
     const { method, url } = request;
     const withId = url.pathname.replace(/^(\/[^/]+)\/[^/]+$/, '$1/:id');
-    const handler = routes[`${method} ${url.pathname}`] ?? routes[`${method} ${withId}`];
-    return handler?.(request) ?? { status: 404, body: { error: `nothing at ${method} ${url.pathname}` } };
+    const route = [`${method} ${url.pathname}`, `${method} ${withId}`].find((name) => name in routes);
+    if (route === undefined) return { status: 404, body: { error: `nothing at ${method} ${url.pathname}` } };
+    requests[route] = (requests[route] ?? 0) + 1;
+    return routes[route]!(request);
   };
 }
 

@@ -1,4 +1,5 @@
 # An image that you have built from the Dockerfile, and that the cluster can pull. Required.
+# Build it for the cluster's machines, which are usually x64: docker build --platform linux/amd64
 image: ''
 imagePullSecrets: []
 

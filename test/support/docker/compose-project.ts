@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { Engine } from './engine.ts';
 
 /** The parts of `docker container inspect` that the rehearsal uses. */
@@ -25,26 +26,27 @@ interface Inspected {
 
 /** docker-compose.yml under a project name of its own, so that a user's running project is not touched. */
 export class ComposeProject {
+  /** The folder with docker-compose.yml, where commands run. */
+  readonly directory: string;
   readonly #engine: Engine;
   readonly #command: readonly string[];
   readonly #environment: Readonly<Record<string, string>>;
   readonly #name: string;
   readonly #signal: AbortSignal;
 
-  /**
-   * `command` is docker compose with its files and profiles, and `environment` holds the variables that those files
-   * use.
-   */
+  /** `command` is docker compose with its profiles, and `environment` holds the variables that its files use. */
   constructor(
     engine: Engine,
     options: {
       readonly command: readonly string[];
       readonly environment: Readonly<Record<string, string>>;
       readonly name: string;
+      readonly directory: string;
       /** Interrupts every command except `down`. */
       readonly signal: AbortSignal;
     },
   ) {
+    this.directory = options.directory;
     this.#engine = engine;
     this.#command = [...options.command, '--project-name', options.name];
     this.#environment = { ...options.environment, ...engine.environment };
@@ -54,19 +56,31 @@ export class ComposeProject {
 
   /** Runs a command of docker compose and returns its standard output. Rejects with all of its output. */
   run(...args: readonly string[]): Promise<string> {
-    return this.#run(args, this.#signal);
+    return this.#run([...this.#command, ...args], this.#signal);
+  }
+
+  /**
+   * Runs lines of the manual, in which `docker compose` means this project, and returns their standard output. Rejects
+   * at the first command that fails, unless its exit code only says that the machine was busy.
+   */
+  shell(lines: string): Promise<string> {
+    const prelude = `compose=("$@")
+docker() { [ "$1" = compose ] && command "\${compose[@]}" "\${@:2}"; }
+trap 'code=$?; case $code in ${exitCodes.generatorLimited} | ${exitCodes.nodesLost}) ;; *) exit $code ;; esac' ERR`;
+    return this.#run(['bash', '-c', `${prelude}\n${lines}\nexit 0`, 'bash', ...this.#command], this.#signal);
   }
 
   /** Removes everything that belongs to the project, in all profiles. */
   async down(): Promise<void> {
-    await this.#run(['--profile', '*', 'down', '--volumes']);
+    await this.#run([...this.#command, '--profile', '*', 'down', '--volumes']);
     const disks = await this.#list('volume', 'ls', '--quiet', '--filter', this.#ofApiServer);
     if (disks.length > 0) await this.#engine.docker('volume', 'rm', ...disks);
   }
 
-  async #run(args: readonly string[], signal?: AbortSignal): Promise<string> {
-    const [file, ...first] = [...this.#command, ...args];
-    const child = spawn(file!, first, {
+  async #run(command: readonly string[], signal?: AbortSignal): Promise<string> {
+    const [file, ...args] = command;
+    const child = spawn(file!, args, {
+      cwd: this.directory,
       env: { ...process.env, ...this.#environment },
       stdio: ['ignore', 'pipe', 'pipe'],
       signal,
@@ -76,7 +90,7 @@ export class ComposeProject {
       child[name].setEncoding('utf8').on('data', (text: string) => (said[name] += text));
     const [code] = (await once(child, 'close')) as [number | null];
     if (code !== 0) {
-      throw new Error(`docker compose ${args.join(' ')} failed (${code ?? 'killed'}):\n${said.stdout}${said.stderr}`);
+      throw new Error(`${command.join(' ')} failed (${code ?? 'killed'}):\n${said.stdout}${said.stderr}`);
     }
     return said.stdout;
   }

@@ -12,6 +12,8 @@ const startTimeoutMs = 60_000;
 const maxOutputBytes = 16 * 1024 * 1024;
 /** Keeps images and build results for the next rehearsal. */
 const dataRoot = join(homedir(), '.cache/tutti/docker');
+/** The only network of our own engine. Docker refuses it if this machine already has a route there. */
+const network = { range: '172.30.213.0/24', gateway: '172.30.213.1' };
 
 /** A Docker engine. `close` ends it if it was started here. */
 export interface Engine {
@@ -47,6 +49,13 @@ export async function openEngine(): Promise<Engine> {
   return startEngine();
 }
 
+/** Returns the address of this machine that containers reach as host.docker.internal while their project is up. */
+export async function hostAddress({ docker, isOurs }: Engine): Promise<string> {
+  if (isOurs) return network.gateway;
+  if ((await docker('info', '--format', '{{.OperatingSystem}}')).includes('Docker Desktop')) return '127.0.0.1';
+  return (await docker('network', 'inspect', 'bridge', '--format', '{{(index .IPAM.Config 0).Gateway}}')).trim();
+}
+
 const install = (why: string): string => `${why}: install one (on Debian: apt-get install docker.io)`;
 
 async function startEngine(): Promise<Engine> {
@@ -74,6 +83,9 @@ async function startEngine(): Promise<Engine> {
     '--ip6tables=false',
     '--ip-forward=false',
     '--ip-masq=false',
+    // Without a default bridge, host.docker.internal needs the address of the project's bridge.
+    `--default-address-pool=base=${network.range},size=24`,
+    `--host-gateway-ip=${network.gateway}`,
   ]);
   try {
     await waitFor('the Docker engine', startTimeoutMs, () => answers(docker), processes.firstDead);

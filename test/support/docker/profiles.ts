@@ -9,7 +9,7 @@ export interface Profile {
   nodes(project: ComposeProject): Promise<readonly Container[]>;
   /** The service that prints the addresses. */
   readonly whereService: string;
-  /** Starts a run as docs/reference/operation.md describes, with the plan that comes with docker-compose.yml. */
+  /** Starts a run with the plan that comes with docker-compose.yml. */
   putPlan(project: ComposeProject): Promise<unknown>;
   /** Changes the number of nodes. Null: it is fixed. */
   readonly scale: ((project: ComposeProject, count: number) => Promise<unknown>) | null;

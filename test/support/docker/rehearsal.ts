@@ -1,18 +1,18 @@
 import { strict as assert } from 'node:assert';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
-import { freePortRange } from '../ports.ts';
 import { assertLosses, type Loss } from '../rehearsed-run.ts';
-import { findDockerCompose } from './compose-program.ts';
-import { ComposeProject, type Container } from './compose-project.ts';
+import type { ComposeProject, Container } from './compose-project.ts';
 import { type Engine, openEngine } from './engine.ts';
 import { killTwo, restartRolling, timed } from './healing.ts';
 import { ownLayersBytes } from './image-size.ts';
+import { followGuide, followReadme, followReference } from './manual.ts';
+import { image, openProject } from './open-project.ts';
 import { NodesInContainers } from './nodes-in-containers.ts';
 import { type Profile, type ProfileName, profiles } from './profiles.ts';
-import { type BaseImages, standInImages } from './stand-ins.ts';
+import { standInImages } from './stand-ins.ts';
 
 type Say = (line: string) => void;
 
@@ -25,55 +25,70 @@ const loadBeforeKillMs = 4_000;
 const scrapeTimeoutMs = 120_000;
 /** What the Dockerfile may add to its base image. */
 const maxImageBytes = 60e6;
-const image = 'tutti-rehearsal';
-const servicePorts = 10;
-/** The api-server publishes one port for each of its nodes. */
-const healPorts = 10;
-const nodeServices = ['tutti', 'node-a', 'node-b', 'node-c', 'gcs-a', 'gcs-b', 'gcs-c', 'api-server'];
-/** On a busy machine, nodes and their generators start more slowly than the defaults allow. */
-const slowStart = { environment: { CLUSTER_CONFIG_TIMEOUT_SECS: '120' }, healthcheck: { timeout: '30s', retries: 30 } };
+
+/** These run the commands of a page of the manual, with the default profiles. */
+const pages = { readme: followReadme, guide: followGuide, reference: followReference };
+
+export type RehearsalName = ProfileName | keyof typeof pages;
+export const rehearsalNames = Object.keys({ ...profiles, ...pages }) as readonly RehearsalName[];
+const isProfile = (name: RehearsalName): name is ProfileName => name in profiles;
 
 /**
- * Runs one profile of docker-compose.yml and its target on a real engine, from `up` to `down`. Rejects if anything is
- * wrong. Takes everything down again, also when `signal` interrupts it. @throws Unavailable
+ * Runs one profile of docker-compose.yml or one page of the manual on a real engine, from `up` to `down`. Rejects if
+ * anything is wrong. Takes everything down again, also when `signal` interrupts it. @throws Unavailable
  */
-export async function rehearse(name: ProfileName, say: Say, signal: AbortSignal): Promise<void> {
+export async function rehearse(name: RehearsalName, say: Say, signal: AbortSignal): Promise<void> {
   const engine = await openEngine();
   const directory = mkdtempSync(join(tmpdir(), 'tutti-rehearsal-'));
   try {
     say(`engine: Docker ${await serverVersion(engine)}${engine.isOurs ? ', started for this rehearsal' : ''}`);
-    const command = await findDockerCompose();
     const images = engine.isOurs ? await standInImages(engine) : null;
     if (images !== null)
       say(`base images: ${Object.values(images).join(', ')}; built here, since this engine cannot pull any`);
     signal.throwIfAborted();
-    const project = await openProject(engine, command, { profile: name, images, directory, signal });
-    await upAndDown(engine, project, profiles[name], say, signal);
+    const project = await openProject(engine, {
+      profiles: isProfile(name) ? [name, 'target'] : [],
+      images,
+      directory,
+      signal,
+    });
+    await withTeardown(project, say, signal, () =>
+      isProfile(name) ? runProfile(engine, project, profiles[name], say, signal) : pages[name](project, say, engine),
+    );
   } finally {
     await engine.close();
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function upAndDown(
+async function runProfile(
   engine: Engine,
   project: ComposeProject,
   profile: Profile,
   say: Say,
   signal: AbortSignal,
 ): Promise<void> {
+  await project.run('build');
+  const imageBytes = await ownLayersBytes(engine, image);
+  say(`image: built; ${(imageBytes / 1e6).toFixed(1)} MB on top of its base`);
+  assert.ok(imageBytes < maxImageBytes, `the image adds more than ${maxImageBytes / 1e6} MB`);
+  const nodes = new NodesInContainers(engine, () => profile.nodes(project), signal);
+  await bringUp(project, nodes, profile, say);
+  if (profile.healsItself) await killTwo(nodes, formingTimeoutMs, say);
+  await startPrometheus(project);
+  await runPlan(project, nodes, profile, say);
+  await checkPrometheus(project, say);
+  if (profile.scale !== null) await scale(project, nodes, profile, say);
+}
+
+async function withTeardown(
+  project: ComposeProject,
+  say: Say,
+  signal: AbortSignal,
+  act: () => Promise<void>,
+): Promise<void> {
   try {
-    await project.run('build', 'target');
-    const imageBytes = await ownLayersBytes(engine, image);
-    say(`image: built; ${(imageBytes / 1e6).toFixed(1)} MB on top of its base`);
-    assert.ok(imageBytes < maxImageBytes, `the image adds more than ${maxImageBytes / 1e6} MB`);
-    const nodes = new NodesInContainers(engine, () => profile.nodes(project), signal);
-    await bringUp(project, nodes, profile, say);
-    if (profile.healsItself) await killTwo(nodes, formingTimeoutMs, say);
-    await startPrometheus(project);
-    await runPlan(project, nodes, profile, say);
-    await checkPrometheus(project, say);
-    if (profile.scale !== null) await scale(project, nodes, profile, say);
+    await act();
   } catch (error) {
     if (!signal.aborted) say((await project.run('logs', '--no-color', '--tail=40')).trimEnd());
     throw error;
@@ -197,47 +212,4 @@ async function scale(project: ComposeProject, nodes: NodesInContainers, profile:
 
 async function serverVersion({ docker }: Engine): Promise<string> {
   return (await docker('version', '--format', '{{.Server.Version}}')).trim();
-}
-
-async function openProject(
-  engine: Engine,
-  command: readonly string[],
-  options: {
-    readonly profile: ProfileName;
-    readonly images: BaseImages | null;
-    readonly directory: string;
-    readonly signal: AbortSignal;
-  },
-): Promise<ComposeProject> {
-  const { profile, images, directory, signal } = options;
-  const first = await freePortRange(servicePorts + healPorts);
-  const services = {
-    ...Object.fromEntries(nodeServices.map((service) => [service, slowStart])),
-    // Containers of our own engine have no network access, so builds use this machine's network.
-    ...(engine.isOurs && { target: { build: { network: 'host' } } }),
-  };
-  const override = join(directory, 'override.json');
-  writeFileSync(override, JSON.stringify({ services }));
-  const files = ['docker-compose.yml', override].flatMap((file) => ['--file', file]);
-  return new ComposeProject(engine, {
-    command: [...command, ...files, '--profile', profile, '--profile', 'target'],
-    name: `tutti-rehearsal-${process.pid}`,
-    signal,
-    environment: {
-      TUTTI_IMAGE: image,
-      ...(engine.isOurs && { DOCKER_SOCKET: engine.environment.DOCKER_HOST!.replace('unix://', '') }),
-      // Each profile uses only one of these two.
-      CONSUL_PORT: String(first),
-      GCS_PORT: String(first),
-      TARGET_PORT: String(first + 1),
-      PROMETHEUS_PORT: String(first + 2),
-      NODE_A_PORT: String(first + 3),
-      NODE_B_PORT: String(first + 4),
-      NODE_C_PORT: String(first + 5),
-      API_SERVER_PORT: String(first + 6),
-      HEAL_FIRST_PORT: String(first + servicePorts),
-      TUTTI_PORTS: `${first + 3}-${first + servicePorts - 1}`,
-      ...images,
-    },
-  });
 }

@@ -13,7 +13,7 @@ import type { Engine } from './engine.ts';
 const run = promisify(execFile);
 const suite = 'bookworm';
 /** Increase this when an image below changes, so that no engine uses its old version. */
-const recipe = 1;
+const recipe = 2;
 
 /** The variables of docker-compose.yml that name its base images. */
 export interface BaseImages {

@@ -6,7 +6,7 @@ export const manifestFile = 'examples/deploy/kubernetes.yaml';
 
 const image = `registry.example/tutti:${version}`;
 const header = `# Generated from the Helm chart beside this file, by \`scripts/kubernetes manifest\`. The cluster needs a default storage
-# class. Build and push an image, and put its name below. Then:
+# class. Build an image (for x64 machines, with --platform linux/amd64), push it, and put its name below. Then:
 #   kubectl create secret generic tutti --from-literal=cluster-secret=$(openssl rand -hex 16) --from-literal=api-token=$(openssl rand -hex 16)
 #   kubectl apply -f kubernetes.yaml
 # "A standing cluster on Kubernetes" in docs/reference/operation.md says how to use, scale, repair and delete it.

@@ -4,7 +4,7 @@ import { parse } from 'yaml';
 import { problemsOf } from './settings-of.ts';
 
 interface Service {
-  readonly profiles: readonly string[];
+  readonly profiles?: readonly string[];
   readonly image: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly ports?: readonly string[];
@@ -12,19 +12,22 @@ interface Service {
   readonly read_only?: boolean;
   readonly init?: boolean;
   readonly user?: string;
-  readonly volumes?: readonly string[];
+  readonly volumes?: readonly (string | { readonly read_only?: boolean })[];
   readonly stop_grace_period?: string;
 }
 
 const text = readFileSync('docker-compose.yml', 'utf8');
-const withDefaults = text.replace(/\$\{\w+(?::-([^}]*))?\}/g, (_whole, given: string | undefined) => given ?? '');
+const withDefaults = text.replace(
+  /\$\{\w+(?::-([^}]*)|:\+[^}]*)?\}/g,
+  (_whole, given: string | undefined) => given ?? "''",
+);
 const { services } = parse(withDefaults, { merge: true }) as { readonly services: Readonly<Record<string, Service>> };
 const all = Object.entries(services);
 const nodes = all.filter(([, { environment }]) => environment?.CLUSTER_CONFIG_SOURCE !== undefined);
 
 describe('docker-compose.yml', () => {
   it('has the documented profiles, and .env selects the default ones', () => {
-    expect([...new Set(all.flatMap(([, { profiles }]) => profiles))].sort()).toEqual([
+    expect([...new Set(all.flatMap(([, { profiles = [] }]) => profiles))].sort()).toEqual([
       'consul',
       'gcs',
       'heal',
@@ -50,11 +53,14 @@ describe('docker-compose.yml', () => {
 
   it.each(nodes)('%s can write only to its own volume, and has time to hand over its load', (_name, service) => {
     expect(service).toMatchObject({ read_only: true, init: true, stop_grace_period: '30s' });
-    expect(service.volumes?.join()).toMatch(/^(data-\w:)?\/data$/);
+    const writable = service.volumes!.filter((volume) => typeof volume === 'string' || volume.read_only !== true);
+    expect(writable).toEqual([expect.stringMatching(/^(data-\w:)?\/data$/)]);
   });
 
   it('gives each node its own volume', () => {
-    const named = nodes.flatMap(([, { volumes = [] }]) => volumes).filter((volume) => volume.includes(':'));
+    const named = nodes
+      .flatMap(([, { volumes = [] }]) => volumes)
+      .filter((volume) => typeof volume === 'string' && volume.includes(':'));
     expect(named).toHaveLength(3);
     expect(new Set(named).size).toBe(3);
   });

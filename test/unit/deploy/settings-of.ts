@@ -7,6 +7,8 @@ type Environment = Readonly<Record<string, string>>;
 /** Returns the problems and warnings that a node would report for these settings at its start. */
 export function problemsOf(environment: Environment): readonly string[] {
   const known = new Set<string>(Object.values(settings).map(({ env }) => env));
+  // The commands in a node's container read this one.
+  known.add('TUTTI_PATIENCE_SECS');
   // A node ignores unknown variables without the prefix CLUSTER_, which may belong to other programs. In these files
   // they are mistakes.
   const unknown = Object.keys(environment)

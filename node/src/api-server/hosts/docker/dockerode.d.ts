@@ -18,6 +18,7 @@ declare module 'dockerode' {
       readonly Error: string;
     };
     readonly Config: { readonly Hostname: string; readonly Labels: Labels };
+    readonly HostConfig: { readonly ExtraHosts: readonly string[] | null };
     readonly Mounts: readonly {
       readonly Type: string;
       readonly Name?: string;
@@ -61,6 +62,7 @@ declare module 'dockerode' {
         Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[]>
       >;
       readonly NetworkMode: string;
+      readonly ExtraHosts?: readonly string[];
     };
     readonly NetworkingConfig: {
       readonly EndpointsConfig: Readonly<Record<string, Endpoint>>;

@@ -21,6 +21,8 @@ export interface ContainerTemplate {
   readonly networks: readonly { readonly name: string; readonly id: string }[];
   readonly labels: Readonly<Record<string, string>>;
   readonly mounts: readonly Mount[];
+  /** Entries for /etc/hosts, as NAME:ADDRESS. */
+  readonly extraHosts: readonly string[];
   /** The settings of the nodes. */
   readonly environment: Readonly<Record<string, string>>;
   /** The URL at which the nodes reach this api-server. */
@@ -55,7 +57,7 @@ export function nodeContainer(
   template: ContainerTemplate,
   node: { readonly id: string; readonly founds: boolean },
 ): ContainerOptions {
-  const { apiPorts, cluster, image, labels, mounts, networks } = template;
+  const { apiPorts, cluster, extraHosts, image, labels, mounts, networks } = template;
   const environment = containerEnvironment(template, node);
   const options: ContainerOptions = {
     name: node.id,
@@ -75,6 +77,7 @@ export function nodeContainer(
       Mounts: [{ Type: 'volume', Source: node.id, Target: '/data' }, ...mounts],
       PortBindings: { [apiPortKey]: [{ HostIp: '127.0.0.1', HostPort: `${apiPorts.first}-${apiPorts.last}` }] },
       NetworkMode: networks[0]!.name,
+      ...(extraHosts.length > 0 && { ExtraHosts: extraHosts }),
     },
     NetworkingConfig: { EndpointsConfig: { [networks[0]!.name]: endpoint } },
   };

@@ -51,6 +51,7 @@ async function templateOf(
     networks: await networksOf(docker, dockerNetworks ?? own?.networks ?? []),
     labels: dockerLabels,
     mounts: own?.mounts ?? [],
+    extraHosts: own?.extraHosts ?? [],
     environment,
     apiScheme,
     isInside: own !== null,
@@ -103,15 +104,17 @@ interface OwnContainer {
   readonly project: string | null;
   /** Its read-only files, such as keys and tokens. */
   readonly mounts: readonly Mount[];
+  readonly extraHosts: readonly string[];
 }
 
 /** Extracts what the nodes inherit from the engine's description of a container. */
-function ownContainer({ Name, Image, Config, Mounts, NetworkSettings }: ContainerInfo): OwnContainer {
+function ownContainer({ Name, Image, Config, HostConfig, Mounts, NetworkSettings }: ContainerInfo): OwnContainer {
   return {
     name: Name.replace(/^\//, ''),
     image: Image,
     networks: Object.keys(NetworkSettings.Networks),
     project: Config.Labels['com.docker.compose.project'] ?? null,
+    extraHosts: HostConfig.ExtraHosts ?? [],
     mounts: Mounts.flatMap((mount) => {
       // Never pass on a socket: access to the Docker engine would make a node root on this machine.
       if (mount.RW || mount.Source.endsWith('.sock') || !['bind', 'volume'].includes(mount.Type)) return [];

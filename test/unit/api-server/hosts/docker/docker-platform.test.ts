@@ -21,6 +21,7 @@ function addOwn(network = 'shop_tutti'): void {
     { 'com.docker.compose.project': 'shop' },
     {
       Config: { Hostname: hostname(), Labels: { 'com.docker.compose.project': 'shop' } },
+      HostConfig: { ExtraHosts: ['host.docker.internal:host-gateway'] },
       NetworkSettings: { Networks: { [network]: {} }, Ports: {} },
       Mounts: [
         { ...mount, Source: '/keys/token' },
@@ -54,6 +55,7 @@ describe('nodes in containers', () => {
         { Type: 'bind', Source: '/keys/token', Target: '/run/secrets/token', ReadOnly: true },
       ],
       NetworkMode: 'shop_tutti',
+      ExtraHosts: ['host.docker.internal:host-gateway'],
     });
     const settings = ['BOOTSTRAP_HOST=true', 'HOST_NAME=shop-node-1:7000', 'CLUSTER_REGION=eu'];
     expect(created!.Env).toEqual(expect.arrayContaining(settings));

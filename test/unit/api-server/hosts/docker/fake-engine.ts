@@ -46,6 +46,7 @@ export class FakeEngine {
       Id: name,
       Name: `/${name}`,
       Image: 'sha256:1',
+      HostConfig: { ExtraHosts: null },
       Mounts: [],
       State: { Status: 'running', Running: true, StartedAt: '2026-01-31T12:00:00.123456789Z', ...ended(0) },
       Config: { Hostname: name, Labels: labels },
