@@ -1,11 +1,17 @@
 import { getProject, getStack, log, RunError, runtime } from '@pulumi/pulumi';
 import { fileURLToPath } from 'node:url';
 import { makeBundle } from './src/bundle/bundle.ts';
+import { CommandFailure } from '../node/src/for-infra/commands.ts';
 import { parseStackConfig, StackConfigError } from './src/config/parse.ts';
 import type { Outputs } from './src/describe-stack.ts';
+import { upContext } from './src/plain-up/context.ts';
+import { plainUpHooks } from './src/plain-up/hooks.ts';
 import { loadStackPlan, readPlanValues } from './src/plan-file.ts';
 import { assumedResponseBytes } from './src/plan/cost.ts';
 import { deploy } from './src/program.ts';
+
+/** `tutti cloud` sets this variable, because it makes the checks and waits for results itself. */
+const isPlain = process.env.TUTTI_CLOUD_COMMAND !== 'true';
 
 /** Returns the configuration in the namespace of this program, without the prefix. */
 function ownValues(): Record<string, string> {
@@ -20,16 +26,19 @@ async function run(): Promise<Outputs> {
     const config = parseStackConfig({ project, stack: getStack(), values: ownValues() });
     const repository = fileURLToPath(new URL('..', import.meta.url));
     const content = { plan: await loadStackPlan(config), planValues: readPlanValues(config) };
-    return await deploy(config, { ...content, makeBundle: () => makeBundle(repository) });
+    const hooks = isPlain ? plainUpHooks(upContext(), config, content.plan) : undefined;
+    if (config.wait && !isPlain)
+      void log.warn('tutti:wait applies only to plain pulumi up; to wait for the result: tutti cloud result --wait');
+    return await deploy(config, { ...content, makeBundle: () => makeBundle(repository) }, hooks);
   } catch (error) {
     // A RunError is shown without a stack trace, which would not help the user here.
-    throw error instanceof StackConfigError ? new RunError(error.message) : error;
+    throw error instanceof StackConfigError || error instanceof CommandFailure ? new RunError(error.message) : error;
   }
 }
 
 const outputs = await run();
 export const { project, stack, clusterNodes, plan, planValues, results, keepResults, keys } = outputs;
-export const { status, stop, profile, uploadProfile } = outputs;
+export const { status, stop, profile, uploadProfile, verdict, exitCode, reports } = outputs;
 export const { nodes, timings, cost, cloudRun, googleAudiences, allowsCode, apiToken, next } = outputs;
 
 const { egressOfPlan } = cost;
@@ -43,4 +52,4 @@ void log.info(
       : `Cloud NAT charges ${cost.natUsdPerGb} USD for each GB of responses too${egressOfPlan === null ? '' : `; this assumes ${assumedResponseBytes / 1000} kB for each`}. `) +
     'This program has not been tried on Google Cloud yet: see docs/reference/google-cloud.md.',
 );
-if (!runtime.isDryRun()) void log.info(`next: ${next}`);
+if (!runtime.isDryRun() && (!isPlain || keys === 'external')) void log.info(`next: ${next}`);

@@ -19,6 +19,14 @@ export interface NodeOutput {
   readonly keysSecret: string | null;
 }
 
+/** What became of the stack's plan. These outputs exist only with tutti:wait. */
+export interface TestOutcome {
+  /** The verdict of the result, or why there is no result. */
+  readonly verdict: string;
+  readonly exitCode: number;
+  readonly reports: string[];
+}
+
 interface StackDescription {
   readonly project: string;
   readonly stack: string;
@@ -40,6 +48,9 @@ interface StackDescription {
   readonly cloudRun: Output<CloudRunOutputs> | null;
   readonly apiToken: string | null;
   readonly next: string;
+  readonly verdict: Output<string | null>;
+  readonly exitCode: Output<number | null>;
+  readonly reports: Output<string[] | null>;
 }
 
 /** Removes `readonly`, which the types of the schema do not have. */
@@ -61,13 +72,14 @@ export interface CreatedResources {
   readonly nodes: NodeOutput[];
   readonly cloudRun: Output<CloudRunOutputs> | null;
   readonly egress: Egress | null;
+  readonly outcome: Output<TestOutcome | null>;
 }
 
 /** Builds the outputs of a stack from its plan and its resources. */
 export function describeStack(
   config: StackConfig,
   cluster: ClusterPlan,
-  { egress, ...made }: CreatedResources,
+  { egress, outcome, ...made }: CreatedResources,
 ): Outputs {
   const { keepResults, keys, project, runtime, stack } = config;
   const { clusterNodes, timings } = cluster;
@@ -88,6 +100,9 @@ export function describeStack(
     ...provisionsOf(config),
     apiToken: keys === 'none' ? null : fullSecretName(project, tokenSecretOf(cluster)),
     next: nextCommand(config),
+    verdict: outcome.apply((known) => known?.verdict ?? null),
+    exitCode: outcome.apply((known) => known?.exitCode ?? null),
+    reports: outcome.apply((known) => known?.reports ?? null),
   };
 }
 

@@ -11,6 +11,7 @@ import {
 import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import { readTextFile, TuttiError } from '../../node/src/for-infra/helpers.ts';
 import { isOutside, normalized, type Plan, planLimits, secretsIn } from '../../node/src/load/plans.ts';
+import { planHash } from '../../node/src/load/running.ts';
 import { StackConfigError } from './config/parse.ts';
 import { identityProblems, regionProblems } from './plan-limits.ts';
 import { type Egress, egressOf } from './plan/egress.ts';
@@ -21,6 +22,8 @@ import { readNodeSettings } from './read-values.ts';
 export interface DeployedPlan {
   readonly text: string;
   readonly plan: Plan;
+  /** The hash by which a result names this plan. */
+  readonly hash: string;
   readonly egress: Egress;
   /** The files must be in the bucket before the plan, which starts as soon as it is there. */
   readonly files: readonly { readonly object: string; readonly location: string; readonly sha256: string }[];
@@ -79,7 +82,7 @@ export async function loadCloudPlan(
     sha256: typeof file === 'string' ? createHash('sha256').update(file, 'base64').digest('hex') : file.sha256,
   }));
   const unique = new Map(objects.map((file) => [file.object, file]));
-  return { text, plan, egress: egressOf(plan), files: [...unique.values()] };
+  return { text, plan, hash: planHash(text, files), egress: egressOf(plan), files: [...unique.values()] };
 }
 
 function fileProblem(name: string): readonly string[] {

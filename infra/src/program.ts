@@ -1,14 +1,21 @@
-import { ComponentResource, type ComponentResourceOptions, interpolate, type Output, output } from '@pulumi/pulumi';
+import {
+  all,
+  ComponentResource,
+  type ComponentResourceOptions,
+  interpolate,
+  type Output,
+  output,
+} from '@pulumi/pulumi';
 import { Service } from '@pulumi/gcp/projects/service.js';
 import { nodeImageName } from '../../node/src/for-infra/nodes.ts';
 import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import type { Bundle } from './bundle/bundle.ts';
-import { ConfigBucket, planObject, ResultsBucket } from './components/buckets.ts';
+import { ConfigBucket, configBucketOf, planObject, ResultsBucket } from './components/buckets.ts';
 import { findExistingNetwork } from './components/cloud-run/pool-network.ts';
 import { Identities } from './components/identity.ts';
 import { unsupportedOptions, StackConfigError } from './config/parse.ts';
 import type { StackConfig } from './config/schema.ts';
-import { describeStack, type NodeOutput, type Outputs } from './describe-stack.ts';
+import { describeStack, type NodeOutput, type Outputs, type TestOutcome } from './describe-stack.ts';
 import { createCredentials } from './create-credentials.ts';
 import { metricsNeeds } from './google-metrics.ts';
 import { apisOf } from './plan/apis.ts';
@@ -18,13 +25,22 @@ import { fullSecretName, keysSecretOf } from './plan/secrets.ts';
 import type { DeployedPlan } from './plan-file.ts';
 import { runOnPools } from './runtimes/cloud-run.ts';
 import { runOnMachines } from './runtimes/gce.ts';
-import type { Foundation } from './runtimes/runtime.ts';
+import type { Foundation, RevisionCheck } from './runtimes/runtime.ts';
 
 /** What a stack takes from this machine besides its configuration. */
 export interface StackContent {
-  readonly plan: Omit<DeployedPlan, 'plan'> | null;
+  readonly plan: Omit<DeployedPlan, 'plan' | 'hash'> | null;
   readonly planValues: PlanPayload;
   readonly makeBundle: () => Bundle;
+}
+
+/** What runs during an update or a preview, besides the changes themselves. */
+export interface DeployHooks {
+  /** Rejects to prevent all changes. */
+  readonly beforeChanges: () => Promise<void>;
+  readonly beforeRevision: RevisionCheck;
+  /** Runs once the nodes and the plan exist. `submission` is the version of the stack's plan, if it has a plan. */
+  readonly afterChanges: (resultsBucket: string, submission: string | null) => Promise<TestOutcome | null>;
 }
 
 const nodeRoles = ['roles/logging.logWriter', 'roles/monitoring.metricWriter'];
@@ -43,15 +59,21 @@ class ProjectApis extends ComponentResource {
  * Declares all resources of a stack, grouped into components. For unsupported options, rejects with StackConfigError
  * before it declares any resource.
  */
-export async function deploy(config: StackConfig, content: StackContent): Promise<Outputs> {
+export async function deploy(config: StackConfig, content: StackContent, hooks?: DeployHooks): Promise<Outputs> {
   const missing = unsupportedOptions(config);
   if (missing.length > 0) throw new StackConfigError(missing);
+  await hooks?.beforeChanges();
   const { project, runtime, keys } = config;
   const foundation = layFoundation(config, content);
-  const { placeOf, cloudRun } =
+  const { placeOf, cloudRun, plan, resources } =
     runtime.kind === 'gce'
       ? runOnMachines(foundation, runtime)
-      : runOnPools(foundation, runtime, await findExistingNetwork(project, poolNetworkOf(config)));
+      : runOnPools(
+          foundation,
+          runtime,
+          await findExistingNetwork(project, poolNetworkOf(config)),
+          hooks?.beforeRevision,
+        );
   const nodes = foundation.cluster.nodes.map((node): NodeOutput => {
     const keysSecret = keys === 'none' ? null : fullSecretName(project, keysSecretOf(node));
     return { id: node.id, role: node.role, region: node.region, ...placeOf(node), keysSecret };
@@ -60,14 +82,20 @@ export async function deploy(config: StackConfig, content: StackContent): Promis
     plan: interpolate`gs://${foundation.configBucket}/${planObject}`,
     results: interpolate`gs://${foundation.resultsBucket}`,
   };
-  return describeStack(config, foundation.cluster, { ...where, nodes, cloudRun, egress: content.plan?.egress ?? null });
+  const marker = foundation.plans.markDeployed(resources);
+  const submission = plan === null ? null : interpolate`${where.plan}#${plan.generation}`;
+  const outcome = all([foundation.resultsBucket, submission, marker.id]).apply(
+    async ([bucket, version]) => (await hooks?.afterChanges(bucket, version)) ?? null,
+  );
+  const egress = content.plan?.egress ?? null;
+  return describeStack(config, foundation.cluster, { ...where, nodes, cloudRun, egress, outcome });
 }
 
 /** Declares the APIs, service accounts, buckets and secrets. */
 function layFoundation(
   config: StackConfig,
   { plan, planValues, makeBundle }: StackContent,
-): Foundation & { readonly resultsBucket: Output<string> } {
+): Foundation & { readonly plans: ConfigBucket; readonly resultsBucket: Output<string> } {
   const bundle = config.deploy.kind === 'bundle' ? makeBundle() : null;
   const cluster = planCluster(config);
   const { prefix, labels, nodes } = cluster;
@@ -83,8 +111,9 @@ function layFoundation(
   );
   const members = new Map([...accounts].map(([id, { member }]) => [id, member]));
   const bucketArgs = { location: config.bucketLocation, labels, members };
-  const bucketName = `${config.project}-${prefix}-config`;
-  const plans = new ConfigBucket(`${prefix}-config`, { ...bucketArgs, bucketName, bundle }, afterApis);
+  const bucketName = configBucketOf(config);
+  const profiles = { profile: config.profile ?? null, uploadProfile: config.uploadProfile ?? null };
+  const plans = new ConfigBucket(`${prefix}-config`, { ...bucketArgs, bucketName, bundle, profiles }, afterApis);
   const results = new ResultsBucket(`${prefix}-results`, { ...bucketArgs, keep: config.keepResults }, afterApis);
   const credentials = createCredentials(config, cluster, planValues, members, afterApis);
   return {
@@ -94,6 +123,7 @@ function layFoundation(
     identities,
     accounts,
     bucketArgs,
+    plans,
     configBucket: plans.bucketName,
     resultsBucket: results.bucketName,
     image: config.deploy.kind === 'image' ? config.deploy.image : nodeImageName,
@@ -107,7 +137,7 @@ function layFoundation(
     },
     uploadPlan: (after) => {
       const needed = output(credentials?.delivered).apply(() => after);
-      return plan === null ? [] : [plans.uploadPlan(plan, needed)];
+      return plan === null ? null : plans.uploadPlan(plan, needed);
     },
   };
 }

@@ -17,7 +17,7 @@ export interface CloudInitInput {
  * The time that a node has to hand over its load and its results when it stops (docs/reference/operation.md). systemd
  * waits longer than Docker.
  */
-const stopSecs = 30;
+export const stopSecs = 30;
 
 /**
  * Builds the `user-data` for Container-Optimized OS. All nodes have the same text; what differs is in their instance

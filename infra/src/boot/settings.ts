@@ -2,6 +2,7 @@ import type { CloudRunRuntime } from '../plan/runtime.ts';
 import { apiPort, type PlannedNode, raftPort } from '../plan/cluster-plan.ts';
 import { isFileSetting } from '../../../node/src/for-infra/settings.ts';
 import type { GivenSettings } from '../plan/node-settings.ts';
+import { stopSecs } from './cloud-init.ts';
 import { credentialsMount, fileSettings, type SecretNames, syncSettings } from './credentials.ts';
 import { launcherFolder } from './launcher.ts';
 
@@ -38,6 +39,7 @@ export function machineSettings(setup: NodeSetup, foundersObject: string): NodeS
     CLUSTER_FOUNDERS: `gs://${setup.configBucket}/${foundersObject}`,
     CLUSTER_BIND_ADDR: `${setup.node.internalIp}:${raftPort}`,
     CLUSTER_TIMINGS: 'auto',
+    CLUSTER_SHUTDOWN_SECS: String(stopSecs),
     ...fileSettings(setup.secrets, credentialsMount),
     ...givenSettings(setup.given, credentialsMount),
   };
@@ -99,6 +101,7 @@ function commonSettings({ node, nodes, configBucket, planObject, resultsBucket }
     CLUSTER_CONFIG_SOURCE: 'gcs',
     GCS_CONFIG_BUCKET: configBucket,
     GCS_CONFIG_OBJECT: planObject,
+    GCS_STACK_OBJECTS: 'true',
     GCS_POLL_SECS: String(pollSecs),
     // Without this minimum, the founders would start the first plan before they have admitted the load-only nodes.
     ...(nodes.some(({ role }) => role === 'learner') && { PLAN_MIN_NODES: String(nodes.length) }),

@@ -11,11 +11,16 @@ import {
   output,
   type Resource,
 } from '@pulumi/pulumi';
+import { stackMarkerOf, type StackProfiles, stackProfilesOf } from '../../../node/src/for-infra/nodes.ts';
 import type { Bundle } from '../bundle/bundle.ts';
+import type { StackConfig } from '../config/schema.ts';
+import { planCluster } from '../plan/cluster-plan.ts';
 
 /** The name of the plan in the config bucket. */
 export const planObject = 'plan.yaml';
 const weekSecs = 604_800;
+
+export const configBucketOf = (config: StackConfig): string => `${config.project}-${planCluster(config).prefix}-config`;
 
 export interface PlanUpload {
   readonly text: string;
@@ -37,9 +42,10 @@ export interface BucketComponentArgs {
  */
 export class ConfigBucket extends ComponentResource {
   readonly bucketName: Output<string>;
-  /** What a node needs before it starts: its read permission, and the bundle. */
+  /** What a node needs before it starts: its read permission, the profiles and the bundle. */
   readonly forNodes: readonly Resource[];
   readonly #name: string;
+  readonly #profiles: Resource;
 
   constructor(
     name: string,
@@ -47,6 +53,7 @@ export class ConfigBucket extends ComponentResource {
       readonly bucketName: string;
       /** Null if the image contains the node. */
       readonly bundle: Bundle | null;
+      readonly profiles: StackProfiles;
     },
     options?: ComponentResourceOptions,
   ) {
@@ -60,12 +67,13 @@ export class ConfigBucket extends ComponentResource {
     );
     this.bucketName = bucket.name;
     const grants = grantRole(this, name, bucket.name, 'roles/storage.objectViewer', args.members);
-    this.forNodes = args.bundle === null ? grants : [...grants, this.#uploadBundle(args.bundle)];
+    this.#profiles = this.#uploadText('profiles', stackProfilesOf(planObject), JSON.stringify(args.profiles), []);
+    this.forNodes = [...grants, this.#profiles, ...(args.bundle === null ? [] : [this.#uploadBundle(args.bundle)])];
     this.registerOutputs({ bucketName: this.bucketName });
   }
 
-  /** Uploads the plan last, since the leader starts it at once: after its files, and after `needed`. */
-  uploadPlan({ text, files }: PlanUpload, needed: Input<readonly Resource[]>): Resource {
+  /** Uploads the plan last, since the leader starts it at once: after its files, the profiles and `needed`. */
+  uploadPlan({ text, files }: PlanUpload, needed: Input<readonly Resource[]>): BucketObject {
     const bucket = this.bucketName;
     const uploaded = files.map(
       ({ object: name, location }) =>
@@ -81,7 +89,23 @@ export class ConfigBucket extends ComponentResource {
     return new BucketObject(
       `${this.#name}-plan`,
       { bucket, name: planObject, content: text, contentType: 'application/yaml', cacheControl: 'no-store', ...marked },
-      { parent: this, dependsOn: output(needed).apply((others) => [...uploaded, ...others]) },
+      { parent: this, dependsOn: output(needed).apply((others) => [...uploaded, this.#profiles, ...others]) },
+    );
+  }
+
+  /**
+   * Creates the marker after the nodes, so that `pulumi destroy` deletes it before them, which tells them to save their
+   * run. Its inputs must never change, because a replacement would delete it too.
+   */
+  markDeployed(after: readonly Resource[]): BucketObject {
+    return this.#uploadText('deployed', stackMarkerOf(planObject), 'deployed', after);
+  }
+
+  #uploadText(suffix: string, name: string, text: string, after: readonly Resource[]): BucketObject {
+    return new BucketObject(
+      `${this.#name}-${suffix}`,
+      { bucket: this.bucketName, name, content: `${text}\n`, contentType: 'text/plain', cacheControl: 'no-store' },
+      { parent: this, dependsOn: [...after] },
     );
   }
 

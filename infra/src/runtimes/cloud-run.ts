@@ -13,12 +13,17 @@ import { type CloudRunRuntime, maxRunSecs } from '../plan/runtime.ts';
 import { poolNameOf, poolNetworkOf } from '../plan/pool-network.ts';
 import { schedulerRegionOf } from '../plan/regions.ts';
 import { registryOf } from '../plan/registry.ts';
-import type { Foundation, RunningNodes } from './runtime.ts';
+import type { Foundation, RevisionCheck, RunningNodes } from './runtime.ts';
 
 const minuteMs = 60_000;
 
 /** Declares the network, a Cloud Run worker pool for each node, the discovery bucket, and the relay. */
-export function runOnPools(foundation: Foundation, runtime: CloudRunRuntime, existing: ExistingNetwork): RunningNodes {
+export function runOnPools(
+  foundation: Foundation,
+  runtime: CloudRunRuntime,
+  existing: ExistingNetwork,
+  checkRevision?: RevisionCheck,
+): RunningNodes {
   const { config, cluster, afterApis, identities, accounts, image, bundle, needed, setupOf } = foundation;
   const { project } = config;
   const { prefix, labels, nodes } = cluster;
@@ -40,9 +45,13 @@ export function runOnPools(foundation: Foundation, runtime: CloudRunRuntime, exi
       return containerOf(image, launcherProgram, variables);
     }),
   );
+  const digest = digestOf(containers, runtime).apply(async (known) => {
+    await checkRevision?.(bucketName, known);
+    return known;
+  });
   const discovery = new DiscoveryBucket(
     `${prefix}-nodes`,
-    { ...foundation.bucketArgs, bucketName, relay: relayAccount.member, digest: digestOf(containers, runtime) },
+    { ...foundation.bucketArgs, bucketName, relay: relayAccount.member, digest },
     afterApis,
   );
   const { clusterId } = discovery;
@@ -64,9 +73,11 @@ export function runOnPools(foundation: Foundation, runtime: CloudRunRuntime, exi
   });
   // Upload the plan after the pools. Otherwise the old cluster would start it, and the run would be lost with that
   // cluster.
-  foundation.uploadPlan(pools);
+  const plan = foundation.uploadPlan(pools);
 
   return {
+    resources: plan === null ? pools : [...pools, plan],
+    plan,
     placeOf: (node) => ({
       zone: node.region,
       instance: poolNameOf(node),

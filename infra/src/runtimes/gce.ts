@@ -52,8 +52,11 @@ export function runOnMachines(foundation: Foundation, runtime: GceRuntime): Runn
     );
   });
   const plan = foundation.uploadPlan([]);
-  new Founding(`${prefix}-founding`, { bucket: foundation.configBucket, founders, needed: [...machines, ...plan] });
+  const resources = plan === null ? machines : [...machines, plan];
+  const founding = new Founding(`${prefix}-founding`, { bucket: foundation.configBucket, founders, needed: resources });
   return {
+    resources: [...resources, founding],
+    plan,
     placeOf: ({ id, name }) => {
       const { zone } = machines[nodes.findIndex((node) => node.id === id)]!;
       const { internal, external } = addresses.get(id)!;

@@ -1,4 +1,5 @@
 import type { Account } from '@pulumi/gcp/serviceaccount/account.js';
+import type { BucketObject } from '@pulumi/gcp/storage/bucketObject.js';
 import type { ComponentResourceOptions, Output, Resource } from '@pulumi/pulumi';
 import type { NodeSetup } from '../boot/settings.ts';
 import type { BucketComponentArgs } from '../components/buckets.ts';
@@ -28,11 +29,17 @@ export interface Foundation {
   readonly needed: readonly Resource[];
   readonly setupOf: (node: PlannedNode) => Output<NodeSetup>;
   /** Uploads the plan and its files once these resources exist, if the stack has a plan. Call it once. */
-  readonly uploadPlan: (after: readonly Resource[]) => readonly Resource[];
+  readonly uploadPlan: (after: readonly Resource[]) => BucketObject | null;
 }
 
-/** What a runtime adds to the outputs of the stack. */
+/** Rejects to keep the pools from changing to the revision with this digest. */
+export type RevisionCheck = (discoveryBucket: string, digest: string) => Promise<void>;
+
+/** What a runtime has declared, and what it adds to the outputs of the stack. */
 export interface RunningNodes {
+  /** The nodes, and everything else without which no plan starts. */
+  readonly resources: readonly Resource[];
+  readonly plan: BucketObject | null;
   readonly placeOf: (node: PlannedNode) => Pick<NodeOutput, 'zone' | 'instance' | 'internalIp' | 'externalIp'>;
   readonly cloudRun: Output<CloudRunOutputs> | null;
 }

@@ -23,3 +23,4 @@ export {
 export { runOnce } from '../cli/temporary-cluster/run-once.ts';
 export { describeProgress } from '../cli/terminal/progress-line.ts';
 export type { RunProgress } from '../cluster/coordinator/run-service.ts';
+export { renderReport } from '../report/text/render-report.ts';

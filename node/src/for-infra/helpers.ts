@@ -2,7 +2,7 @@
 
 export { TuttiError } from '../lib/errors.ts';
 export { mapTexts, visibleLines, visibleText } from '../lib/escape/terminal.ts';
-export { type ExitCode, exitCodes } from '../lib/exit-codes.ts';
+export { type ExitCode, exitCodeMeanings, exitCodes } from '../lib/exit-codes.ts';
 export { replaceFile } from '../lib/files/replace-file.ts';
 export { readStateFile } from '../lib/files/state-file.ts';
 export { freePort } from '../lib/net/loopback.ts';

@@ -1,12 +1,14 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { FakeGoogleCloud } from '../../support/cloud/fake-google-cloud.ts';
 import type { PulumiPrograms } from '../../support/pulumi/find.ts';
 import { FakeProject, type ResourceHooks } from '../provider/fake-project.ts';
 import { gcpKinds } from '../provider/gcp.ts';
 import { tlsKinds } from '../provider/tls.ts';
 import { FakeProvider } from '../provider/provider.ts';
 import { serveProvider, type ServedProvider } from '../provider/serve-provider.ts';
+import { mirroredTo } from './mirror.ts';
 import { makeWorkspace, type Workspace } from './workspace.ts';
 
 /**
@@ -16,16 +18,19 @@ import { makeWorkspace, type Workspace } from './workspace.ts';
 export class PulumiSandbox {
   readonly directory: string;
   readonly project: FakeProject;
+  /** Answers the requests that the program sends without a provider. */
+  readonly google: FakeGoogleCloud;
   readonly #served: ServedProvider[] = [];
   #workspace: Workspace | null = null;
 
-  private constructor(effects: ResourceHooks) {
+  private constructor(google: FakeGoogleCloud, effects: ResourceHooks) {
+    this.google = google;
     this.directory = mkdtempSync(join(tmpdir(), 'tutti-cloud-'));
-    this.project = new FakeProject({ ...gcpKinds, ...tlsKinds }, effects);
+    this.project = new FakeProject({ ...gcpKinds, ...tlsKinds }, mirroredTo(google, effects));
   }
 
   static async open(programs: PulumiPrograms, effects: ResourceHooks = {}): Promise<PulumiSandbox> {
-    const sandbox = new PulumiSandbox(effects);
+    const sandbox = new PulumiSandbox(await FakeGoogleCloud.start(), effects);
     try {
       const { project } = sandbox;
       const providers = [
@@ -34,7 +39,8 @@ export class PulumiSandbox {
       ];
       for (const provider of providers) sandbox.#served.push(await serveProvider(provider));
       const running = providers.map(({ name, version }, at) => ({ name, version, port: sandbox.#served[at]!.port }));
-      sandbox.#workspace = makeWorkspace(sandbox.directory, programs, running);
+      const { folder, environment } = makeWorkspace(sandbox.directory, programs, running);
+      sandbox.#workspace = { folder, environment: { ...environment, ...sandbox.google.environment } };
     } catch (error) {
       sandbox.close();
       throw error;
@@ -48,6 +54,7 @@ export class PulumiSandbox {
 
   close(): void {
     for (const served of this.#served) served.close();
+    void this.google.stop();
     rmSync(this.directory, { recursive: true, force: true });
   }
 }

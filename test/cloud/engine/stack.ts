@@ -26,7 +26,7 @@ export class Stack {
   readonly #workspace: Workspace;
   readonly #name: string;
 
-  private constructor(workspace: Workspace, name: string) {
+  constructor(workspace: Workspace, name: string) {
     this.#workspace = workspace;
     this.#name = name;
   }

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { type GooglePrograms, runOffline } from './tools.ts';
 
-const settings = {
+/** Keeps gcloud from contacting anything on its own. */
+export const gcloudSettings = {
   CLOUDSDK_COMPONENT_MANAGER_DISABLE_UPDATE_CHECK: 'true',
   CLOUDSDK_CORE_DISABLE_USAGE_REPORTING: 'true',
   CLOUDSDK_CORE_CHECK_GCE_METADATA: 'false',
@@ -14,7 +15,7 @@ export async function gcloudProblems(
   lines: readonly string[],
 ): Promise<readonly (string | null)[]> {
   const command = [python, join(import.meta.dirname, 'parse-commands.py'), gcloud];
-  const { code, stdout, stderr } = await runOffline(command, settings, JSON.stringify(lines));
+  const { code, stdout, stderr } = await runOffline(command, gcloudSettings, JSON.stringify(lines));
   if (code !== 0) throw new Error(`the parser of gcloud ended with ${code}:\n${stderr}`);
   return JSON.parse(stdout) as (string | null)[];
 }

@@ -34,6 +34,9 @@ export interface State {
 /** The input in which real providers store which names they have generated. */
 const generatedNamesKey = '__defaults';
 
+/** The access token with which the provider is logged in. */
+export const providerToken = 'token-of-the-provider';
+
 /** The logic of a resource provider, without the protocol (serve-provider.ts). */
 export class FakeProvider {
   readonly name: string;
@@ -105,6 +108,7 @@ export class FakeProvider {
 
   /** Calls a function of the provider. */
   invoke(token: string, config: Values, args: Values): Values {
+    if (token === 'gcp:organizations/getClientConfig:getClientConfig') return { accessToken: secret(providerToken) };
     const found = Object.entries(this.#options.kinds).find(([, { listing }]) => listing?.token === token);
     if (found === undefined) throw new ProviderError(`the fake provider does not support the function ${token}`);
     const [type, { listing }] = found;

@@ -3,11 +3,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { objectOf, outputsSchema, type StackOutputs } from '../../../infra/src/outputs.ts';
-import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { HealthReport } from '../../../node/src/server/discovery/bucket/health-report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
-import { Stack } from '../engine/stack.ts';
-import { project, type Setup, secureTargetUrl, SimulatedCloud } from './simulated-cloud.ts';
+import type { Stack } from '../engine/stack.ts';
+import { ReadmeUser, untilStoppedSecs } from './readme-user.ts';
+import { type Setup, secureTargetUrl, SimulatedCloud } from './simulated-cloud.ts';
+import { UserMachine } from './user-machine.ts';
 
 /** Much longer than any step should take, since the rehearsal must also pass on a busy machine. */
 const timeoutMs = 240_000;
@@ -16,21 +17,21 @@ const secret = 'a-secret-for-the-rehearsal';
 
 interface Rehearsal {
   readonly world: SimulatedCloud;
+  readonly user: ReadmeUser;
   readonly stack: Stack;
   readonly say: (line: string) => void;
   readonly signal: AbortSignal;
 }
 
-/** It is stopped long before its end, so that even a busy machine replaces the leader during the run. */
-const plan = `version: '1.0'
-metadata: { name: first }
-config: { baseUrl: '${secureTargetUrl}', duration: 10m }
+const planOf = (name: string, durationSecs: number): string => `version: '1.0'
+metadata: { name: ${name} }
+config: { baseUrl: '${secureTargetUrl}', duration: ${durationSecs}s }
 load: { model: rps, target: 6 }
 scenarios:
   - name: visit
     dataFile: { path: users.csv, strategy: cycle }
     steps:
-      - request: { method: GET, path: '/\${user}/\${secret.KEY}' }
+      - request: { method: GET, path: '/${name}/\${user}/\${secret.KEY}' }
 `;
 
 /**
@@ -39,37 +40,34 @@ scenarios:
  */
 export async function rehearseCloudRun(setup: Setup, say: Rehearsal['say'], signal: AbortSignal): Promise<void> {
   const world = await SimulatedCloud.open(setup);
+  const machine = await UserMachine.open(world, setup.gcloud);
   try {
-    const rehearsal = { world, stack: await prepare(world), say, signal };
-    const outputs = await up(rehearsal);
-    say(`pulumi up: created ${world.cloudRun.pools.length} worker pools and the relay`);
+    const user = new ReadmeUser({ world, machine, planOf, say, signal });
+    const rehearsal = { world, user, stack: user.stack, say, signal };
+    const outputs = await launch(rehearsal);
+    await user.uploadTypo();
     await replaceOneByOne(rehearsal, outputs);
+    await user.startAndStop();
     await replaceAtOnce(rehearsal, outputs);
+    await destroyAndAdopt(rehearsal);
     await world.cloudRun.runJobs();
     assert.deepEqual(world.cloudRun.pools, []);
-    say('time limit: the jobs scaled all pools to zero');
-    await destroyAndAdopt(rehearsal);
+    assert.match(await user.stack.run('up', '--yes', '--skip-preview'), /us-central1-1 has stopped/);
+    say('time limit: the jobs scaled all pools to zero, and pulumi up warns of that');
+    assert.deepEqual(machine.google.denied, []);
   } catch (error) {
     throw new Error(`${(error as Error).message}\n${world.cloudRun.lastOutput()}`, { cause: error });
   } finally {
+    await machine.close();
     await world.close();
   }
 }
 
-async function prepare({ sandbox }: SimulatedCloud): Promise<Stack> {
+function launch({ world: { sandbox }, user }: Rehearsal): Promise<StackOutputs> {
   sandbox.project.allowedLocations = [...regions, 'US'];
-  const files = { 'plan.yaml': plan, 'users.csv': 'user\nada\n', 'key.txt': `${secret}\n` };
+  const files = { 'users.csv': 'user\nada\n', 'key.txt': `${secret}\n` };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(sandbox.directory, name), text);
-  const stack = await Stack.init(sandbox.workspace, 'dev');
-  await stack.configure({
-    'gcp:project': project,
-    'tutti:plan': join(sandbox.directory, 'plan.yaml'),
-    'tutti:secrets.KEY': join(sandbox.directory, 'key.txt'),
-    'tutti:runtime.kind': 'cloudrun',
-    'tutti:runtime.cpu': '1',
-    ...Object.fromEntries(regions.map((region, at) => [`tutti:regions[${at}]`, region])),
-  });
-  return stack;
+  return user.launch({ 'tutti:secrets': { KEY: '../key.txt' }, 'tutti:runtime': { kind: 'cloudrun', cpu: 1 } });
 }
 
 async function up({ stack }: Rehearsal): Promise<StackOutputs> {
@@ -79,30 +77,31 @@ async function up({ stack }: Rehearsal): Promise<StackOutputs> {
 
 /** The leader fails during the run, and maintenance then replaces the others. */
 async function replaceOneByOne(rehearsal: Rehearsal, outputs: StackOutputs): Promise<void> {
-  const { world, say } = rehearsal;
+  const { world, user, stack, say } = rehearsal;
+  await user.start('second', untilStoppedSecs);
   const first = await untilHealth(rehearsal, outputs, 'the run', (now) => isWhole(now) && now.run?.state === 'running');
   const leader = outputs.nodes.find(({ id }) => id === first.health.node_id)!;
   const external = outputs.nodes.map(({ externalIp }) => externalIp).sort();
   await until(rehearsal, 'load from all regions', async () => Object.keys(await world.seenByTarget()).length === 3);
   assert.deepEqual(Object.keys(await world.seenByTarget()).sort(), external);
-  assert.deepEqual(Object.keys(await world.seenByPath()), [`/ada/${secret}`]);
+  assert.deepEqual(Object.keys(await world.seenByPath()), [`/first/ada/${secret}`, `/second/ada/${secret}`]);
   say('run: HTTPS requests with the data file and the secret arrive from the reserved addresses');
+
+  await stack.configure({ 'tutti:runtime.generation': '2' });
+  await assert.rejects(stack.up(), new RegExp(`${first.run!.runId} is in progress`));
+  say('pulumi up: refused to replace the nodes during the run');
 
   await replace(rehearsal, outputs, leader, 'powerOff');
   await stopThroughRelay(rehearsal, outputs);
-  const [report] = await until(rehearsal, 'the result', async () => {
-    const reports = await resultsOf(world, outputs);
-    return reports.length > 0 && reports;
-  });
-  assert.ok(report!.books.balanced, `the iterations do not add up: ${JSON.stringify(report!.books)}`);
-  assert.equal(report!.run.id, first.run!.runId);
-  say(`run: survived the loss of its leader, was stopped through the relay, and has ${report!.books.answered} answers`);
+  const report = await user.result('second', 'stopped');
+  assert.equal(report.run.id, first.run!.runId);
+  say(`run: survived the loss of its leader, was stopped through the relay, and has ${report.books.answered} answers`);
 
   for (const node of outputs.nodes.filter((other) => other !== leader)) await replace(rehearsal, outputs, node, 'stop');
   const last = await untilHealth(rehearsal, outputs, 'the cluster', isWhole);
   assert.deepEqual([last.health.cluster_id, last.run?.runId], [first.health.cluster_id, first.run!.runId]);
   assert.equal(foundings(world), 1);
-  say('cluster: every node has a new address and disk, after one founding and one run');
+  say('cluster: every node has a new address and disk, without another founding or run');
 }
 
 /** Replaces the instance of a node, and waits until the new one votes. */
@@ -135,10 +134,10 @@ async function stopThroughRelay(rehearsal: Rehearsal, { apiToken }: StackOutputs
   await until(rehearsal, 'the relay to accept a stop', async () => (await stop({ authorization, origin })) < 300);
 }
 
-/** A new revision takes all disks at once. */
+/** Applies the generation that was refused during the run, which takes all disks at once. */
 async function replaceAtOnce(rehearsal: Rehearsal, before: StackOutputs): Promise<void> {
-  const { world, stack, say } = rehearsal;
-  await stack.configure({ 'tutti:runtime.generation': '2' });
+  const { world, say } = rehearsal;
+  await untilHealth(rehearsal, before, 'the report of the finished run', ({ run }) => run?.state === 'finished');
   const outputs = await up(rehearsal);
   assert.notEqual(outputs.cloudRun!.health, before.cloudRun!.health);
   const { run } = await untilHealth(rehearsal, outputs, 'the new cluster to skip the plan', ({ health, run }) => {
@@ -150,8 +149,8 @@ async function replaceAtOnce(rehearsal: Rehearsal, before: StackOutputs): Promis
   say('pulumi up: a new generation founded a new cluster, which did not run the plan again');
 }
 
-async function destroyAndAdopt({ world, stack, say }: Rehearsal): Promise<void> {
-  await stack.destroy();
+async function destroyAndAdopt({ world, user, stack, say }: Rehearsal): Promise<void> {
+  await user.destroyDuringRun();
   const { resources } = world.sandbox.project;
   const left = resources.map(({ type }) => type.split(':').at(-1)).filter((kind) => kind !== 'Service');
   assert.deepEqual(left.sort(), ['Bucket', 'Network', 'Subnetwork', 'Subnetwork', 'Subnetwork', 'Subnetwork']);
@@ -166,12 +165,6 @@ const isWhole = ({ health: { cluster_formed: isFormed, members } }: HealthReport
 
 const foundings = ({ cloudRun }: SimulatedCloud): number =>
   cloudRun.logs().split('founding the cluster with').length - 1;
-
-async function resultsOf({ store }: SimulatedCloud, { results }: StackOutputs): Promise<readonly RunReport[]> {
-  const bucket = results.replace('gs://', '');
-  const names = (await store.list(bucket)).filter((name) => name.endsWith('.json'));
-  return Promise.all(names.map(async (name) => JSON.parse(await store.read(bucket, name)) as RunReport));
-}
 
 function untilHealth(
   rehearsal: Rehearsal,

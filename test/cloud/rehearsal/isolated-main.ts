@@ -11,7 +11,15 @@ import type { Setup } from './simulated-cloud.ts';
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({
-  options: { pulumi: text, 'language-host': text, 'fake-gcs': text, wan: text, scenario: text, tutti: text },
+  options: {
+    pulumi: text,
+    'language-host': text,
+    'fake-gcs': text,
+    wan: text,
+    scenario: text,
+    tutti: text,
+    gcloud: { ...text, multiple: true },
+  },
   strict: true,
 });
 
@@ -21,7 +29,13 @@ process.stdin.on('close', () => process.exit(1)).resume();
 const interrupted = new AbortController();
 process.on('SIGTERM', () => interrupted.abort(new Error('interrupted')));
 const pulumi = { cli: values.pulumi!, languageHost: values['language-host']! };
-const asOwner: Setup = { pulumi, fakeGcs: values['fake-gcs']!, wan: values.wan!, user: owner };
+const asOwner: Setup = {
+  pulumi,
+  fakeGcs: values['fake-gcs']!,
+  wan: values.wan!,
+  gcloud: values.gcloud ?? [],
+  user: owner,
+};
 const withRolesFor = (runtime: 'gce' | 'cloudrun'): Setup => ({
   ...asOwner,
   user: Principal.user(...documentedRoles(runtime)),

@@ -81,8 +81,11 @@ export class Machines implements ResourceHooks {
         return this.#setRule(resource);
       case 'gcp:storage/bucket:Bucket':
         return store.make(textOf(inputs, 'name'));
-      case 'gcp:storage/bucketObject:BucketObject':
-        return store.upload(textOf(inputs, 'bucket'), textOf(inputs, 'name'), contentOf(inputs));
+      case 'gcp:storage/bucketObject:BucketObject': {
+        const generation = await store.upload(textOf(inputs, 'bucket'), textOf(inputs, 'name'), contentOf(inputs));
+        // The program must get the generation that the nodes see.
+        Object.assign(resource.outputs, { generation });
+      }
     }
   }
 

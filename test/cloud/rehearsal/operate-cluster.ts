@@ -62,33 +62,28 @@ class CloudScripts {
  */
 export async function operateCluster(
   world: SimulatedCloud,
+  user: UserMachine,
   outputs: StackOutputs,
   { plan, say }: { readonly plan: string | null; readonly say: (line: string) => void },
 ): Promise<void> {
-  const user = await UserMachine.open(world);
   const scripts = new CloudScripts(world, user);
-  try {
-    say(
-      `scripts/cloud status: reached a cluster of ${outputs.nodes.length} nodes through a tunnel; the leader is ${await scripts.leader()}`,
-    );
-    await scripts.doctorAs(owner);
-    await scripts.doctorAs(Principal.user(...documentedRoles('gce')));
-    say('scripts/cloud doctor: neither an Owner nor a user with the roles of the manual lacks anything');
-    if (plan === null) return;
-    // A busy machine may send its load late, which the report shows and which is not an error here.
-    const late = [exitCodes.ok, exitCodes.generatorLimited, exitCodes.nodesLost];
-    const { run, verdict, books } = JSON.parse(
-      await scripts.run(['upload', plan, '--wait', '--json'], late),
-    ) as RunReport;
-    assert.ok(run.ended === 'completed' && books.balanced, JSON.stringify({ run, books }));
-    say(`scripts/cloud upload --wait: ran ${run.submission ?? ''}; the verdict is ${verdict.kind}`);
-    const pids = outputs.nodes.map(({ instance }) => world.machines.get(instance).pid);
-    await scripts.run(['roll', '--no-up', '--yes']);
-    for (const [at, { instance }] of outputs.nodes.entries())
-      assert.notEqual(world.machines.get(instance).pid, pids[at], `${instance} has been restarted`);
-    say(`scripts/cloud roll: restarted every machine; the leader is ${await scripts.leader()}`);
-    assert.deepEqual(user.google.denied, []);
-  } finally {
-    await user.close();
-  }
+  say(
+    `scripts/cloud status: reached a cluster of ${outputs.nodes.length} nodes through a tunnel; the leader is ${await scripts.leader()}`,
+  );
+  await scripts.doctorAs(owner);
+  await scripts.doctorAs(Principal.user(...documentedRoles('gce')));
+  say('scripts/cloud doctor: neither an Owner nor a user with the roles of the manual lacks anything');
+  if (plan === null) return;
+  // A busy machine may send its load late, which the report shows and which is not an error here.
+  const late = [exitCodes.ok, exitCodes.generatorLimited, exitCodes.nodesLost];
+  const { run, verdict, books } = JSON.parse(
+    await scripts.run(['upload', plan, '--wait', '--json'], late),
+  ) as RunReport;
+  assert.ok(run.ended === 'completed' && books.balanced, JSON.stringify({ run, books }));
+  say(`scripts/cloud upload --wait: ran ${run.submission ?? ''}; the verdict is ${verdict.kind}`);
+  const pids = outputs.nodes.map(({ instance }) => world.machines.get(instance).pid);
+  await scripts.run(['roll', '--no-up', '--yes']);
+  for (const [at, { instance }] of outputs.nodes.entries())
+    assert.notEqual(world.machines.get(instance).pid, pids[at], `${instance} has been restarted`);
+  say(`scripts/cloud roll: restarted every machine; the leader is ${await scripts.leader()}`);
 }

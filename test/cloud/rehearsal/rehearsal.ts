@@ -1,15 +1,15 @@
 import { strict as assert } from 'node:assert';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { depth } from '../../support/depth.ts';
 import { assertLosses } from '../../support/rehearsed-run.ts';
-import { Stack, type Step } from '../engine/stack.ts';
-import { outputsSchema, type StackOutputs } from '../../../infra/src/outputs.ts';
+import type { Stack, Step } from '../engine/stack.ts';
+import { objectOf, type StackOutputs } from '../../../infra/src/outputs.ts';
 import { operateCluster } from './operate-cluster.ts';
 import { ClusterClient } from './cluster-client.ts';
-import { project, type Setup, targetUrl, SimulatedCloud } from './simulated-cloud.ts';
+import { ReadmeUser } from './readme-user.ts';
+import { type Setup, targetUrl, SimulatedCloud } from './simulated-cloud.ts';
+import { UserMachine } from './user-machine.ts';
 
 type Report = (line: string) => void;
 
@@ -20,7 +20,7 @@ const runTimeoutMs = 180_000;
 const loadBeforeFailureMs = 5_000;
 /** Long enough that even a busy machine notices the run before it ends. */
 const failureRunSecs = 40;
-/** CI leaves out what happens between the first result and `pulumi destroy`, which takes minutes. */
+/** CI leaves out the changes of the stack and the restart of all machines, which take minutes. */
 const isWhole = depth !== 'all';
 const regions = ['us-central1', 'europe-west1', 'asia-northeast1'];
 
@@ -30,7 +30,7 @@ interface Rehearsal {
   readonly outputs: StackOutputs;
   readonly nodes: ClusterClient;
   readonly say: Report;
-  readonly signal: AbortSignal;
+  readonly user: ReadmeUser;
 }
 
 /** Returns a plan with a low rate. */
@@ -43,7 +43,7 @@ load: { model: rps, target: 30 }
 scenarios:
   - name: visit
     steps:
-      - request: { method: GET, path: /visit }
+      - request: { method: GET, path: /${name} }
 `;
 
 /**
@@ -52,37 +52,30 @@ scenarios:
  */
 export async function rehearse(setup: Setup, say: Report, signal: AbortSignal): Promise<void> {
   const world = await SimulatedCloud.open(setup);
+  const machine = await UserMachine.open(world, setup.gcloud);
   try {
-    const stack = await prepare(world);
-    const nodes = new ClusterClient(world.machines, signal);
-    const made = google(await stack.up());
-    say(`pulumi up: created ${made.length} resources, including ${world.machines.names.length} machines`);
+    const user = new ReadmeUser({ world, machine, planOf: plan, say, signal });
+    const outputs = await user.launch();
     checkState(world, say);
-    const outputs = outputsSchema.parse(await stack.outputs());
-    const rehearsal = { world, stack, outputs, nodes, say, signal };
-    await runFirstPlan(rehearsal);
+    const nodes = new ClusterClient(world.machines, signal);
+    const rehearsal = { world, user, stack: user.stack, outputs, nodes, say };
+    await checkNetwork(rehearsal);
+    await user.uploadTypo();
+    await failLeader(rehearsal);
     if (isWhole) {
-      await failLeader(rehearsal);
+      await keepUpload(rehearsal);
       await addAndRemoveRegion(rehearsal);
     }
-    await operateByScripts(rehearsal);
+    await user.startAndStop();
+    await operateByScripts(rehearsal, machine);
     await destroyStack(rehearsal);
+    assert.deepEqual(machine.google.denied, []);
   } catch (error) {
     throw new Error(`${(error as Error).message}\n${world.machines.lastOutput()}`, { cause: error });
   } finally {
+    await machine.close();
     await world.close();
   }
-}
-
-async function prepare(world: SimulatedCloud): Promise<Stack> {
-  const stack = await Stack.init(world.sandbox.workspace, 'dev');
-  writeFileSync(join(world.sandbox.directory, 'plan.yaml'), plan('first', 3));
-  await stack.configure({
-    'gcp:project': project,
-    'tutti:plan': '../plan.yaml',
-    ...Object.fromEntries(regions.map((region, at) => [`tutti:regions[${at}]`, region])),
-  });
-  return stack;
 }
 
 /** Checks that no current or earlier state of the stack holds a secret in plain text. */
@@ -102,11 +95,9 @@ function checkState({ sandbox }: SimulatedCloud, say: Report): void {
   say('state: keys and token are encrypted');
 }
 
-async function runFirstPlan(rehearsal: Rehearsal): Promise<void> {
-  const { world, nodes, say } = rehearsal;
+async function checkNetwork({ world, nodes, say }: Rehearsal): Promise<void> {
   const formed = await nodes.formed(regions.length, formingTimeoutMs);
   say(`cluster: formed; the leader is ${formed.health.node_id}, on ${formed.machine}`);
-  await checkResult(rehearsal, 'first');
   say(await world.vpc.checkDistance(regions[1]!, regions[2]!));
   await checkFirewall(world, say);
   const seen = Object.keys(await world.seenByTarget());
@@ -114,11 +105,9 @@ async function runFirstPlan(rehearsal: Rehearsal): Promise<void> {
   say(`target: received requests from ${seen.length} external addresses`);
 }
 
-/** Uploads a second plan without scripts/cloud, and cuts the power of the leader's machine during its run. */
-async function failLeader(rehearsal: Rehearsal): Promise<void> {
-  const { world, stack, outputs, nodes, say } = rehearsal;
-  const [, bucket, object] = /^gs:\/\/([^/]+)\/(.+)$/.exec(outputs.plan)!;
-  await world.store.upload(bucket!, object!, plan('second', failureRunSecs));
+/** Uploads a second plan, and cuts the power of the leader's machine during its run. */
+async function failLeader({ world, user, nodes, say }: Rehearsal): Promise<void> {
+  await user.start('second', failureRunSecs);
   const run = await nodes.running('second', loadBeforeFailureMs, runTimeoutMs);
   if ('over' in run) throw new Error(`the second run ended too early: ${run.over}`);
   const { machine, health } = await nodes.leader(formingTimeoutMs);
@@ -129,9 +118,13 @@ async function failLeader(rehearsal: Rehearsal): Promise<void> {
   await world.machines.get(machine).start();
   await nodes.formed(regions.length, formingTimeoutMs);
   say(`run: ${next} took over as leader, and ${health.node_id} rejoined with the log on its disk`);
-  assertLosses(await checkResult(rehearsal, 'second'), [{ node: health.node_id, isCertain }]);
+  assertLosses(await user.result('second', 'completed'), [{ node: health.node_id, isCertain }]);
+}
+
+async function keepUpload({ world, stack, outputs, nodes, say }: Rehearsal): Promise<void> {
+  const { bucket, object } = objectOf(outputs.plan);
   assert.deepEqual(await stack.up(), [], '`pulumi up` must keep an uploaded plan');
-  assert.match(await world.store.read(bucket!, object!), /name: second/);
+  assert.match(await world.store.read(bucket, object), /name: second/);
   say('pulumi up: no changes, and the second plan is still in place');
   await nodes.formed(regions.length, formingTimeoutMs);
 }
@@ -167,17 +160,17 @@ async function addAndRemoveRegion({ world, stack, nodes, say }: Rehearsal): Prom
 }
 
 /** Operates the cluster with scripts/cloud. */
-async function operateByScripts({ world, outputs, say }: Rehearsal): Promise<void> {
+async function operateByScripts({ world, outputs, say }: Rehearsal, machine: UserMachine): Promise<void> {
   const file = join(world.sandbox.directory, 'third.yaml');
   writeFileSync(file, plan('third', 5));
-  await operateCluster(world, outputs, { plan: isWhole ? file : null, say });
+  await operateCluster(world, machine, outputs, { plan: isWhole ? file : null, say });
 }
 
 /** The other objects in the results bucket are the same results in other formats. */
 const isJson = (object: string): boolean => object.endsWith('.json');
 
-async function destroyStack({ world, stack, outputs: { results }, say }: Rehearsal): Promise<void> {
-  await stack.destroy();
+async function destroyStack({ world, user, outputs: { results }, say }: Rehearsal): Promise<void> {
+  await user.destroyDuringRun();
   const left = world.sandbox.project.resources
     .filter(({ type }) => type !== 'gcp:projects/service:Service')
     .map(({ id }) => id);
@@ -185,28 +178,6 @@ async function destroyStack({ world, stack, outputs: { results }, say }: Rehears
   assert.deepEqual(world.machines.names, []);
   const kept = (await world.store.list(left[0]!)).filter(isJson);
   say(`pulumi destroy: only the results bucket is left, with ${kept.length} results: ${kept.join(', ')}`);
-}
-
-/** Waits for the result of a plan in the results bucket, and checks that its run was complete. */
-async function checkResult({ world, outputs: { results }, say, signal }: Rehearsal, name: string): Promise<RunReport> {
-  const bucket = results.replace('gs://', '');
-  const report = await waitFor(
-    `the result of ${name} in ${results}`,
-    runTimeoutMs,
-    async () => {
-      const objects = (await world.store.list(bucket)).filter(isJson);
-      const texts = await Promise.all(objects.map((object) => world.store.read(bucket, object)));
-      return texts.map((text) => JSON.parse(text) as RunReport).find(({ run }) => run.planName === name) ?? false;
-    },
-    () => (signal.aborted ? 'was interrupted' : null),
-  );
-  const { run, books } = report;
-  say(
-    `result: ${run.ended ?? ''}; of ${books.planned ?? 0} iterations ${books.answered} answered, ${books.failed} failed, ${books.notFired} not fired, ${books.lost} lost`,
-  );
-  assert.ok(books.balanced, `the iterations do not add up: ${JSON.stringify(books)}`);
-  assert.equal(run.ended, 'completed');
-  return report;
 }
 
 const google = (steps: readonly Step[]): readonly Step[] => steps.filter(({ type }) => type.startsWith('gcp:'));

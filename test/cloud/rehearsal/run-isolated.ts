@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { findFakeGcs } from '../../support/gcs/find.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
 import { Unavailable } from '../../support/unavailable.ts';
+import { findGooglePrograms } from '../proof/tools.ts';
 import { run } from './run-command.ts';
 import { findWan } from '../../support/distance/network.ts';
 
@@ -60,6 +61,10 @@ export async function rehearseIsolated(options: Options): Promise<void> {
       '--tutti',
       tutti,
     ];
+    if (scenario.startsWith('pulumi-')) {
+      const { python, gcloud } = await findGooglePrograms();
+      flags.push('--gcloud', python, '--gcloud', join(gcloud, 'gcloud.py'));
+    }
     signal.throwIfAborted();
     await runInside(directory, flags, options);
     const files = readdirSync(directory);

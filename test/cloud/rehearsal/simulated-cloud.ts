@@ -18,7 +18,8 @@ import { Machines } from './machines.ts';
 import { MetadataServer } from './google/metadata-server.ts';
 import { googleApis, metadataAddress, targetAddress, Vpc } from './network/vpc.ts';
 
-export const project = 'rehearsal';
+/** The project that the README names. */
+export const project = 'my-project';
 export const targetUrl = `http://${targetAddress}:8080`;
 /** The nodes trust its certificate; the authority is ca.pem in the directory of the sandbox. */
 export const secureTargetUrl = `https://${targetAddress}:8443`;
@@ -30,6 +31,8 @@ export interface Setup {
   readonly pulumi: PulumiPrograms;
   readonly fakeGcs: string;
   readonly wan: string;
+  /** The command of the real gcloud. Empty for scenarios that do not need it. */
+  readonly gcloud: readonly string[];
 }
 
 /** Simulates the parts of Google Cloud that a stack needs, and the internet. Use it only in new namespaces. */

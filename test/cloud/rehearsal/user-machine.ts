@@ -1,14 +1,18 @@
 import { strict as assert } from 'node:assert';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { FakeGoogleCloud } from '../../support/cloud/fake-google-cloud.ts';
 import { need } from '../../support/cloud/iam/principal.ts';
 import { needsOfRequest } from '../../support/cloud/iam/requests.ts';
+import type { Workspace } from '../engine/workspace.ts';
+import { gcloudSettings } from '../proof/gcloud-parser.ts';
+import { providerToken } from '../provider/provider.ts';
 import type { Resource } from '../provider/fake-project.ts';
 import { textOf, textsAt } from '../provider/values.ts';
 import { forward, refuse } from './google/google-apis.ts';
@@ -48,12 +52,22 @@ export class UserMachine {
   /** Tells gcloud where the machines and the relay are at the moment. */
   readonly #directory: Server;
   readonly #storage = createServer((request, response) => this.#askStorage(request, response));
+  /** For the Pulumi program, which sends the provider's token only over TLS. */
+  readonly #secureStorage: Server;
   readonly #knownNetworks = new Set<string>();
 
   private constructor(world: SimulatedCloud, google: FakeGoogleCloud) {
     this.#world = world;
     this.google = google;
     this.home = join(world.sandbox.directory, 'user');
+    const read = (name: string): Buffer => readFileSync(join(world.sandbox.directory, name));
+    this.#secureStorage = createSecureServer(
+      { key: read('google.key'), cert: read('google.pem') },
+      (request, response) =>
+        request.headers.authorization === `Bearer ${providerToken}`
+          ? this.#askStorage(request, response)
+          : refuse(response, 401, 'Invalid Credentials'),
+    );
     this.#directory = createServer(({ url = '' }, response) => {
       try {
         const refusal = world.sandbox.project.user.refusal(...(url === '/' ? toProxy : toTunnel));
@@ -65,12 +79,16 @@ export class UserMachine {
     });
   }
 
-  static async open(world: SimulatedCloud): Promise<UserMachine> {
+  /** `realGcloud` is the command that runs `gcloud storage`. The other commands of gcloud are fakes. */
+  static async open(world: SimulatedCloud, realGcloud: readonly string[] = ['false']): Promise<UserMachine> {
     const google = await FakeGoogleCloud.start();
     const user = new UserMachine(world, google);
-    for (const server of [user.#directory, user.#storage]) await once(server.listen(0, '127.0.0.1'), 'listening');
+    for (const server of [user.#directory, user.#storage, user.#secureStorage])
+      await once(server.listen(0, '127.0.0.1'), 'listening');
     mkdirSync(join(user.home, 'bin'), { recursive: true });
-    const gcloud = `#!/bin/sh\n[ "$1" = auth ] || exec ${process.execPath} ${join(import.meta.dirname, 'gcloud.ts')} "$@"\n`;
+    const gcloud = `#!/bin/sh
+[ "$1" != storage ] || exec ${realGcloud.join(' ')} "$@"
+[ "$1" = auth ] || exec ${process.execPath} ${join(import.meta.dirname, 'gcloud.ts')} "$@"\n`;
     writeFileSync(join(user.home, 'bin/gcloud'), gcloud, { mode: 0o755 });
     google.requiresEnabledApis = true;
     google.onRequest = () => user.#showResources();
@@ -78,28 +96,31 @@ export class UserMachine {
     return user;
   }
 
+  /** Where and how this user runs plain `pulumi`. */
+  get workspace(): Workspace {
+    const { directory, workspace } = this.#world.sandbox;
+    const environment = {
+      ...workspace.environment,
+      ...this.#environment(),
+      GOOGLE_STORAGE_CUSTOM_ENDPOINT: `${urlOf(this.#secureStorage).replace('http', 'https')}/storage/v1/`,
+      NODE_EXTRA_CA_CERTS: join(directory, 'ca.pem'),
+    };
+    return { folder: workspace.folder, environment };
+  }
+
   async close(): Promise<void> {
     this.#directory.close();
     this.#storage.close();
+    this.#secureStorage.close();
     await this.google.stop();
   }
 
   /** Starts a program in the home folder. `environment` comes on top of the user's own. */
   start([program, ...args]: readonly string[], environment: Readonly<Record<string, string>> = {}): Started {
-    const { google, home } = this;
-    const { PULUMI_BACKEND_URL: _, PULUMI_CONFIG_PASSPHRASE: __, ...tools } = this.#world.sandbox.workspace.environment;
     const child = spawn(program!, args, {
-      cwd: home,
+      cwd: this.home,
       env: {
-        ...tools,
-        ...google.environment,
-        GCE_METADATA_HOST: new URL(google.url).host,
-        GOOGLE_STORAGE_CUSTOM_ENDPOINT: `${urlOf(this.#storage)}/storage/v1/`,
-        REHEARSAL_DIRECTORY: urlOf(this.#directory),
-        HOME: home,
-        USER: 'user',
-        TMPDIR: home,
-        PATH: [join(home, 'bin'), tools.PATH ?? ''].join(delimiter),
+        ...this.#environment(),
         ...environment,
       },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -121,6 +142,25 @@ export class UserMachine {
     const code = await ended;
     assert.ok(codes.includes(code ?? -1), `exit code ${code}:\n${output.stdout}${output.stderr}`);
     return output.stdout;
+  }
+
+  #environment(): Readonly<Record<string, string>> {
+    const { google, home } = this;
+    const { PULUMI_BACKEND_URL: _, PULUMI_CONFIG_PASSPHRASE: __, ...tools } = this.#world.sandbox.workspace.environment;
+    return {
+      ...tools,
+      ...google.environment,
+      GCE_METADATA_HOST: new URL(google.url).host,
+      GOOGLE_STORAGE_CUSTOM_ENDPOINT: `${urlOf(this.#storage)}/storage/v1/`,
+      REHEARSAL_DIRECTORY: urlOf(this.#directory),
+      HOME: home,
+      USER: 'user',
+      TMPDIR: home,
+      PATH: [join(home, 'bin'), tools.PATH ?? ''].join(delimiter),
+      ...gcloudSettings,
+      CLOUDSDK_AUTH_DISABLE_CREDENTIALS: 'true',
+      CLOUDSDK_API_ENDPOINT_OVERRIDES_STORAGE: `${urlOf(this.#storage)}/storage/v1/`,
+    };
   }
 
   #askStorage(request: IncomingMessage, response: ServerResponse): void {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { outputsSchema } from '../../../infra/src/outputs.ts';
 import { type Graph, graphOf } from './mock-engine.ts';
 import { built, image, three, valuesOf } from './stack.ts';
@@ -9,6 +9,9 @@ describe('the entry point', () => {
   /** Runs the program. `refused` receives what it throws, which the SDK would turn into an unhandled rejection. */
   const run = (config: Record<string, string>, refused?: (error: unknown) => void): Promise<Graph> => {
     vi.resetModules();
+    // Without this variable, the program would ask Google.
+    vi.stubEnv('TUTTI_CLOUD_COMMAND', 'true');
+    onTestFinished(() => void vi.unstubAllEnvs());
     const own = Object.fromEntries(Object.entries(config).map(([key, value]) => [`tutti:${key}`, value]));
     const program = (): Promise<object> =>
       import('../../../infra/index.ts').catch((error: unknown) => {
@@ -24,7 +27,9 @@ describe('the entry point', () => {
     const { resources, outputs } = await run({ ...built, ...valuesOf(three), plan: planFile });
     const object = resources.find(({ name }) => name === 'tutti-dev-config-plan')!;
     expect(JSON.stringify(object.inputs.content)).toContain(JSON.stringify(readFileSync(planFile, 'utf8')));
-    expect(Object.keys(outputs).sort()).toEqual(Object.keys(outputsSchema.shape).sort());
+    expect(Object.keys(outputs).sort()).toEqual(
+      [...Object.keys(outputsSchema.shape), 'verdict', 'exitCode', 'reports'].sort(),
+    );
     expect(outputs.plan).toBe('gs://my-project-tutti-dev-config/plan.yaml');
   });
 

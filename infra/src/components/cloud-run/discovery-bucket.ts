@@ -3,6 +3,9 @@ import { BucketObject } from '@pulumi/gcp/storage/bucketObject.js';
 import { ComponentResource, type ComponentResourceOptions, type Input, type Output } from '@pulumi/pulumi';
 import { type BucketComponentArgs, grantRole, privateBucket } from '../buckets.ts';
 
+/** Holds an object named after the digest of the pools. */
+export const revisionsFolder = 'revisions/';
+
 export interface DiscoveryBucketArgs extends BucketComponentArgs {
   readonly bucketName: string;
   /** The service account of the relay, which reads the health of the leader. */
@@ -34,7 +37,7 @@ export class DiscoveryBucket extends ComponentResource {
     grantRole(this, name, bucket, 'roles/storage.objectViewer', new Map([['relay', args.relay]]));
     const { generation } = new BucketObject(
       `${name}-revision`,
-      { bucket, name: args.digest.apply((digest) => `revisions/${digest}`), content: args.digest },
+      { bucket, name: args.digest.apply((digest) => revisionsFolder + digest), content: args.digest },
       { parent: this },
     );
     this.clusterId = generation.apply(String);

@@ -21,13 +21,14 @@ export class BucketStore {
     await this.#ask('DELETE', `/storage/v1/b/${bucket}`);
   }
 
-  /** Uploads an object like `gcloud storage cp`. */
-  async upload(bucket: string, name: string, content: Buffer | string): Promise<void> {
-    await this.#ask(
+  /** Uploads an object like `gcloud storage cp`, and returns its generation. */
+  async upload(bucket: string, name: string, content: Buffer | string): Promise<number> {
+    const stored = await this.#ask(
       'POST',
       `/upload/storage/v1/b/${bucket}/o?uploadType=media&name=${encodeURIComponent(name)}`,
       content,
     );
+    return Number((JSON.parse(stored) as { readonly generation: string }).generation);
   }
 
   async deleteObject(bucket: string, name: string): Promise<void> {

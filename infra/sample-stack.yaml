@@ -1,0 +1,19 @@
+# A stack to begin with: copy this file to Pulumi.NAME.yaml, and run `pulumi stack init NAME`.
+# docs/guides/google-cloud.md explains the login, the passphrase and the two APIs that you enable first.
+# docs/reference/google-cloud.md lists all keys.
+config:
+  # Add your project here, or with `pulumi up --config gcp:project=ID`.
+  # gcp:project: my-project
+
+  # Each region gets one node. Three nodes cost about 0.22 USD an hour; their traffic is extra.
+  tutti:regions:
+    - us-central1
+    - europe-west1
+    - asia-northeast1
+  # Your plan, relative to this folder. Its target must be on the internet, and yours to test.
+  tutti:plan: ../plan.yaml
+  # `pulumi up` waits for the result, and fails if the test does.
+  tutti:wait: true
+  # gce for Compute Engine, or cloudrun.
+  tutti:runtime:
+    kind: gce

@@ -1,0 +1,90 @@
+/**
+ * The checks of plain `pulumi up`. They ask Google instead of reading the stack's outputs, because a first `up` that is
+ * interrupted while it waits leaves a working cluster without any outputs.
+ */
+
+import { GoogleFailure, unlessMissing } from '../../../node/src/for-infra/google.ts';
+import { healthObject, stopNameOf } from '../../../node/src/for-infra/nodes.ts';
+import { activeRunOf, requireMajority } from '../cloud/checks.ts';
+import { configBucketOf, foundersObject, planObject } from '../components/buckets.ts';
+import { revisionsFolder } from '../components/cloud-run/discovery-bucket.ts';
+import type { StackConfig } from '../config/schema.ts';
+import { planCluster } from '../plan/cluster-plan.ts';
+import { poolNameOf } from '../plan/pool-network.ts';
+import type { UpContext } from './context.ts';
+
+export const stopCommandOf = (config: StackConfig): string =>
+  `echo stop | gcloud storage cp - gs://${configBucketOf(config)}/${stopNameOf(planObject)}`;
+
+/** Rejects with a CloudFailure if a cluster on Compute Engine would lose the majority of its voters. */
+export async function checkVoters(context: UpContext, config: StackConfig): Promise<void> {
+  if (config.runtime.kind !== 'gce') return;
+  await unlessUnreadable(context, 'whether the cluster keeps its majority', async () => {
+    // Until the founders are written, there is no cluster to protect.
+    if ((await context.storage.stat(configBucketOf(config), foundersObject)) === null) return;
+    const { items, unreachable } = await context.compute.machines(config.project, config.stack);
+    // The user may be removing a region because it is down, and its voters would be missing from the count.
+    if (unreachable.length > 0)
+      throw new GoogleFailure('transient', `Compute Engine could not reach ${unreachable.join(', ')}`);
+    const { prefix } = planCluster(config);
+    const voters = items.map(({ name }) => name.slice(prefix.length + 1)).filter((id) => !id.includes('-load-'));
+    requireMajority(voters, config, 'pulumi');
+  });
+}
+
+/** Returns why the pools must not change to the revision with this digest now, or null. `bucket` is for discovery. */
+export function revisionProblem(
+  context: UpContext,
+  config: StackConfig,
+  bucket: string,
+  digest: string,
+): Promise<string | null> {
+  return unlessUnreadable(context, 'whether a run is in progress', async () => {
+    const objects = (await unlessMissing(context.storage.list(bucket, revisionsFolder))) ?? [];
+    // An interrupted update leaves more than one revision.
+    const others = objects.filter(({ name }) => name.startsWith(revisionsFolder) && name !== revisionsFolder + digest);
+    for (const { generation } of others) {
+      const run = await activeRunOf(context.storage, `gs://${bucket}/${healthObject(generation)}`);
+      if (run !== null)
+        return `${run} is in progress, and this change replaces all nodes on Cloud Run; wait for its end, or stop it: ${stopCommandOf(config)}`;
+    }
+    return null;
+  });
+}
+
+/** Warns of nodes that have stopped, which Pulumi does not start. Returns whether too few voters are left to run a plan. */
+export async function checkStopped(context: UpContext, config: StackConfig): Promise<boolean> {
+  const { project, regions, runtime, stack } = config;
+  const isGce = runtime.kind === 'gce';
+  const machines = await unlessUnreadable(context, 'whether nodes have stopped', async () =>
+    isGce ? (await context.compute.machines(project, stack)).items : context.pools.list(project, stack, regions),
+  );
+  const { nodes } = planCluster(config);
+  const stopped = nodes.flatMap((node) => {
+    const machine = machines?.find(({ name }) => name === (isGce ? node.name : poolNameOf(node)));
+    return machine?.status === 'TERMINATED' ? { ...node, zone: machine.zone } : [];
+  });
+  for (const { id, name, zone } of stopped) {
+    const remedy = isGce
+      ? `to start it: gcloud compute instances start ${name} --zone=${zone} --project=${project}`
+      : 'for a new cluster, run pulumi destroy and pulumi up, or tutti cloud up';
+    context.progress(`warning: ${id} has stopped, and pulumi up does not start it; ${remedy}`);
+  }
+  const votersAmong = (some: typeof nodes): number => some.filter(({ role }) => role === 'voter').length;
+  return votersAmong(stopped) * 2 >= votersAmong(nodes);
+}
+
+/** Warns and returns null if Google does not answer, so that a check never blocks the repair of a stack. */
+async function unlessUnreadable<Value>(
+  { progress }: UpContext,
+  question: string,
+  check: () => Promise<Value>,
+): Promise<Value | null> {
+  try {
+    return await check();
+  } catch (thrown) {
+    if (!(thrown instanceof GoogleFailure)) throw thrown;
+    progress(`warning: could not check ${question}: ${thrown.message}`);
+    return null;
+  }
+}

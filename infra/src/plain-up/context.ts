@@ -1,0 +1,52 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { getClientConfig } from '@pulumi/gcp/organizations/getClientConfig.js';
+import { log, runtime } from '@pulumi/pulumi';
+import type { Credentials } from '../../../node/src/for-infra/google.ts';
+import type { CloudContext } from '../cloud/command.ts';
+import { computeOf } from '../cloud/google/compute.ts';
+import { endpointsOf } from '../cloud/google/endpoints.ts';
+import { poolsOf } from '../cloud/google/pools.ts';
+import { computeRequests, googleRest } from '../cloud/google/requests.ts';
+import { storageOf } from '../cloud/google/storage.ts';
+
+/** With this exit code, a program tells Pulumi that it has failed and has already said why. */
+const failedAfterLogging = 32;
+
+/** What the program needs to check a stack and wait for its test. */
+export interface UpContext extends Pick<CloudContext, 'compute' | 'pools' | 'storage' | 'nowMs' | 'pause' | 'signal'> {
+  readonly isPreview: boolean;
+  /** Shows a line. A line that begins with "warning: " becomes a warning of Pulumi. */
+  readonly progress: (line: string) => void;
+  /** Lets the update finish, and then makes it fail. */
+  readonly fail: (message: string) => void;
+}
+
+/** Connects the program to Google and to Pulumi's log. Throws CloudFailure if a variable names an invalid endpoint. */
+export function upContext(): UpContext {
+  const endpoints = endpointsOf(process.env);
+  // Pulumi ends the process when the user interrupts it.
+  const shared = { credentials: providerCredentials, signal: new AbortController().signal };
+  return {
+    compute: computeOf(computeRequests({ ...shared, endpoint: endpoints.compute })),
+    pools: poolsOf(googleRest({ ...shared, endpoints })),
+    storage: storageOf({ ...shared, endpoint: endpoints.storage }),
+    nowMs: () => performance.now(),
+    pause: (ms) => delay(ms),
+    signal: shared.signal,
+    isPreview: runtime.isDryRun(),
+    progress(line) {
+      const warning = /^warning: (.*)/s.exec(line)?.[1];
+      const isEphemeral = line.startsWith('still waiting');
+      void (warning === undefined ? log.info(line, undefined, undefined, isEphemeral) : log.warn(warning));
+    },
+    fail(message) {
+      void log.error(message);
+      // After an exception or an earlier exit code, Pulumi would not delete the nodes that this update removes.
+      process.once('exit', () => (process.exitCode = failedAfterLogging));
+    },
+  };
+}
+
+/** Uses the provider's login, which need not be the default credentials. The provider caches and renews its token. */
+const providerCredentials: Credentials = async () =>
+  new Headers({ authorization: `Bearer ${(await getClientConfig()).accessToken}` });

@@ -1,0 +1,145 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { StackConfig } from '../../../infra/src/config/schema.ts';
+import { plainUpHooks } from '../../../infra/src/plain-up/hooks.ts';
+import { loadStackPlan } from '../../../infra/src/plan-file.ts';
+import type { DeployHooks } from '../../../infra/src/program.ts';
+import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
+import {
+  allOf,
+  cloudRunConfig,
+  config,
+  fakeContext,
+  FakeStorage,
+  machine,
+  type Parts,
+} from '../../support/cloud/fake-context.ts';
+import { isMadeBefore, ofType, stackOf, three, valuesOf } from './stack.ts';
+import { storedRun } from './stored-run.ts';
+
+const submission = 'gs://my-project-tutti-dev-config/plan.yaml#7';
+const denied = (): Promise<never> => Promise.reject(new GoogleFailure('denied', 'no access', { status: 403 }));
+const machines = (status: string, ...ids: readonly string[]): Parts => ({
+  compute: { machines: () => allOf(ids.map((id) => machine(`tutti-dev-${id}`, 'zone-a', status))) },
+});
+
+interface Update extends DeployHooks {
+  readonly storage: FakeStorage;
+  readonly lines: readonly string[];
+  readonly failures: readonly string[];
+}
+
+async function update(changes: Partial<StackConfig>, parts: Parts = {}, isPreview = false): Promise<Update> {
+  const storage = new FakeStorage();
+  const { context, progress: lines } = fakeContext({ ...parts, storage });
+  const failures: string[] = [];
+  const fail = (message: string): void => void failures.push(message);
+  const plan = await loadStackPlan({ ...config, plan: 'examples/minimal.yaml' });
+  const up = { ...context, isPreview, progress: context.printer.progress, fail };
+  return { ...plainUpHooks(up, { ...config, ...changes }, plan), storage, lines, failures };
+}
+
+describe('tutti:wait', () => {
+  const record = (state: string): [string, string][] => [
+    ['status/1.yaml', JSON.stringify([{ time: '', state, plan: submission, message: 'the reason' }])],
+  ];
+
+  it.each([
+    ['valid', 0, storedRun(submission, 1, 'valid'), /^$/],
+    [
+      'degraded',
+      121,
+      [...storedRun(submission, 1, 'degraded'), ...storedRun(`${submission}0`, 2, 'valid')],
+      /code 121/,
+    ],
+    ['refused', 104, record('refused'), /refused: the reason/],
+    ['superseded', 1, record('superseded'), /superseded: the reason/],
+    ['timeout', 122, record('queued'), /within 120 s[^]*pulumi up again/],
+    ['unknown', 1, [['2026-11-22T000001Z-run-1.json', '{']], /is not JSON/],
+  ])('ends with the verdict %s and the code %d', async (verdict, exitCode, objects, failure) => {
+    const { afterChanges, storage, failures } = await update({ wait: true, waitMinutes: 2 });
+    for (const [name, text] of objects) storage.put('results', name, text);
+    expect(await afterChanges('results', submission)).toMatchObject({ verdict, exitCode });
+    expect(failures.join()).toMatch(failure);
+  });
+
+  it('does not wait in a preview, or unless it is set', async () => {
+    const [preview, unset] = [await update({ wait: true }, {}, true), await update({})];
+    for (const { afterChanges } of [preview, unset]) expect(await afterChanges('results', submission)).toBeNull();
+    expect(unset.lines.join()).toContain("gcloud storage cat 'gs://results/status/*'");
+  });
+
+  it.each([
+    [['us-east1-1'], /within 60 s/],
+    [['us-east1-1', 'asia-east1-1'], /within 0 s\nthe nodes have stopped/],
+  ])('waits only while most voters run; stopped: %s', async (ids, failure) => {
+    const up = await update({ wait: true, waitMinutes: 1 }, machines('TERMINATED', ...ids));
+    await up.afterChanges('results', submission);
+    expect(up.failures.join()).toMatch(failure);
+    expect(up.lines.join()).toContain('instances start tutti-dev-us-east1-1 --zone=zone-a --project=my-project');
+  });
+});
+
+describe('the checks of plain pulumi up', () => {
+  const found = (up: Update): Update => (up.storage.put('my-project-tutti-dev-config', 'founders.txt', ''), up);
+
+  it('keep the majority of a founded cluster, in which load-only nodes do not count', async () => {
+    const most = await update({}, machines('RUNNING', 'us-east1-1', 'us-west1-1', 'us-west2-1'));
+    await most.beforeChanges();
+    await expect(found(most).beforeChanges()).rejects.toThrow(/remove 2 of 3 voters.*run pulumi up/);
+    const one = await update({}, machines('RUNNING', 'us-east1-1', 'asia-east1-1', 'us-west1-1', 'us-west1-load-1'));
+    await found(one).beforeChanges();
+  });
+
+  it('warn of the plan, and of a check that Google refuses', async () => {
+    const { beforeChanges, lines } = found(await update({}, { compute: { machines: denied } }));
+    await beforeChanges();
+    expect(lines.join('\n')).toMatch(/^warning: .*each node itself\nwarning: could not check .*no access$/);
+  });
+
+  it('refuse a new revision on Cloud Run during a run', async () => {
+    const { beforeRevision, storage } = await update(cloudRunConfig);
+    const health = JSON.stringify({ written_at: new Date(), run: { runId: 'run-1', state: 'running' } });
+    storage.put('nodes', `${storage.put('nodes', 'revisions/old', '')}/health.json`, health);
+    await beforeRevision('nodes', 'old');
+    await expect(beforeRevision('nodes', 'new')).rejects.toThrow(/run-1 is in progress.*plan\.yaml\.stop/);
+  });
+});
+
+describe('the objects beside the plan', () => {
+  it('are the profiles before the nodes and the plan, and the marker after them', async () => {
+    const graph = await stackOf({ ...valuesOf(three), uploadProfile: 'staging' });
+    const named = (name: string): typeof graph.resources =>
+      graph.resources.filter(({ inputs }) => inputs.name === name);
+    const between = [...ofType(graph, 'compute/instance:Instance'), ...named('plan.yaml'), ...named('founders.txt')];
+    isMadeBefore(named('plan.yaml.profiles'), between);
+    isMadeBefore(between, named('plan.yaml.deployed'));
+    expect(named('plan.yaml.profiles')[0]!.inputs.content).toMatchObject({
+      value: '{"profile":null,"uploadProfile":"staging"}\n',
+    });
+  });
+
+  it("carry tutti:uploadProfile, so that it does not change the plan's text and start a run", async () => {
+    const given = { ...config, plan: 'examples/mix.yaml', uploadProfile: 'smoke' };
+    const text = readFileSync(given.plan, 'utf8');
+    expect(await loadStackPlan(given)).toMatchObject({ text, plan: { profile: 'smoke' } });
+    await expect(loadStackPlan({ ...given, uploadProfile: 'smog' })).rejects.toThrow(/tutti:plan: .*smog/);
+  });
+
+  it.each(['stop', 'deployed', 'profiles'])('cannot be overwritten by a file plan.yaml.%s', async (suffix) => {
+    const folder = mkdtempSync(join(tmpdir(), 'tutti-plan-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const request = { method: 'POST', path: '/', bodyFile: `plan.yaml.${suffix}` };
+    const plan = {
+      version: '1.0',
+      config: { baseUrl: 'http://shop.example', duration: '1s' },
+      load: { model: 'rps', target: 1 },
+      scenarios: [{ name: 'a', steps: [{ request }] }],
+    };
+    writeFileSync(join(folder, request.bodyFile), 'stop');
+    writeFileSync(join(folder, 'a.yaml'), JSON.stringify(plan));
+    await expect(loadStackPlan({ ...config, plan: join(folder, 'a.yaml') })).rejects.toThrow('rename the file');
+  });
+});
