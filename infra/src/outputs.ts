@@ -83,6 +83,10 @@ export const outputsSchema = z.object({
   apiToken: z.string().nullable().default(null),
   /** The command to run after `pulumi up`. */
   next: z.string(),
+  /** These three exist only after a `pulumi up` with tutti:wait (`TestOutcome` in ./describe-stack.ts). */
+  verdict: z.string().nullish(),
+  exitCode: z.int().nullish(),
+  reports: z.array(z.string()).nullish(),
 });
 
 export type StackOutputs = z.output<typeof outputsSchema>;

@@ -41,7 +41,7 @@ export function runOnMachines(foundation: Foundation, runtime: GceRuntime): Runn
         externalIp: own.external,
         serviceAccount: accounts.get(node.id)!.email,
         userData,
-        settings: setup.apply((known) => asLines(machineSettings(known, foundersObject))),
+        settings: setup.apply((known) => asLines(machineSettings(known, foundersObject, bundle !== null))),
         credentials: hasSecrets
           ? setup.apply(({ secrets }) => asLines(syncSettings(secrets!, credentialsMount)))
           : null,

@@ -38,6 +38,7 @@ it.for([
   { release: 'second', replication: Array<string>(4).fill('auto') },
   { release: 'third', replication: Array<string>(5).fill('userManaged') },
   { release: 'fourth', replication: Array<string>(5).fill('userManaged') },
+  { release: 'fifth', replication: Array<string>(5).fill('userManaged') },
 ] as const)(
   '`pulumi up` on a stack of the $release release deletes only its bundle, and that last, whatever zones are chosen',
   { timeout },
@@ -62,6 +63,9 @@ it.for([
     const steps = await stack.up();
     expect(steps.filter(({ op }) => op.includes('replace'))).toEqual([]);
     expect(events.filter((event) => event.startsWith('deleted'))).toEqual([expect.stringContaining('-config-bundle-')]);
+    // A new version of the plan would start a run.
+    expect(events.filter((event) => event.endsWith('-plan.yaml'))).toEqual([]);
+    expect(events).toContainEqual(expect.stringMatching(/^made .*plan\.yaml\.deployed$/));
     expect(events.at(-1)).toMatch(/^deleted/);
     expect(events.filter((event) => event.startsWith('changed')).map((event) => event.split('/').at(-2))).toEqual(
       regions.map(() => 'instances'),
@@ -69,16 +73,21 @@ it.for([
   },
 );
 
-it.for(['gce', 'cloudrun'])(
-  "Google's own provider replaces no machine, disk or secret of a stack of the third release on %s",
+it.for([
+  ['third', 'gce'],
+  ['third', 'cloudrun'],
+  ['fifth', 'gce'],
+  ['fifth', 'cloudrun'],
+] as const)(
+  "Google's own provider replaces no machine, disk, secret or plan of a stack of the %s release on %s",
   { timeout },
-  async (runtime, context) => {
+  async ([release, runtime], context) => {
     const provider = await GoogleProvider.open(await availableOrSkip(context, findGooglePrograms));
     onTestFinished(() => provider.close());
     const sandbox = await PulumiSandbox.open(await availableOrSkip(context, findPulumi));
     onTestFinished(() => sandbox.close());
     const stack = await stackWith(sandbox, { 'tutti:runtime.kind': runtime, 'tutti:secrets.PASSWORD': '../password' });
-    const useCurrent = useRelease(sandbox, 'third');
+    const useCurrent = useRelease(sandbox, release);
     await stack.up();
     const before = googleResources(sandbox);
     useCurrent();
@@ -88,6 +97,7 @@ it.for(['gce', 'cloudrun'])(
     // The engine replaces a resource whose name in the program has changed, without asking any provider.
     const removals = steps.filter(({ op, type }) => /delete|replace/.test(op) && /^(gcp|tls):/.test(type));
     expect(removals.filter(({ type }) => !type.endsWith(':BucketObject'))).toEqual([]);
+    expect(steps.filter(({ name }) => name.endsWith('-config-plan'))).toEqual([]);
     const lasting = (resources: readonly Resource[]): readonly Resource[] =>
       resources.filter(({ type }) => !type.endsWith(':BucketObject'));
     expect(await provider.losses(lasting(before), lasting(after))).toEqual({});

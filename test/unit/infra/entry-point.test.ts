@@ -27,9 +27,7 @@ describe('the entry point', () => {
     const { resources, outputs } = await run({ ...built, ...valuesOf(three), plan: planFile });
     const object = resources.find(({ name }) => name === 'tutti-dev-config-plan')!;
     expect(JSON.stringify(object.inputs.content)).toContain(JSON.stringify(readFileSync(planFile, 'utf8')));
-    expect(Object.keys(outputs).sort()).toEqual(
-      [...Object.keys(outputsSchema.shape), 'verdict', 'exitCode', 'reports'].sort(),
-    );
+    expect(Object.keys(outputs).sort()).toEqual(Object.keys(outputsSchema.shape).sort());
     expect(outputs.plan).toBe('gs://my-project-tutti-dev-config/plan.yaml');
   });
 

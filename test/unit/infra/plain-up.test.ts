@@ -20,7 +20,7 @@ import { isMadeBefore, ofType, stackOf, three, valuesOf } from './stack.ts';
 import { storedRun } from './stored-run.ts';
 
 const submission = 'gs://my-project-tutti-dev-config/plan.yaml#7';
-const denied = (): Promise<never> => Promise.reject(new GoogleFailure('denied', 'no access', { status: 403 }));
+const denied = (): Promise<never> => Promise.reject(new GoogleFailure('permanent', 'no access', { status: 403 }));
 const machines = (status: string, ...ids: readonly string[]): Parts => ({
   compute: { machines: () => allOf(ids.map((id) => machine(`tutti-dev-${id}`, 'zone-a', status))) },
 });
@@ -46,7 +46,7 @@ describe('tutti:wait', () => {
     ['status/1.yaml', JSON.stringify([{ time: '', state, plan: submission, message: 'the reason' }])],
   ];
 
-  it.each([
+  it.each<[string, number, [string, string][], RegExp]>([
     ['valid', 0, storedRun(submission, 1, 'valid'), /^$/],
     [
       'degraded',
@@ -106,6 +106,13 @@ describe('the checks of plain pulumi up', () => {
     await beforeRevision('nodes', 'old');
     await expect(beforeRevision('nodes', 'new')).rejects.toThrow(/run-1 is in progress.*plan\.yaml\.stop/);
   });
+});
+
+it('machines get their time to shut down only with a bundle, since an older image would refuse the setting', async () => {
+  const textOf = async (values: object): Promise<string> =>
+    JSON.stringify(await stackOf({ ...valuesOf(three), ...values }));
+  expect(await textOf({ deploy: '{"kind":"bundle"}' })).toContain('CLUSTER_SHUTDOWN_SECS=30');
+  expect(await textOf({})).not.toContain('CLUSTER_SHUTDOWN_SECS');
 });
 
 describe('the objects beside the plan', () => {

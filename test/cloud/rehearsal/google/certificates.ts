@@ -5,7 +5,7 @@ import { targetAddress } from '../network/vpc.ts';
 import { run } from '../run-command.ts';
 
 /**
- * Creates a certificate authority and a certificate for Google's host names and the target: ca.pem, google.pem and
+ * Creates a certificate authority and a certificate for Google's host names, the target and loopback: ca.pem, google.pem and
  * google.key in that directory.
  */
 export async function makeCertificates(directory: string): Promise<void> {
@@ -34,7 +34,7 @@ export async function makeCertificates(directory: string): Promise<void> {
     '-subj',
     '/CN=storage.googleapis.com',
   ]);
-  const names = [...servedNames.map((name) => `DNS:${name}`), `IP:${targetAddress}`];
+  const names = [...servedNames.map((name) => `DNS:${name}`), `IP:${targetAddress}`, 'IP:127.0.0.1'];
   writeFileSync(path('extensions'), `subjectAltName=${names.join(',')}\n`);
   const signing = [
     '-CA',
