@@ -19,6 +19,8 @@ export interface UpContext extends Pick<CloudContext, 'compute' | 'pools' | 'sto
   readonly progress: (line: string) => void;
   /** Lets the update finish, and then makes it fail. */
   readonly fail: (message: string) => void;
+  /** Fails the update at once. Pulumi finishes the changes that it has begun. */
+  readonly abort: (message: string) => Promise<never>;
 }
 
 /** Connects the program to Google and to Pulumi's log. Throws CloudFailure if a variable names an invalid endpoint. */
@@ -43,6 +45,11 @@ export function upContext(): UpContext {
       void log.error(message);
       // After an exception or an earlier exit code, Pulumi would not delete the nodes that this update removes.
       process.once('exit', () => (process.exitCode = failedAfterLogging));
+    },
+    async abort(message) {
+      // Pulumi would bury an exception under a prefix for each property that was waiting for the check.
+      await log.error(message);
+      process.exit(failedAfterLogging);
     },
   };
 }

@@ -1,4 +1,3 @@
-import { RunError } from '@pulumi/pulumi';
 import { statusFolder } from '../../../node/src/for-infra/nodes.ts';
 import { planWarnings } from '../cloud/checks.ts';
 import { configBucketOf, planObject } from '../components/buckets.ts';
@@ -21,7 +20,7 @@ export function plainUpHooks(context: UpContext, config: StackConfig, deployed: 
     },
     async beforeRevision(bucket, digest) {
       const problem = await revisionProblem(context, config, bucket, digest);
-      if (problem !== null) throw new RunError(problem);
+      if (problem !== null) await context.abort(problem);
     },
     async afterChanges(bucket, submission) {
       if (isPreview) return null;

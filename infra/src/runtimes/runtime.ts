@@ -32,7 +32,7 @@ export interface Foundation {
   readonly uploadPlan: (after: readonly Resource[]) => BucketObject | null;
 }
 
-/** Rejects to keep the pools from changing to the revision with this digest. */
+/** The pools change to the revision with this digest only once this check has resolved. */
 export type RevisionCheck = (discoveryBucket: string, digest: string) => Promise<void>;
 
 /** What a runtime has declared, and what it adds to the outputs of the stack. */

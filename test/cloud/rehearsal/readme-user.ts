@@ -34,6 +34,9 @@ function commandsUnder(heading: string, page = 'README.md'): string {
   return commands;
 }
 
+/** The first line uploads the plan, and the others show the answer. */
+const uploadLines = (): readonly string[] => commandsUnder('Upload a plan to the bucket').split('\n');
+
 /** Types the commands of the README, with the real Pulumi and gcloud and without tutti, and checks what they do. */
 export class ReadmeUser {
   readonly stack: Stack;
@@ -80,8 +83,7 @@ export class ReadmeUser {
     const line = text.split('\n').findIndex((one) => one.includes('traget')) + 1;
     await this.#upload(text);
     await this.#record('refused');
-    const again = commandsUnder('Upload a plan to the bucket').trim().split('\n').at(-1)!;
-    const records = parse(await UserMachine.outputOf(this.#type(again))) as StatusRecord[];
+    const records = parse(await UserMachine.outputOf(this.#type(uploadLines().slice(1).join('\n')))) as StatusRecord[];
     assert.match(records.at(-1)!.message, new RegExp(`:${line}:\\d+.*traget.*target`));
     assert.equal(await this.#received('typo'), 0);
     this.#options.say('gcloud storage: a plan with a typo was refused, with its line and the remedy');
@@ -135,7 +137,7 @@ export class ReadmeUser {
   async #upload(text: string): Promise<void> {
     this.#earlierRecords = (await this.#recordNames()).length;
     this.#writePlan(text);
-    await UserMachine.outputOf(this.#type(commandsUnder('Upload a plan to the bucket')));
+    await UserMachine.outputOf(this.#type(uploadLines()[0]!));
     // The file is also the stack's own plan, which a later `pulumi up` must find unchanged.
     this.#writePlan(this.#options.planOf('first', 3));
   }

@@ -28,6 +28,11 @@ const toTunnel = [
   need('iap.tunnelInstances', 'accessViaIAP'),
 ];
 const toProxy = [need('run.services', 'get'), need('run.routes', 'invoke')];
+/** The requests to Cloud Storage that only gcloud sends. A resumable upload is authorized when it begins. */
+const ofGcloud = [
+  [/^GET .*\/storageLayout\?/, [need('storage.objects', 'list')]],
+  [/^PUT .*&upload_id=/, []],
+] as const;
 const urlOf = (server: Server): string => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
 /** A command that has been started. */
@@ -166,7 +171,9 @@ export class UserMachine {
   #askStorage(request: IncomingMessage, response: ServerResponse): void {
     const { sandbox, store } = this.#world;
     const what = `${request.method!} ${request.url!}`;
-    const needs = needsOfRequest(request.method!, 'storage', new URL(request.url!, store.endpoint));
+    const needs =
+      ofGcloud.find(([pattern]) => pattern.test(what))?.[1] ??
+      needsOfRequest(request.method!, 'storage', new URL(request.url!, store.endpoint));
     const refusal = needs === null ? 'the rehearsal does not know it' : sandbox.project.user.refusal(...needs);
     if (refusal === null) return forward(request, response, Number(new URL(store.endpoint).port));
     this.google.denied.push(`${what}: ${refusal}`);

@@ -36,8 +36,9 @@ async function update(changes: Partial<StackConfig>, parts: Parts = {}, isPrevie
   const { context, progress: lines } = fakeContext({ ...parts, storage });
   const failures: string[] = [];
   const fail = (message: string): void => void failures.push(message);
+  const abort = (message: string): Promise<never> => Promise.reject(new Error(message));
   const plan = await loadStackPlan({ ...config, plan: 'examples/minimal.yaml' });
-  const up = { ...context, isPreview, progress: context.printer.progress, fail };
+  const up = { ...context, isPreview, progress: context.printer.progress, fail, abort };
   return { ...plainUpHooks(up, { ...config, ...changes }, plan), storage, lines, failures };
 }
 
