@@ -8,6 +8,7 @@ import { upContext } from './src/plain-up/context.ts';
 import { plainUpHooks } from './src/plain-up/hooks.ts';
 import { loadStackPlan, readPlanValues } from './src/plan-file.ts';
 import { assumedResponseBytes } from './src/plan/cost.ts';
+import { describeEgress } from './src/plan/egress.ts';
 import { deploy } from './src/program.ts';
 
 /** `tutti cloud` sets this variable, because it makes the checks and waits for results itself. */
@@ -26,6 +27,7 @@ async function run(): Promise<Outputs> {
     const config = parseStackConfig({ project, stack: getStack(), values: ownValues() });
     const repository = fileURLToPath(new URL('..', import.meta.url));
     const content = { plan: await loadStackPlan(config), planValues: readPlanValues(config) };
+    if (isPlain && content.plan?.egress.caveats?.length) void log.info(describeEgress(content.plan.egress));
     const hooks = isPlain ? plainUpHooks(upContext(), config, content.plan) : undefined;
     if (config.wait && !isPlain)
       void log.warn('tutti:wait applies only to plain pulumi up; to wait for the result: tutti cloud result --wait');

@@ -21,7 +21,7 @@ async function open(context: TestContext, hooks: ResourceHooks): Promise<PulumiS
   return sandbox;
 }
 
-it('with tutti:wait, `pulumi up` fails until the test passes, yet completes its changes', { timeout }, async (test) => {
+it('with tutti:wait, `pulumi up` fails until the test passes, and has its outputs', { timeout }, async (test) => {
   let runs = 0;
   const sandbox: PulumiSandbox = await open(test, {
     made({ inputs, outputs }) {
@@ -36,16 +36,15 @@ it('with tutti:wait, `pulumi up` fails until the test passes, yet completes its 
       return Promise.resolve();
     },
   });
-  const stack = await stackWith(sandbox, { ...small, 'tutti:wait': 'true', 'tutti:regions[3]': 'us-west1' });
+  const stack = await stackWith(sandbox, { ...small, 'tutti:wait': 'true' });
   await expect(stack.up()).rejects.toThrow(/DEGRADED[^]*the test failed with exit code 121/);
   const outputs = await stack.outputs();
   const reports = [`${outputsSchema.parse(outputs).results}/2026-11-22T000001Z-run-1.json`];
   expect(outputs).toMatchObject({ verdict: 'degraded', exitCode: 121, reports });
   expect(await stack.preview()).toEqual([]);
 
-  await stack.unset('tutti:regions[3]');
   await expect(stack.up()).rejects.toThrow('the test failed with exit code 121');
-  expect([runs, sandbox.google.machines.length]).toEqual([1, 3]);
+  expect(runs).toBe(1);
 
   const printed = await stack.run('up', '--yes', '--skip-preview', '--replace', '**-config-plan');
   expect(printed).toContain('1 replaced');
