@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { FakeGoogleCloud } from '../../support/cloud/fake-google-cloud.ts';
-import { need } from '../../support/cloud/iam/principal.ts';
+import { type Need, need } from '../../support/cloud/iam/principal.ts';
 import { needsOfRequest } from '../../support/cloud/iam/requests.ts';
 import type { Workspace } from '../engine/workspace.ts';
 import { gcloudSettings } from '../proof/gcloud-parser.ts';
@@ -28,12 +28,15 @@ const toTunnel = [
   need('iap.tunnelInstances', 'accessViaIAP'),
 ];
 const toProxy = [need('run.services', 'get'), need('run.routes', 'invoke')];
-/** The requests to Cloud Storage that only gcloud sends. A resumable upload is authorized when it begins. */
-const ofGcloud = [
-  [/^GET .*\/storageLayout\?/, [need('storage.objects', 'list')]],
-  [/^PUT .*&upload_id=/, []],
-] as const;
 const urlOf = (server: Server): string => `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+
+/** Returns what a request to Cloud Storage needs if only gcloud sends it, or else null. */
+function needsOfGcloud(request: string): readonly Need[] | null {
+  const bucket = /^GET .*\/(b\/[^/]+)\/storageLayout\?/.exec(request)?.[1];
+  if (bucket !== undefined) return [need('storage.objects', 'list', bucket)];
+  // A resumable upload is authorized when it begins.
+  return /^PUT .*&upload_id=/.test(request) ? [] : null;
+}
 
 /** A command that has been started. */
 export interface Started {
@@ -172,8 +175,7 @@ export class UserMachine {
     const { sandbox, store } = this.#world;
     const what = `${request.method!} ${request.url!}`;
     const needs =
-      ofGcloud.find(([pattern]) => pattern.test(what))?.[1] ??
-      needsOfRequest(request.method!, 'storage', new URL(request.url!, store.endpoint));
+      needsOfGcloud(what) ?? needsOfRequest(request.method!, 'storage', new URL(request.url!, store.endpoint));
     const refusal = needs === null ? 'the rehearsal does not know it' : sandbox.project.user.refusal(...needs);
     if (refusal === null) return forward(request, response, Number(new URL(store.endpoint).port));
     this.google.denied.push(`${what}: ${refusal}`);
