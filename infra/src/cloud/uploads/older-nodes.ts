@@ -1,17 +1,14 @@
 /** Nodes up to 0.5.0 write no status records, so only the result of a run can show that an upload changed its load. */
 
 import { termsOf } from '../../../../node/src/load/accounting.ts';
-import { type Plan, schedulesOf } from '../../../../node/src/load/plans.ts';
+import { schedulesOf } from '../../../../node/src/load/plans.ts';
 import type { RunReport } from '../../../../node/src/load/results.ts';
+import type { DeployedPlan } from '../../plan-file.ts';
 
 /** The leader looks for a plan every ten seconds, and a change takes effect at the horizon. */
 const appliedWithinMs = 40_000;
 
-export interface KnownPlan {
-  readonly plan: Plan;
-  /** The `planHash` of a run that this plan starts. */
-  readonly hash?: string;
-}
+export type KnownPlan = Pick<DeployedPlan, 'hash' | 'plan'>;
 
 const runTimeOf = ({ run }: RunReport, time: string): number => Date.parse(time) - Date.parse(run.startedAt ?? '');
 
