@@ -43,7 +43,9 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
   const consensus = await openOwnConsensus(node, cluster, replicated);
   opened.push(() => consensus.close());
   const admin = createAdminBackend(consensus, state);
-  const handOver = handingOver(consensus, log);
+  let saving: Saving | null = null;
+  const transfer = handingOver(consensus, log);
+  const handOver = (): Promise<void> => saving?.unlessLast(transfer) ?? transfer();
   opened.push(handOver);
   hooks.identify(() => ({ node: self.node, term: consensus.status().term, run: currentRunId(state()) }));
   consensus.subscribe((event) => {
@@ -89,7 +91,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     writeUnsent: unsentIntervalWriter(settings.dataDirectory),
   });
   opened.push(() => runtime.close());
-  const saving = isSaving ? openSaving(node, { consensus, runtime, state }) : null;
+  if (isSaving) saving = openSaving(node, { consensus, runtime, state });
   if (saving !== null) opened.push(saving.close);
   if (cluster.onMember !== undefined) opened.push(cluster.onMember({ consensus, runtime, state }));
   // `handOver` is in `opened` twice. This entry runs early in the shutdown. The earlier entry runs right before the

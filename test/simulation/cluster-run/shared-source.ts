@@ -18,6 +18,7 @@ import { SimulatedCluster } from './simulated-cluster.ts';
 export class FakeSource {
   readonly reads: string[] = [];
   hasMarker = true;
+  failingStopReads = 0;
   #stop: StoredRequest | null = null;
   #stops = 0;
   #text: string | null = null;
@@ -26,10 +27,11 @@ export class FakeSource {
   #hangs = false;
   readonly #listeners = new Set<{ readonly listener: SourceListener; readonly node: string; knownIndex: number }>();
 
-  put(text: string | null): void {
+  /** Unless `isNoticed`, watches hear nothing of it, like a poll that is not due yet. */
+  put(text: string | null, isNoticed = true): void {
     this.#text = text;
     this.#index += 1;
-    for (const each of this.#listeners) this.#tell(each);
+    if (isNoticed) for (const each of this.#listeners) this.#tell(each);
   }
 
   stop(text = 'stop'): void {
@@ -77,7 +79,7 @@ export class FakeSource {
     return {
       name: 'k.stop',
       pollMs: 10_000,
-      read: () => answer(this.#stop),
+      read: () => (this.failingStopReads-- > 0 ? Promise.reject(this.#failure()) : answer(this.#stop)),
       storedPlan: () =>
         answer(this.#text === null ? null : { version: this.#plan('').submissionId, order: this.#index }),
       isDeployed: () => answer(this.hasMarker),

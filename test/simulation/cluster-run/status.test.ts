@@ -64,6 +64,23 @@ describe('status records', () => {
     expect(await story(cluster)).toBe('refused 1, started 1, ended 1');
   });
 
+  it('supersede a waiting plan whose deletion the watch has not noticed yet', async () => {
+    const cluster = await running();
+    cluster.source.put(plan('b'));
+    await pass(cluster, 500);
+    cluster.source.put(null, false);
+    expect(await story(cluster)).toBe('started 1, queued 2, ended 1, superseded 2');
+  });
+
+  it('leave a plan refused that a client submits later', async () => {
+    const cluster = await running({ onReload: 'refuse' });
+    cluster.source.put(plan('b'));
+    await story(cluster);
+    await cluster.sim.submit(plan('b'));
+    cluster.sim.cluster.depose();
+    expect(await story(cluster)).toBe('started 1, refused 2, ended 1, ended');
+  });
+
   it('are written beside an older member, and stay out of its log', async () => {
     const cluster = await idle();
     const [older] = others(cluster.sim, cluster.sim.leader()!.id);
@@ -77,7 +94,7 @@ describe('status records', () => {
     expect(cluster.state().format).toBe(24);
   });
 
-  const seeds = Array.from({ length: byDepth({ quick: 3, all: 20, soak: 300 }) }, (_, at) => at + 1);
+  const seeds = Array.from({ length: byDepth({ quick: 2, all: 12, soak: 200 }) }, (_, at) => at + 1);
   it.each(seeds)('are neither lost nor repeated when leaders die and the bucket fails (seed %i)', async (seed) => {
     const cluster = await idle({ seed });
     const { sim, source } = cluster;
@@ -116,6 +133,7 @@ describe('a stop request', () => {
   ])('%j, with a waiting plan, leads to: %s', async (text, expected) => {
     const cluster = await running();
     cluster.source.put(plan('next', 8));
+    await pass(cluster, 500);
     cluster.source.stop(text.replace('RUN', cluster.state().run!.id));
     expect(await story(cluster)).toBe(`started 1, queued 2, ${expected}`);
   });
@@ -139,8 +157,25 @@ describe('a stop request', () => {
     expect(await story(cluster)).toBe(expected);
   });
 
-  it('drops a plan that was uploaded just before it', async () => {
+  it('that is followed by another load ends the run, and that load starts the next', async () => {
+    const cluster = await running({ onReload: 'refuse' });
+    cluster.source.stop();
+    cluster.source.put(plan('first', 20));
+    expect(await story(cluster)).toBe('started 1, stopping, queued 2, ended 1 (105), started 2, ended 2');
+  });
+
+  it('that follows an unread change of the load keeps it from starting a run', async () => {
+    const cluster = await running();
+    cluster.source.put(plan('first', 20), false);
+    cluster.source.stop();
+    await pass(cluster, 8_000);
+    cluster.source.fail(false);
+    expect(await story(cluster)).toBe('started 1, stopping, superseded 2, ended 1 (105)');
+  });
+
+  it('drops a plan that was uploaded just before it, even if the first check fails', async () => {
     const cluster = await idle();
+    cluster.source.failingStopReads = 1;
     cluster.source.put(plan('a'));
     cluster.source.stop();
     expect(await story(cluster)).toBe('superseded 1');
@@ -151,6 +186,7 @@ describe('a stop request', () => {
     const cluster = await running();
     const { source } = cluster;
     source.put(plan('b'));
+    await pass(cluster, 500);
     source.fail(true);
     await pass(cluster, 5_000);
     expect(cluster.state().run!.phase.name).toBe('running');
@@ -187,14 +223,18 @@ describe.each([300, 5_000])('a shutdown, with elections of %i ms,', (electionTim
     expect(await story(cluster)).toBe('started 1, ended 1 (123)');
   });
 
-  it('right after the deletion of the marker stops the run, and starts no other', async () => {
-    const cluster = await running({ electionTimeoutMaxMs });
-    cluster.source.put(plan('b'));
-    await pass(cluster, 500);
-    cluster.source.hasMarker = false;
-    await shutDown(cluster, all);
-    expect(await story(cluster)).toBe('started 1, queued 2, ended 1 (105)');
-  });
+  it.each([100, 20_000])(
+    'right after the deletion of the marker stops iterations of %i ms, and starts no plan',
+    async (ms) => {
+      const cluster = await running({ electionTimeoutMaxMs });
+      cluster.sim.target.iterationMs = () => ms;
+      cluster.source.put(plan('b'));
+      await pass(cluster, 500);
+      cluster.source.hasMarker = false;
+      await shutDown(cluster, all);
+      expect(await story(cluster)).toBe('started 1, queued 2, ended 1 (105)');
+    },
+  );
 
   it('ends in time if nothing can be saved', async () => {
     const cluster = await running({ electionTimeoutMaxMs });

@@ -195,7 +195,7 @@ function reasonOf({ code, message }: NodeJS.ErrnoException): string {
 function forbidden({ token }: ConsulAddress): string {
   return token === null
     ? ' (no token was given: set CONSUL_HTTP_TOKEN)'
-    : ' (docs/reference/discovery.md and operation.md list the permissions that the token needs)';
+    : ' (docs/reference/discovery.md and uploads.md list the permissions that the token needs)';
 }
 
 /** Returns the URL without parts that may be secret. */

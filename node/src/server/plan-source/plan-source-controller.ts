@@ -2,7 +2,8 @@ import type { Reloaded } from '../../cluster/coordinator/run-service.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
-import { type SourcedPlan, VersionError, versionOf } from './source.ts';
+import { type SourcedPlan, type SourceListener, VersionError, versionOf } from './source.ts';
+import { PlanVersions } from './plan-versions.ts';
 import { StopWatcher } from './stop-watcher.ts';
 import { PlanSubmitter, type PlanSubmitterOptions } from './plan-submitter.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
@@ -10,7 +11,10 @@ import { taskQueue } from '../../lib/async/task-queue.ts';
 /** The pause after a failure that may pass by itself, such as a file that has not arrived yet. */
 const retryAfterMs = 1_000;
 
-export interface PlanSourceControllerOptions extends Omit<PlanSubmitterOptions, 'stops' | 'isRefusalFinal'> {
+export interface PlanSourceControllerOptions extends Omit<
+  PlanSubmitterOptions,
+  'versions' | 'stops' | 'isRefusalFinal'
+> {
   /** Resolves once no member is missing, or the wait for them has timed out. */
   readonly untilComplete: () => Promise<void>;
   /** In [0, 1). */
@@ -35,6 +39,7 @@ const configErrors: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
  */
 export class PlanSourceController {
   readonly #options: PlanSourceControllerOptions;
+  readonly #versions: PlanVersions;
   readonly #submitter: PlanSubmitter;
   readonly #stops: StopWatcher | null;
   readonly #closed = new AbortController();
@@ -53,21 +58,18 @@ export class PlanSourceController {
     this.#options = options;
     const { context, journal, onConfigError, source } = options;
     const { stopRequests: requests } = source;
-    const isTaken = (version: string): Promise<boolean> => this.#submitter.isTaken(version);
-    this.#stops = requests === undefined ? null : new StopWatcher({ ...options, requests, isTaken });
     // A node that exits on an error, or waits for its only plan, is meant to run that plan once the error is mended.
     const isRefusalFinal = source.watch !== null && onConfigError === null;
-    this.#submitter = new PlanSubmitter({ ...options, stops: this.#stops, isRefusalFinal });
+    const versions = (this.#versions = new PlanVersions({ ...options, isRefusalFinal }));
+    const take = (version: string): Promise<boolean> => versions.take(version);
+    this.#stops = requests === undefined ? null : new StopWatcher({ ...options, requests, take });
+    this.#submitter = new PlanSubmitter({ ...options, versions, stops: this.#stops, isRefusalFinal });
     if (source.watch !== null) {
       const readsAgain = !isRefusalFinal && journal.answerTo()?.state === 'refused';
-      this.#endWatch = source.watch(readsAgain ? (journal.decision()?.submissionId ?? null) : journal.lastVersion(), {
-        onVersion: (version) => this.#submitter.found(version),
-        onPlan: (plan) => this.#offer(this.#found(plan)),
-        onFailure: (error) => {
-          this.#notFound(error);
-          void this.#attempt(() => Promise.reject(error));
-        },
-      });
+      this.#endWatch = source.watch(
+        readsAgain ? (journal.decision()?.submissionId ?? null) : journal.lastVersion(),
+        this.#listener(),
+      );
     } else if (journal.decision() === undefined || context.state().sourceProblem?.isWaiting === true) this.#fetch();
   }
 
@@ -105,10 +107,29 @@ export class PlanSourceController {
         const error = this.#closed.signal.aborted ? noLongerLeads() : TuttiError.from(thrown);
         // The caller gets the error. An automatic retry follows only while the cluster has no plan.
         if (this.#options.journal.decision() === undefined) await this.#failed(error, () => this.#fetch());
-        else if (configErrors.has(error.code)) await this.#submitter.note(error.message);
+        else if (configErrors.has(error.code)) await this.#versions.note(error.message);
         throw error;
       }
     });
+  }
+
+  #listener(): SourceListener {
+    let announced: string | null | undefined;
+    // A version counts as found only once, because a reload may find a newer one while its files are being read.
+    const onVersion = (version: string | null | undefined): void => {
+      if (version !== undefined && version !== announced) this.#versions.found((announced = version));
+    };
+    return {
+      onVersion,
+      onPlan: (plan) => {
+        onVersion(versionIn(plan));
+        this.#offer(plan);
+      },
+      onFailure: (error) => {
+        onVersion(versionIn(error));
+        void this.#attempt(() => Promise.reject(error));
+      },
+    };
   }
 
   #fetch(): void {
@@ -138,28 +159,23 @@ export class PlanSourceController {
 
   async #read(signal: AbortSignal): Promise<SourcedPlan> {
     const { journal, source } = this.#options;
-    try {
-      return this.#found(await source.fetch(signal, journal.queuedVersion() ?? journal.lastVersion()));
-    } catch (thrown) {
-      this.#notFound(TuttiError.from(thrown));
-      throw thrown;
+    const before = this.#versions.stored;
+    const since = journal.queuedVersion() ?? journal.lastVersion();
+    const read = await source.fetch(signal, before ?? since).catch((thrown: unknown) => TuttiError.from(thrown));
+    const version = versionIn(read);
+    if (version !== undefined) {
+      // If the watch has found another version in the meantime, only a new read can tell which is the newer one.
+      if (![before, version].includes(this.#versions.stored)) return this.#read(signal);
+      this.#versions.found(version);
     }
-  }
-
-  #found(plan: SourcedPlan): SourcedPlan {
-    this.#submitter.found(versionOf(plan.submissionId));
-    return plan;
-  }
-
-  #notFound(error: TuttiError): void {
-    if (error instanceof VersionError) this.#submitter.found(error.version);
-    else if (error.code === 'SOURCE_FAILED') this.#submitter.found(null);
+    if (read instanceof TuttiError) throw read;
+    return read;
   }
 
   /** Passes on the outcome of a read, after recording a failure. */
   #recording<Read>(read: Promise<Read>): Promise<Read> {
     return read.catch(async (thrown: unknown) => {
-      await this.#submitter.recordFailedRead(TuttiError.from(thrown));
+      await this.#versions.recordFailedRead(TuttiError.from(thrown));
       throw thrown;
     });
   }
@@ -197,12 +213,12 @@ export class PlanSourceController {
     }
     if (!configErrors.has(code)) {
       // An upgrade takes a while, so every node reports what the plan is waiting for.
-      if (code === 'UPGRADE_NEEDED') await this.#submitter.note(message);
+      if (code === 'UPGRADE_NEEDED') await this.#versions.note(message);
       log.debug({ source: source.name, code, why: message }, 'could not submit the plan yet; retrying');
       this.#retryAfter(retryAfterMs, again);
       return;
     }
-    await this.#submitter.note(message);
+    await this.#versions.note(message);
     // Once the cluster has decided on a plan, it does no harm if the source is unavailable or empty for a moment.
     const isNeeded = code === 'PLAN_INVALID' || this.#options.journal.decision() === undefined;
     if (onConfigError !== null && this.#submitter.currentRunId() === null && isNeeded) return onConfigError(error);
@@ -216,6 +232,13 @@ export class PlanSourceController {
     if (this.#closed.signal.aborted) return;
     this.#cancelRetry = clock.at(clock.nowMs() + ms, again);
   }
+}
+
+/** Returns the version that a read has found: null if the source is empty, and undefined if it could not be reached. */
+function versionIn(read: SourcedPlan | TuttiError): string | null | undefined {
+  if (!(read instanceof TuttiError)) return versionOf(read.submissionId);
+  if (read instanceof VersionError) return read.version;
+  return read.code === 'SOURCE_FAILED' ? null : undefined;
 }
 
 const noLongerLeads = (): TuttiError => new TuttiError('NOT_LEADER', 'this node is not the leader');

@@ -83,6 +83,7 @@ export class SharedDelivery implements PlanDelivery {
   #controllerFor(context: LeaderContext): PlanSourceController {
     const { clock, consensus, patienceMs, saving } = this.#options;
     const sinceMs = clock.nowMs();
+    let awaitedResult: Promise<void> | null = null;
     return new PlanSourceController({
       ...this.#options,
       context,
@@ -90,7 +91,9 @@ export class SharedDelivery implements PlanDelivery {
       clusterId: () => consensus.status().membership?.clusterId ?? '',
       untilComplete: async () => {
         const lastResult = saving.pendingResult();
-        if (lastResult !== null) await Promise.race([lastResult, sleep(clock, lastResultWithinMs)]);
+        if (lastResult !== null && lastResult !== awaitedResult)
+          await Promise.race([lastResult, sleep(clock, lastResultWithinMs)]);
+        awaitedResult = lastResult;
         await this.#untilEnoughNodes(sinceMs + enoughNodesWithinMs);
         await new Promise((resolve) => void whenAllConnected(consensus, clock, sinceMs + patienceMs, resolve));
       },

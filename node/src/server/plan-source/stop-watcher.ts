@@ -12,13 +12,15 @@ import type { StopRequests, StoredRequest } from './source.ts';
 /** The longest interval between two checks while load is sent. */
 const busyPollMs = 2_000;
 const afterFailure = { firstMs: 2_000, maxMs: 15_000 };
+/** After this many failed checks in a row, the nodes probably may not read requests, and plans start without a check. */
+const maxFailures = 3;
 
 export interface StopWatcherOptions {
   readonly requests: StopRequests;
   readonly context: LeaderContext;
   readonly journal: LeaderJournal;
-  /** Resolves with whether an earlier cluster has answered this version of the plan. */
-  readonly isTaken: (version: string) => Promise<boolean>;
+  /** Keeps later clusters from starting this version. Resolves with false if an earlier one has answered it. */
+  readonly take: (version: string) => Promise<boolean>;
   readonly random: () => number;
 }
 
@@ -48,15 +50,35 @@ export class StopWatcher {
     this.#cancelPoll();
   }
 
-  /** Answers any request that is older than the run, and then calls `submit`, with no other check in between. */
-  beforeRun<Result>(runId: string, submit: () => Promise<Result>): Promise<Result> {
-    return this.#inTurn(() => this.#check(runId).then(submit));
+  /** Answers the request, if there is a new one. Never rejects. */
+  check(): Promise<void> {
+    return this.#inTurn(() => this.#check(null));
+  }
+
+  /**
+   * Answers any request that is older than the run, and then calls `submit`, with no other check in between. `isChecked`
+   * is false if the check has failed and is worth another try.
+   */
+  beforeRun<Result>(runId: string, submit: (isChecked: boolean) => Promise<Result>): Promise<Result> {
+    return this.#inTurn(async () => {
+      const standby = this.#runWithLoad();
+      await this.#check(runId);
+      if (this.#closed.signal.aborted) throw new TuttiError('NOT_LEADER', 'this node is not the leader');
+      const hasFailed = this.#failures > 0;
+      try {
+        return await submit(!hasFailed || this.#failures >= maxFailures);
+      } finally {
+        // If no run has taken its place, the standby load must remain stoppable.
+        if (!hasFailed && standby !== null && this.#runWithLoad() === standby)
+          await this.#options.journal.record([], { stoppableRun: standby });
+      }
+    });
   }
 
   async #poll(): Promise<void> {
     const { context, random, requests } = this.#options;
     this.#polledRun = this.#runWithLoad();
-    await this.#inTurn(() => this.#check(null));
+    await this.check();
     const usualMs = this.#runWithLoad() === null ? requests.pollMs : Math.min(requests.pollMs, busyPollMs);
     const pauseMs = Math.max(usualMs, this.#failures === 0 ? 0 : backoffMs(this.#failures, random, afterFailure));
     this.#cancelPoll();
@@ -91,7 +113,7 @@ export class StopWatcher {
   async #endWithStack(): Promise<readonly NewRecord[]> {
     const why = 'the stack is being deleted';
     const run = this.#runWithLoad();
-    return [...(run === null ? [] : [await this.#stop(run, why)]), ...(await this.#dropPlans(Infinity, why))];
+    return [...(run === null ? [] : [await this.#stop(run, why)]), ...(await this.#dropPlans(Infinity, true, why))];
   }
 
   async #answer(request: StoredRequest): Promise<readonly NewRecord[]> {
@@ -110,7 +132,7 @@ export class StopWatcher {
     const wasIdle = !context.state().submissions.some(({ runId }) => runId === stoppableRun);
     const answers = [
       ...(run === null ? [] : [await this.#stop(run, why)]),
-      ...(subject === 'all' || wasIdle ? await this.#dropPlans(request.order, why) : []),
+      ...(await this.#dropPlans(request.order, subject === 'all' || wasIdle, why)),
     ];
     return answers.length > 0 ? answers : ignored('no run is in progress');
   }
@@ -122,19 +144,17 @@ export class StopWatcher {
     return { state: 'stopping', run: runId, message: why };
   }
 
-  /** Returns the records that keep the waiting plan, and an unread one, from starting, unless they are newer. */
-  async #dropPlans(upToOrder: number, why: string): Promise<readonly NewRecord[]> {
-    const { isTaken, journal, requests } = this.#options;
+  /**
+   * Returns the records that keep older uploads from starting. One without an answer is always dropped: it may have been
+   * meant to change the load of the stopped run, and would now start another.
+   */
+  async #dropPlans(upToOrder: number, dropsQueued: boolean, why: string): Promise<readonly NewRecord[]> {
+    const { journal, requests, take } = this.#options;
     const stored = await requests.storedPlan(this.#closed.signal, journal.queuedVersion() ?? journal.lastVersion());
     const queued = journal.queuedVersion();
     const versions = queued === undefined || queued === stored?.version ? [] : [queued];
-    if (
-      stored !== null &&
-      stored.order <= upToOrder &&
-      journal.isOpen(stored.version) &&
-      !(await isTaken(stored.version))
-    )
-      versions.push(stored.version);
+    const isDropped = stored !== null && stored.order <= upToOrder && (dropsQueued || stored.version !== queued);
+    if (isDropped && journal.isOpen(stored.version) && (await take(stored.version))) versions.push(stored.version);
     return versions.map((plan) => ({ state: 'superseded', plan, message: `the plan will not run, because ${why}` }));
   }
 

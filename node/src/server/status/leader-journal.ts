@@ -107,7 +107,7 @@ export class LeaderJournal {
       const decision = this.decision();
       if (decision === undefined || keyOf(decision) === this.current.marks.decision) return;
       const record = decisionRecord(this.#context.state(), decision, this.#options.source!.name, warnings);
-      await this.#change([record], { decision: keyOf(decision) });
+      await this.#change(record === null ? [] : [record], { decision: keyOf(decision) });
     });
   }
 

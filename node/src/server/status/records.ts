@@ -43,18 +43,20 @@ export function versionThatStarted({ submissions }: ClusterState, runId: string,
   return submissionId.startsWith(source) ? versionOf(submissionId) : undefined;
 }
 
-/** Describes the cluster's decision on a plan from the source with this name. */
+/** Describes the cluster's decision on a plan from the source with this name. Returns null if it is no news. */
 export function decisionRecord(
   state: ClusterState,
   { submissionId, runId: run, refusal }: SourceDecision,
   source: string,
   warnings: readonly string[],
-): NewRecord {
+): NewRecord | null {
   const plan = versionOf(submissionId);
   if (run === null) {
     const remedy = 'wait until the run has ended, or stop it, and then send the plan again';
     return { state: 'refused', plan, message: `${refusal ?? 'a run is in progress'}; ${remedy}` };
   }
+  // A refused version also gets a run when a client submits the same plan.
+  if (!state.submissions.some((each) => versionOf(each.submissionId) === plan)) return null;
   if (versionThatStarted(state, run, source) !== plan)
     return { state: 'applied', plan, run, message: `${run} continues with the load of this plan`, warnings };
   if (state.run?.id !== run) return { state: 'started', plan, run, message: `the plan became ${run}`, warnings };

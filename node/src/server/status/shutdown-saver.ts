@@ -33,6 +33,8 @@ export interface ShutdownOptions extends SavingOptions {
   readonly isDeployed: ((signal: AbortSignal) => Promise<boolean>) | undefined;
   /** Returns whether this node is saving a result as the leader. */
   readonly isSaving: () => boolean;
+  /** Ends that work for good. */
+  readonly endSaving: () => void;
   /** CLUSTER_SHUTDOWN_SECS. */
   readonly timeoutMs: number;
   readonly resumeWithinMs: number;
@@ -48,6 +50,7 @@ export class ShutdownSaver {
   readonly #gone = new Map<string, string | undefined>();
   #sinceMs = 0;
   #hadWork = false;
+  #hasStoppedRun = false;
 
   constructor(options: ShutdownOptions) {
     this.#options = options;
@@ -69,28 +72,42 @@ export class ShutdownSaver {
     const run = this.#runInProgress();
     if (run === null || !(await this.#isStackDeleted(run))) return;
     log.info({ run: run.id }, 'the stack is being deleted; stopping the run');
+    this.#hasStoppedRun = true;
     runtime.runs.stop({ tenant: null, runId: run.id }).catch(this.#logging('the stop was not committed'));
     await this.#until(shares.abort, () => this.#isSaved() || !this.#hasMajority());
+  }
+
+  /**
+   * Hands something over to the other nodes, unless or until it turns out that none remains. A transfer to a node that
+   * exits would use up the time for saving.
+   */
+  async unlessLast(handOver: () => Promise<void>): Promise<void> {
+    if (!this.#hadWork) return handOver();
+    if (this.#isEndOfCluster()) return;
+    let isDone = false;
+    await Promise.race([
+      handOver().finally(() => (isDone = true)),
+      this.#until(Infinity, () => isDone || this.#isEndOfCluster()),
+    ]);
   }
 
   /** Hands over this node's load. If no node remains, also ends the run and saves its result. */
   async finish(): Promise<void> {
     const { log, runtime } = this.#options;
-    let isHandedOver = false;
-    const handedOver = runtime.handOverLoad().then(() => (isHandedOver = true));
-    if (this.#hadWork) await this.#until(shares.giveUp, () => isHandedOver || this.#isEndOfCluster());
-    if (!this.#hadWork || !this.#isEndOfCluster()) return void (await handedOver);
+    const handedOver = runtime.handOverLoad();
+    await this.unlessLast(() => handedOver);
+    if (!this.#hadWork || !this.#isEndOfCluster()) return handedOver;
     log.info({}, 'all nodes are shutting down; saving the result');
     await this.#until(shares.abort, () => !this.#isMeasuring() || !this.#hasMajority());
     const run = this.#runInProgress();
     if (run !== null)
       runtime
         .leading()
-        ?.propose({ kind: 'abortRun', runId: run.id, reason: shutDownReason })
+        ?.propose({ kind: 'abortRun', runId: run.id, reason: this.#abortReason() })
         .catch(this.#logging('the abort was not committed'));
     await this.#until(shares.saveAlone, () => this.#isSaved() || !this.#hasMajority());
     // A peer may have started again in the meantime.
-    if (!this.#isEndOfCluster()) return void (await handedOver);
+    if (!this.#isEndOfCluster()) return handedOver;
     await this.#before(this.#atMs(shares.giveUp), (signal) => this.#saveAlone(signal)).catch((thrown: unknown) =>
       log.error({}, `shutting down before the result is saved: ${TuttiError.from(thrown).message}`),
     );
@@ -99,9 +116,10 @@ export class ShutdownSaver {
   /** Saves from this node's replica whatever the cluster has not saved. */
   async #saveAlone(signal: AbortSignal): Promise<void> {
     const options = this.#options;
+    options.endSaving();
     const state = options.state();
     let journal = state.journal ?? firstJournal(state);
-    const ended = withAbortedRun(state);
+    const ended = withAbortedRun(state, this.#abortReason());
     const late = new AbortController();
     const cancel = options.clock.at(this.#atMs(shares.lastReport), () => late.abort());
     for (const run of state.journal === undefined ? [ended.run!] : unsavedRuns(ended, journal.marks.savedRun)) {
@@ -168,6 +186,12 @@ export class ShutdownSaver {
     return run === null || isOver(run.phase) ? null : run;
   }
 
+  /** A stopped run keeps the exit code of a stop, even if it has no time to drain. */
+  #abortReason(): string {
+    const run = this.#runInProgress();
+    return this.#hasStoppedRun || (run !== null && isStopped(run.phase)) ? 'stopped' : shutDownReason;
+  }
+
   #isMeasuring(): boolean {
     const run = this.#runInProgress();
     return run !== null && 'start' in run.phase;
@@ -203,13 +227,11 @@ export class ShutdownSaver {
 }
 
 /** Returns the state that an abort would lead to, for a node that can no longer commit one. */
-function withAbortedRun(state: ClusterState): ClusterState {
+function withAbortedRun(state: ClusterState, reason: string): ClusterState {
   if (state.run === null) return state;
-  const abort = { kind: 'abortRun', term: 0, runId: state.run.id, reason: shutDownReason } as const;
+  const abort = { kind: 'abortRun', term: 0, runId: state.run.id, reason } as const;
   const run = apply(state, abort, { index: 0, term: 0 }).state.run!;
   // A run that has had its setup would wait for a teardown, which no node is left to run.
-  const phase = isOver(run.phase)
-    ? run.phase
-    : ({ name: 'aborted', reason: shutDownReason, endMs: 0, lostSpans: [] } as const);
+  const phase = isOver(run.phase) ? run.phase : ({ name: 'aborted', reason, endMs: 0, lostSpans: [] } as const);
   return { ...state, run: { ...run, phase } };
 }

@@ -12,20 +12,26 @@ export interface Saving {
   readonly pendingResult: () => Promise<void> | null;
   /** Call this before the node hands over its leadership. */
   readonly beginShutdown: Close;
+  readonly unlessLast: ShutdownSaver['unlessLast'];
   /** Call this before the runtime closes. It hands over the node's load. */
   readonly close: Close;
 }
 
 /** Saves results and writes status records while this node leads, and when it is among the last to shut down. */
-export function startSaving(options: Omit<ShutdownOptions, 'isSaving'> & Leadership): Saving {
+export function startSaving(options: Omit<ShutdownOptions, 'isSaving' | 'endSaving'> & Leadership): Saving {
   const journals = whileLeading(options, (context) => new LeaderJournal(context, options));
   const results = whileLeading(options, () => new ResultSaver(journals.current()!, options));
   const pendingResult = (): Promise<void> | null => results.current()?.saving ?? null;
-  const shutdown = new ShutdownSaver({ ...options, isSaving: () => pendingResult() !== null });
+  const shutdown = new ShutdownSaver({
+    ...options,
+    isSaving: () => pendingResult() !== null,
+    endSaving: results.close,
+  });
   return {
     journal: journals.current,
     pendingResult,
     beginShutdown: () => shutdown.begin(),
+    unlessLast: (handOver) => shutdown.unlessLast(handOver),
     close: () =>
       shutdown.finish().finally(() => {
         results.close();

@@ -3,6 +3,7 @@ import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
 import { startedPlansIn } from '../../../../node/src/server/discovery/bucket/bucket-discovery.ts';
 import { PlanSubmitter } from '../../../../node/src/server/plan-source/plan-submitter.ts';
+import { PlanVersions } from '../../../../node/src/server/plan-source/plan-versions.ts';
 import type { PlanSource } from '../../../../node/src/server/plan-source/source.ts';
 import { errorWith } from '../../../support/error-with.ts';
 import { MemoryStore } from '../discovery/registry/memory-store.ts';
@@ -11,7 +12,7 @@ import { newLeader } from './new-leader.ts';
 /** Resolves with whether a leader whose log has no plan proposes a run for this one. */
 async function starts(store: MemoryStore, clusterId: string, submissionId: string, isAsked = false): Promise<boolean> {
   const { context, journal, proposed } = newLeader();
-  const submitter = new PlanSubmitter({
+  const options = {
     source: { kind: 'gcs', name: 'gs://plans/plan.yaml' } as PlanSource,
     context,
     journal,
@@ -22,7 +23,8 @@ async function starts(store: MemoryStore, clusterId: string, submissionId: strin
     newRunId: () => 'run-1',
     onReload: 'next',
     log: silentLog,
-  });
+  } as const;
+  const submitter = new PlanSubmitter({ ...options, versions: new PlanVersions(options) });
   const submitting = submitter.submit({ text: '', submissionId }, isAsked, () => Promise.resolve());
   return Promise.race([proposed.then(() => true), submitting.then(() => false)]);
 }
