@@ -11,15 +11,16 @@ const timeout = buildTimeoutMs + 600_000;
 it('nodes of all releases and of today share their keys in Consul', { timeout }, async (context) => {
   const [first, second] = [await releaseOrSkip(context, 'first'), await releaseOrSkip(context, 'second')];
   const [third, fourth] = [await releaseOrSkip(context, 'third'), await releaseOrSkip(context, 'fourth')];
+  const fifth = await releaseOrSkip(context, 'fifth');
   const consul = await startConsul(context);
   onTestFinished(() => consul.stop());
-  const cluster = await ConsulCluster.prepare(consul, 5, { 'expect-nodes': '5' });
+  const cluster = await ConsulCluster.prepare(consul, 6, { 'expect-nodes': '6' });
   onTestFinished(() => cluster.stop());
-  for (const [node, program] of Object.entries({ a: first, b: second, c: third, d: fourth })) {
-    // These expect a sixth node, so only today's node can write the founders.
-    cluster.start([node], { 'expect-nodes': '6' }, {}, program);
+  for (const [node, program] of Object.entries({ a: first, b: second, c: third, d: fourth, e: fifth })) {
+    // These expect a seventh node, so only today's node can write the founders.
+    cluster.start([node], { 'expect-nodes': '7' }, {}, program);
   }
-  cluster.start(['e']);
+  cluster.start(['f']);
   const id = await cluster.formed();
 
   // With a new disk, today's node takes over the claim of an earlier release, and joins.

@@ -55,15 +55,6 @@ const refusal = (ids: string): object => ({
 const led = (id: string): Promise<boolean> =>
   cluster.until(`${id} to lead`, async () => (await cluster.leader()) === id);
 
-/** Priority alone would take minutes, because the wait before a handover grows each time that the preferred node restarts. */
-const makeLeader = (id: string): Promise<boolean> =>
-  cluster.until(`${id} to take over`, async () => {
-    if ((await cluster.leader()) === id) return true;
-    const body = JSON.stringify({ target_node_id: id });
-    await cluster.client.post('/admin/leadership/transfer', { 'content-type': 'application/json' }, body);
-    return false;
-  });
-
 it('a cluster of the first release can be upgraded node by node during a run, and accepts new features once all nodes know them', async (context) => {
   const released = await releaseOrSkip(context, 'first');
   // With this priority, a leads whenever it can.
@@ -144,7 +135,7 @@ it('nodes of the second release run plans with upgraded ones, whichever leads, a
     await cluster.processes.kill(id, 'SIGTERM');
     cluster.startNode(id, id === 'a' ? first : flags, {}, program);
     await cluster.formed();
-    await makeLeader('a');
+    await cluster.makeLeader('a');
   };
   // Failed assertions and thresholds with a time window are the newest measurements that this release keeps.
   const text = `${plan('3s').replace('} } }]', '} }, assertions: [{ type: statusCode, expected: 418 }] }]')}
@@ -162,7 +153,7 @@ thresholds: [{ metric: requests, expect: count > 0, from: 1s }]`;
   cluster.startNode('b', flags, {}, released);
   cluster.startNode('c', flags);
   await cluster.formed();
-  await makeLeader('a');
+  await cluster.makeLeader('a');
   await runWhole('one');
 
   await replace('a');
@@ -232,7 +223,7 @@ it('a cluster of the third release keeps its result and its history, is upgraded
   cluster.startNode('b', flags, {}, released);
   cluster.startNode('c', flags);
   await cluster.formed();
-  await makeLeader('a');
+  await cluster.makeLeader('a');
   expect(await submitNewer('c', withCookies(plan('1s')))).toMatchObject(refusal('ab'));
   const { run_id: runId } = await cluster.submit(planOfThird('2s'), 'one');
   await cluster.runReaches('finished');
@@ -242,7 +233,7 @@ it('a cluster of the third release keeps its result and its history, is upgraded
   await cluster.processes.kill('a', 'SIGTERM');
   cluster.startNode('a', first);
   await cluster.formed();
-  await makeLeader('a');
+  await cluster.makeLeader('a');
   expect(await storedBy(runId)).toMatchObject(stored);
   for (const text of [withCookies(plan('1s')), withPath(plan('1s')), withFunction])
     expect(await submitNewer('a', text)).toMatchObject(refusal('b'));
@@ -316,10 +307,10 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
   cluster.startNode('b', snapshotsOften, {}, released);
   cluster.startNode('c', snapshotsOften);
   await cluster.formed();
-  await makeLeader('a');
+  await cluster.makeLeader('a');
   const { run, books } = await runWith({ model: 'rps', target: ratePerSecond });
   await upgrade('a');
-  await makeLeader('a');
+  await cluster.makeLeader('a');
   expect(await cluster.report()).toMatchObject({ run: { ...run, rules: 3 }, books });
   expect(await submitNewer('a', plan('2s').replace('model:', 'after: 1s, model:'))).toMatchObject(refusal('b'));
   expect((await runWith({ model: 'concurrent' }, 'b')).run.rules).toBe(3);

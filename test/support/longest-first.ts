@@ -14,6 +14,7 @@ const longest = [
   'e2e/rehearse-compose.long.test.ts',
   'e2e/rehearse-cloud.long.test.ts',
   'e2e/upgrade.long.test.ts',
+  'e2e/plan-sources.long.test.ts',
   'e2e/linearizability.long.test.ts',
   'e2e/install.long.test.ts',
   'e2e/windows.long.test.ts',

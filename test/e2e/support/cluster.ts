@@ -163,6 +163,16 @@ export class TestCluster {
     );
   }
 
+  /** Priority alone would take minutes, because the wait before a handover grows each time that the preferred node restarts. */
+  makeLeader(id: string): Promise<boolean> {
+    return this.until(`${id} to take over`, async () => {
+      if ((await this.leader()) === id) return true;
+      const body = JSON.stringify({ target_node_id: id });
+      await this.client.post('/admin/leadership/transfer', { 'content-type': 'application/json' }, body);
+      return false;
+    });
+  }
+
   submit(planText: string, key: string): Promise<{ readonly run_id: string; readonly created: boolean }> {
     return this.client.post('/config', { 'content-type': 'application/yaml', 'idempotency-key': key }, planText);
   }

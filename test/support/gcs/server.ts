@@ -69,7 +69,7 @@ export class FakeGcsServer {
   }
 
   /** Uploads a plan as `gcloud storage cp` does, and returns its generation. */
-  async upload(object: string, text: string): Promise<string> {
+  async upload(object: string, text: string | Buffer): Promise<string> {
     const path = `/upload/storage/v1/b/plans/o?uploadType=media&name=${encodeURIComponent(object)}`;
     return ((await this.#ask('POST', path, text)) as { readonly generation: string }).generation;
   }
@@ -94,12 +94,12 @@ export class FakeGcsServer {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  async #ask(method: string, path: string, body?: string): Promise<unknown> {
+  async #ask(method: string, path: string, body?: string | Buffer): Promise<unknown> {
     const text = await this.#text(path, method, body);
     return text === '' ? null : (JSON.parse(text) as unknown);
   }
 
-  async #text(path: string, method = 'GET', body?: string): Promise<string> {
+  async #text(path: string, method = 'GET', body?: string | Buffer): Promise<string> {
     const answer = await fetch(`${this.endpoint}${path}`, { method, ...(body !== undefined && { body }) });
     const text = await answer.text();
     if (!answer.ok) throw new Error(`fake-gcs-server answered ${method} ${path} with ${answer.status}: ${text}`);
