@@ -146,7 +146,11 @@ describe('a stop request', () => {
   });
 
   it.each([
-    ['an upload', (cluster: SourcedCluster) => cluster.source.put(plan('a', 20)), 'ignored, started 1, ended 1'],
+    [
+      'an upload',
+      (cluster: SourcedCluster) => Promise.resolve(cluster.source.put(plan('a', 20))),
+      'ignored, started 1, ended 1',
+    ],
     ['a client', (cluster: SourcedCluster) => cluster.sim.submit(plan('a', 20)), 'ignored, ended'],
   ])('that is still unread does not stop the later run of %s, under any leader', async (_, start, expected) => {
     const cluster = await idle();

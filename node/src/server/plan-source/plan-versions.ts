@@ -51,12 +51,16 @@ export class PlanVersions {
   }
 
   /** Supersedes what the source no longer holds, and resolves with whether that includes this version. */
-  async isReplaced(version: string | null): Promise<boolean> {
+  async isReplaced(version: string): Promise<boolean> {
+    await this.#supersedeReplaced();
+    return this.#stored !== undefined && version !== this.#stored;
+  }
+
+  async #supersedeReplaced(): Promise<void> {
     for (const plan of this.#replaced) {
       await this.supersede(plan, this.#stored ?? null);
       this.#replaced.delete(plan);
     }
-    return this.#stored !== undefined && version !== this.#stored;
   }
 
   /** Supersedes a version that has not started, unless it is the one that the source holds. */
@@ -73,7 +77,7 @@ export class PlanVersions {
 
   /** Records what a failed read means for the versions of the plan. */
   async recordFailedRead(error: TuttiError): Promise<void> {
-    if (!(error instanceof VersionError)) return void (await this.isReplaced(null));
+    if (!(error instanceof VersionError)) return this.#supersedeReplaced();
     const { version, message, isPermanent } = error;
     if ((await this.isReplaced(version)) || !this.#options.journal.isOpen(version) || (await this.isTaken(version)))
       return;
