@@ -63,7 +63,11 @@ describe('DISCOVERY_MODE=consul, with a real Consul that has problems', { timeou
     await cluster.correctlyTagged(founders);
     await refused('d', { CONSUL_CACERT: '' }, /Consul at https:.*(unable to verify|self-signed)/);
     await refused('d', { CONSUL_TLS_SERVER_NAME: '' }, /Consul at https:.*does not match certificate/);
-    await refused('d', { CONSUL_CLIENT_CERT: '', CONSUL_CLIENT_KEY: '' }, /Consul at https:.*certificate required/);
+    await refused(
+      'd',
+      { CONSUL_CLIENT_CERT: '', CONSUL_CLIENT_KEY: '' },
+      /Consul at https:.*(certificate required|bad certificate)/,
+    );
     await refused(
       'd',
       { CONSUL_HTTP_SSL: '' },

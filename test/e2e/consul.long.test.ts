@@ -19,8 +19,8 @@ it(
       tls: { ...makeTlsIdentity(`DNS:${serverName}`), serverName },
     });
     onTestFinished(() => consul.stop());
-    const pages = ['discovery', 'operation'].map((page) => readFileSync(`docs/reference/${page}.md`, 'utf8'));
-    const rules = [...pages.join('').matchAll(/```hcl\n((?:key |# discovery)[^`]*)```/g)];
+    const pages = ['discovery', 'uploads'].map((page) => readFileSync(`docs/reference/${page}.md`, 'utf8'));
+    const rules = [...pages.join('').matchAll(/```hcl\n((?:key_prefix "loadtest\/"|# discovery)[^`]*)```/g)];
     expect(rules).toHaveLength(2);
     const token = await consul.createToken(rules.map(([, text]) => text).join(''));
     const variables = { ...consul.environment, CONSUL_HTTP_TOKEN: token, CONSUL_CONFIG_WATCH: 'true' };
@@ -53,6 +53,11 @@ it(
     await put(recorder.plan('1s'));
     await nodes.runReaches('finished');
     expect(await expectFiredOnce(nodes, recorder, 20)).toBe(0);
+    await nodes.until('the status key to tell of both plans', async () =>
+      /state: refused[^]*state: started[^]*state: ended/.test(
+        await consul.cli(['kv', 'get', 'loadtest/config.status']),
+      ),
+    );
 
     // The entry of a killed node may remain, but no longer as a healthy one. A node that stops removes its own.
     const leader = await cluster.leader();

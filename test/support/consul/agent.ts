@@ -22,7 +22,7 @@ interface Version {
 }
 
 export interface ConsulOptions {
-  /** Denies every request without a token. `managementToken` may do everything. */
+  /** Without a token, clients can at most look up services. `managementToken` may do everything. */
   readonly acl?: boolean;
   /** PEM texts. The API then speaks only HTTPS, and requires client certificates signed by this authority. */
   readonly tls?: {
@@ -76,6 +76,7 @@ export class ConsulAgent {
     try {
       agent.#spawn();
       await agent.#ready();
+      if (options.acl === true && !agent.#isAtLeast(1, 17)) await agent.#allowAnonymousLookups();
     } catch (error) {
       await agent.stop();
       throw error;
@@ -168,6 +169,15 @@ export class ConsulAgent {
     const file = join(this.#directory, 'agent.json');
     writeFileSync(file, JSON.stringify(this.#configuration()));
     this.#processes.start(name, [this.#program, 'agent', '-config-file', file]);
+  }
+
+  /** Older versions have no token for DNS, and answer with the rights of the anonymous token. */
+  async #allowAnonymousLookups(): Promise<void> {
+    const anonymous = ['-id', '00000000-0000-0000-0000-000000000002'];
+    const rules = 'node_prefix "" { policy = "read" }\nservice_prefix "" { policy = "read" }';
+    await waitFor('the ACL system of Consul', startTimeoutMs, () => this.cli(['acl', 'token', 'read', ...anonymous]));
+    await this.cli(['acl', 'policy', 'create', '-name', 'dns', '-rules', rules]);
+    await this.cli(['acl', 'token', 'update', ...anonymous, '-policy-name', 'dns']);
   }
 
   #isAtLeast(major: number, minor: number): boolean {
