@@ -65,8 +65,10 @@ export const runOf = (record: StatusRecord | null): string | null =>
   record !== null && ['started', 'applied', 'ended'].includes(record.state) ? (record.run ?? null) : null;
 
 /** Formats a record and its warnings for a terminal. */
-export const recordLines = ({ message, state, warnings = [] }: Omit<StatusRecord, 'time'>): readonly string[] =>
-  [`${state}: ${message}`, ...warnings.map((warning) => `warning: ${warning}`)].map((line) => visibleLines(line));
+export function recordLines({ message, run, state, warnings = [] }: Omit<StatusRecord, 'time'>): readonly string[] {
+  const text = run === undefined || message.includes(run) ? message : `${run}: ${message}`;
+  return [`${state}: ${text}`, ...warnings.map((warning) => `warning: ${warning}`)].map((line) => visibleLines(line));
+}
 
 /** Returns the record that says where the plan in the bucket stands, given the objects of the results bucket. */
 export async function readStateOf(

@@ -37,7 +37,7 @@ describe('stop', () => {
     expect([await stop.run(context, [], { ...options, ...given }), requestText()]).toEqual([0, text]);
     expect(results[0]!.lines).toEqual([
       'superseded: it is superseded',
-      'stopping: it is stopping',
+      'stopping: run-1: it is stopping',
       'next: tutti cloud result --wait --run run-1',
     ]);
   });
