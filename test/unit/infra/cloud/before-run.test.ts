@@ -115,8 +115,8 @@ describe('run, before it starts the plan,', () => {
     writeFileSync(planFile, planText.replace('duration', 'connections: perRequest, duration'));
     const { code, progress } = start({}, { runtime: 'cloudrun', rate: 1000 as never, yes: undefined });
     await expect(code).rejects.toThrow('--yes');
-    // 600,000 responses of 20 kB cost 0.54 USD.
-    expect(progress.join('\n')).toMatch(/about 0\.55 USD if a response has 20 kB[^]*334 connections a second/);
+    // 600,000 responses of 20 kB cost 0.54 USD, and the requests with their TLS handshakes (1.6 GB) 0.07 USD.
+    expect(progress.join('\n')).toMatch(/about 0\.61 USD if a response has 20 kB[^]*334 connections a second/);
   });
 });
 
