@@ -144,6 +144,24 @@ it('status --no-tunnel, upload, stop and result need only the two roles that the
   await expect(context.storage.list('another')).rejects.toThrow('storage.objects.list');
 });
 
+it("result finds the newest bucket of a destroyed stack with the manual's roles, or takes its name", async () => {
+  google.user = Principal.user(...documentedRoles('cloudrun'));
+  const { context, results } = contextOf(config);
+  const list = { timeout: '1', list: true };
+  await expect(result.run(context, [], list)).rejects.toThrow('has kept no results');
+  const bucket = 'tutti-dev-results-0a1b2c3';
+  google.buckets = [
+    { name: bucket, timeCreated: '2026-11-02T00:00:00Z' },
+    { name: 'tutti-dev-results-fffffff', timeCreated: '2026-11-01T00:00:00Z' },
+    { name: 'tutti-dev-results-results-1234567', timeCreated: '2026-11-03T00:00:00Z' },
+  ];
+  await result.run(context, [], list);
+  google.user = new Principal('a colleague', [{ role: 'roles/storage.objectUser', on: `b/${bucket}` }]);
+  await expect(result.run(context, [], list)).rejects.toThrow('--bucket');
+  await result.run(context, [], { ...list, bucket: `gs://${bucket}` });
+  expect(results.map(({ value }) => value)).toMatchObject([{ bucket }, { bucket }]);
+});
+
 describe("Cloud Run's quotas", () => {
   const quota = (metric: string, limit: number, ofRegions: Readonly<Record<string, number>> = {}): object => {
     const own = Object.entries(ofRegions).map(([region, n]) => ({ effectiveLimit: `${n}`, dimensions: { region } }));

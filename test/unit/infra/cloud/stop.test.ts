@@ -1,18 +1,13 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { CloudContext } from '../../../../infra/src/cloud/command.ts';
 import { destroy } from '../../../../infra/src/cloud/commands/destroy.ts';
 import { result } from '../../../../infra/src/cloud/commands/result.ts';
 import { stop } from '../../../../infra/src/cloud/commands/stop.ts';
-import { storageOf } from '../../../../infra/src/cloud/google/storage.ts';
 import { chooseStack } from '../../../../infra/src/cloud/stacks/choose.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
-import { noCredentials } from '../../../../node/src/for-infra/google.ts';
 import { allOf, fakeContext, type Parts } from '../../../support/cloud/fake-context.ts';
-import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';
-import { Principal } from '../../../support/cloud/iam/principal.ts';
-import { documentedRoles } from '../../../support/cloud/iam/roles.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
 import { ScriptedLeader } from '../../../support/cloud/scripted-leader.ts';
 import { failed, flags, folder, nodes, own, start, useFakeProject } from './fake-project.ts';
@@ -126,27 +121,5 @@ describe('result after a destroy', () => {
     await start().code;
     expect(() => chooseStack({}, folders, result)).toThrow('there is no stack');
     expect(() => chooseStack({ bucket: 'b' }, folders, result)).not.toThrow();
-  });
-
-  it("finds the newest bucket of the user's stack with the manual's roles, or takes its name", async () => {
-    const google = await FakeGoogleCloud.start();
-    onTestFinished(() => google.stop());
-    google.user = Principal.user(...documentedRoles('cloudrun'));
-    const endpoint = new URL(`${google.url}/storage/v1/`);
-    const storage = storageOf({ endpoint, credentials: noCredentials, signal: new AbortController().signal });
-    const { context, results } = fakeContext({ storage, engine: { outputs: () => Promise.resolve(null) } });
-    const list = { ...options, list: true };
-    await expect(result.run(context, [], list)).rejects.toThrow('has kept no results');
-    const bucket = 'tutti-dev-results-0a1b2c3';
-    google.buckets = [
-      { name: bucket, timeCreated: '2026-11-02T00:00:00Z' },
-      { name: 'tutti-dev-results-fffffff', timeCreated: '2026-11-01T00:00:00Z' },
-      { name: 'tutti-dev-results-results-1234567', timeCreated: '2026-11-03T00:00:00Z' },
-    ];
-    await result.run(context, [], list);
-    google.user = new Principal('a colleague', [{ role: 'roles/storage.objectUser', on: `b/${bucket}` }]);
-    await expect(result.run(context, [], list)).rejects.toThrow('--bucket');
-    await result.run(context, [], { ...list, bucket: `gs://${bucket}` });
-    expect(results.map(({ value }) => value)).toMatchObject([{ bucket }, { bucket }]);
   });
 });
