@@ -36,8 +36,8 @@ export interface PlanValueSources extends GivenSettings {
   readonly env: readonly string[];
 }
 
-/** The objects that the stack itself keeps in the config bucket, and the request to stop. */
-const ownObjects = /^(plan\.yaml(\.(stop|deployed|profiles))?|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
+/** The objects that the stack itself keeps in the config bucket. */
+const ownObjects = /^(plan\.yaml(\.(deployed|profiles))?|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
 
 const codeProblem =
   'the nodes do not allow code; if you trust the plan, create the stack with --allow-code (PLAN_ALLOW_CODE in tutti:settings)';

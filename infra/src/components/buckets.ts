@@ -89,7 +89,12 @@ export class ConfigBucket extends ComponentResource {
     return new BucketObject(
       `${this.#name}-plan`,
       { bucket, name: planObject, content: text, contentType: 'application/yaml', cacheControl: 'no-store', ...marked },
-      { parent: this, dependsOn: output(needed).apply((others) => [...uploaded, this.#profiles, ...others]) },
+      // `pulumi up --replace` would otherwise upload the plan first, and then delete the new object by its name.
+      {
+        parent: this,
+        deleteBeforeReplace: true,
+        dependsOn: output(needed).apply((others) => [...uploaded, this.#profiles, ...others]),
+      },
     );
   }
 

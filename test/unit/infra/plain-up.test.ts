@@ -136,7 +136,7 @@ describe('the objects beside the plan', () => {
     await expect(loadStackPlan({ ...given, uploadProfile: 'smog' })).rejects.toThrow(/tutti:plan: .*smog/);
   });
 
-  it.each(['stop', 'deployed', 'profiles'])('cannot be overwritten by a file plan.yaml.%s', async (suffix) => {
+  it.each(['deployed', 'profiles'])('cannot be overwritten by a file plan.yaml.%s', async (suffix) => {
     const folder = mkdtempSync(join(tmpdir(), 'tutti-plan-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const request = { method: 'POST', path: '/', bodyFile: `plan.yaml.${suffix}` };
