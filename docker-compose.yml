@@ -109,8 +109,7 @@ services:
       # Makes this single server elect itself sooner.
       - -hcl=performance { raft_multiplier = 1 }
       - -hcl=disable_update_check = true
-    # Anonymous like the nodes' volumes, so that new nodes find neither the old founders nor the old plan after `down`.
-    volumes: [/consul/data, './examples:/examples:ro']
+    volumes: ['consul-data:/consul/data', './examples:/examples:ro']
     ports: ['127.0.0.1:${CONSUL_PORT:-8500}:8500']
     healthcheck:
       # Consul already answers before it has a leader, but stores nothing until then.
@@ -310,6 +309,7 @@ networks:
   tutti: {}
 
 volumes:
+  consul-data: {}
   data-a: {}
   data-b: {}
   data-c: {}

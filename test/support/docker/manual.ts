@@ -125,8 +125,7 @@ export async function followReference(project: ComposeProject, say: Say, engine:
     /--allow-code/,
   );
   say('reference: code is refused unless it is allowed');
-  // Without --volumes, nothing of the old cluster may get in the way either.
-  await project.shell(start.replace(' --volumes', ''));
+  await project.shell(start);
   await once(server.listen(0, await hostAddress(engine)), 'listening');
   try {
     writeFiles((server.address() as AddressInfo).port);
