@@ -133,6 +133,8 @@ services:
       CLUSTER_CONFIG_SOURCE: consul-kv
       CLUSTER_CONFIG_PROFILE: ${CLUSTER_CONFIG_PROFILE:-}
       CONSUL_CONFIG_WATCH: 'true'
+      # Consul's keys outlive the nodes, and `up` alone must not repeat the last test.
+      CONSUL_CONFIG_ONCE: 'true'
     # An anonymous volume, which each container keeps when it is recreated. Replicas would share a named one.
     volumes: [/data, *plans, *secrets]
     ports: ['127.0.0.1:${TUTTI_PORTS:-8081-8089}:8080']

@@ -1,9 +1,12 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { depth } from '../support/depth.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
 import { releaseOrSkip } from '../support/releases.ts';
+import { everyoneReports } from './support/consul.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 import { bucketStore, consulStore, fileStore, recordsIn, statusReader } from './support/plan-stores.ts';
 
@@ -199,4 +202,19 @@ it('the last node to shut down saves the run without a majority', { timeout }, a
   expect(books.answered).toBeGreaterThan(0);
   expect(received).toBeGreaterThanOrEqual(books.answered);
   expect(received).toBeLessThanOrEqual(books.fired + books.lost);
+});
+
+it('with CONSUL_CONFIG_ONCE, a new cluster runs the old plan only on request', { timeout }, async (context) => {
+  const [cluster, recorder, store] = [await clusterForTest(1), await recorderForTest(), await consulStore(context)];
+  const start = () => cluster.startNode('a', store.flags, { ...store.environment, CONSUL_CONFIG_ONCE: 'true' });
+  const next = statusReader(cluster, store);
+  await store.put('plan.yaml', recorder.plan('10m')).then(start);
+  await next('started');
+  await cluster.processes.kill('a', 'SIGTERM');
+  expect(await next('ended')).toMatchObject({ exitCode: 123 });
+  rmSync(join(cluster.directory, 'a'), { recursive: true });
+  start();
+  await everyoneReports(cluster, /an earlier cluster/);
+  expect(JSON.parse((await cluster.postTo('a', '/reload', {})).text)).toMatchObject({ created: true });
+  await next('started');
 });

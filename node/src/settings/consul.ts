@@ -22,6 +22,10 @@ export const consulSettings = {
     'CONSUL_CONFIG_WATCH',
     'Whether the leader watches the key and submits each change as a new plan. Otherwise, use `tutti reload` after a change.',
   ),
+  consulConfigOnce: toggle(
+    'CONSUL_CONFIG_ONCE',
+    'Whether a new cluster skips a plan that an earlier cluster has answered in the status key. Otherwise, each new cluster runs the plan that it finds.',
+  ),
   onConfigError: setting(
     'CLUSTER_ON_CONFIG_ERROR',
     oneOf(['retry', 'exit']).nullable().default(null),

@@ -94,7 +94,7 @@ function usesOf(read: Settings): readonly Use<SettingName>[] {
     {
       when: 'CLUSTER_CONFIG_SOURCE is consul-kv',
       isMet: configSource === 'consul-kv',
-      names: ['consulConfigKey', 'consulConfigWatch'],
+      names: ['consulConfigKey', 'consulConfigWatch', 'consulConfigOnce'],
     },
     {
       when: 'CLUSTER_CONFIG_SOURCE is consul-kv or gcs',

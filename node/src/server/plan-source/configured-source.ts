@@ -87,6 +87,7 @@ async function sourceOf(
       const source = consulKvSource({
         ...at,
         isWatched: settings.consulConfigWatch,
+        runsOnce: settings.consulConfigOnce,
         clock: systemClock,
         random: Math.random,
         log,
@@ -144,7 +145,7 @@ export function deliverPlans(
     random: Math.random,
     patienceMs,
     minNodes: settings.planMinNodes,
-    started: opened.started,
+    started: opened.started ?? opened.source.startedPlans ?? null,
     onReload: settings.onReload ?? 'refuse',
     onConfigError: settings.onConfigError === 'exit' ? hooks.onFatal : null,
   });

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { recentRecords } from '../../cluster/state/journal.ts';
+import { latestAnswer, recentRecords } from '../../cluster/state/journal.ts';
 import { type ConsulAddress, ConsulDenied, shown } from '../../integrations/consul/http.ts';
 import { deleteKeyIf, type KvBytes, readKeyBytes, textOfKey, writeKeyIf } from '../../integrations/consul/kv.ts';
 import { watchConsul } from '../../integrations/consul/watch.ts';
@@ -10,7 +10,14 @@ import { normalized } from '../../load/plans.ts';
 import { formatStatus, parseStatus } from '../status/format.ts';
 import type { WriteStatus } from '../status/writers.ts';
 import { statusNameOf, stopNameOf } from './names.ts';
-import { type PlanSource, type SourcedPlan, type StopRequests, VersionError, versionOf } from './source.ts';
+import {
+  type PlanSource,
+  type SourcedPlan,
+  type StartedPlans,
+  type StopRequests,
+  VersionError,
+  versionOf,
+} from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 
 /** Consul normally responds within milliseconds. After this time, the attempt fails and is retried. */
@@ -24,6 +31,8 @@ export interface ConsulKvOptions {
   readonly key: string;
   /** CONSUL_CONFIG_WATCH. */
   readonly isWatched: boolean;
+  /** CONSUL_CONFIG_ONCE. */
+  readonly runsOnce?: boolean;
   readonly clock: Clock;
   readonly random: () => number;
   readonly log: Log;
@@ -80,6 +89,7 @@ export function consulKvSource(options: ConsulKvOptions): PlanSource {
           });
         },
     ...(isWatched && { stopRequests: stopKey(options) }),
+    ...(options.runsOnce === true && { startedPlans: answeredPlans(options) }),
     writeStatus: statusKey(options),
   };
 }
@@ -129,7 +139,9 @@ function statusKey({ consul, key, log }: ConsulKvOptions): WriteStatus {
         return skip('tutti did not write this key; rename or delete it');
       const stored = parseStatus(entry?.bytes.toString() ?? '');
       const byTime = new Map([...stored, ...records].map((record) => [record.time, record]));
-      const newest = [...byTime.values()].sort((a, b) => (a.time < b.time ? -1 : 1)).slice(-recentRecords);
+      const newest = [...byTime.values()]
+        .sort((a, b) => (a.time < b.time ? -1 : 1))
+        .filter((record, at, all) => all.length - at <= recentRecords || record === latestAnswer(all));
       const when = { cas: entry?.modifyIndex ?? 0, flags: statusFlags, timeoutMs: fetchTimeoutMs };
       if (!(await writeKeyIf(consul, name, formatStatus(newest), when)))
         throw new TuttiError('CONSUL_FAILED', `${name} has changed in the meantime`);
@@ -138,6 +150,16 @@ function statusKey({ consul, key, log }: ConsulKvOptions): WriteStatus {
       skip(`the token needs the right key "${name}" { policy = "write" }`);
     }
   };
+}
+
+/** A leader asks only about versions that its own journal has no answer to, so any answer is from another cluster. */
+function answeredPlans({ consul, key }: ConsulKvOptions): StartedPlans {
+  const isTaken = async (version: string): Promise<boolean> => {
+    const { value } = await readKeyBytes(consul, statusNameOf(key), { timeoutMs: fetchTimeoutMs });
+    const answer = latestAnswer(parseStatus(value?.bytes.toString() ?? ''), version);
+    return answer !== undefined && answer.state !== 'queued';
+  };
+  return { isTaken, take: async (version) => !(await isTaken(version)) };
 }
 
 /** Older nodes hash the decoded text, and must get the same id. */

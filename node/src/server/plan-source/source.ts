@@ -93,6 +93,8 @@ export interface PlanSource {
   readonly watch: ((since: string | null, listener: SourceListener) => () => void) | null;
   /** Present if the source is watched. */
   readonly stopRequests?: StopRequests;
+  /** Present if the source itself shows which versions earlier clusters have answered. */
+  readonly startedPlans?: StartedPlans;
   /** Present if the status records have a place beside the plan. */
   readonly writeStatus?: WriteStatus;
 }
