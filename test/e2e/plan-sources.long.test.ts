@@ -24,6 +24,8 @@ scenarios:
   - name: hit
     steps: [{ request: { method: GET, path: "/hit/\${row.stop}", headers: { Authorization: Bearer ${secret} } } }]
 `;
+const failingSetup =
+  'setup: [{ name: log in, request: { method: GET, path: /hit/0 }, assertions: [{ type: statusCode, expected: 418 }] }]';
 const rowOf = (number: number): string => `stop\n${number}\n`;
 
 it.for(['bucket', 'Consul', 'file'])(
@@ -62,7 +64,7 @@ it.for(['bucket', 'Consul', 'file'])(
       ['that file', () => store.put('b.csv', rowOf(4)).then(notify), ran, 4],
     ];
     const tooLate: Case[] = [
-      ['a plan without its file', () => upload(plan('c.csv')), { queued: /c\.csv/, refused: /no such file[^]*again/ }],
+      ['a plan without its file', () => upload(plan('c.csv')), { queued: /c\.csv/, refused: /c\.csv beside[^]*again/ }],
       [
         'that file, too late',
         () =>
@@ -84,6 +86,7 @@ it.for(['bucket', 'Consul', 'file'])(
       ['a stop', () => cluster.runReaches('running', 1_000).then(stop), stopped, 4],
       ['another long plan', () => upload(plan('a.csv', '10m')), { started: /for 10m/ }],
       ['the same stop again', () => cluster.runReaches('running', 1_000).then(stop), stopped, 3],
+      ['a setup that fails', () => upload(plan('a.csv') + failingSetup), { started: /1s/, ended: /setup.*log in/ }],
     ];
 
     const next = statusReader(cluster, store);

@@ -124,3 +124,8 @@ describe('egressOf', () => {
     expect(describeEgress(egress)).toMatch(/sets no rate.* \d+ bytes/);
   });
 });
+
+it('says that standby load is not included', () => {
+  const plan = simple({ load: '{ model: rps, target: 10 }\nstandby: { workers: 1, rps: 5 }' });
+  expect(describeEgress(egressOf(plan))).toContain('standby load is not included');
+});

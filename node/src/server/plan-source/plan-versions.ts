@@ -87,7 +87,7 @@ export class PlanVersions {
 
   /** Records why a plan was not accepted. Returns the error for the caller, which is BUSY while the plan still waits. */
   async recordFailure(plan: SourcedPlan, error: TuttiError, isAsked: boolean): Promise<TuttiError> {
-    const { journal } = this.#options;
+    const { journal, source } = this.#options;
     const version = versionOf(plan.submissionId);
     const { code, message } = error;
     if (code === 'RUN_IN_PROGRESS') await journal.recordDecision();
@@ -99,8 +99,10 @@ export class PlanVersions {
       await this.note(`${waitingFor(lacking)}: ${message}`, true);
       return new TuttiError('BUSY', waitingFor(lacking), { cause: error });
     }
+    const isFileMissing = error instanceof InvalidPlanError && lacking !== null;
+    const place = isFileMissing ? `\nThe nodes looked for ${lacking} beside ${source.name}.` : '';
     const isTextWrong = error instanceof InvalidPlanError && lacking === null;
-    await this.#refuse(version, isTextWrong ? message : this.#withNextStep(message));
+    await this.#refuse(version, isTextWrong ? message : this.#withNextStep(message + place));
     return error;
   }
 

@@ -13,6 +13,7 @@ export type NewRecord = Omit<StatusRecord, 'time'>;
 const maxMessageLength = 4_000;
 const maxWarningLength = 600;
 const maxWarnings = 5;
+const maxCauses = 3;
 
 const shortened = (text: string, length: number): string =>
   text.length <= length ? text : `${text.slice(0, length).replace(/\p{Cs}$/u, '')}...`;
@@ -68,7 +69,8 @@ function describeStart({ plan, expected }: Run): string {
   const nodes = expected.length === 1 ? '1 node tests' : `${expected.length} nodes test`;
   const duration = plan.load.iterations === undefined ? ` for ${formatDurationMs(plan.durationMs)}` : '';
   const profile = plan.profile === undefined ? '' : `, with the profile ${plan.profile}`;
-  return `${nodes} ${shownTargetOf(plan)}${duration}${profile}`;
+  const standby = plan.standby === undefined ? '' : '; standby load follows until you stop it';
+  return `${nodes} ${shownTargetOf(plan)}${duration}${profile}${standby}`;
 }
 
 /** Describes the end of a run. `report` is null if this node does not have the result. */
@@ -78,6 +80,8 @@ export function endRecord(run: string, report: RunReport | null, reports: readon
     return { state: 'ended', run, message };
   }
   const { outcome, reason } = headlineOf(report);
+  // Consul has no reports, so the record itself must say why a run was aborted or cannot be trusted.
+  const causes = report.verdict.reasons.filter((text) => !text.endsWith(reason)).slice(0, maxCauses);
   const figures = keyFigures(report).map(({ label, value }) => `${label.toLowerCase()} ${value}`);
   return {
     state: 'ended',
@@ -85,6 +89,6 @@ export function endRecord(run: string, report: RunReport | null, reports: readon
     verdict: report.verdict.kind,
     exitCode: exitCodeOf(report),
     ...(reports.length > 0 && { reports }),
-    message: `${outcome}: ${reason}\n${figures.join(', ')}`,
+    message: [`${outcome}: ${reason}`, ...causes, figures.join(', ')].join('\n'),
   };
 }
