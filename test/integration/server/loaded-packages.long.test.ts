@@ -10,7 +10,7 @@ const program = `
   import './node/src/server/start.ts';
   const isLoaded = () => Object.keys(createRequire(import.meta.url).cache).some((file) => file.includes('/node_modules/consul/'));
   const before = isLoaded();
-  await openSource(readSettings({}, { configSource: process.argv[1] }), {}, {});
+  await openSource(readSettings({}, { configSource: process.argv[1] }), {}, {}, {});
   console.log(JSON.stringify([before, isLoaded()]));
 `;
 

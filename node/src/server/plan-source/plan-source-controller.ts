@@ -8,7 +8,7 @@ import { StopWatcher } from './stop-watcher.ts';
 import { PlanSubmitter, type PlanSubmitterOptions } from './plan-submitter.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
 
-/** The pause after a failure that may pass by itself, such as a file that has not arrived yet. */
+/** The pause after a transient failure, such as a file that has not arrived yet. */
 const retryAfterMs = 1_000;
 
 export interface PlanSourceControllerOptions extends Omit<
