@@ -95,32 +95,38 @@ describe('status records', () => {
   });
 
   const seeds = Array.from({ length: byDepth({ quick: 1, all: 8, soak: 200 }) }, (_, at) => at + 1);
-  it.each(seeds)('are neither lost nor repeated when leaders die and the bucket fails (seed %i)', async (seed) => {
-    const cluster = await idle({ seed });
-    const { sim, source } = cluster;
-    const { random } = sim.world;
-    const killLeader = () => cluster.restart(sim.leader()?.id ?? 'n0');
-    for (let version = 1; version <= 12; version++) {
-      cluster.isBucketDown = random.chance(0.4);
-      source.put(random.pick(['load: 7', plan('a', 4), plan('a', 6), plan(`v${version}`)]));
-      await pass(cluster, random.between(0, random.pick([40, 400])));
-      killLeader();
-      const isAnswered = () => cluster.state().journal?.records.some((each) => each.plan?.endsWith(`@${version}`));
-      expect(await sim.until(() => isAnswered() === true)).toBe(true);
-      if (random.chance(0.3) && (await sim.untilOver(10_000))) killLeader();
-      if (random.chance(0.3)) source.stop(random.pick(['stop', 'stop all']));
-      await pass(cluster, random.between(0, 3_000));
-    }
-    cluster.isBucketDown = false;
-    await story(cluster);
-    const records = cluster.records();
-    for (let version = 1; version <= 12; version++) {
-      const states = records.filter((each) => each.plan?.endsWith(`@${version}`)).map(({ state }) => state);
-      expect(states.join(' '), `version ${version}`).toMatch(/^(queued )*(refused|superseded|applied|started ended)$/);
-    }
-    const runs = new Set(cluster.state().submissions.map(({ runId }) => runId));
-    expect(records.filter(({ state }) => state === 'ended').map(({ run }) => run)).toEqual([...runs]);
-  });
+  // With seed 158, a leader answers the first upload before it has learned the version of another member.
+  it.each([...new Set([...seeds, 158])])(
+    'are neither lost nor repeated when leaders die and the bucket fails (seed %i)',
+    async (seed) => {
+      const cluster = await idle({ seed });
+      const { sim, source } = cluster;
+      const { random } = sim.world;
+      const killLeader = () => cluster.restart(sim.leader()?.id ?? 'n0');
+      for (let version = 1; version <= 12; version++) {
+        cluster.isBucketDown = random.chance(0.4);
+        source.put(random.pick(['load: 7', plan('a', 4), plan('a', 6), plan(`v${version}`)]));
+        await pass(cluster, random.between(0, random.pick([40, 400])));
+        killLeader();
+        const isAnswered = () => cluster.state().journal?.records.some((each) => each.plan?.endsWith(`@${version}`));
+        expect(await sim.until(() => isAnswered() === true)).toBe(true);
+        if (random.chance(0.3) && (await sim.untilOver(10_000))) killLeader();
+        if (random.chance(0.3)) source.stop(random.pick(['stop', 'stop all']));
+        await pass(cluster, random.between(0, 3_000));
+      }
+      cluster.isBucketDown = false;
+      await story(cluster);
+      const records = cluster.records();
+      for (let version = 1; version <= 12; version++) {
+        const states = records.filter((each) => each.plan?.endsWith(`@${version}`)).map(({ state }) => state);
+        expect(states.join(' '), `version ${version}`).toMatch(
+          /^(queued )*(refused|superseded|applied|started ended)$/,
+        );
+      }
+      const runs = new Set(cluster.state().submissions.map(({ runId }) => runId));
+      expect(records.filter(({ state }) => state === 'ended').map(({ run }) => run)).toEqual([...runs]);
+    },
+  );
 });
 
 describe('a stop request', () => {

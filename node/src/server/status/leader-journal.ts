@@ -118,6 +118,11 @@ export class LeaderJournal {
     });
   }
 
+  /** Moves unwritten records from this node's memory into the log as soon as every member is known to read them. */
+  poke(): void {
+    if (this.current === this.#local && unwrittenRecords(this.#local).length > 0) this.replicate().catch(unlessDeposed);
+  }
+
   close(): void {
     this.#closed.abort();
   }
