@@ -18,7 +18,7 @@ const pureOfPlatform = (folder, root = ours) => ({
 /** Code outside a part may import only its entry files. */
 const enteredThrough = (part, ...entries) => ({
   name: `${part}-has-entry-files`,
-  comment: `import from an entry file in ${part}/, and export there what is missing`,
+  comment: `use an operation of an entry file in ${part}/; general helpers belong in lib/`,
   severity: 'error',
   from: { pathNot: `${ours}${part}/` },
   to: { path: `${ours}${part}/`, pathNot: entries.map((name) => `${ours}${part}/${name}\\.ts$`) },
@@ -34,6 +34,7 @@ const onlyInfra = (folder, ...allowed) => ({
     path: '^(infra|node|scripts|test)/',
     pathNot: [
       'node_modules',
+      `${ours}lib/`,
       `${infra}${folder}/`,
       ...allowed.map((name) => (name.startsWith('^') ? name : `${infra}${name}`)),
     ],
@@ -52,10 +53,10 @@ export default {
     enteredThrough('load', '[^/]+', 'run/generators/generator-launcher'),
     {
       name: 'infra-uses-entry-files',
-      comment: 'import from node/src/for-infra, or from an entry file of load/',
+      comment: 'import from node/src/for-infra or lib/, or from an entry file of load/',
       severity: 'error',
       from: { path: '^infra/' },
-      to: { path: ours, pathNot: `${ours}(for-infra|load)/` },
+      to: { path: ours, pathNot: `${ours}(for-infra|load|lib)/` },
     },
     only('lib'),
     only('consensus/raft', 'lib/'),
@@ -122,7 +123,7 @@ export default {
     onlyInfra('plan', `${ours}(load/traffic|load/plans|for-infra/settings).ts`),
     onlyInfra('config', 'plan/'),
     onlyInfra('boot', 'plan/', `${ours}for-infra/settings.ts`),
-    onlyInfra('bundle', 'config/', 'plan/', `${ours}for-infra/(nodes|helpers).ts`),
+    onlyInfra('bundle', 'config/', 'plan/', `${ours}for-infra/nodes.ts`),
     onlyInfra('components', 'plan/', 'boot/', 'config/', 'bundle/', `${ours}for-infra/nodes.ts`),
     onlyInfra('cloud', 'plan/', 'config/', 'google-metrics.ts', 'outputs.ts', 'plan-file.ts', 'plan-limits.ts', ours),
     // A hash of its name selects the subnet of a region.

@@ -1,7 +1,7 @@
 import { isFileSetting, readOtlpSettings } from '../../node/src/for-infra/settings.ts';
+import { TuttiError } from '../../node/src/lib/errors.ts';
 import type { StackConfig } from './config/schema.ts';
 import type { GivenSettings } from './plan/node-settings.ts';
-import { TuttiError } from '../../node/src/for-infra/helpers.ts';
 
 export interface MetricsNeeds {
   readonly apis: readonly string[];

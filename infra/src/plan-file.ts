@@ -9,7 +9,8 @@ import {
   withBaseline,
 } from '../../node/src/for-infra/commands.ts';
 import type { PlanPayload } from '../../node/src/for-infra/google.ts';
-import { readTextFile, TuttiError } from '../../node/src/for-infra/helpers.ts';
+import { TuttiError } from '../../node/src/lib/errors.ts';
+import { readTextFile } from '../../node/src/lib/text/read-text.ts';
 import { isOutside, normalized, type Plan, planLimits, secretsIn } from '../../node/src/load/plans.ts';
 import { planHash } from '../../node/src/load/running.ts';
 import { StackConfigError } from './config/parse.ts';

@@ -1,9 +1,9 @@
 import { BlockList, isIP } from 'node:net';
-import { formatCount } from '../../node/src/for-infra/helpers.ts';
+import { clip } from '../../node/src/lib/text/clip.ts';
+import { formatCount } from '../../node/src/lib/text/format-number.ts';
+import { formatDurationMs } from '../../node/src/lib/text/units.ts';
 import { audienceEntry, connectionNeeds, refusalOf, type ShareOf } from '../../node/src/load/running.ts';
 import {
-  clip,
-  formatDurationMs,
   hasNoTimeLimit,
   type Plan,
   regionShares,

@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { packageFiles, tarOf } from '../../../node/src/for-infra/nodes.ts';
-import { TuttiError } from '../../../node/src/for-infra/helpers.ts';
+import { TuttiError } from '../../../node/src/lib/errors.ts';
 import { StackConfigError } from '../config/parse.ts';
 
 /** An archive with everything that a node needs besides Node.js. */

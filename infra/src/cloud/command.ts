@@ -1,4 +1,4 @@
-import type { ExitCode } from '../../../node/src/for-infra/helpers.ts';
+import type { ExitCode } from '../../../node/src/lib/exit-codes.ts';
 import type { Engine } from './pulumi/engine.ts';
 import { CloudFailure } from './failure.ts';
 import type { Compute } from './google/compute.ts';

@@ -1,5 +1,5 @@
 import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
-import { exitCodes } from '../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { CloudContext } from './command.ts';
 import { CloudFailure } from './failure.ts';

@@ -1,5 +1,5 @@
 import { CommandFailure } from '../../../node/src/for-infra/commands.ts';
-import { exitCodes } from '../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { StackConfigError } from '../config/parse.ts';
 
 /** A failure of `tutti cloud`. */

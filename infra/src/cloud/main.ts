@@ -8,7 +8,8 @@ import {
   type Interrupts,
   listenForInterrupts,
 } from '../../../node/src/for-infra/commands.ts';
-import { exitCodes, visibleLines } from '../../../node/src/for-infra/helpers.ts';
+import { visibleLines } from '../../../node/src/lib/escape/terminal.ts';
+import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import type { CloudCommand, CommandOptions } from './command.ts';
 import { destroy } from './commands/destroy.ts';
 import { doctor } from './commands/doctor.ts';

@@ -1,4 +1,5 @@
 import type { StatusRecord } from '../../../node/src/for-infra/nodes.ts';
+import { mapTexts, visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import type { RunReport } from '../../../node/src/load/results.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { Machine } from './google/compute.ts';
@@ -8,7 +9,6 @@ import { recordLines } from './uploads/status-log.ts';
 import { versionOf } from './uploads/stored-results.ts';
 import type { ClusterReport } from './tunnel/cluster-report.ts';
 import { describeProgress } from '../../../node/src/for-infra/commands.ts';
-import { mapTexts, visibleText } from '../../../node/src/for-infra/helpers.ts';
 import type { Printer } from './printer.ts';
 
 /** What Compute Engine, the buckets and, if it can be reached, the cluster report about a stack. */

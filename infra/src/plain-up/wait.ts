@@ -1,5 +1,6 @@
 import { allowedMsOf, renderReport } from '../../../node/src/for-infra/commands.ts';
-import { exitCodeMeanings, exitCodes, visibleLines } from '../../../node/src/for-infra/helpers.ts';
+import { visibleLines } from '../../../node/src/lib/escape/terminal.ts';
+import { exitCodeMeanings, exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { followUpload } from '../cloud/results.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { TestOutcome } from '../describe-stack.ts';

@@ -1,8 +1,9 @@
 import { TuttiError } from '../lib/errors.ts';
+import { sumBy } from '../lib/sum.ts';
+import { formatDurationMs } from '../lib/text/units.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
 import {
   defaultGracefulStopMs,
-  formatDurationMs,
   gracefulStopFor,
   journeyMs,
   type Plan,
@@ -175,7 +176,7 @@ function validPlan(
         parsed: parsed.plan,
         scenarios: draft.scenarios,
         taken: steps.filter(({ source }) => source !== '').length,
-        extractions: steps.reduce((sum, { extract }) => sum + extract.length, 0),
+        extractions: sumBy(steps, ({ extract }) => extract.length),
         needs,
         hints: new Map([...hintsOf(needs, steps), ...(draft.hints ?? [])]),
         otherBases: written.otherBases,

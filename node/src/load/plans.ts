@@ -85,7 +85,6 @@ export {
 export { baseUrlProblem, pathProblem } from './plan/values/addresses.ts';
 export { headerProblem } from './plan/values/headers.ts';
 export { commonMethods, safeMethods } from './plan/values/methods.ts';
-export { clip, formatDurationMs, parseDurationMs } from './plan/values/units.ts';
 export { withoutLookAlikes } from './plan/yaml/look-alikes.ts';
 
 // Secrets

@@ -102,4 +102,4 @@ export { isTotalFailure } from './judge/total-failure.ts';
 export { errorCategories } from './plan/error-categories.ts';
 export { defaultGracefulStopMs } from './plan/graceful-stop.ts';
 export { planLimits } from './plan/limits.ts';
-export { clip, formatDurationMs, parseDurationMs, shortName } from './plan/values/units.ts';
+export { shortName } from './plan/limits.ts';

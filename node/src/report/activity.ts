@@ -1,6 +1,6 @@
+import { clip } from '../lib/text/clip.ts';
 import { formatCounted } from '../lib/text/format-number.ts';
 import {
-  clip,
   type LoadPeriod,
   type LoadReport,
   type Period,

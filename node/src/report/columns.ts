@@ -1,3 +1,4 @@
+import { sum } from '../lib/sum.ts';
 import { perSecond, type Series, type Span } from './series.ts';
 
 /** Adjacent periods that a chart draws as one point. */
@@ -32,6 +33,6 @@ export function valueOver<Part extends Span>(column: Column<Part>, { unit, measu
   if (values.length === 0) return null;
   // Percentiles cannot be averaged, so the column shows the highest.
   if (unit === 'time' || unit === 'peak') return values.reduce((most, value) => Math.max(most, value));
-  const sum = values.reduce((all, value) => all + value, 0);
-  return unit === 'percent' || unit === 'value' ? sum / values.length : perSecond(sum, column);
+  const total = sum(values);
+  return unit === 'percent' || unit === 'value' ? total / values.length : perSecond(total, column);
 }

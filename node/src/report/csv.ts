@@ -1,4 +1,5 @@
 import { csvLine } from '../lib/escape/csv.ts';
+import { sumBy } from '../lib/sum.ts';
 import { errorCategories } from '../load/accounting.ts';
 import { phases } from '../load/plans.ts';
 import {
@@ -179,10 +180,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       const { region } = each;
       const steps = stepsOf(each);
       const errors = Object.fromEntries(
-        errorCategories.map((cause) => [
-          cause,
-          measuredSteps(each).reduce((sum, step) => sum + (step.errors[cause] ?? 0), 0),
-        ]),
+        errorCategories.map((cause) => [cause, sumBy(measuredSteps(each), (step) => step.errors[cause] ?? 0)]),
       );
       return [
         {

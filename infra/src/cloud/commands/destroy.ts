@@ -1,4 +1,4 @@
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { type CloudCommand, numberOf, requireConfirmation } from '../command.ts';
 import { describeChanges } from '../pulumi/events.ts';
 import { describeRemains, stackToDelete, isFree, tearDown } from '../teardown.ts';

@@ -1,4 +1,4 @@
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { StackConfigError } from '../../config/parse.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import type { CloudCommand, CloudContext, CommandOptions } from '../command.ts';

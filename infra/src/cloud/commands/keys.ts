@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { type CloudCommand, type CommandOptions, textOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';

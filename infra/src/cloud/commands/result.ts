@@ -1,5 +1,5 @@
 import { checkOutputFiles, printReport } from '../../../../node/src/for-infra/commands.ts';
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results.ts';
 import { bucketOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';

@@ -1,5 +1,5 @@
 import type { ClusterHealth } from '../../../../node/src/for-infra/nodes.ts';
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, requireConfirmation } from '../command.ts';
 import { locationOf, deployedStack } from '../deployed.ts';

@@ -1,5 +1,5 @@
 import { type CommandHost, filesOf, runOnce, type TemporaryCluster } from '../../../../node/src/for-infra/commands.ts';
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, textsOf, requireConfirmation } from '../command.ts';
 import { upWithRetries } from '../pulumi/retry.ts';

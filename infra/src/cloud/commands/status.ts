@@ -1,4 +1,4 @@
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudCommand, CloudContext } from '../command.ts';
 import { locationOf, deployedStack, machinesOf } from '../deployed.ts';

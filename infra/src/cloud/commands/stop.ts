@@ -1,4 +1,4 @@
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { type CloudCommand, numberOf, textOf } from '../command.ts';
 import { deployedStack, runningNodes } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';

@@ -1,4 +1,4 @@
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf } from '../command.ts';
 import { apiOf, deployedStack, machinesOf, nodeNamed } from '../deployed.ts';

@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import type { StackOutputs } from '../../outputs.ts';
 import { activeRunOf, requireMajority } from '../checks.ts';

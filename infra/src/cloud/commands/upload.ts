@@ -1,5 +1,5 @@
 import { allowedMsOf, checkOutputFiles, printReport } from '../../../../node/src/for-infra/commands.ts';
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results.ts';
 import { bucketOf, type NodeOutputs, type StackOutputs } from '../../outputs.ts';
 import { describeNat } from '../../plan/cost.ts';

@@ -7,7 +7,7 @@ import {
   type StorageClient,
   unlessMissing,
 } from '../../../../node/src/for-infra/google.ts';
-import { readUpTo } from '../../../../node/src/for-infra/helpers.ts';
+import { readUpTo } from '../../../../node/src/lib/read-up-to.ts';
 import { type ApiOptions, type Attempts, bodyText, credentialsFor, maxResponseBytes, send } from './requests.ts';
 
 export interface StoredObject {

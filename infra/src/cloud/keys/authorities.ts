@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
 import { type KeyAndCertificate, makeAuthority } from './certificates.ts';
-import { replaceFile } from '../../../../node/src/for-infra/helpers.ts';
 
 /** The steps that replace an authority. All nodes must load their new keys between two steps. */
 export const authoritySteps = ['add', 'switch', 'drop'] as const;

@@ -1,6 +1,7 @@
 import type { EngineEvent, OpMap, Stack, UpOptions } from '@pulumi/pulumi/automation/index.js';
 import { resolve } from 'node:path';
-import { exitCodes, TuttiError } from '../../../../node/src/for-infra/helpers.ts';
+import { TuttiError } from '../../../../node/src/lib/errors.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { parseStackConfig } from '../../config/parse.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { outputsSchema, type StackOutputs } from '../../outputs.ts';

@@ -1,5 +1,5 @@
 import { maskOf, writeMasked } from '../../../../node/src/for-infra/nodes.ts';
-import { visibleText } from '../../../../node/src/for-infra/helpers.ts';
+import { visibleText } from '../../../../node/src/lib/escape/terminal.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { planCluster, type PlannedNode } from '../../plan/cluster-plan.ts';
 import { poolNameOf } from '../../plan/pool-network.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { parseJson } from '../../../../node/src/for-infra/helpers.ts';
+import { parseJson } from '../../../../node/src/lib/text/parse-json.ts';
 import type { LogEntry } from '../google/logging.ts';
 
 /** What is known about a node after a failure. */

@@ -1,5 +1,6 @@
 import { valuesByName } from '../../../../node/src/for-infra/nodes.ts';
 import type { PlanPayload } from '../../../../node/src/for-infra/google.ts';
+import { sumBy } from '../../../../node/src/lib/sum.ts';
 import { type Plan, withBaseUrl } from '../../../../node/src/load/plans.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { unreachableHosts } from '../plan-hosts.ts';
@@ -12,7 +13,7 @@ export function planRefusals(written: Plan, config: StackConfig, values: PlanPay
   const plan = filled.value;
   const { runtime, settings } = config;
   const [room, gib] = runtime.kind === 'gce' ? ['dataDiskGib', runtime.dataDiskGib] : ['memoryGib', runtime.memoryGib];
-  const filesGib = (plan.largeFiles ?? []).reduce((sum, { bytes }) => sum + bytes, 0) / 2 ** 30;
+  const filesGib = sumBy(plan.largeFiles ?? [], ({ bytes }) => bytes) / 2 ** 30;
   return [
     ...unreachableHosts(written, valuesByName(values)).map(
       ({ isCertain, problem }) => isCertain && `${problem}; use an address on the internet`,

@@ -4,7 +4,9 @@ import { homedir, hostname } from 'node:os';
 import { dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
-import { readStateFile, replaceFile, startTimeOf } from '../../../../node/src/for-infra/helpers.ts';
+import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
+import { readStateFile } from '../../../../node/src/lib/files/state-file.ts';
+import { startTimeOf } from '../../../../node/src/lib/process/start-time.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { CloudFailure } from '../failure.ts';
 

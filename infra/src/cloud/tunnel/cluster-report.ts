@@ -1,6 +1,6 @@
 import type { ClusterHealth } from '../../../../node/src/for-infra/nodes.ts';
 import { type NodeRequest, type RunProgress, sendRequest, tokenOf } from '../../../../node/src/for-infra/commands.ts';
-import { TuttiError } from '../../../../node/src/for-infra/helpers.ts';
+import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { locationOf } from '../deployed.ts';

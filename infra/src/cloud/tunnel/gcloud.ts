@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { freePort } from '../../../../node/src/lib/net/loopback.ts';
 import { CloudFailure } from '../failure.ts';
 import { endGcloud, startGcloud } from './gcloud-process.ts';
 import type { ApiLocation, Tunnels, Tunnel } from './tunnel.ts';
-import { freePort } from '../../../../node/src/for-infra/helpers.ts';
 
 /** The default port of CLUSTER_HEALTH_ADDR. */
 const apiPort = 8080;

@@ -1,6 +1,7 @@
 import { describeLoadEnd, stopCurrentRun, stopRun } from '../../../../node/src/for-infra/commands.ts';
-import { exitCodes, TuttiError } from '../../../../node/src/for-infra/helpers.ts';
 import { statusFolder, type StatusRecord, stopNameOf } from '../../../../node/src/for-infra/nodes.ts';
+import { TuttiError } from '../../../../node/src/lib/errors.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf, type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { CloudFailure } from '../failure.ts';

@@ -1,5 +1,6 @@
-import { exitCodes, visibleLines } from '../../../../node/src/for-infra/helpers.ts';
 import { statusFolder, type StatusRecord } from '../../../../node/src/for-infra/nodes.ts';
+import { visibleLines } from '../../../../node/src/lib/escape/terminal.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { runningNodes } from '../deployed.ts';

@@ -1,6 +1,6 @@
 import { unlessMissing } from '../../../../node/src/for-infra/google.ts';
-import { visibleLines } from '../../../../node/src/for-infra/helpers.ts';
 import { parseStatus, statusFolder, type StatusRecord } from '../../../../node/src/for-infra/nodes.ts';
+import { visibleLines } from '../../../../node/src/lib/escape/terminal.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';
 
 const parallelReads = 16;

@@ -1,5 +1,5 @@
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../../../node/src/load/results.ts';
-import { exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import { CloudFailure } from '../failure.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';
 

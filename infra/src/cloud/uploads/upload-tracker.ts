@@ -1,5 +1,5 @@
-import { type ExitCode, exitCodes } from '../../../../node/src/for-infra/helpers.ts';
 import type { StatusRecord } from '../../../../node/src/for-infra/nodes.ts';
+import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results.ts';
 import { objectOf } from '../../outputs.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';

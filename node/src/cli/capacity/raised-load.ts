@@ -1,7 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
+import { clip } from '../../lib/text/clip.ts';
 import type { Capacity } from '../../load/comparisons.ts';
 import { checkPlanHere } from '../../load/parsing.ts';
-import { clip, describeIntensity, type Schedule, scheduleOf, schedulesOf } from '../../load/plans.ts';
+import { describeIntensity, type Schedule, scheduleOf, schedulesOf } from '../../load/plans.ts';
 import { at, readDocument } from '../../load/plan-text.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import { applyOverrides } from '../plan/apply-overrides.ts';

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import {
   covers,
   describeThreshold,
@@ -22,7 +23,7 @@ import { describeLoads, type SearchedPlan, withText } from './raised-load.ts';
 
 /** Returns the longest total think time of an iteration, rounded up to whole seconds. Loops count once. */
 export function thinkTimeMs({ scenarios }: Plan): number {
-  const times = scenarios.map(({ steps }) => steps.reduce((sum, { thinkTime }) => sum + (thinkTime?.maxMs ?? 0), 0));
+  const times = scenarios.map(({ steps }) => sumBy(steps, ({ thinkTime }) => thinkTime?.maxMs ?? 0));
   return Math.ceil(Math.max(...times) / 1_000) * 1_000;
 }
 

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseDurationMs } from '../../load/plans.ts';
+import { parseDurationMs } from '../../lib/text/units.ts';
 import { addSummaryOptions } from '../output.ts';
 import { addPlanOptions } from '../plan/plan-overrides.ts';
 import { addBaselineOption } from '../results/baseline-option.ts';

@@ -1,7 +1,7 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { formatDurationMs } from '../../load/plans.ts';
+import { formatDurationMs } from '../../lib/text/units.ts';
 import { ClusterClient } from '../cluster/client.ts';
 import { openInBrowser } from '../open-in-browser.ts';
 import type { RemoteRun, TemporaryCluster } from '../temporary-cluster/cluster.ts';

@@ -1,4 +1,5 @@
 import type { PlanPayload } from '../../integrations/google/secrets/plan-payload.ts';
+import { sumBy } from '../../lib/sum.ts';
 import type { ClusterKeys } from './certificates.ts';
 import { folders, type PodSetup, ports, setupVariable } from './pod/layout.ts';
 
@@ -170,7 +171,7 @@ function spreadingOf(name: string): object {
 }
 
 function containerOf(spec: JobSpec): object {
-  const filesMib = Math.ceil(spec.largeFiles.reduce((sum, { bytes }) => sum + bytes, 0) / 2 ** 20);
+  const filesMib = Math.ceil(sumBy(spec.largeFiles, ({ bytes }) => bytes) / 2 ** 20);
   const room = { memory: `${spec.memoryMib}Mi`, 'ephemeral-storage': `${1024 + filesMib}Mi` };
   const places = ['zone', 'region'].map((kind) => {
     const [name, label] = [`TUTTI_${kind.toUpperCase()}`, `topology.kubernetes.io/${kind}`];

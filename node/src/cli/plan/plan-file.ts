@@ -2,10 +2,10 @@ import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
+import { clip } from '../../lib/text/clip.ts';
 import { readBinaryFile, readText, readTextFile } from '../../lib/text/read-text.ts';
 import type { FileReader } from '../../load/parsing.ts';
 import {
-  clip,
   type FileSummary,
   largeFileProblem,
   type NamedFile,

@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { isVariableName, parseDurationMs, planLimits, variableNameSyntax } from '../../load/plans.ts';
+import { parseDurationMs } from '../../lib/text/units.ts';
+import { isVariableName, planLimits, variableNameSyntax } from '../../load/plans.ts';
 
 /** The options that override a plan, or describe the load on a URL that is given instead of one. */
 export interface PlanOverrides {

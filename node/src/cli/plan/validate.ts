@@ -1,4 +1,5 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
+import { sumBy } from '../../lib/sum.ts';
 import {
   describeLoad,
   hasNoTimeLimit,
@@ -30,7 +31,7 @@ import { plotLoads } from './validate-plot.ts';
 export async function validate(file: string, options: PlanOverrides & { readonly json?: true }): Promise<void> {
   const { plan } = await loadPlanSilently(file, options);
   if (options.json) return printJson(toStoredPlan(withWarnings(plan, Infinity)), true);
-  const steps = plan.scenarios.reduce((count, scenario) => count + scenario.steps.length, 0);
+  const steps = sumBy(plan.scenarios, (scenario) => scenario.steps.length);
   printLine(
     `${file}: valid. ${describeLoadAndLength(plan)}, ${formatCounted(plan.scenarios.length, 'scenario')} with ${formatCounted(steps, 'step')}, against ${plan.baseUrl}`,
   );

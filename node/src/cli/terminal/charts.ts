@@ -1,3 +1,4 @@
+import { sum } from '../../lib/sum.ts';
 import { attemptsOf, type Bins, binStartMs, isLowerBound, type RunPeriod } from '../../load/results.ts';
 import { formatCount, formatMs, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';
@@ -114,8 +115,6 @@ export function histograms(
   ]);
   return [head, ...rows];
 }
-
-const sum = (counts: readonly number[]): number => counts.reduce((all, count) => all + count, 0);
 
 function countIn(bins: Bins | undefined, start: number, length: number): number {
   if (bins === undefined) return 0;

@@ -1,4 +1,5 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
+import { sumBy } from '../../lib/sum.ts';
 import type { Colors } from '../../report/text/layout.ts';
 import { clip, widthOf } from '../../report/text/width.ts';
 
@@ -15,7 +16,7 @@ export type Row = readonly Span[];
 /** Creates a span, and escapes the control characters in its text. */
 export const span = (text: string, style?: Style): Span => ({ text: visibleText(text), style });
 
-export const rowWidth = (row: Row): number => row.reduce((sum, { text }) => sum + widthOf(text), 0);
+export const rowWidth = (row: Row): number => sumBy(row, ({ text }) => widthOf(text));
 
 /** Shortens a row to `width` columns. */
 function clipRow(row: Row, width: number): Row {

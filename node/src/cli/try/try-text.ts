@@ -1,5 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { visibleText } from '../../lib/escape/terminal.ts';
+import { sum } from '../../lib/sum.ts';
+import { clip } from '../../lib/text/clip.ts';
 import type {
   Decision,
   ExtractedValue,
@@ -10,7 +12,7 @@ import type {
   TriedStep,
   Variables,
 } from '../../load/trial.ts';
-import { clip, defaultStepName, phases, type Scenario, type TrafficMask } from '../../load/plans.ts';
+import { defaultStepName, phases, type Scenario, type TrafficMask } from '../../load/plans.ts';
 import { reportedKind, type StepWords, withStatuses, wordsOfKind } from '../../load/results.ts';
 import { paddingOf, widthOf } from '../../report/text/width.ts';
 import { formatBytes, formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
@@ -212,7 +214,7 @@ function describeEntry(entry: TranscriptEntry, mask: TrafficMask): readonly stri
 const barWidth = 40;
 
 function describePhases({ phases: times = {} }: TriedStep): readonly string[] {
-  const totalMs = Object.values(times).reduce((sum, ms) => sum + ms, 0);
+  const totalMs = sum(Object.values(times));
   if (totalMs === 0) return [];
   const parts = phases.flatMap((phase) =>
     times[phase] === undefined ? [] : [`${phaseGlyphs[phase]} ${phaseNames[phase]} ${formatMs(times[phase])}`],

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { extraCount, metricsOf } from '../measure/extras.ts';
 import type { Measurements } from '../measure/measurements.ts';
 import { meanOf, MetricValues, totalOf } from '../measure/metrics/metric-values.ts';
@@ -19,7 +20,7 @@ const noFigures = { count: 0, sum: 0, min: 0, mean: 0, max: 0 };
 export function withMetrics({ scenarios, regions }: Parts, whole: Measurements, input: ReportInput): Parts {
   const { plan } = input;
   const steps = whole.scenarios.flatMap((each) => each.steps);
-  const leftOut = steps.reduce((sum, step) => sum + extraCount(step, 'timingsLeftOut'), 0);
+  const leftOut = sumBy(steps, (step) => extraCount(step, 'timingsLeftOut'));
   const parts = { scenarios, regions, ...(leftOut > 0 && { serverTimingsLeftOut: leftOut }) };
   if (plan.metrics === undefined && steps.every((step) => metricsOf(step).size === 0)) return parts;
 

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { zeroCounts } from '../measure/measurements.ts';
 import { addCounts } from '../measure/merge.ts';
 import { usageReport } from '../measure/node-usage.ts';
@@ -18,7 +19,7 @@ export function iterationsOf(input: ReportInput): IterationReport {
     addCounts(counts, node.books);
     counts.lost += node.lost?.arrivals ?? 0;
   }
-  const unanswered = nodes.reduce((sum, node) => sum + node.inFlight, 0);
+  const unanswered = sumBy(nodes, (node) => node.inFlight);
   const accounted = counts.fired + counts.dropped + counts.notFired + counts.lost;
   const balanced =
     settled &&
@@ -26,14 +27,14 @@ export function iterationsOf(input: ReportInput): IterationReport {
     counts.fired === counts.answered + counts.failed + unanswered;
   const plannedUserMs = users === null ? null : users * run.durationMs;
   const scenarios = regions.flatMap(({ measurements }) => measurements.scenarios);
-  const cutShort = scenarios.reduce((sum, scenario) => sum + scenario.cutShort, 0);
+  const cutShort = sumBy(scenarios, (scenario) => scenario.cutShort);
   return { ...counts, planned, plannedUserMs, unanswered, ...(rulesOf(run).countsCutShort && { cutShort }), balanced };
 }
 
 export function connectionsOf({ nodes, mostConnections = 0 }: ReportInput): Pick<RunReport['totals'], 'connections'> {
   const all = nodes.flatMap(({ usage }) => usage?.total ?? []);
   if (all.length === 0) return {};
-  const opened = all.reduce((sum, usage) => sum + usage.connectionsOpened, 0);
+  const opened = sumBy(all, (usage) => usage.connectionsOpened);
   const mostOpen = all.reduce((most, usage) => Math.max(most, usage.mostConnections), mostConnections);
   return { connections: { opened, mostOpen } };
 }

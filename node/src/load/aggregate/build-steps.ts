@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { flowKeys, nodesOf } from '../plan/flow.ts';
 import type { Assertion, FlowNode } from '../plan/plan.ts';
 import { breakdownOf, percentilesOfStep, responseTimesOf } from './breakdown.ts';
@@ -45,8 +46,8 @@ export function totalsOf(
     failedRequests: allSteps.failed,
     requestsPerSecond: requestRateOf({ requests: allSteps.requests, ...duringLoad }, { durationMs }),
     ...duringLoad,
-    iterations: scenarios.reduce((sum, { succeeded, failed }) => sum + succeeded + failed, 0),
-    failedIterations: scenarios.reduce((sum, { failed }) => sum + failed, 0),
+    iterations: sumBy(scenarios, ({ succeeded, failed }) => succeeded + failed),
+    failedIterations: sumBy(scenarios, ({ failed }) => failed),
     resent: allSteps.resent,
     redirects: allSteps.redirects,
     bytesSent: allSteps.bytesSent,

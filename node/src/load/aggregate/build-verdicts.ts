@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { covers } from '../judge/thresholds/each.ts';
 import type { JudgedThreshold } from '../judge/thresholds/judge.ts';
 import type { JudgedLoad, VerdictInput } from '../judge/verdict-input.ts';
@@ -39,7 +40,7 @@ export function verdictsOf(
   }));
   const loads = input.loads.map((load, at): LoadReport => {
     const { counts, allSteps, run, nodes, withoutMajority, possibleOverlaps = [] } = judged[at]!;
-    const overruns = input.nodes.reduce((sum, node) => sum + (node.loads?.[at]?.overruns ?? 0), 0);
+    const overruns = sumBy(input.nodes, (node) => node.loads?.[at]?.overruns ?? 0);
     return {
       ...factsOf(input, load),
       iterationsPerSecond: perSecondOf(counts.fired, run),
@@ -121,7 +122,7 @@ function verdictInputOf(input: ReportInput, scenarios: readonly number[], measur
       scenarios.some((at) => covers(threshold, input.plan.scenarios[at]!)),
     ),
     isUnpaced: scenarios.some((at) => isUnpaced(input, at)),
-    unsent: scenarios.reduce((sum, at) => sum + unsentIterations(input, at, measured), 0),
+    unsent: sumBy(scenarios, (at) => unsentIterations(input, at, measured)),
   };
 }
 
@@ -139,5 +140,5 @@ function unsentIterations({ nodes, plan, run }: ReportInput, at: number, { scena
   if (uniqueDataOf(plan, scenario).length > 0) return 0;
   // A user's first iteration begins with `onStart`, and the others after it.
   const first = new Set([0, iterationSteps(scenario)[0] ?? 0]);
-  return [...first].reduce((sum, step) => sum + (scenarios[at]!.steps[step]?.errors.template_error ?? 0), 0);
+  return sumBy(first, (step) => scenarios[at]!.steps[step]?.errors.template_error ?? 0);
 }

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { describeThreshold, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
 import type { HeldLoad, Overload, Period, RunReport } from '../result/schema/report.ts';
 import type { ReportInput } from './report-input.ts';
@@ -13,7 +14,6 @@ import {
   isSlowerThan,
   medianOf,
   overloadIn,
-  sumOf,
   type Timelines,
   type Window,
   within,
@@ -154,8 +154,8 @@ function figuresOf(window: Judged, load: GrowingLoad): HeldLoad {
   // Estimate the requests per iteration in two ways, and take the higher. Both are too low: the count up to the window
   // misses requests that are still to come, and the whole run includes iterations that failures cut short.
   const perIterationUntil = (endMs: number): number =>
-    sumOf(within(load.requests, { fromMs: 0, toMs: endMs }), ({ requests }) => requests) /
-    sumOf(within(load.activity, { fromMs: 0, toMs: endMs }), ({ started }) => started);
+    sumBy(within(load.requests, { fromMs: 0, toMs: endMs }), ({ requests }) => requests) /
+    sumBy(within(load.activity, { fromMs: 0, toMs: endMs }), ({ started }) => started);
   const perIteration = Math.max(perIterationUntil(toMs), perIterationUntil(Infinity));
   return {
     ratePerSecond,

@@ -1,3 +1,4 @@
+import { sum, sumBy } from '../../lib/sum.ts';
 import type { RecentFigures } from '../result/progress.ts';
 import type { LoadPeriod, Period, RunPeriod, RunReport, ComparisonBatch } from '../result/schema/report.ts';
 import { binsOf, countOf, mergeHistograms, percentilesOf } from '../measure/histogram/log-histogram.ts';
@@ -47,7 +48,7 @@ export function periodOf(span: Span): Period {
     fromMs: from * 1_000,
     toMs: to * 1_000,
     requests,
-    failed: Object.values(errors).reduce((sum, count) => sum + count, 0),
+    failed: sum(Object.values(errors)),
     ...(notBuilt !== undefined && { notBuilt }),
     errors,
     waiting: perSecond(waiting, span),
@@ -89,7 +90,8 @@ export function loadPeriodOf(span: LoadSpan): LoadPeriod {
   };
 }
 
-const perSecond = (sum: number, { from, to }: Span | LoadSpan): number => Math.round((100 * sum) / (to - from)) / 100;
+const perSecond = (total: number, { from, to }: Span | LoadSpan): number =>
+  Math.round((100 * total) / (to - from)) / 100;
 
 /** Merges the last few seconds before `until`. `waiting` is the number at their end. Null if none was measured. */
 export function recentPeriod(series: Series, until: number): Period | null {
@@ -157,8 +159,8 @@ function batchesOf(series: Series, time: TimeSpan): readonly ComparisonBatch[] {
       spans.flatMap((span) => [span.responseUs, span.unansweredUs ?? []].flat()),
     );
     return {
-      attempts: spans.reduce((sum, { requests, notBuilt = 0 }) => sum + requests + notBuilt, 0),
-      failed: spans.flatMap(({ errors }) => Object.values(errors)).reduce((sum, count) => sum + count, 0),
+      attempts: sumBy(spans, ({ requests, notBuilt = 0 }) => requests + notBuilt),
+      failed: sum(spans.flatMap(({ errors }) => Object.values(errors))),
       first,
       counts,
     };

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { codeUsageOf } from '../judge/code-limit.ts';
 import { samplesOf } from '../judge/thresholds/windows.ts';
 import type { Measurements, StepMeasurements } from '../measure/measurements.ts';
@@ -57,7 +58,7 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
   const known = summaries.get(regions);
   const hasBodies = run.bodies === 'shown' || run.bodies === 'terminal';
   if (known?.plan === plan && known.hasBodies === hasBodies) return known;
-  const stepCount = plan.scenarios.reduce((sum, { steps }) => sum + steps.length, 0);
+  const stepCount = sumBy(plan.scenarios, ({ steps }) => steps.length);
   const whole = createMeasurements(plan);
   for (const { measurements } of regions) {
     addMeasurements(whole, measurements);

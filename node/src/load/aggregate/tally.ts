@@ -1,11 +1,12 @@
+import { sumBy } from '../../lib/sum.ts';
 import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
 import { zeroCounts, type IterationCounts } from '../measure/measurements.ts';
 import { addCounts, sumOfKnown } from '../measure/merge.ts';
 import type { Timeline } from '../measure/timeline/timeline.ts';
 import { describeLoad } from '../plan/describe-load.ts';
+import { shortName } from '../plan/limits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { countsByLoad, schedulesOf } from '../plan/schedules.ts';
-import { shortName } from '../plan/values/units.ts';
 import { arrivalTimeMs } from '../schedule/arrivals.ts';
 import { meanUsers } from '../schedule/load-changes.ts';
 import { latestTerms, loadChangesIn, tablesOf } from '../schedule/schedule-tables.ts';
@@ -55,7 +56,7 @@ type LoadOutcome = Pick<ReportedLoad, 'planned'> & { readonly endMs: number };
 
 /** Returns the iterations of all loads, or undefined unless each has a fixed number. */
 function fixedIterations(plan: Plan): number | undefined {
-  const total = schedulesOf(plan).reduce((sum, { load }) => sum + (load.iterations ?? Infinity), 0);
+  const total = sumBy(schedulesOf(plan), ({ load }) => load.iterations ?? Infinity);
   return total === Infinity ? undefined : total;
 }
 
@@ -147,7 +148,7 @@ export function progressOf(
   const total = zeroCounts();
   for (const { books } of counts) addCounts(total, books);
   const { fired, answered, failed, dropped } = total;
-  const inFlight = counts.reduce((sum, node) => sum + node.inFlight, 0);
+  const inFlight = sumBy(counts, (node) => node.inFlight);
   const steps = tally.regions.flatMap(({ measurements }) =>
     measurements.scenarios.flatMap((each, at) => (tally.plan.scenarios[at]!.measured === false ? [] : each.steps)),
   );
@@ -173,8 +174,8 @@ export function progressOf(
     ...(iterations !== undefined && { plannedIterations: iterations }),
     ...(stage && { stage }),
     iterations: { fired, answered, failed, dropped, inFlight },
-    requests: steps.reduce((sum, step) => sum + step.requests, 0),
-    failedRequests: steps.reduce((sum, step) => sum + step.failed, 0),
+    requests: sumBy(steps, (step) => step.requests),
+    failedRequests: sumBy(steps, (step) => step.failed),
     ...rates,
     ...responseProgress(steps),
     nodes,

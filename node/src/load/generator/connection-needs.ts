@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { type Demand, meanPacingMs, peakOf, rateOf, regionShares } from '../plan/estimates.ts';
 import { type Costs, extentOf, timeCosts, weightedMean } from '../plan/extent.ts';
 import { firstSteps, iterationFlowOf, stepsAtOnce, wholeFlowOf } from '../plan/flow.ts';
@@ -34,7 +35,7 @@ export async function openFirstConnections(
     .map((schedule) => ({ schedule, origins: firstOrigins(client, planOf(plan, schedule)) }));
   const opening = [...new Set(loads.flatMap(({ origins }) => [...origins.keys()]))].map(async (origin) => {
     const neededFor = (responseMs: number): number => {
-      const needed = sum(
+      const needed = sumBy(
         loads,
         ({ schedule, origins }) =>
           Math.min(maxInAdvance, firstInFlight(schedule, responseMs) / generators) * (origins.get(origin) ?? 0),
@@ -64,7 +65,7 @@ const distantAboveMs = 50;
  * variables, and steps that open a connection of their own.
  */
 function firstOrigins(client: HttpClient, { baseUrl, scenarios }: Plan): ReadonlyMap<Origin, number> {
-  const weights = sum(scenarios, ({ weight }) => weight);
+  const weights = sumBy(scenarios, ({ weight }) => weight);
   const shares = new Map<Origin, number>();
   const firsts = scenarios.flatMap((scenario) =>
     firstSteps(wholeFlowOf(scenario)).map((at) => ({ step: scenario.steps[at]!, weight: scenario.weight })),
@@ -185,12 +186,13 @@ export function connectionNeeds(plan: Plan, shareOf: ShareOf, blockedMs: number)
   });
   const [open, opening] = [loads.map((each) => each.open), loads.map((each) => each.opening)];
   const blockedAt = (ms: number): number =>
-    sum(
+    sumBy(
       opening,
       ({ startMs, endMs, amount }) =>
         (amount * Math.max(0, Math.min(ms, endMs) - Math.max(ms - blockedMs, startMs))) / 1000,
     );
-  const openAt = (ms: number): number => sum(open, (each) => (each.startMs < ms && ms <= each.endMs ? each.amount : 0));
+  const openAt = (ms: number): number =>
+    sumBy(open, (each) => (each.startMs < ms && ms <= each.endMs ? each.amount : 0));
   // The totals follow straight lines between these times, so one of them has the peak.
   const times = [...open, ...opening].flatMap(({ startMs, endMs }) => [startMs + 1, startMs + blockedMs, endMs]);
   return {
@@ -248,6 +250,3 @@ export function needsOfLoad(plan: Plan, schedule: Schedule): LoadNeeds {
 
 /** A loop whose length depends on the responses counts once, since its `max` is often far above the truth. */
 const costOf = (flow: readonly FlowNode[], costs: Costs): number => extentOf(flow, { ...costs, rounds: () => 1 }).most;
-
-const sum = <Item>(items: readonly Item[], of: (item: Item) => number): number =>
-  items.reduce((total, item) => total + of(item), 0);

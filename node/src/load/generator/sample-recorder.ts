@@ -1,8 +1,8 @@
 import { csvLine, csvText } from '../../lib/escape/csv.ts';
+import { clip } from '../../lib/text/clip.ts';
 import type { ErrorCategory, Measurements, StepMeasurements } from '../measure/measurements.ts';
 import { statusName } from '../measure/statuses.ts';
 import type { Plan } from '../plan/plan.ts';
-import { clip } from '../plan/values/units.ts';
 import type { TrafficMask } from '../secrets/traffic-mask.ts';
 import type { SampledAttempt, SampleWriter } from './scenario/step-protocol.ts';
 

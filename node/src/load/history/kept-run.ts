@@ -1,7 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { clip, shortName } from '../plan/values/units.ts';
+import { clip } from '../../lib/text/clip.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
+import { shortName } from '../plan/limits.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { headlineOf } from '../judge/findings/headline.ts';
 import { stepsOf } from '../judge/figures/steps.ts';

@@ -1,9 +1,9 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
+import { clip } from '../../lib/text/clip.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { clip } from '../plan/values/units.ts';
 import { maxResultBytes } from './result-json.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { resultShape } from '../result/schema/result-shape.ts';

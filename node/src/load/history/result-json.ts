@@ -1,4 +1,5 @@
 import { visibleJson } from '../../lib/escape/json.ts';
+import { sumBy } from '../../lib/sum.ts';
 import type { RunReport } from '../result/schema/report.ts';
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -33,7 +34,7 @@ export async function jsonInSlices(report: RunReport): Promise<Buffer> {
     await nextTurn();
   }
   slices.push(Buffer.from(`${visibleJson(text)}\n`));
-  const whole = Buffer.allocUnsafeSlow(slices.reduce((sum, { length }) => sum + length, 0));
+  const whole = Buffer.allocUnsafeSlow(sumBy(slices, ({ length }) => length));
   let at = 0;
   for (const slice of slices) {
     at += slice.copy(whole, at);

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import { extraCounts, type ExtraCounter, type HasExtras } from '../measure/extras.ts';
 import { lateAboveMs } from '../measure/usage.ts';
@@ -35,7 +36,7 @@ export function judgeCode(
   const { code = [], late, responseUs } = judged;
   const [worst] = code.toSorted((one, other) => other.blockedMs - one.blockedMs);
   if (worst === undefined) return { reasons: [], notes: [] };
-  const sum = (key: 'calls' | 'lateCalls' | 'blockedMs'): number => code.reduce((total, each) => total + each[key], 0);
+  const sum = (key: 'calls' | 'lateCalls' | 'blockedMs'): number => sumBy(code, (each) => each[key]);
   const [calls, lateCalls, blockedMs] = [sum('calls'), sum('lateCalls'), sum('blockedMs')];
   const notes = code
     .filter(({ uncaughtErrors }) => uncaughtErrors > 0)

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { isServerTiming } from '../plan/metrics.ts';
 import type { TimeSpan } from '../result/rates.ts';
 import type { Period, RunReport, Slowdown } from '../result/schema/report.ts';
@@ -18,9 +19,7 @@ const maxSlowdowns = 10;
 
 type Periods = readonly Period[];
 
-const sum = (periods: Periods, of: (period: Period) => number): number =>
-  periods.reduce((all, period) => all + of(period), 0);
-const countIn = (periods: Periods): number => sum(periods, ({ response }) => response.count);
+const countIn = (periods: Periods): number => sumBy(periods, ({ response }) => response.count);
 /** Returns the total time of a period's responses, or of one timing in them. */
 type TimeOf = (period: Period) => number;
 const responseTime: TimeOf = ({ response }) => response.mean * response.count;
@@ -29,7 +28,7 @@ const timingTime =
   (name: string): TimeOf =>
   ({ metrics }) =>
     metrics?.[name]?.sum ?? 0;
-const meanIn = (periods: Periods, timeOf: TimeOf): number => sum(periods, timeOf) / countIn(periods);
+const meanIn = (periods: Periods, timeOf: TimeOf): number => sumBy(periods, timeOf) / countIn(periods);
 const slowFrom = (usualMs: number): number => Math.max(usualMs * minRatio, usualMs + minRiseMs);
 
 type Stretch = Readonly<Record<'slow' | 'usual', Periods>>;
@@ -89,7 +88,7 @@ function slowStretch(periods: Periods, timeOf: TimeOf): Stretch | null {
   const usual = others.filter((period) => meanOf(period) <= limitMs);
   if ([slow, usual].some((each) => each.length < minPeriods || countIn(each) < minResponses)) return null;
   const othersMs = meanIn(others, timeOf);
-  const variance = sum(others, (period) => period.response.count * (meanOf(period) - othersMs) ** 2) / others.length;
+  const variance = sumBy(others, (period) => period.response.count * (meanOf(period) - othersMs) ** 2) / others.length;
   const noiseMs = minStandardErrors * Math.sqrt(variance / countIn(slow));
   return meanIn(slow, timeOf) - othersMs > noiseMs ? { slow, usual } : null;
 }
@@ -110,5 +109,5 @@ function costliestStretch(periods: Periods, timeOf: TimeOf, limitMs: number): Pe
 
 /** Returns the share of the periods' time that lies within the span. */
 const overlap = (periods: Periods, span: TimeSpan): number =>
-  sum(periods, ({ fromMs, toMs }) => Math.max(0, Math.min(toMs, span.toMs) - Math.max(fromMs, span.fromMs))) /
-  sum(periods, ({ fromMs, toMs }) => toMs - fromMs);
+  sumBy(periods, ({ fromMs, toMs }) => Math.max(0, Math.min(toMs, span.toMs) - Math.max(fromMs, span.fromMs))) /
+  sumBy(periods, ({ fromMs, toMs }) => toMs - fromMs);

@@ -1,10 +1,11 @@
+import { sumBy } from '../../lib/sum.ts';
+import { clip } from '../../lib/text/clip.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import type { Histogram } from '../measure/histogram/histogram.ts';
 import type { StepMeasurements } from '../measure/measurements.ts';
 import type { NodeUsage, UsageSoFar } from '../measure/node-usage.ts';
 import type { IterationReport, NodeReport, Outage, RunReport } from '../result/schema/report.ts';
 import type { JudgedThreshold } from './thresholds/judge.ts';
-import { clip } from '../plan/values/units.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 
 /** If a smaller share of the requests is late, p99 still describes the target. Few people look beyond p99. */
@@ -87,7 +88,7 @@ export function usagesOf(judged: VerdictInput): readonly { readonly name: string
 }
 
 export const sumOf = (judged: VerdictInput, field: keyof NodeUsage): number =>
-  usagesOf(judged).reduce((sum, { usage }) => sum + (usage[field] ?? 0), 0);
+  sumBy(usagesOf(judged), ({ usage }) => usage[field] ?? 0);
 
 export const afterStall = (judged: VerdictInput, field: 'lateAfterStall' | 'shedAfterStall'): number =>
   rulesOf(judged.run).weighsDelays ? sumOf(judged, field) : 0;
@@ -113,7 +114,7 @@ export function inOutages(
 ): { readonly regions: readonly string[]; readonly count: number; readonly rest: number } {
   const cutOff = outages.filter(({ kind }) => kind === 'unanswered').map(({ region }) => region);
   const own = nodes.filter((node) => cutOff.includes(node.region) && countOf(node) > 0);
-  const total = (some: typeof nodes): number => some.reduce((sum, node) => sum + countOf(node), 0);
+  const total = (some: typeof nodes): number => sumBy(some, (node) => countOf(node));
   return { regions: [...new Set(own.map(({ region }) => region))], count: total(own), rest: total(nodes) - total(own) };
 }
 

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import { phases } from '../measure/phases.ts';
 import { shortageNames, shortages } from '../measure/shortages.ts';
@@ -145,9 +146,9 @@ function localCause(judged: VerdictInput): string {
 /** Returns at least one reason why generators fell behind although they were never saturated for a whole second. */
 function briefCauses(judged: VerdictInput): readonly string[] {
   const { phasesUs, failedPhasesUs } = judged.allSteps;
-  const blocked = [phasesUs, failedPhasesUs].reduce(
-    (sum, us) => sum + (us[phases.indexOf('blocked')]?.toHistogram().countAbove(lateAboveMs * 1_000) ?? 0),
-    0,
+  const blocked = sumBy(
+    [phasesUs, failedPhasesUs],
+    (us) => us[phases.indexOf('blocked')]?.toHistogram().countAbove(lateAboveMs * 1_000) ?? 0,
   );
   const pauseMs = longestLoopDelayMs(judged);
   const paused = usagesOf(judged).find(({ usage }) => usage.maxLoopDelayUs / 1_000 === pauseMs);
@@ -222,7 +223,7 @@ function missingNodeReasons(judged: VerdictInput): readonly string[] {
 function missingIterationReasons(judged: VerdictInput): readonly string[] {
   const { run, settled, counts, nodes, unsent = 0 } = judged;
   const reasons: string[] = [];
-  const byNodes = nodes.reduce((sum, { lost }) => sum + (lost?.arrivals ?? 0), 0);
+  const byNodes = sumBy(nodes, ({ lost }) => lost?.arrivals ?? 0);
   const byGenerators = counts.lost - byNodes;
   if (byGenerators > 0) {
     const what = counts.planned === null ? 'user' : 'planned iteration';
@@ -235,7 +236,7 @@ function missingIterationReasons(judged: VerdictInput): readonly string[] {
         '(template_error); `tutti try` shows why',
     );
   }
-  const inFlight = nodes.reduce((sum, node) => sum + (node.lost === null ? node.inFlight : 0), 0);
+  const inFlight = sumBy(nodes, (node) => (node.lost === null ? node.inFlight : 0));
   const givenUp = settled ? inFlight - (counts.cutShort ?? 0) : 0;
   if (givenUp > counts.fired * maxMissingShare) {
     const effect = !rulesOf(run).timesUnanswered

@@ -1,6 +1,6 @@
+import { formatDurationMs } from '../../lib/text/units.ts';
 import type { LoadCurve } from './plan.ts';
 import { countsByLoad, type Schedule, schedulesOf } from './schedules.ts';
-import { formatDurationMs } from './values/units.ts';
 
 /** The parts of a plan, or of a changed load, that say how much load there is. */
 interface Amount {

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { planLimits } from './limits.ts';
 import type { FlowNode, Scenario } from './plan.ts';
 import type { Schedule } from './schedules.ts';
@@ -33,12 +34,12 @@ export interface Demand {
 /** Returns the highest total at any one time. Demands that never overlap do not add up. */
 export function peakOf(demands: readonly Demand[]): number {
   const totalAt = (ms: number): number =>
-    demands.reduce((total, { startMs, endMs, amount }) => total + (startMs <= ms && ms < endMs ? amount : 0), 0);
+    sumBy(demands, ({ startMs, endMs, amount }) => (startMs <= ms && ms < endMs ? amount : 0));
   return Math.max(0, ...demands.map(({ startMs }) => totalAt(startMs)));
 }
 
 /** Returns the share of a load that each of its regions sends. The map is empty if the load names no regions. */
 export function regionShares({ load: { regions = [] } }: Schedule): ReadonlyMap<string, number> {
-  const total = regions.reduce((sum, { weight }) => sum + weight, 0);
+  const total = sumBy(regions, ({ weight }) => weight);
   return new Map(regions.map(({ name, weight }) => [name, weight / total]));
 }

@@ -1,3 +1,4 @@
+import { sum } from '../../lib/sum.ts';
 import { iterationFlowOf } from './flow.ts';
 import { planLimits } from './limits.ts';
 import type { FlowNode, Plan, Scenario, Step } from './plan.ts';
@@ -58,13 +59,12 @@ export const timeCosts = (steps: readonly Step[], responseMs: number, pause = me
   parallel: (times) => Math.max(0, ...times),
 });
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 const exactly = (cost: number): Extent => ({ least: cost, most: cost });
 
 /** Returns the costs of the cheapest and the most expensive way through a flow. */
 export const extentOf = (flow: readonly FlowNode[], costs: Costs): Extent => combined(flow, costs, sum);
 
-function combined(nodes: readonly FlowNode[], costs: Costs, combine: typeof sum): Extent {
+function combined(nodes: readonly FlowNode[], costs: Costs, combine: (numbers: readonly number[]) => number): Extent {
   const extents = nodes.map((node) => extentOfNode(node, costs));
   return { least: combine(extents.map(({ least }) => least)), most: combine(extents.map(({ most }) => most)) };
 }

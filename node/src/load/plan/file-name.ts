@@ -1,5 +1,5 @@
+import { shortName } from './limits.ts';
 import type { Plan } from './plan.ts';
-import { shortName } from './values/units.ts';
 
 /**
  * Notes the name of its file in a plan that has no name, as the title of its reports. The folder is left out, because

@@ -1,3 +1,4 @@
+import { sum } from '../../lib/sum.ts';
 import type { FlowKey, FlowNode, Plan, Scenario, Step } from './plan.ts';
 import { builtinVariables } from './template/template.ts';
 
@@ -42,7 +43,7 @@ export function stepsAtOnce(flow: readonly FlowNode[], isParallel = false): numb
     (node) =>
       Math.max('step' in node ? 1 : 0, stepsAtOnce(childrenOf(node), node.type === 'parallel')) * roundsAtOnce(node),
   );
-  return isParallel ? widths.reduce((sum, width) => sum + width, 0) : Math.max(0, ...widths);
+  return isParallel ? sum(widths) : Math.max(0, ...widths);
 }
 
 /** Lists the positions of the steps with which a flow begins: one, or several if they are parallel. */

@@ -93,3 +93,9 @@ export const planLimits = {
   /** Many servers refuse request lines of more than about 8 KB. */
   pathLength: 8192,
 } as const;
+
+/** Shortens the name of a plan, which may have any length, for the places that repeat it. */
+export function shortName(name: string | null): string | null {
+  if (name === null || name.length <= planLimits.nameLength) return name;
+  return `${name.slice(0, planLimits.nameLength - 3).replace(/\p{Cs}$/u, '')}...`;
+}

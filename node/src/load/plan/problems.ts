@@ -1,8 +1,8 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
+import { clip, clipWord } from '../../lib/text/clip.ts';
 import type { LineIndex } from './yaml/line-index.ts';
 import { planLimits } from './limits.ts';
 import type { PlanProblem } from './plan.ts';
-import { clip, clipWord } from './values/units.ts';
 
 /** A path from the root of the document: keys of mappings and indexes of lists. */
 export type Path = readonly (string | number)[];

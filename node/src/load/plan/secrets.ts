@@ -1,8 +1,8 @@
+import type { ParseResult } from '../../lib/text/units.ts';
 import { baseUrlProblem, proxyProblem } from './values/addresses.ts';
 import type { Plan } from './plan.ts';
 import { isSecretName, scanTemplate, variablesOf } from './template/template.ts';
 import { variablesIn } from './template/used-variables.ts';
-import type { ParseResult } from './values/units.ts';
 
 /**
  * Values from the environment and from files with secrets, by their names in a plan, such as `env.API_TOKEN`. Each node

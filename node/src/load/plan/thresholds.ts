@@ -1,6 +1,7 @@
+import { clip } from '../../lib/text/clip.ts';
+import { formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from '../../lib/text/units.ts';
 import type { ErrorCategory } from './error-categories.ts';
 import { describeStatus, type ExpectedStatus } from './values/statuses.ts';
-import { clip, formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from './values/units.ts';
 
 /** The types of a plan's own metrics. */
 export const metricTypes = ['share', 'count', 'time', 'value', 'gauge'] as const;

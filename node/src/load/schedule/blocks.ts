@@ -1,3 +1,5 @@
+import { sumBy } from '../../lib/sum.ts';
+
 /** The iterations or rows with the numbers from `first` up to, but not including, `end`. */
 export type Block = readonly [first: number, end: number];
 
@@ -17,7 +19,7 @@ export interface BlockRequest {
   readonly lastEndMs: number;
 }
 
-export const countOf = (blocks: readonly Block[]): number => blocks.reduce((sum, [first, end]) => sum + end - first, 0);
+export const countOf = (blocks: readonly Block[]): number => sumBy(blocks, ([first, end]) => end - first);
 
 /** Returns the numbers of both lists in ascending order, in as few blocks as possible. */
 export function joinBlocks(some: readonly Block[], others: readonly Block[]): readonly Block[] {

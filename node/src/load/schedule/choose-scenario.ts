@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Schedule } from '../plan/schedules.ts';
 import { Deck } from './deck.ts';
@@ -36,8 +37,7 @@ export class ScenarioDealer {
     const hands = [...scenarios.keys()].filter((hand) => some.includes(scenarios[hand]!));
     const mix = this.#mix;
     if (hands.length === scenarios.length) return (iteration) => iteration;
-    if (mix === null)
-      return (iteration) => hands.reduce((sum, hand) => sum + this.#deck.countBefore(hand, iteration), 0);
+    if (mix === null) return (iteration) => sumBy(hands, (hand) => this.#deck.countBefore(hand, iteration));
     return (_iteration, user) => hands.reduce((sum, hand) => sum + mix.timesOf(user, hand), -1) * workers! + user;
   }
 }

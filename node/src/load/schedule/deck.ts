@@ -1,3 +1,5 @@
+import { sumBy } from '../../lib/sum.ts';
+
 /** Divides consecutive numbers between two groups. The lighter group gets one number in each stretch of `gap`. */
 interface Split {
   readonly gap: number;
@@ -23,7 +25,7 @@ export class Deck {
   constructor(weights: readonly number[], drifts: boolean) {
     this.#paths = weights.map(() => []);
     const heaviestFirst = [...weights.keys()].sort((one, other) => weights[other]! - weights[one]!);
-    const weightOf = (hands: readonly number[]): number => hands.reduce((sum, hand) => sum + weights[hand]!, 0);
+    const weightOf = (hands: readonly number[]): number => sumBy(hands, (hand) => weights[hand]!);
     const divide = (hands: readonly number[], depth: number): Split | number => {
       if (hands.length === 1) return hands[0]!;
       let cut = 1;

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import type { DataStrategy, Plan, Scenario } from '../plan/plan.ts';
 import { scheduleOf, schedulesOf, type Schedule } from '../plan/schedules.ts';
 import { isOpenEnded } from './choose-scenario.ts';
@@ -77,7 +78,4 @@ export function rowSourcesOf(plan: Plan): RowSources {
  * number of its user, so it moves with the user, even from a node that has died.
  */
 export const reservedRows = ({ isPerUser, schedules }: RowSource, beforeLoad = Infinity): number =>
-  schedules.reduce(
-    (sum, { index, isClosed, workers }) => sum + (isPerUser && isClosed && index < beforeLoad ? workers! : 0),
-    0,
-  );
+  sumBy(schedules, ({ index, isClosed, workers }) => (isPerUser && isClosed && index < beforeLoad ? workers! : 0));

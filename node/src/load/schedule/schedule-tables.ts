@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import type { Load, Plan } from '../plan/plan.ts';
 import { countsByLoad, scheduleOf, schedulesOf, type Schedule } from '../plan/schedules.ts';
 import { Deck } from './deck.ts';
@@ -79,8 +80,7 @@ export function planWithChanges(plan: Plan, tables: readonly StripeTable[]): Pla
 }
 
 /** Returns among how many nodes or generators the loads can be shared: each needs a user or an iteration in flight. */
-export const totalConcurrency = (terms: readonly LoadTerms[]): number =>
-  terms.reduce((sum, each) => sum + concurrencyOf(each), 0);
+export const totalConcurrency = (terms: readonly LoadTerms[]): number => sumBy(terms, (each) => concurrencyOf(each));
 
 /** Lists the changes as a report shows them. Of several loads, it names each whose rate or users changed. */
 export function loadChangesIn(

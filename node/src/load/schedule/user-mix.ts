@@ -1,3 +1,5 @@
+import { sum } from '../../lib/sum.ts';
+
 /**
  * Deals scenarios to virtual users that iterate for a duration. Their iterations do not start in the order of their
  * numbers, because some users are faster than others. So the choice of the deck is corrected wherever it would take
@@ -10,7 +12,7 @@ export class UserMix {
   readonly #byUser = new Map<number, number[]>();
 
   constructor(weights: readonly number[]) {
-    const total = weights.reduce((sum, weight) => sum + weight, 0);
+    const total = sum(weights);
     this.#shares = weights.map((weight) => weight / total);
     this.#all = this.#zeros();
   }

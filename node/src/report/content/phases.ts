@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import {
   type Breakdown,
@@ -37,7 +38,7 @@ export function phaseRows(
   return entries.flatMap((entry) => {
     const { title, phases: had = {} } = entry;
     const noun = 'statuses' in entry ? wordsOf(entry).noun : 'request';
-    const totalMs = Object.values(had).reduce((sum, { perRequest }) => sum + perRequest, 0);
+    const totalMs = sumBy(Object.values(had), ({ perRequest }) => perRequest);
     return totalMs === 0 ? [] : [{ title, phases: had, totalMs, noun }];
   });
 }

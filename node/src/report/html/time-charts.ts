@@ -1,4 +1,5 @@
 import type { Markup } from '../../lib/escape/markup.ts';
+import { sumBy } from '../../lib/sum.ts';
 import { errorsByCount, type Period, type StepReport } from '../../load/results.ts';
 import { hasResponses, isSparse } from '../series-choice.ts';
 import { formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
@@ -145,7 +146,7 @@ export function errorChart(axis: TimeAxis, periods: readonly Period[], errors: S
   }));
   const columns = columnsOn(axis, periods);
   const stacked = (column: Column<Period>, count: number): number =>
-    causes.slice(0, count).reduce((sum, each) => sum + (valueOver(column, each) ?? 0), 0);
+    sumBy(causes.slice(0, count), (each) => valueOver(column, each) ?? 0);
   const x = timeScale(axis.endMs);
   const y = linearScale(highest(columns.map((column) => stacked(column, causes.length))), countLabel);
   const shapes = causes.map((each, index) => {

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatCounted, formatShare } from '../../lib/text/format-number.ts';
 import type { Features } from '../../load/results.ts';
 import { figure, tableOf, titleColumn } from '../tables/table.ts';
@@ -37,7 +38,7 @@ export const retries: KindReport = {
 /** Returns "HTTP/2", or the share of each version if there are several. */
 export function httpVersionsText(versions: NonNullable<Features['httpVersions']>): string {
   const all = Object.entries(versions);
-  const total = all.reduce((sum, [, count]) => sum + count, 0);
+  const total = sumBy(all, ([, count]) => count);
   return all
     .map(([version, count]) => `HTTP/${version}${count < total ? ` (${formatShare(count, total)})` : ''}`)
     .join(', ');

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { Histogram, type ReportInput, type StepMeasurements, together } from '../../load/accounting.ts';
 import { phases } from '../../load/plans.ts';
 import type { Metric, Sample, TimeSample } from './metrics-page.ts';
@@ -25,7 +26,7 @@ export function measuredMetrics({ plan, regions }: Measured): readonly Metric[] 
       for (const [row, { phasesUs, failedPhasesUs, brokenPhasesUs }] of measured.entries()) {
         for (const [at, phase] of phases.entries()) {
           const parts = [phasesUs[at], failedPhasesUs[at], brokenPhasesUs[at]].filter((part) => part !== undefined);
-          const value = parts.reduce((us, { sum }) => us + sum, 0) / 1e6;
+          const value = sumBy(parts, ({ sum }) => sum) / 1e6;
           if (parts.length > 0) yield { labels: { ...labels, step: steps[row]!.name, phase }, value };
         }
       }

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import {
   type Breakdown,
@@ -71,8 +72,8 @@ export function requestsOfRegion(region: RegionReport): Requests {
     ...region.totals,
     roundTripMs: region.roundTripMs,
     // The totals are optional, and the live view has no steps.
-    requests: region.totals?.requests ?? steps.reduce((sum, step) => sum + step.requests, 0),
-    failed: region.totals?.failedRequests ?? steps.reduce((sum, step) => sum + step.failed, 0),
+    requests: region.totals?.requests ?? sumBy(steps, (step) => step.requests),
+    failed: region.totals?.failedRequests ?? sumBy(steps, (step) => step.failed),
     response: region.totals?.response ?? null,
   };
 }

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import {
   type Cause,
   causesOf,
@@ -47,7 +48,7 @@ export function whatFailed(report: RunReport, colors: Colors, width: number, det
     ...fit(`  ${formatCount(count).padStart(countWidth)}  ${text}`),
     ...(body === '' ? [] : [colors.dim(clip(indent + body, width))]),
   ]);
-  const rest = causes.slice(detail.causes).reduce((sum, { count }) => sum + count, 0);
+  const rest = sumBy(causes.slice(detail.causes), ({ count }) => count);
   const more = rest === 0 ? [] : [`  and ${formatCounted(rest, 'more failure')}, in other steps or with other causes`];
   return [colors.bold('what failed'), ...lines, ...more];
 }

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/sum.ts';
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import {
   errorText,
@@ -148,6 +149,6 @@ export function losses({ scenarios }: RunReport): { what: string; count: number;
     if (concerned.length === 0) return [];
     const named = concerned.slice(0, maxStepsNamed).map((step) => `${step.name}: ${formatCount(step[lost])}`);
     const where = [...named, ...(concerned.length > maxStepsNamed ? ['…'] : [])].join(', ');
-    return [{ what, count: concerned.reduce((sum, step) => sum + step[lost], 0), meaning: `${meaning} (${where})` }];
+    return [{ what, count: sumBy(concerned, (step) => step[lost]), meaning: `${meaning} (${where})` }];
   });
 }

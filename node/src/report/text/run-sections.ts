@@ -1,3 +1,4 @@
+import { sum } from '../../lib/sum.ts';
 import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import { eventsOf, type LoadReport, type NodeReport, type RunReport } from '../../load/results.ts';
 import { sparkline, wrap, type TextLines, type Colors, moreLine } from './layout.ts';
@@ -86,7 +87,7 @@ function countLines(
 type CountsLine = readonly [name: string, whole: number, parts: Readonly<Record<string, number>>];
 
 function countsLine(run: RunReport['run'], [name, whole, parts]: CountsLine, colors: Colors, width: number): TextLines {
-  const sum = Object.values(parts).reduce((left, right) => left + right, 0);
+  const total = sum(Object.values(parts));
   const terms = Object.entries(parts).map(([part, count]) => `${formatCount(count)} ${part}`);
   const withCheck = (counts: string, check: string, color: (text: string) => string): TextLines => {
     const lines = wrap(`  ${name} ${formatCount(whole)}${counts}`, width, '    ');
@@ -97,8 +98,8 @@ function countsLine(run: RunReport['run'], [name, whole, parts]: CountsLine, col
   // While the run is in progress, the counts need not add up yet.
   if (run.ended === null) return withCheck(`: ${terms.join(', ')}`, 'so far', colors.dim);
   const equation = ` = ${terms.join(' + ')}`;
-  if (whole === sum) return withCheck(equation, 'adds up', colors.green);
-  return withCheck(equation, `DOES NOT ADD UP: off by ${formatCount(Math.abs(whole - sum))}`, colors.red);
+  if (whole === total) return withCheck(equation, 'adds up', colors.green);
+  return withCheck(equation, `DOES NOT ADD UP: off by ${formatCount(Math.abs(whole - total))}`, colors.red);
 }
 
 /** The JSON result lists them all. */

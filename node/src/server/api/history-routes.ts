@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { clip } from '../../load/plans.ts';
+import { clip } from '../../lib/text/clip.ts';
 import { ReportRenderer } from '../../report/thread/report-renderer.ts';
 import { derivedFormats } from '../../report/formats.ts';
 import { findRun, type KeptRun } from '../../load/comparisons.ts';

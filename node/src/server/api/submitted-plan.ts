@@ -1,10 +1,10 @@
 import { Busboy } from '@fastify/busboy';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { z } from 'zod';
+import { clip } from '../../lib/text/clip.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import {
-  clip,
   filesSizeProblem,
   type FileSummary,
   isSecretName,

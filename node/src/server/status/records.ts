@@ -1,7 +1,7 @@
 import type { ClusterState, Run, SourceDecision } from '../../cluster/state/state.ts';
 import type { StatusRecord } from '../../cluster/state/status-record.ts';
+import { formatDurationMs } from '../../lib/text/units.ts';
 import { shownTargetOf } from '../../load/accounting.ts';
-import { formatDurationMs } from '../../load/plans.ts';
 import { exitCodeOf, headlineOf, type RunReport } from '../../load/results.ts';
 import { keyFigures } from '../../report/content/summary.ts';
 import { versionOf } from '../plan-source/source.ts';

@@ -1,6 +1,7 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
+import { sum } from '../../lib/sum.ts';
 import {
   type Bins,
   binStartMs,
@@ -111,7 +112,7 @@ function Distribution({ bins }: { readonly bins: Bins }): ComponentChild {
   const latest = useRef(bins);
   latest.current = bins;
   const { first, counts } = bins;
-  const total = counts.reduce((sum, count) => sum + count, 0);
+  const total = sum(counts);
   const data = useMemo(
     (): uPlot.AlignedData => [counts.map((_, at) => first + at + 0.5), counts.map((count) => (100 * count) / total)],
     [bins],

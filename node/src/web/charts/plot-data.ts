@@ -1,3 +1,4 @@
+import { sum } from '../../lib/sum.ts';
 import { type Bins, binStartMs, type Period, type TimelineEvent } from '../../load/results.ts';
 
 /** Computes the points, ticks and labels of the charts. The x values are run times in seconds. */
@@ -70,7 +71,7 @@ export function humpsMs({ first, counts }: Bins): readonly number[] {
     valley = count > hump.peak ? count : Math.min(valley, count);
     if (count > hump.peak) Object.assign(hump, { bin: first + index, peak: count });
   });
-  const total = counts.reduce((sum, count) => sum + count, 0);
+  const total = sum(counts);
   const large = humps.filter(({ count }) => count > 0 && count >= total * 0.03);
   const minPeak = large.length > 3 ? Math.max(...counts) / 3 : 0;
   return large.filter(({ peak }) => peak >= minPeak).map(({ bin }) => binStartMs(bin + 0.5));

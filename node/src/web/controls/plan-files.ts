@@ -1,3 +1,4 @@
+import { sum } from '../../lib/sum.ts';
 import { planLimits } from '../../load/results.ts';
 import { formatBytes } from '../../lib/text/format-number.ts';
 import type { DataFile, Draft } from '../connection/handover.ts';
@@ -21,7 +22,7 @@ export async function withFiles(draft: Draft, added: readonly File[]): Promise<P
     throw new Error(`${plan.name} is ${formatBytes(plan.size)}, but a plan can be at most 1 MiB.`);
   const data = added.filter((file) => file !== plan);
   const kept = draft.files.filter(({ name }) => !data.some((file) => file.name === name));
-  const bytes = [...kept.map(bytesOf), ...data.map(({ size }) => size)].reduce((sum, size) => sum + size, 0);
+  const bytes = sum([...kept.map(bytesOf), ...data.map(({ size }) => size)]);
   if (bytes > planLimits.filesBytes)
     throw new Error(
       `The files total ${formatBytes(bytes)}, but a plan can include at most 4 MiB of files. Put large files into CLUSTER_FILES_DIR on every node, or start the plan with tutti run.`,

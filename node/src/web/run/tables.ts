@@ -1,4 +1,5 @@
 import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
+import { sumBy } from '../../lib/sum.ts';
 import { errorsByCount, type LiveView, meaningsIn, type NodeReport, type RunReport } from '../../load/results.ts';
 import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
 import { originOf } from '../connection/follow.ts';
@@ -95,8 +96,7 @@ export function Nodes({ view }: { readonly view: LiveView }): ComponentChild {
       ({ lost }) =>
         lost && h('small', null, `not measured from ${formatRunTime(lost.fromMs)} to ${formatRunTime(lost.toMs)}`),
     );
-  const fired = ({ sessions }: NodeRow): string =>
-    formatCount(sessions.reduce((sum, { books }) => sum + books.fired, 0));
+  const fired = ({ sessions }: NodeRow): string => formatCount(sumBy(sessions, ({ books }) => books.fired));
   const columns = [
     text<NodeRow>('Node', ({ id }) => id, { id: 'name' }),
     text<NodeRow>('Region', ({ member, sessions }) => member?.region ?? sessions[0]?.region ?? '-'),

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { mayEndEarly, thresholdToStopAt } from '../../../load/accounting.ts';
 import {
   countsByLoad,
@@ -111,7 +112,7 @@ export class FinishController implements Controller {
 
   /** Returns when the counting last advanced. Over slow paths, it may be far behind the run. */
   #lastCountedAtMs({ agents }: Run, { deadlineMs }: DrainOrder): number {
-    const intervals = agents.reduce((sum, { lastInterval }) => sum + Math.min(lastInterval + 1, deadlineMs / 1_000), 0);
+    const intervals = sumBy(agents, ({ lastInterval }) => Math.min(lastInterval + 1, deadlineMs / 1_000));
     if (intervals !== this.#counted.intervals) this.#counted = { intervals, sinceMs: this.#context.clock.nowMs() };
     return this.#counted.sinceMs;
   }

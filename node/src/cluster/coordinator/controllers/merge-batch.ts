@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { agentKey, type Run } from '../../state/state.ts';
 import type { CommandBody, EncodedRegion } from '../../state/commands.ts';
 import { bySecondAndRegion } from '../../state/reducer/count-seconds.ts';
@@ -58,7 +59,7 @@ export async function mergeBatch(
     }
     if (intervals.length > 0) parts.push({ intervals, encoded: await encodeRegion(merged, slices) });
   }
-  const steps = run.plan.scenarios.reduce((sum, scenario) => sum + scenario.steps.length, 0);
+  const steps = sumBy(run.plan.scenarios, (scenario) => scenario.steps.length);
   const atOnce = Math.max(1, Math.floor(maxStepsTogether / steps));
   const commands: CountIntervals[] = [];
   for (let at = 0; at < parts.length; at += atOnce) commands.push(commandOf(run, parts.slice(at, at + atOnce)));

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import {
   type MeasuredSecond,
   type Measurements,
@@ -43,9 +44,9 @@ export function countSeconds(
     if (own.length === 0) return before;
     const second = Math.max(...own.map(({ number }) => number));
     const iterations = {
-      started: own.reduce((sum, { books }) => sum + books.fired, 0),
-      dropped: own.reduce((sum, { books }) => sum + books.dropped, 0),
-      inFlight: own.reduce((sum, { number, inFlight }) => sum + (number === second ? inFlight : 0), 0),
+      started: sumBy(own, ({ books }) => books.fired),
+      dropped: sumBy(own, ({ books }) => books.dropped),
+      inFlight: sumBy(own, ({ number, inFlight }) => (number === second ? inFlight : 0)),
     };
     const loads = own[0]!.loads?.map((_, at) => sumOfLoads(own.flatMap((each) => each.loads?.[at] ?? [])));
     return withSecond(before, { second, region, measurements, iterations, loads, scenarios });

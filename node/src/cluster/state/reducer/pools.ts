@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { type Schedule, schedulesOf } from '../../../load/plans.ts';
 import {
   countOf,
@@ -77,10 +78,7 @@ export function strandedIterations(run: Run, schedule: Schedule): ReadonlyMap<st
     return rankIn(part, user) * perUser + (rankIn(part, user + 1) - rankIn(part, user)) * (iteration % perUser);
   };
   return new Map(
-    vacant.map((part) => [
-      part.slots[0]!,
-      undealt.reduce((sum, [first, end]) => sum + below(part, end) - below(part, first), 0),
-    ]),
+    vacant.map((part) => [part.slots[0]!, sumBy(undealt, ([first, end]) => below(part, end) - below(part, first))]),
   );
 }
 

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import type { Effects, RaftEvent } from '../../raft/core.ts';
 import type { Membership, NodeId } from '../../raft/types.ts';
 import type { PeerProblem } from '../../transport/transport.ts';
@@ -66,7 +67,7 @@ export class MemberMonitor {
   stepped({ persist, committed }: Pick<Effects, 'persist' | 'committed'>): void {
     const appended = persist?.entries ?? [];
     if (appended.length > 0) {
-      const bytes = appended.reduce((sum, { data }) => sum + data.byteLength, 0);
+      const bytes = sumBy(appended, ({ data }) => data.byteLength);
       this.stats.appended(appended.length, bytes);
       this.observers.emit({ kind: 'appended', lastIndex: appended.at(-1)!.index, entries: appended.length, bytes });
     }

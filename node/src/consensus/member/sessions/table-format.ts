@@ -1,5 +1,6 @@
 import { copyBytes } from '../../../lib/copy-bytes.ts';
 import { invariant } from '../../../lib/invariant.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import { assertBytes } from '../operations/check-bytes.ts';
 import { afterSessionMagic, sessionMagic } from './magic-bytes.ts';
 
@@ -70,7 +71,7 @@ export function* tableInPieces<Result>(
     table.push(piece);
     yield nothing;
   }
-  yield headOf(table.reduce((sum, { byteLength }) => sum + byteLength, 0));
+  yield headOf(sumBy(table, ({ byteLength }) => byteLength));
   yield* table;
 }
 
@@ -90,7 +91,7 @@ function bytesOf(part: Part): number {
 }
 
 function joined(parts: readonly Part[]): Uint8Array {
-  const whole = Buffer.alloc(parts.reduce<number>((sum, part) => sum + bytesOf(part), 0));
+  const whole = Buffer.alloc(sumBy(parts, (part) => bytesOf(part)));
   let at = 0;
   for (const part of parts) {
     if (typeof part === 'number') whole.writeBigUInt64BE(BigInt(part), at);

@@ -1,4 +1,5 @@
 import { invariant, InvariantViolation } from '../../../lib/invariant.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import type { Entry, LogPosition, NodeId, PersistBatch } from '../types.ts';
 
 /**
@@ -12,7 +13,7 @@ export function entryBytes(entry: Entry): number {
 }
 
 export function sumBytes(entries: readonly Entry[]): number {
-  return entries.reduce((bytes, entry) => bytes + entryBytes(entry), 0);
+  return sumBy(entries, (entry) => entryBytes(entry));
 }
 
 /**

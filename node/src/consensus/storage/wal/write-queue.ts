@@ -1,5 +1,6 @@
 import type { TuttiError } from '../../../lib/errors.ts';
 import { invariant } from '../../../lib/invariant.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import type { PersistBatch } from '../../raft/types.ts';
 import type { RecoveredLog } from '../log-store.ts';
 import { maxGroupBytes, sectorBytes, firstEmergencySegmentBytes } from './layout.ts';
@@ -143,7 +144,7 @@ function withoutReplaced(all: readonly Waiting[]): Waiting[] {
   return rest.filter(({ bytes, resolve }) => bytes > 0 || resolve !== noCallers.resolve);
 }
 
-export const bytesOf = (group: readonly Waiting[]): number => group.reduce((sum, { bytes }) => sum + bytes, 0);
+export const bytesOf = (group: readonly Waiting[]): number => sumBy(group, ({ bytes }) => bytes);
 
 /** Returns the last index once `batch` is stored. A batch that does not continue the log is a bug in the caller. */
 function lastIndexOf(batch: PersistBatch, lastIndex: number): number {

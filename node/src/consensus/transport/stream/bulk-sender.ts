@@ -1,4 +1,5 @@
 import type { Clock } from '../../../lib/clock.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import type { AppendRequest } from '../../raft/messages.ts';
 import { encodeFrame } from '../codec/codec.ts';
 import type { Pong, WireFrame } from '../codec/frames.ts';
@@ -84,7 +85,7 @@ export class BulkSender {
   }
 
   #queuedBytes(lane: Lane): number {
-    const heldBytes = this.#held.reduce((sum, frame) => sum + (frame.lane === lane ? frame.bytes.length : 0), 0);
+    const heldBytes = sumBy(this.#held, (frame) => (frame.lane === lane ? frame.bytes.length : 0));
     return heldBytes + this.parts.queuedBytes(lane);
   }
 
@@ -105,5 +106,5 @@ export class BulkSender {
 }
 
 function payloadBytes(frame: WireFrame, append: AppendRequest | null): number {
-  return 'body' in frame ? frame.body.length : append!.entries.reduce((sum, { data }) => sum + data.length, 0);
+  return 'body' in frame ? frame.body.length : sumBy(append!.entries, ({ data }) => data.length);
 }

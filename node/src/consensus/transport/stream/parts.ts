@@ -1,5 +1,6 @@
 import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Clock } from '../../../lib/clock.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import { InvalidFrameError } from '../codec/codec.ts';
 import type { Part, WireFrame } from '../codec/frames.ts';
 import { SendWindow } from './send-window.ts';
@@ -60,7 +61,7 @@ export class PartSender {
 
   /** Returns the size of the lane's frames whose last part has not been sent. */
   queuedBytes(lane: Lane): number {
-    return this.#queues[lane]!.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    return sumBy(this.#queues[lane]!, ({ bytes }) => bytes.length);
   }
 
   /** Queues an encoded frame. `onProgress` is called whenever the peer confirms a part, until it has this frame. */

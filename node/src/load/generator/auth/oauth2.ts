@@ -1,5 +1,5 @@
 import { monotonicMs } from '../../../lib/clock.ts';
-import { clip } from '../../plan/values/units.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { TrafficMask } from '../../secrets/traffic-mask.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange } from '../http/exchange.ts';

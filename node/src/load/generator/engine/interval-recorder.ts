@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { tally, type Segment } from '../../measure/during-load.ts';
 import { extraCount } from '../../measure/extras.ts';
 import {
@@ -68,7 +69,7 @@ export class IntervalRecorder {
   }
 
   get inFlight(): number {
-    return this.loads.reduce((sum, { inFlight }) => sum + inFlight, 0);
+    return sumBy(this.loads, ({ inFlight }) => inFlight);
   }
 
   /** Marks the end of a load. Stream events that arrive later do not count towards the event rate. */

@@ -1,4 +1,5 @@
 import { invariant } from '../../../lib/invariant.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { Interval, Measurements } from '../../measure/measurements.ts';
 import { lateAboveMs } from '../../measure/usage.ts';
@@ -202,7 +203,7 @@ export class LoadEngine implements RunnerHost {
     this.#runner.wake(nowMs);
     this.#pump(null);
     const isBehind = this.#group.loads.some(({ model }) => model.isBehind);
-    const usersNotStarted = this.#group.loads.reduce((sum, { model }) => sum + model.usersNotStarted, 0);
+    const usersNotStarted = sumBy(this.#group.loads, ({ model }) => model.usersNotStarted);
     this.#options.meter?.observe({ isBehind, usersNotStarted }, this.#group.loads[0]!.starter.backlogMs);
     this.#group.review(this.#tables);
     if (this.#isDone()) this.#finish();

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { Interval } from '../../measure/measurements.ts';
 import { type ConnectionCounts, type StallUsage, type Usage, lateAboveMs } from '../../measure/usage.ts';
 import type { EventLoop } from '../event-loop.ts';
@@ -103,7 +104,7 @@ export class UsageMeter {
     if (this.#stalls === null) return {};
     const { explainsLoad, explainsLateness } = this.#stalls.endInterval(fromMs, this.#since.nowMs);
     const steps = explainsLateness ? measurements.scenarios.flatMap((scenario) => scenario.steps) : [];
-    const late = steps.reduce((sum, { latenessUs }) => sum + latenessUs.countAbove(lateAboveMs * 1_000), 0);
+    const late = sumBy(steps, ({ latenessUs }) => latenessUs.countAbove(lateAboveMs * 1_000));
     return {
       ...(late > 0 && { lateAfterStall: late }),
       ...(explainsLoad && usage.shed > 0 && { shedAfterStall: usage.shed }),

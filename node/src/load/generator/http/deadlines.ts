@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { Exchange } from './exchange.ts';
 import { LinkedList } from './linked-list.ts';
 
@@ -15,7 +16,7 @@ export class Deadlines {
   }
 
   get length(): number {
-    return this.#lists.reduce((sum, { list }) => sum + list.length, 0);
+    return sumBy(this.#lists, ({ list }) => list.length);
   }
 
   /** The exchange with the earliest deadline. */

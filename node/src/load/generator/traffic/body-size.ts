@@ -1,4 +1,5 @@
 import { pack, unpack } from '../../../lib/packed.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import type { MessageSpec } from '../../plan/kinds/kind.ts';
 import type { Plan, RequestContent } from '../../plan/plan.ts';
 import { compileBody, type RequestBody } from '../protocols/request/request-body.ts';
@@ -34,7 +35,7 @@ export class BodySizes {
     const body = compileBody(spec, this.#emptyFiles);
     if (body === null || spec.bodyBytes !== null)
       return { body, sample: () => ({ bytes: spec.bodyBytes ?? 0, text: empty }) };
-    const fileBytes = filesIn(spec.content).reduce((sum, file) => sum + this.#fileBytes[file]!, 0);
+    const fileBytes = sumBy(filesIn(spec.content), (file) => this.#fileBytes[file]!);
     return {
       body,
       sample: (variables) => {

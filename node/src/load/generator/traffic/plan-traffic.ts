@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { meanPacingMs, rateOf } from '../../plan/estimates.ts';
 import { journeyMs, weightedMean } from '../../plan/extent.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -50,7 +51,7 @@ function trafficOfLoad(whole: Plan, schedule: Schedule, sampler: ScenarioSampler
   const { isClosed, workers, startMs, endMs } = schedule;
   const plan = planOf(whole, schedule);
   const { renewedPerIteration } = needsOfLoad(plan, schedule);
-  const weights = plan.scenarios.reduce((sum, { weight }) => sum + weight, 0);
+  const weights = sumBy(plan.scenarios, ({ weight }) => weight);
   const scenarios = schedule.scenarios.map((at) => ({
     share: whole.scenarios[at]!.weight / weights,
     ...sampler.trafficOf(whole.scenarios[at]!, renewedPerIteration >= 1),

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { hasUserConnections } from '../http/connector.ts';
 
@@ -23,7 +24,7 @@ export const noTraffic: Traffic = trafficFrom(() => 0);
 export const times = (factor: number, traffic: Traffic): Traffic => trafficFrom((key) => factor * traffic[key]);
 
 export const sumOf = (all: readonly Partial<Traffic>[]): Traffic =>
-  trafficFrom((key) => all.reduce((sum, each) => sum + (each[key] ?? 0), 0));
+  trafficFrom((key) => sumBy(all, (each) => each[key] ?? 0));
 
 const packetPayloadBytes = 1448;
 /** The most that a record of TLS holds, and by default a frame of HTTP/2. */

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { perSecondOf } from '../../result/rates.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
 import type { Overload, Period, RunReport } from '../../result/schema/report.ts';
@@ -6,7 +7,7 @@ import { teardownFailure } from '../findings/setup-teardown.ts';
 import { describeActual } from '../findings/thresholds.ts';
 import { attemptsOf } from '../figures/times.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
-import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn, sumOf } from './rule.ts';
+import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn } from './rule.ts';
 
 /** The criteria by which a search judges the reports of its runs. */
 export interface Criteria {
@@ -47,8 +48,8 @@ function failuresOfLoads(report: RunReport, allowedShare: number): string | unde
 }
 
 function meanMsOf(periods: readonly Period[]): number {
-  const count = sumOf(periods, ({ response }) => response.count);
-  return count === 0 ? 0 : sumOf(periods, ({ response }) => response.mean * response.count) / count;
+  const count = sumBy(periods, ({ response }) => response.count);
+  return count === 0 ? 0 : sumBy(periods, ({ response }) => response.mean * response.count) / count;
 }
 
 /** Returns the overload that a run in progress already shows beyond doubt, so that more load would only do harm. */

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
 import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
 import { formatShare } from '../../../lib/text/format-number.ts';
@@ -27,9 +28,6 @@ export interface Window {
 export const within = <Each extends Window>(periods: readonly Each[] = [], { fromMs, toMs }: Window): readonly Each[] =>
   periods.filter((period) => period.fromMs >= fromMs && period.toMs <= toMs);
 
-export const sumOf = <Each>(all: readonly Each[], of: (each: Each) => number): number =>
-  all.reduce((sum, each) => sum + of(each), 0);
-
 /** For an even number of values, returns the lower of the two middle values. */
 export const medianOf = (values: readonly number[]): number =>
   values.toSorted((one, other) => one - other)[Math.floor((values.length - 1) / 2)]!;
@@ -54,15 +52,15 @@ export function overloadIn(run: Timelines, window: Window, failedShare: number):
 
 /** Returns an overload if too many requests failed. A single failure among several requests is not enough. */
 export function failuresIn(periods: readonly Period[], allowedShare: number): Overload | null {
-  const [failed, attempts] = [sumOf(periods, (period) => period.failed), sumOf(periods, attemptsOf)];
+  const [failed, attempts] = [sumBy(periods, (period) => period.failed), sumBy(periods, attemptsOf)];
   if (failed <= attempts * allowedShare || (failed === 1 && attempts > 1)) return null;
   return { cause: 'failures', text: `${formatShare(failed, attempts)} of the requests failed` };
 }
 
 /** Returns an overload if too many iterations could not start. */
 export function dropsIn(periods: readonly Pick<RunPeriod, 'started' | 'dropped'>[]): Overload | null {
-  const dropped = sumOf(periods, (period) => period.dropped);
-  const due = dropped + sumOf(periods, (period) => period.started);
+  const dropped = sumBy(periods, (period) => period.dropped);
+  const due = dropped + sumBy(periods, (period) => period.started);
   if (dropped <= due * maxDroppedShare) return null;
   return { cause: 'drops', text: `${formatShare(dropped, due)} of the iterations could not start` };
 }

@@ -1,3 +1,4 @@
+import { sum } from '../../../lib/sum.ts';
 import { isServerTiming, type MetricType } from '../../plan/metrics.ts';
 import type { MetricReport, RunReport } from '../../result/schema/report.ts';
 import type { Both, Change, ComparedMetric } from './comparison.ts';
@@ -11,7 +12,7 @@ import {
   minChangeMs,
   minChangeInShare,
 } from './judge-change.ts';
-import { criticalT, standardError, sum } from './statistics.ts';
+import { criticalT, standardError } from './statistics.ts';
 
 type Statistic = ComparedMetric['statistic'];
 type Batch = NonNullable<MetricReport['batches']>[number];

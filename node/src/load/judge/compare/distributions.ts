@@ -1,6 +1,6 @@
+import { sum } from '../../../lib/sum.ts';
 import { bucketsPerOctave } from '../../measure/histogram/log-histogram.ts';
 import type { Both, ComparedStep } from './comparison.ts';
-import { sum } from './statistics.ts';
 
 /** More bins would mostly show the noise of single requests. */
 const maxBins = 48;

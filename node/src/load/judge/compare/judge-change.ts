@@ -1,7 +1,8 @@
+import { sum } from '../../../lib/sum.ts';
 import type { ComparisonBatch, StepReport } from '../../result/schema/report.ts';
 import { isLowerBound } from '../figures/times.ts';
 import type { Both, Change, ComparedFigure } from './comparison.ts';
-import { type BatchPair, criticalT, logQuantile, standardError, sum } from './statistics.ts';
+import { type BatchPair, criticalT, logQuantile, standardError } from './statistics.ts';
 
 /** The noise cannot be estimated from fewer pairs of non-empty batches than this. */
 export const minPairs = 5;

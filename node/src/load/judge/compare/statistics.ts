@@ -1,3 +1,4 @@
+import { sum } from '../../../lib/sum.ts';
 import type { ComparisonBatch } from '../../result/schema/report.ts';
 import { bucketsPerOctave, mergeBuckets } from '../../measure/histogram/log-histogram.ts';
 
@@ -21,8 +22,6 @@ export function standardError<Batch>(
   const mean = sum(differences) / pairs.length;
   return Math.sqrt((1 - 1 / pairs.length) * sum(differences.map((each) => (each - mean) ** 2)));
 }
-
-export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
 /** Returns the natural logarithm of a response time quantile. It interpolates, so that small changes show. */
 export function logQuantile(batches: readonly ComparisonBatch[], q: number): number {

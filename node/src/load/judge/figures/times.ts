@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { Breakdown, Percentiles, Rank, RunReport, StepReport, Features } from '../../result/schema/report.ts';
 import { countsByKind, measuredSteps } from './steps.ts';
 import { formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
@@ -57,8 +58,7 @@ export const failedCalls = ({ notBuilt = 0, errors }: StepReport): number =>
 export function splitNotBuilt(
   report: RunReport,
 ): Readonly<Record<'notBuilt' | 'closed' | 'rejected' | 'calls', number>> {
-  const sumOf = (count: (step: StepReport) => number): number =>
-    measuredSteps(report).reduce((sum, step) => sum + count(step), 0);
+  const sumOf = (count: (step: StepReport) => number): number => sumBy(measuredSteps(report), (step) => count(step));
   const [closed, calls] = [sumOf(failedByClose), sumOf(failedCalls)];
   const rejected = sumOf(({ conversations }) => conversations?.failedByMessage ?? 0);
   return { notBuilt: (report.totals.notBuilt ?? 0) - closed - rejected - calls, closed, rejected, calls };

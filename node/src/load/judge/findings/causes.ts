@@ -1,7 +1,8 @@
+import { sumBy } from '../../../lib/sum.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
-import { clip } from '../../plan/values/units.ts';
 import type { RunReport, StepReport } from '../../result/schema/report.ts';
 import { type NamedStep, stepsOf } from '../figures/steps.ts';
 import { errorsByCount, failingStatuses } from './errors.ts';
@@ -74,7 +75,7 @@ export function mainCause(report: RunReport): { readonly text: string; readonly 
     const key = cause.name + (cause.category === 'assertion_failed' ? cause.detail : '');
     groups.set(key, [...(groups.get(key) ?? []), cause]);
   }
-  const total = (causes: readonly Cause[]): number => causes.reduce((sum, { count }) => sum + count, 0);
+  const total = (causes: readonly Cause[]): number => sumBy(causes, ({ count }) => count);
   const [[first, ...others] = []] = [...groups.values()].sort((one, other) => total(other) - total(one));
   if (first === undefined) return null;
   const more = others.length === 0 ? '' : ` and ${formatCounted(others.length, 'other step')}`;

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import { wordsOf, wordsOfKind } from '../../measure/kinds/kinds.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
@@ -100,7 +101,7 @@ export function failingStatuses(step: StepReport, cause: ErrorCategory): readonl
   const all = Object.entries(step.statuses)
     .filter(([status]) => failureOf(status) === cause)
     .sort(([, one], [, other]) => other - one);
-  if (all.reduce((sum, [, count]) => sum + count, 0) <= (step.errors[cause] ?? 0)) return all;
+  if (sumBy(all, ([, count]) => count) <= (step.errors[cause] ?? 0)) return all;
   // The step expects some of these statuses, and only its examples tell which of them failed.
   const examples = (step.examples ?? []).filter(({ error }) => error === cause);
   const failed = all.filter(([status]) => examples.some((each) => String(each.grpcStatus ?? each.status) === status));

@@ -1,4 +1,5 @@
 import { exitCodes } from '../../../lib/exit-codes.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import type { RunReport, Slowdown } from '../../result/schema/report.ts';
 import { attemptNoun } from '../figures/steps.ts';
 import { exitCodeOf } from '../exit-code.ts';
@@ -9,7 +10,6 @@ import { cappedIterations, iterationsText, teardownFailure } from './setup-teard
 import { stallsText } from './stalls.ts';
 import { flatteredThresholds, metricWords, partlyJudged, thresholdFailure } from './thresholds.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
-import { clip } from '../../plan/values/units.ts';
 import { outageTexts } from './outages.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller must escape them for its output format. */

@@ -1,5 +1,6 @@
+import { sumBy } from '../../../lib/sum.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { formatCount, formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
-import { clip } from '../../plan/values/units.ts';
 import type { Outage, RunReport } from '../../result/schema/report.ts';
 
 /** The JSON result lists them all. */
@@ -48,4 +49,4 @@ export function outageTexts({ outages = [] }: RunReport): readonly string[] {
 
 /** Returns for how long a region has failed while others were served. */
 export const outageMs = ({ outages = [] }: RunReport, region: string): number =>
-  outages.reduce((sum, each) => sum + (each.region === region ? each.toMs - each.fromMs : 0), 0);
+  sumBy(outages, (each) => (each.region === region ? each.toMs - each.fromMs : 0));

@@ -1,7 +1,7 @@
+import { clip } from '../../../lib/text/clip.ts';
 import type { RunProgress } from '../../result/progress.ts';
 import type { HookReport, RunReport } from '../../result/schema/report.ts';
 import { formatCount, formatCounted, formatMs } from '../../../lib/text/format-number.ts';
-import { clip } from '../../plan/values/units.ts';
 
 // Describes the setup, the teardown and a fixed number of iterations in words.
 

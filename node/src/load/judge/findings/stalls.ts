@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
 import { attemptNoun } from '../figures/steps.ts';
@@ -34,10 +35,7 @@ export function eventsOf(report: RunReport): readonly TimelineEvent[] {
 
 /** Returns for how long the target stalled in a span of run time, by default the whole run. */
 export function stalledMs({ stalls = [] }: RunReport, { fromMs, toMs } = { fromMs: 0, toMs: Infinity }): number {
-  return stalls.reduce(
-    (sum, stall) => sum + Math.max(0, Math.min(toMs, stall.toMs) - Math.max(fromMs, stall.fromMs)),
-    0,
-  );
+  return sumBy(stalls, (stall) => Math.max(0, Math.min(toMs, stall.toMs) - Math.max(fromMs, stall.fromMs)));
 }
 
 /** Summarizes the stalls of a run. Returns null if there were none. */

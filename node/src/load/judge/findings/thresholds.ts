@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import {
   formatCount,
   formatCounted,
@@ -135,7 +136,7 @@ export function partlyJudged(report: RunReport): Readonly<Record<'summary' | 'ca
     if (condition === undefined || actual === null) return [];
     const gaps = gapsOf(condition, report);
     const times = formatCounted(
-      gaps.reduce((sum, { count }) => sum + count, 0),
+      sumBy(gaps, ({ count }) => count),
       'time',
     );
     return gaps[0] ? `${condition.metric} could not be recorded ${times}: ${gaps[0].reason}` : [];

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { acceptsStatus, type ExpectedStatus } from '../../plan/values/statuses.ts';
 import {
@@ -74,8 +75,8 @@ export function baselineValue(threshold: BaselineThreshold, report: RunReport): 
   const problem = statistic === 'perSecond' ? baselineRatesProblem(report.run) : null;
   if (problem !== null) return problem;
   const counts = chosenCounts(threshold, scenarios);
-  const matching = counts.reduce((sum, [each]) => sum + each, 0);
-  const all = counts.reduce((sum, [, each]) => sum + each, 0);
+  const matching = sumBy(counts, ([each]) => each);
+  const all = sumBy(counts, ([, each]) => each);
   if (all === 0) return nothing;
   if (statistic === 'perSecond') {
     const times = scenarios.filter((each) => covers(threshold, each)).map(({ name }) => timeOfScenario(report, name));
@@ -191,7 +192,7 @@ function chosenDuringLoad(threshold: BaselineThreshold, scenarios: readonly Scen
     if (error !== undefined) return counts.errors?.[error] ?? 0;
     return status === undefined ? counts[outcome ?? 'begun'] : withStatus(status, counts.statuses ?? {});
   };
-  return chosen.reduce((sum, { duringLoad }) => sum + (duringLoad ? matchingIn(duringLoad) : 0), 0);
+  return sumBy(chosen, ({ duringLoad }) => (duringLoad ? matchingIn(duringLoad) : 0));
 }
 
 const withStatus = (status: ExpectedStatus, statuses: StepReport['statuses']): number =>

@@ -1,4 +1,5 @@
 import { invariant } from '../../../lib/invariant.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import { acceptsStatus } from '../../plan/values/statuses.ts';
 import { isCountStatistic, isUpperLimit, outcomes, overdueLimitUs, type Threshold } from '../../plan/thresholds.ts';
 import { isFailedKind, statusOfKind, type Times } from '../../measure/answer-times.ts';
@@ -62,7 +63,7 @@ function addIterations(into: Sample, threshold: Threshold, scenario: ScenarioMea
   const { metric } = threshold;
   const { succeeded, failed, durationUs, steps } = scenario;
   if (metric !== 'iterations' && metric !== 'failedIterations' && metric !== 'iterationDuration') return false;
-  const givenUp = steps.reduce((sum, { givenUpUs }) => sum + (givenUpUs?.count ?? 0), 0);
+  const givenUp = sumBy(steps, ({ givenUpUs }) => givenUpUs?.count ?? 0);
   // An iteration that the end of the run cut short has not failed.
   into.all += succeeded + failed + givenUp + (metric === 'failedIterations' ? scenario.cutShort : 0);
   if (metric !== 'iterationDuration') {
@@ -184,7 +185,7 @@ function matchingRequests({ status, outcome, error }: Threshold, step: StepMeasu
   if (error !== undefined) return step.errors.get(error) ?? 0;
   if (status === undefined) return step.requests;
   const matching = [...step.statuses].filter(([each]) => acceptsStatus(status, statusCode(each)));
-  const sent = matching.reduce((sum, [, count]) => sum + count, 0);
+  const sent = sumBy(matching, ([, count]) => count);
   return acceptsStatus(status, grpcOk) ? sent + assumedOk(step) : sent;
 }
 

@@ -1,3 +1,4 @@
+import { sum, sumBy } from '../../../lib/sum.ts';
 import { bucketCount, bucketOf, middleOf, type Histogram } from './histogram.ts';
 import { lowerBounds } from './percentiles.ts';
 import type { Bins, Period } from '../../result/schema/report.ts';
@@ -31,7 +32,7 @@ const coarseBuckets = Uint16Array.from({ length: bucketCount }, (_, bucket) =>
 /** Returns the bucket of a `LogHistogram` for a whole number of microseconds. */
 export const coarseBucketOf = (whole: number): number => coarseBuckets[bucketOf(whole)]!;
 export const coarseMiddleOf = (bucket: number): number => 2 ** ((bucket + 0.5) / bucketsPerOctave);
-export const countOf = ({ counts }: LogHistogram): number => counts.reduce((total, each) => total + each, 0);
+export const countOf = ({ counts }: LogHistogram): number => sum(counts);
 
 /** Returns the same values in wider buckets. */
 export function coarsen(histogram: Histogram): LogHistogram {
@@ -66,7 +67,7 @@ export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogr
   if (filled.length <= 1) return filled[0] ?? emptyLogHistogram;
   return {
     ...mergeBuckets(filled),
-    sum: filled.reduce((sum, each) => sum + each.sum, 0),
+    sum: sumBy(filled, (each) => each.sum),
     min: Math.min(...filled.map(({ min }) => min)),
     max: Math.max(...filled.map(({ max }) => max)),
   };
@@ -77,7 +78,7 @@ export function mergeHistograms(histograms: readonly LogHistogram[]): LogHistogr
  * wait times of requests that got no response.
  */
 export function percentilesOf(histogram: LogHistogram, unanswered = 0): Period['response'] {
-  const { first, counts, sum, min, max } = histogram;
+  const { first, counts, min, max } = histogram;
   const count = countOf(histogram);
   if (count === 0) return { count, min: 0, mean: 0, p50: 0, p90: 0, p95: 0, p99: 0, max: 0 };
   const toMs = (us: number): number => Math.round(us) / 1_000;
@@ -91,7 +92,7 @@ export function percentilesOf(histogram: LogHistogram, unanswered = 0): Period['
   return {
     count,
     min: toMs(min),
-    mean: toMs(sum / count),
+    mean: toMs(histogram.sum / count),
     p50: quantileMs(0.5),
     p90: quantileMs(0.9),
     p95: quantileMs(0.95),

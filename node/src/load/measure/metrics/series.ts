@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { addsToMetric, type MeasuredScenario } from '../../plan/metrics.ts';
 import { countExtra, metricOf, metricsOf, type HasExtras } from '../extras.ts';
@@ -13,7 +14,7 @@ export const byName = (one: string, other: string): number => one.length - other
 
 /** Returns how many optional timings each step of a plan keeps. */
 export function timingLimitOf(scenarios: readonly { readonly steps: readonly unknown[] }[]): number {
-  const rows = scenarios.reduce((sum, { steps }) => sum + steps.length, 0);
+  const rows = sumBy(scenarios, ({ steps }) => steps.length);
   return Math.max(2, Math.min(planLimits.serverTimings, Math.floor(planLimits.metricSeries / rows)));
 }
 

@@ -1,3 +1,4 @@
+import { sum, sumBy } from '../../../lib/sum.ts';
 import type { Outage } from '../../result/schema/report.ts';
 import { countOf } from '../histogram/log-histogram.ts';
 import type { Series, Span } from './timeline.ts';
@@ -25,8 +26,7 @@ const minTimesSlower = 3;
 /** A target that fails some requests of all regions at random also fails several of one region in a row. */
 const maxChance = 1e-6;
 
-const sum = (spans: Series, of: (span: Span) => number): number => spans.reduce((all, span) => all + of(span), 0);
-const errorsIn = ({ errors }: Span): number => Object.values(errors).reduce((all, count) => all + count, 0);
+const errorsIn = ({ errors }: Span): number => sum(Object.values(errors));
 const succeededIn = (span: Span): number => span.requests + (span.notBuilt ?? 0) - errorsIn(span) + (span.events ?? 0);
 /** Leaves out the failures for which the plan or the generating machine is to blame. */
 const failedIn = (span: Span): number =>
@@ -48,8 +48,8 @@ function during(series: Series, { fromMs, toMs }: Time): Series {
 }
 
 function failedShareOf(spans: Series): number {
-  const failed = sum(spans, failedIn) + hungAfter(spans.at(-1));
-  return failed / Math.max(1, failed + sum(spans, succeededIn));
+  const failed = sumBy(spans, failedIn) + hungAfter(spans.at(-1));
+  return failed / Math.max(1, failed + sumBy(spans, succeededIn));
 }
 
 export const overlap = (one: Time, other: Time): boolean => one.fromMs < other.toMs && other.fromMs < one.toMs;
@@ -109,14 +109,14 @@ function downTimes(series: Series, others: readonly RegionSeries[], endMs: numbe
 function isServed({ series, lost }: RegionSeries, time: Time): boolean {
   const spans = during(series, time);
   const isLostToo = lost !== null && lost.fromMs < (time.fromMs + time.toMs) / 2;
-  return !isLostToo && sum(spans, succeededIn) >= minRequests && spans.filter(isInTrouble).length * 4 <= spans.length;
+  return !isLostToo && sumBy(spans, succeededIn) >= minRequests && spans.filter(isInTrouble).length * 4 <= spans.length;
 }
 
 /** Describes a time in which a region was down, and names the others that fared clearly better. Null if it was normal. */
 function compare(own: RegionSeries, others: readonly RegionSeries[], time: Time, isStall: boolean): Outage | null {
   const spans = during(own.series, time);
   const most = (of: (span: Span) => number): number => Math.max(0, ...spans.map(of));
-  const failed = sum(spans, failedIn);
+  const failed = sumBy(spans, failedIn);
   const hungBefore = hungAfter(own.series.findLast((span) => timeOf(span).toMs <= time.fromMs));
   const affected = failed + most(({ waiting, from, to }) => waiting / (to - from)) - hungBefore;
   const waitMs = most(({ stall, longWaitsUs }) => stall?.longestWaitMs ?? (longWaitsUs?.max ?? 0) / 1_000);
@@ -124,11 +124,11 @@ function compare(own: RegionSeries, others: readonly RegionSeries[], time: Time,
   if (affected < minRequests || !(isStall || exceeds(own.usualMs))) return null;
   const served = others.filter((other) => {
     const theirs = during(other.series, time);
-    const meanMs = sum(theirs, ({ responseUs }) => responseUs.sum) / Math.max(1, sum(theirs, responsesIn)) / 1_000;
+    const meanMs = sumBy(theirs, ({ responseUs }) => responseUs.sum) / Math.max(1, sumBy(theirs, responsesIn)) / 1_000;
     const chance = Math.max(failedShareOf(theirs), failedShareOf(other.series)) ** affected;
     return isServed(other, time) && exceeds(meanMs) && chance < maxChance;
   });
-  const failedResponses = sum(spans, responsesIn) - sum(spans, succeededIn);
+  const failedResponses = sumBy(spans, responsesIn) - sumBy(spans, succeededIn);
   const kind = failedResponses * 2 > affected ? 'failed' : 'unanswered';
   return { region: own.region, ...time, kind, served: served.map(({ region }) => region) };
 }

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { Stall } from '../../result/schema/report.ts';
 import {
   coarseMiddleOf,
@@ -51,7 +52,7 @@ interface Bucket {
 
 /** Requests are overdue once they have waited for over a second, and longer than any response of the span took. */
 const overdueAfterUs = ({ responseUs }: Waits): number => Math.max(1e6, responseUs.max);
-const countIn = (buckets: readonly Bucket[]): number => buckets.reduce((sum, { count }) => sum + count, 0);
+const countIn = (buckets: readonly Bucket[]): number => sumBy(buckets, ({ count }) => count);
 
 /**
  * Returns the wait times of the requests that are overdue at the end of a span, shortest first. `fresh` has only the

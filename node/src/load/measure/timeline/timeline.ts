@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { extraCount, metricsOf } from '../extras.ts';
 import {
   errorCategories,
@@ -140,8 +141,7 @@ const mergeLoadSpans = (spans: readonly LoadSpan[]): LoadSpan =>
 /** Merges one or more spans into a span that covers them all. */
 export function mergeSpans(spans: readonly Span[]): Span {
   if (spans.length === 1) return spans[0]!;
-  const sum = (of: (span: Span) => number | undefined): number =>
-    spans.reduce((total, span) => total + (of(span) ?? 0), 0);
+  const sum = (of: (span: Span) => number | undefined): number => sumBy(spans, (span) => of(span) ?? 0);
   const from = Math.min(...spans.map((span) => span.from));
   const to = Math.max(...spans.map((span) => span.to));
   const notBuilt = sum((span) => span.notBuilt);

@@ -1,7 +1,7 @@
 import type * as Acorn from 'acorn';
 import type * as Sucrase from 'sucrase';
 import { requirePackage } from '../../../lib/process/require-package.ts';
-import { clip } from '../values/units.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { LineIndex } from '../yaml/line-index.ts';
 
 /** Lines and columns start at 1. */

@@ -1,11 +1,11 @@
 import type { ASTNode, Environment, ParseError } from '@marcbachmann/cel-js';
+import { clip, clipWord } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
 import { celString, functionNames, namesIn, typeNames } from '../template/expression-text.ts';
 import { compileRegex } from '../values/regex.ts';
 import { planLimits } from '../limits.ts';
 import { isSecretName } from '../template/template.ts';
-import { clip, clipWord } from '../values/units.ts';
 import type { Binding } from '../kinds/kind.ts';
 import { fakeKinds } from './fake.ts';
 import { extensions } from './functions.ts';

@@ -1,5 +1,5 @@
 import { asUtf8, decodeUnicode } from '../../../lib/text/decode-unicode.ts';
-import { type ParseResult, refused } from '../values/units.ts';
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 
 /**
  * Decodes a text file in UTF-8 or UTF-16, or in the encoding that the plan names. A byte-order mark takes precedence.

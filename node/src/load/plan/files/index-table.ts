@@ -1,5 +1,5 @@
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import type { DataFormat } from '../plan.ts';
-import { type ParseResult, refused } from '../values/units.ts';
 import { decodeText, toUtf8 } from './decode-text.ts';
 import { readJson } from './read-json.ts';
 import { type IndexedTable, packTable, TableRows, columnsOf } from './table.ts';

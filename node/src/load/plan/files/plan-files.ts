@@ -1,7 +1,8 @@
+import { sumBy } from '../../../lib/sum.ts';
+import type { ParseResult } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import type { DataFormat, LargeFile } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
-import type { ParseResult } from '../values/units.ts';
 
 /**
  * The files of a plan, by the path that the plan or the client uses. A file that is sent with the plan has its content
@@ -72,10 +73,7 @@ export const identityOf = (file: PlanFiles[string]): string => (typeof file === 
 
 /** Returns the number of bytes that are sent with the plan. */
 export const travellingBytes = (files: PlanFiles): number =>
-  Object.values(files).reduce(
-    (sum, file) => sum + (typeof file === 'string' ? Buffer.byteLength(file, 'base64') : 0),
-    0,
-  );
+  sumBy(Object.values(files), (file) => (typeof file === 'string' ? Buffer.byteLength(file, 'base64') : 0));
 
 /** Normalizes a path: `a\b/./c/../d` becomes `a/b/d`. A leading `..` stays. */
 export function normalized(path: string): string {

@@ -1,5 +1,5 @@
 import { CsvError, parse } from 'csv-parse/sync';
-import { type ParseResult, refused } from '../values/units.ts';
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { cellsProblem, columnsOf, type ReadTable } from './table.ts';
 import { declaredSeparator, separatorOf, unnamedCell, unnamedValue, csvProblems } from './csv-rules.ts';
 

@@ -1,7 +1,7 @@
 import { isLosslessNumber, parse, stringify } from 'lossless-json';
 import { isNestedDeeper } from '../../../lib/text/json-depth.ts';
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
-import { type ParseResult, refused } from '../values/units.ts';
 import { cellsProblem, columnsOf, type Cell, type ReadTable } from './table.ts';
 
 /** Reads a JSON list of objects as rows. Numbers keep their digits, and a missing key becomes an empty string. */

@@ -1,8 +1,9 @@
+import { clipWord } from '../../../lib/text/clip.ts';
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import type { DataFormat, DataTable, Scenario } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
-import { clipWord, type ParseResult, refused } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { columnsOf, packTable, type Cell, type ReadTable } from './table.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';

@@ -1,8 +1,9 @@
 import { pack, unpack } from '../../../lib/packed.ts';
+import { clipWord } from '../../../lib/text/clip.ts';
+import { type ParseFailure, type ParseResult, refused } from '../../../lib/text/units.ts';
 import type { DataTable } from '../plan.ts';
 import { planLimits } from '../limits.ts';
 import { isVariableName } from '../template/template.ts';
-import { clipWord, type ParseResult, refused, type ParseFailure } from '../values/units.ts';
 import type { Value } from '../expression/values.ts';
 
 export type Cell = Pick<Value, 'text' | 'isJson'>;

@@ -1,9 +1,9 @@
 import { isNumber, LosslessNumber } from 'lossless-json';
 import type { Field, MapField, Type } from 'protobufjs';
+import { clip } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { LimitExceeded, spendWork } from '../../../lib/work-limit.ts';
 import type { Finding, Path } from '../problems.ts';
-import { clip } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import {
   encodeMessage,

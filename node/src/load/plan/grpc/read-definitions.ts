@@ -1,10 +1,11 @@
 import type { INamespace, NamespaceBase, Root } from 'protobufjs';
+import { clip } from '../../../lib/text/clip.ts';
+import type { ParseResult } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
 import { requirePackage } from '../../../lib/process/require-package.ts';
 import { decodeText } from '../files/decode-text.ts';
 import { fileAt, normalized, type PlanFiles } from '../files/plan-files.ts';
-import { clip, type ParseResult } from '../values/units.ts';
 import { importsOf, isWellKnown, pathsOfImport } from './imports.ts';
 import { protobuf } from './protobuf.ts';
 

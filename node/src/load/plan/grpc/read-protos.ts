@@ -1,11 +1,13 @@
 import type { Root, Type } from 'protobufjs';
+import { sumBy } from '../../../lib/sum.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
+import type { ParseResult } from '../../../lib/text/units.ts';
 import { LimitExceeded, withWorkLimit } from '../../../lib/work-limit.ts';
 import { fileAt, missingFileAt, type NamedFile, normalized, type PlanFiles } from '../files/plan-files.ts';
 import { planLimits } from '../limits.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
-import { clip, type ParseResult } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { messageFindings } from './message-rules.ts';
 import { methodsOf, packDefinitions } from './protobuf.ts';
@@ -47,7 +49,7 @@ export function readProtos(steps: readonly RawStep[], document: PlanDocument, fi
     return known === undefined ? [{ path, message: root.message }] : [];
   });
   const protos = [...read.values()].map((root) => (root.ok ? packDefinitions(root.value) : ''));
-  if (protos.reduce((sum, { length }) => sum + length, 0) > planLimits.textBytes) {
+  if (sumBy(protos, ({ length }) => length) > planLimits.textBytes) {
     const message =
       `the definitions are too large, with more than ${planLimits.textBytes / 1024 ** 2} MiB once packed; ` +
       'import all services in one .proto file, and name that in every step';

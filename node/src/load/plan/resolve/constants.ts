@@ -1,3 +1,5 @@
+import { clip } from '../../../lib/text/clip.ts';
+import { type ParseFailure, refused } from '../../../lib/text/units.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { ExpressionFailure, withBudget } from '../expression/budget.ts';
@@ -7,7 +9,6 @@ import { plainValue, typedValue, type Value } from '../expression/values.ts';
 import { planLimits } from '../limits.ts';
 import { namesIn } from '../template/expression-text.ts';
 import { isExpression, isSecretName, scanTemplate } from '../template/template.ts';
-import { clip, type ParseFailure, refused } from '../values/units.ts';
 
 /** The value of a template. `needsRun` means that it is not wrong, but has no value before the run. */
 export type Computed = { readonly ok: true; readonly value: Value } | (ParseFailure & { readonly needsRun?: true });

@@ -1,9 +1,9 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { planLimits } from '../limits.ts';
 import type { Finding } from '../problems.ts';
 import { at, entriesAt } from '../raw-values.ts';
 import { annotatedSchema, type JsonSchema } from '../schema/json-schema.ts';
 import { isVariableName, variableNameSyntax } from '../template/template.ts';
-import { clip } from '../values/units.ts';
 import { type Container, fieldsOf, isContainer, isMapping, isStep } from './fields.ts';
 import { below, type Origin, type Origins, placedAt, type Source } from './origins.ts';
 import { localName, renameInCel, renameInTemplate } from './parameters.ts';

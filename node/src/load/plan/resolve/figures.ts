@@ -1,3 +1,4 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { jsonOf } from '../build/values.ts';
 import type { Value } from '../expression/values.ts';
 import { fieldOf, type Finding, type Path } from '../problems.ts';
@@ -5,7 +6,6 @@ import { allRawSteps } from '../raw-steps.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
 import { annotatedSchema, isFigure, type JsonSchema, typesOf } from '../schema/json-schema.ts';
 import { scanTemplate } from '../template/template.ts';
-import { clip } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { Constants } from './constants.ts';
 import { type Container, fieldsOf, isContainer } from './fields.ts';

@@ -1,5 +1,5 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { fieldOf, type Finding, type IncludedPlace, type Path } from '../problems.ts';
-import { clip } from '../values/units.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import type { LineIndex } from '../yaml/line-index.ts';
 import { isContainer } from './fields.ts';

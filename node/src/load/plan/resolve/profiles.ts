@@ -1,8 +1,8 @@
+import { clip, clipWord } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { planLimits } from '../limits.ts';
 import type { Finding } from '../problems.ts';
 import { at, entriesAt } from '../raw-values.ts';
-import { clip, clipWord } from '../values/units.ts';
 import { type Container, isMapping } from './fields.ts';
 import type { Origins } from './origins.ts';
 

@@ -1,9 +1,9 @@
 import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { decodeText, encodingProblem } from '../files/decode-text.ts';
 import { fileAt, missingFileAt, normalized, type PlanFiles } from '../files/plan-files.ts';
 import { planLimits } from '../limits.ts';
 import type { Finding } from '../problems.ts';
-import { type ParseResult, refused } from '../values/units.ts';
 import { type DocumentResult, type PlanDocument, readDocument } from '../yaml/document.ts';
 import { LineIndex } from '../yaml/line-index.ts';
 import { withoutLookAlikes } from '../yaml/look-alikes.ts';

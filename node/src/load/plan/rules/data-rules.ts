@@ -1,10 +1,10 @@
+import { clipWord } from '../../../lib/text/clip.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { planLimits } from '../limits.ts';
 import type { Finding } from '../problems.ts';
 import { scenarioSteps, withInnerSteps } from '../raw-steps.ts';
 import { at, entriesAt, listAt } from '../raw-values.ts';
 import { isIdentifier } from '../template/expression-text.ts';
-import { clipWord } from '../values/units.ts';
 import type { PlanVariables } from './plan-variables.ts';
 
 /** Checks the names of the data sets, and `iterations: rows`. */

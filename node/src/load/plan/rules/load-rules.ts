@@ -1,9 +1,10 @@
+import { sumBy } from '../../../lib/sum.ts';
+import { durationSyntax, formatDurationMs } from '../../../lib/text/units.ts';
 import { curveOf, defaultVirtualUsers, highestOf, ownEndMs, stagesMs } from '../build/build-load.ts';
 import { planLimits } from '../limits.ts';
 import type { Finding, Path } from '../problems.ts';
 import { at, listAt } from '../raw-values.ts';
 import { loadSchema } from '../schema/load.ts';
-import { durationSyntax, formatDurationMs } from '../values/units.ts';
 import { durationAt } from './rules.ts';
 
 type ParsedLoad = ReturnType<typeof loadSchema.parse>;
@@ -162,7 +163,7 @@ function orderFindings(load: ParsedLoad): readonly Finding[] {
     'midSustainRatio',
     'eveningDeclineRatio',
   ] as const;
-  const sum = ratios.reduce((total, key) => total + load[key], 0);
+  const sum = sumBy(ratios, (key) => load[key]);
   // The sum of decimal fractions is rarely exact.
   if (sum <= 1 + 1e-9) return [];
   const message = `the ratios add up to ${Number(sum.toFixed(6))}; reduce them to 1 or less (what remains is the night)`;

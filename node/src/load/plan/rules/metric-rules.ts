@@ -1,3 +1,4 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { planLimits } from '../limits.ts';
 import { isServerTiming, isTimingName, metricTypes, serverTimingPrefix, type MetricType } from '../metrics.ts';
@@ -5,7 +6,6 @@ import type { Finding } from '../problems.ts';
 import { allRawSteps, atKey, opensScope, type RawStep } from '../raw-steps.ts';
 import { at, entriesAt, listAt, type PlacedValue } from '../raw-values.ts';
 import { builtinMetrics } from '../thresholds.ts';
-import { clip } from '../values/units.ts';
 
 /** Returns the type of a declared metric or a server timing. Returns undefined for any other name. */
 export function metricTypeIn(root: unknown, name: unknown): MetricType | undefined {

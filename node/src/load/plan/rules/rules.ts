@@ -1,3 +1,6 @@
+import { sumBy } from '../../../lib/sum.ts';
+import { clip } from '../../../lib/text/clip.ts';
+import { parseDurationMs } from '../../../lib/text/units.ts';
 import { contradictions } from './contradictions.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { regexProblem } from '../values/regex.ts';
@@ -20,7 +23,6 @@ import { variableNameProblem } from '../schema/response.ts';
 import { keyFindings, mostSteps } from './step-keys.ts';
 import { dataFindings } from './data-rules.ts';
 import { customHeaders, followVariables } from './plan-variables.ts';
-import { clip, parseDurationMs } from '../values/units.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { ownMetricFindings } from './metric-rules.ts';
 
@@ -53,7 +55,7 @@ export function ruleFindings(root: unknown, data: PlanTables): readonly Finding[
     ...dataFindings(root, data, variables),
     ...variables.findings,
   ];
-  const count = rawSequences(root).reduce((sum, sequence) => sum + reportedNames(sequence).length, 0);
+  const count = sumBy(rawSequences(root), (sequence) => reportedNames(sequence).length);
   if (count <= planLimits.stepsInAll) return findings;
   const message = `the plan has ${count} steps in all; reduce them to ${planLimits.stepsInAll} or fewer`;
   return [...findings, { path: ['scenarios'], at: 'key', message }];

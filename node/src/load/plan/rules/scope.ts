@@ -1,8 +1,8 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import type { Place } from '../expression/check.ts';
 import { planLimits } from '../limits.ts';
 import type { Path } from '../problems.ts';
-import { clip } from '../values/units.ts';
 
 /** The variables at some place of the plan. */
 export interface Scope {

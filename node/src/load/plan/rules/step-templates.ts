@@ -1,3 +1,4 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { checkExpression, type CheckedExpression, type Place } from '../expression/check.ts';
 import { isComputedPause, parseComputedPause } from '../template/computed-pause.ts';
 import { celString, namesIn } from '../template/expression-text.ts';
@@ -13,7 +14,6 @@ import {
   splitColumnName,
 } from '../template/template.ts';
 import type { PlacedTemplate } from '../raw-values.ts';
-import { clip } from '../values/units.ts';
 import { columnProblem, unsetMessage, type Scope, type SetColumns, type Sets } from './scope.ts';
 import type { MetricType } from '../metrics.ts';
 

@@ -1,4 +1,7 @@
+import { sum } from '../../../lib/sum.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
+import { formatDurationMs } from '../../../lib/text/units.ts';
 import type { Finding, Path } from '../problems.ts';
 import { reportedNames, scenarioSteps } from '../raw-steps.ts';
 import { at, listAt } from '../raw-values.ts';
@@ -12,7 +15,6 @@ import {
   parseCondition,
   type Statistic,
 } from '../thresholds.ts';
-import { clip, formatDurationMs } from '../values/units.ts';
 import { metricTypeIn, unknownMetric } from './metric-rules.ts';
 
 /**
@@ -242,7 +244,7 @@ function loadTimeOf(scenario: unknown, root: unknown): { readonly startMs: numbe
   const [startMs, runMs] = [durationAt(load, 'after') ?? 0, durationAt(at(root, 'config'), 'duration')];
   const holdsLastStage = at(scenario, 'load') === undefined && runMs !== null;
   const stages = holdsLastStage ? [] : listAt(load, 'stages').map((stage) => durationAt(stage, 'duration') ?? 0);
-  const lengthMs = durationAt(load, 'duration') ?? stages.reduce((sum, ms) => sum + ms, 0);
+  const lengthMs = durationAt(load, 'duration') ?? sum(stages);
   return { startMs, endMs: lengthMs > 0 ? startMs + lengthMs : (runMs ?? Infinity) };
 }
 

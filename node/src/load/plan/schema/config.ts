@@ -1,9 +1,9 @@
 import * as z from 'zod';
+import { formatDurationMs } from '../../../lib/text/units.ts';
 import { baseUrlProblem, parseResolveTarget, proxyProblem, traceUrlProblem } from '../values/addresses.ts';
 import { parseCustomHeaders } from '../values/headers.ts';
 import { defaultGracefulStopMs } from '../graceful-stop.ts';
 import { planLimits } from '../limits.ts';
-import { formatDurationMs } from '../values/units.ts';
 import { authSchema } from './auth.ts';
 import { checkedText, duration, parsedText, scalarText, wholeNumber } from './fields.ts';
 

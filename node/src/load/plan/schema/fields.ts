@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import {
+  durationSyntax,
   formatDurationMs,
   parseDurationMs,
+  type ParseResult,
   parseSizeBytes,
   sizeSyntax,
-  durationSyntax,
-  type ParseResult,
-} from '../values/units.ts';
+} from '../../../lib/text/units.ts';
 
 /** How a text is shown in a plan that is shared (secrets/mask-plan.ts). `prose` is kept, except for apparent secrets. */
 export type Mask =

@@ -1,10 +1,10 @@
 import type * as z from 'zod';
+import { clipWord } from '../../../lib/text/clip.ts';
 import type { Finding, Path } from '../problems.ts';
 import { optionsOf, schemaAt, type JsonSchema } from './json-schema.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { unknownKeyHint, wrongTypeHint } from './hints.ts';
 import { notSupportedMessage } from './not-supported.ts';
-import { clipWord } from '../values/units.ts';
 
 type Issue = z.core.$ZodIssue;
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { sizeSyntax } from '../../../lib/text/units.ts';
 import type { Path } from '../problems.ts';
-import { sizeSyntax } from '../values/units.ts';
 import type { Mask } from './fields.ts';
 import { planSchema } from './schema.ts';
 

@@ -1,11 +1,11 @@
 import * as z from 'zod';
+import { clip } from '../../../lib/text/clip.ts';
 import { cssSelectorProblem } from '../values/css-selector.ts';
 import { isHeaderName } from '../values/headers.ts';
 import { parseJsonPath } from '../values/json-path.ts';
 import { planLimits } from '../limits.ts';
 import { parseExpectedStatus, statusSyntax } from '../values/statuses.ts';
 import { builtinVariables, isVariableName, variableNameSyntax } from '../template/template.ts';
-import { clip } from '../values/units.ts';
 import { parseXPath } from '../xml/xpath.ts';
 import {
   checkedText,

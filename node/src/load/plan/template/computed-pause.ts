@@ -1,4 +1,4 @@
-import { parseDurationMs, refused, type ParseResult } from '../values/units.ts';
+import { parseDurationMs, type ParseResult, refused } from '../../../lib/text/units.ts';
 import { scanTemplate } from './template.ts';
 
 /** A `thinkTime` or a `pacing` such as `${wait}` or `${wait}ms`. */

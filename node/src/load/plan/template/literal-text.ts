@@ -1,10 +1,10 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { editDistance } from '../../../lib/text/nearest.ts';
 import { closingBrace, functionNames, namesIn, strictOnlyFunctions } from './expression-text.ts';
 import { sequencesOf, sharedVariables, variablesSetIn } from '../flow.ts';
 import { planLimits } from '../limits.ts';
 import type { Assertion, Extraction, Plan, Scenario, Step } from '../plan.ts';
 import { builtinVariables, isExpression, isSecretName, isVariableName } from './template.ts';
-import { clip } from '../values/units.ts';
 
 /**
  * Version 0.1.0 had no variables in `customHeaders`, `bodyContains`, `bodyMatches` and JSONPaths. In these lenient

@@ -1,7 +1,8 @@
+import { clip } from '../../../lib/text/clip.ts';
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import type { Plan } from '../plan.ts';
 import { isSecretName, scanTemplate, type Template, sampleText } from '../template/template.ts';
-import { clip, type ParseResult, refused } from './units.ts';
 
 /**
  * Parses `host:address:port`: requests to that host connect to this address and port. An IPv6 address goes in brackets.

@@ -1,7 +1,7 @@
 import { parse, SelectorType, type Selector } from 'css-what';
+import { clip } from '../../../lib/text/clip.ts';
 import { planLimits } from '../limits.ts';
 import { scanTemplate, sampleText } from '../template/template.ts';
-import { clip } from './units.ts';
 
 /** The pseudo-classes that need no browser, unlike `:hover`. css-select supports them all. */
 const pseudoClasses = [

@@ -1,5 +1,5 @@
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import type { NameValue } from '../plan.ts';
-import { type ParseResult, refused } from './units.ts';
 
 /** Returns whether the name is a token (RFC 9110, section 5.6.2). */
 export function isHeaderName(name: string): boolean {

@@ -1,7 +1,8 @@
 import parse from 'jsonpath-rfc9535/parser';
+import { clip } from '../../../lib/text/clip.ts';
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import { scanTemplate, sampleText } from '../template/template.ts';
-import { clip, type ParseResult, refused } from './units.ts';
 
 /**
  * Parses a JSONPath (RFC 9535), which may contain variables. Like other tools, it accepts a hyphen in a name, as in

@@ -1,6 +1,7 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
+import type { ParseResult } from '../../../lib/text/units.ts';
 import { isHeaderName } from './headers.ts';
-import { clip, type ParseResult } from './units.ts';
 
 export const commonMethods: readonly string[] = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'];
 

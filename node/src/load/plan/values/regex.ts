@@ -1,8 +1,9 @@
 import type { RE2JS } from 're2js';
+import { clip } from '../../../lib/text/clip.ts';
 import { compileCounted } from '../../../lib/text/regex-search.ts';
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import { scanRegexTemplate, sampleText } from '../template/template.ts';
-import { clip, type ParseResult, refused } from './units.ts';
 
 /**
  * Compiles the regular expression of an assertion or extraction. Like the Rust tool, tutti uses the RE2 dialect, which

@@ -1,5 +1,6 @@
+import { clip } from '../../../lib/text/clip.ts';
+import type { ParseResult } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
-import { clip, type ParseResult } from './units.ts';
 import { grpcStatusNames } from '../kinds/grpc/statuses.ts';
 
 /** Statuses from `from` to `to`, both included. */

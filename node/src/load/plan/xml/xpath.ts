@@ -1,7 +1,8 @@
+import { clip } from '../../../lib/text/clip.ts';
+import type { ParseResult } from '../../../lib/text/units.ts';
 import { withWorkLimit } from '../../../lib/work-limit.ts';
 import { planLimits } from '../limits.ts';
 import { scanTemplate, type Template } from '../template/template.ts';
-import { clip, type ParseResult } from '../values/units.ts';
 import { XmlDocument } from './xml-document.ts';
 import { xpathFunctions, xpathLibrary, type Syntax, type XPathValue } from './xpath-library.ts';
 

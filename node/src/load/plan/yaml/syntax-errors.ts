@@ -1,7 +1,7 @@
 import type { CST, Document } from 'yaml';
+import { clip } from '../../../lib/text/clip.ts';
 import type { Finding } from '../problems.ts';
 import type { LineIndex } from './line-index.ts';
-import { clip } from '../values/units.ts';
 
 /**
  * Finds syntax errors, one per line, because further errors on a line usually follow from the first. An unclosed quote

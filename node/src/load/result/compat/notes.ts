@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { RunReport } from '../schema/report.ts';
 import { rulesOf } from './counting-rules.ts';
 
@@ -16,7 +17,7 @@ export const missingDetailsNote = ({ run }: RunReport): string | null =>
 export function inflatedRateNotes({ run, totals, timeline = [] }: RunReport): readonly string[] {
   if (rulesOf(run).hasLoadRates) return [];
   const later = timeline.filter(({ fromMs }) => fromMs >= run.durationMs + 1_000);
-  return later.reduce((sum, { requests }) => sum + requests, 0) > totals.requests * 0.05
+  return sumBy(later, ({ requests }) => requests) > totals.requests * 0.05
     ? ['The rates are too high: by the rules of an earlier release, they include requests after the end of the load.']
     : [];
 }

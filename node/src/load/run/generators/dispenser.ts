@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { StockReport } from '../../generator/engine/stock/stock.ts';
 import { countOf, joinBlocks, takeBlocks, type Block, type BlockRequest } from '../../schedule/blocks.ts';
 import type { Supply } from '../../schedule/pools.ts';
@@ -108,7 +109,7 @@ export class Dispenser {
 
   #request(): BlockRequest | null {
     const accounts = this.#accounts;
-    const wanted = accounts.reduce((sum, account) => sum + needOf(account), 0);
+    const wanted = sumBy(accounts, (account) => needOf(account));
     const isIdle = accounts.every(
       ({ given, isDead, report }) => isDead || (report?.received === given && report.isIdle),
     );

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { SharedValues } from '../../generator/run-context.ts';
 import type { SampleBatch } from '../../generator/sample-recorder.ts';
 import type { HookResult } from '../../generator/single-iteration.ts';
@@ -88,5 +89,5 @@ export function seedOf(runId: string): number {
 
 /** Returns how much longer a plan may take to prepare because of its large files: the time to read them at 10 MB/s. */
 export function readingTimeMs({ largeFiles = [] }: Plan): number {
-  return Math.round(largeFiles.reduce((sum, { bytes }) => sum + bytes, 0) / 10_000);
+  return Math.round(sumBy(largeFiles, ({ bytes }) => bytes) / 10_000);
 }

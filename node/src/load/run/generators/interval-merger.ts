@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import { decodeMeasurements, encodeMeasurements } from '../../measure/encoding/encoding.ts';
 import {
   zeroCounts,
@@ -139,7 +140,7 @@ export class IntervalMerger {
     const lost = Math.max(0, this.#countLost(schedule, settledMs) - before.lost);
     const accounted = accountedIn(before) + sum.books.fired + sum.books.dropped + lost;
     const notFired = Math.max(0, this.#accounting.owned(schedule, settledMs) - accounted);
-    const inFlight = this.#sources.reduce((total, { merged }) => total + (merged?.[index]!.inFlight ?? 0), 0);
+    const inFlight = sumBy(this.#sources, ({ merged }) => merged?.[index]!.inFlight ?? 0);
     return { ...sum, books: { ...sum.books, notFired, lost }, inFlight };
   }
 

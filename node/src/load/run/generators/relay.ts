@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { ToGenerator } from '../../generator/messages.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
@@ -85,7 +86,7 @@ export class Relay {
       const table = tablesOf(this.#plan, schedule, tables).at(-1)!;
       const users = concurrencyOf(latestTerms(this.#plan, tables)[schedule.index]!);
       const shares = dead.map((index) => residuesOf(table, { node, index, of }, users));
-      const hasNoUser = shares.reduce((sum, own) => sum + countBelow(own, users), 0) === users;
+      const hasNoUser = sumBy(shares, (own) => countBelow(own, users)) === users;
       const lostBy = (own: Residues): readonly Block[] =>
         hasNoUser ? [[0, schedule.load.iterations!]] : iterationsOfUsers(schedule, own);
       for (const [at, index] of dead.entries())

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
 import { drawScenario, hash, isOpenEnded } from '../choose-scenario.ts';
@@ -114,7 +115,7 @@ class ScenarioRanks {
 
   #beginAt(arrival: number): void {
     const { scenarios } = this.#plan;
-    const weights = scenarios.reduce((sum, { weight }) => sum + weight, 0);
+    const weights = sumBy(scenarios, ({ weight }) => weight);
     this.#counts = scenarios.map(({ weight }) => Math.floor((arrival * weight) / weights));
     this.#counted = arrival;
   }

@@ -1,7 +1,7 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { columnVariables, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { variablesIn } from '../../plan/template/used-variables.ts';
-import { clip } from '../../plan/values/units.ts';
 
 /** Warns where a cached step makes a run use other test data than the plan suggests, which no figure would reveal. */
 export function cacheWarnings(plan: Plan): readonly string[] {

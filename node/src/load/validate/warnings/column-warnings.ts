@@ -1,5 +1,5 @@
+import { clip } from '../../../lib/text/clip.ts';
 import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
-import { clip } from '../../plan/values/units.ts';
 import { rowsOf } from './url-warnings.ts';
 import type { SequenceUses } from './variable-uses.ts';
 

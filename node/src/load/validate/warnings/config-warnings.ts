@@ -1,8 +1,8 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { generalHeaders } from '../../generator/protocols/request/request-headers.ts';
 import { sequencesOf } from '../../plan/flow.ts';
 import { requestOf } from '../../plan/kinds/kinds.ts';
 import { formOf, type Plan, type Scenario } from '../../plan/plan.ts';
-import { clip } from '../../plan/values/units.ts';
 import { hasNewUuid } from './request-warnings.ts';
 
 /** Warns of general settings that reach no request, or that cost more than they seem to. */

@@ -1,3 +1,5 @@
+import { sum } from '../../../lib/sum.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { arrivalsBefore } from '../../schedule/arrivals.ts';
 import { totalAt } from '../../schedule/curve.ts';
 import { rowSourcesOf } from '../../schedule/row-sources.ts';
@@ -5,7 +7,6 @@ import { journeyMs } from '../../plan/extent.ts';
 import { TableRows } from '../../plan/files/table.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { scheduleOf, schedulesOf, type Schedule } from '../../plan/schedules.ts';
-import { clip } from '../../plan/values/units.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { cacheWarnings } from './cache-warnings.ts';
 import { oddRows } from './odd-rows.ts';
@@ -79,8 +80,6 @@ function tooFewRows(plan: Plan): string[] {
     return `${tables[table]!.name} has ${formatCounted(rowCount, 'row')}, but ${who} ${takers.length === 1 ? 'needs' : 'need'} about ${formatCount(needed)}, because none is used twice; add rows, or write "strategy: cycle"`;
   });
 }
-
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
 /** Counts the most users of the loads of some scenarios. Under a rate, it counts those that the think times alone need. */
 function usersOf(plan: Plan, takers: readonly number[]): number {

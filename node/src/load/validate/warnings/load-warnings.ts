@@ -1,3 +1,5 @@
+import { clip } from '../../../lib/text/clip.ts';
+import { formatDurationMs } from '../../../lib/text/units.ts';
 import { inFlightLimit } from '../../schedule/arrivals.ts';
 import { Deck } from '../../schedule/deck.ts';
 import { hasNoTimeLimit, meanPacingMs, rateOf, withFlow } from '../../plan/estimates.ts';
@@ -6,7 +8,6 @@ import { gracefulStopMsOf } from '../../plan/graceful-stop.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
-import { clip, formatDurationMs } from '../../plan/values/units.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { gracefulStopFor, journeyMs, weightedMean } from '../../plan/extent.ts';
 

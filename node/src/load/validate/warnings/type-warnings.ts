@@ -1,3 +1,4 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { checkExpression, type Place } from '../../plan/expression/check.ts';
 import { columnVariables } from '../../plan/flow.ts';
 import { planLimits } from '../../plan/limits.ts';
@@ -5,7 +6,6 @@ import type { Extraction, Plan, Scenario } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../plan/resolve/parameters.ts';
 import { namesIn } from '../../plan/template/expression-text.ts';
 import { isExpression, isSecretName, scanTemplate } from '../../plan/template/template.ts';
-import { clip } from '../../plan/values/units.ts';
 import type { SequenceUses, Use } from './variable-uses.ts';
 
 /**

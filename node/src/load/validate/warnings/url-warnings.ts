@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
+import { clip } from '../../../lib/text/clip.ts';
 import { indexTable } from '../../plan/files/index-table.ts';
 import { TableRows, type IndexedTable } from '../../plan/files/table.ts';
 import { columnVariables } from '../../plan/flow.ts';
 import type { DataTable, Plan, Step } from '../../plan/plan.ts';
 import { scanTemplate } from '../../plan/template/template.ts';
-import { clip } from '../../plan/values/units.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { requestOf } from '../../plan/kinds/kinds.ts';
 import type { RequestSpec } from '../../plan/kinds/kind.ts';

@@ -1,9 +1,9 @@
+import { clip } from '../../../lib/text/clip.ts';
 import { maxRandomLength } from '../../plan/expression/functions.ts';
 import { columnVariables, sharedVariables } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { functionNames } from '../../plan/template/expression-text.ts';
 import { builtinVariables, scanTemplate, variablesOf } from '../../plan/template/template.ts';
-import { clip } from '../../plan/values/units.ts';
 import { readsIn, type SequenceUses, type Use } from './variable-uses.ts';
 
 /** Warns of variables that have another value than the plan suggests, and of values that cannot be built. */

@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { TuttiError } from '../../../lib/errors.ts';
-import { clip } from '../../../load/plans.ts';
+import { clip } from '../../../lib/text/clip.ts';
 import { badRequest } from './errors.ts';
 
 /** Parameters that clients add to bypass caches or to have JSON indented. They never select a different response. */

@@ -1,12 +1,13 @@
 import { DomUtils, parseDocument } from 'htmlparser2';
 import { describe, expect, it } from 'vitest';
+import { sum } from '../../../../../node/src/lib/sum.ts';
 import { compareRuns } from '../../../../../node/src/load/judge/compare/compare.ts';
 import { distributionsOf } from '../../../../../node/src/load/judge/compare/distributions.ts';
 import { renderComparisonHtml } from '../../../../../node/src/report/compare/render-html.ts';
 import { renderComparisonMarkdown } from '../../../../../node/src/report/compare/render-markdown.ts';
 import { renderComparisonText } from '../../../../../node/src/report/compare/render-text.ts';
 import { headlineOfComparison } from '../../../../../node/src/report/compare/words.ts';
-import { criticalT, sum } from '../../../../../node/src/load/judge/compare/statistics.ts';
+import { criticalT } from '../../../../../node/src/load/judge/compare/statistics.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
 import { mapSteps } from '../../../../../node/src/load/judge/figures/steps.ts';
 import { largestReport, reports } from '../../../report/reports.ts';

@@ -6,9 +6,9 @@ import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/
 import type { ClusterState } from '../../../../../node/src/cluster/state/state.ts';
 import { compileAssertion } from '../../../../../node/src/load/generator/scenario/response/assertion.ts';
 import { toLiteralFields } from '../../../../../node/src/load/plan/compat/literal-fields.ts';
+import { shortName } from '../../../../../node/src/load/plan/limits.ts';
 import type { Assertion, Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../../../../node/src/load/plan/secrets.ts';
-import { shortName } from '../../../../../node/src/load/plan/values/units.ts';
 import { agents } from '../../../cluster/state/reducer/script.ts';
 import { aResponse, someVariables } from '../../generator/scenario/a-response.ts';
 import { changed, inStep, minimal, planOf, problemsOf } from '../a-plan.ts';

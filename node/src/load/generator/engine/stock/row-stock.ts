@@ -1,3 +1,4 @@
+import { sumBy } from '../../../../lib/sum.ts';
 import type { Block } from '../../../schedule/blocks.ts';
 import { Stock } from './stock.ts';
 
@@ -60,7 +61,7 @@ export class RowStock extends Stock {
 
   /** Asks for rows or gives some back, as needed. */
   review(runMs: number, demands: readonly RowDemand[]): void {
-    const sum = (key: keyof RowDemand): number => demands.reduce((total, demand) => total + demand[key], 0);
+    const sum = (key: keyof RowDemand): number => sumBy(demands, (demand) => demand[key]);
     const [own, all, waiting] = [sum('own'), sum('all'), sum('waiting')];
     if (runMs > this.#missedAtMs + shortageEndsAfterMs) this.#shortSinceMs = Infinity;
     const isShort = this.#shortSinceMs !== Infinity;

@@ -1,5 +1,6 @@
 import { fstatSync, openSync, read } from 'node:fs';
 import { promisify } from 'node:util';
+import { sumBy } from '../../../../lib/sum.ts';
 import type { LargeFile } from '../../../plan/plan.ts';
 import type { StreamedBody } from '../../http/request.ts';
 
@@ -37,7 +38,7 @@ export function streamedFile(file: LargeFile): StreamedBody {
 export function joined(pieces: readonly (Buffer | StreamedBody)[]): Buffer | StreamedBody {
   if (pieces.every((piece) => Buffer.isBuffer(piece))) return Buffer.concat(pieces);
   return {
-    length: pieces.reduce((sum, { length }) => sum + length, 0),
+    length: sumBy(pieces, ({ length }) => length),
     async *chunks() {
       for (const piece of pieces) yield* Buffer.isBuffer(piece) ? [piece] : piece.chunks();
     },

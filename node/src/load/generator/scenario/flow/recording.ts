@@ -1,6 +1,6 @@
+import { clip } from '../../../../lib/text/clip.ts';
 import { type Segment, tally } from '../../../measure/during-load.ts';
 import { recordGroup } from '../../../measure/extras.ts';
-import { clip } from '../../../plan/values/units.ts';
 import { maxHeldLength } from '../../../secrets/run-secrets.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import type { Sent, StepContext } from '../step-protocol.ts';

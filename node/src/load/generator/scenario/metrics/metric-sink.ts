@@ -1,9 +1,10 @@
+import { clip } from '../../../../lib/text/clip.ts';
+import { parseExactMs } from '../../../../lib/text/units.ts';
 import type { Segment } from '../../../measure/during-load.ts';
 import { metricOf, type HasExtras } from '../../../measure/extras.ts';
 import { Boxed, numberOf } from '../../../plan/expression/types.ts';
 import { planLimits } from '../../../plan/limits.ts';
 import type { MetricType } from '../../../plan/metrics.ts';
-import { clip, parseExactMs } from '../../../plan/values/units.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 
 /** What `tutti try` shows of a metric: its value, or why there is none. */

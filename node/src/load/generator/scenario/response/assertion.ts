@@ -1,10 +1,10 @@
+import { clip } from '../../../../lib/text/clip.ts';
 import { find } from '../../../plan/expression/text.ts';
 import { responseFieldsIn } from '../../../plan/template/expression-text.ts';
 import { isSameNumber } from '../../../plan/values/numbers.ts';
 import type { Assertion } from '../../../plan/plan.ts';
 import { acceptsStatus, describeStatus } from '../../../plan/values/statuses.ts';
 import { parseTemplate } from '../../../plan/template/template.ts';
-import { clip } from '../../../plan/values/units.ts';
 import type { Binding } from '../../../plan/kinds/kind.ts';
 import { maskFailure } from '../../../secrets/mask-assertion.ts';
 import { noMask, type TrafficMask } from '../../../secrets/traffic-mask.ts';

@@ -1,9 +1,9 @@
+import { parseDurationMs } from '../../../../lib/text/units.ts';
 import { ExpressionFailure } from '../../../plan/expression/budget.ts';
 import { compileProgram } from '../../../plan/expression/program.ts';
 import { Boxed, numberOf } from '../../../plan/expression/types.ts';
 import { planLimits } from '../../../plan/limits.ts';
 import type { Step } from '../../../plan/plan.ts';
-import { parseDurationMs } from '../../../plan/values/units.ts';
 import { evaluateBetweenSteps } from './expressions.ts';
 import type { Random } from './random.ts';
 import type { Variables } from './variables.ts';

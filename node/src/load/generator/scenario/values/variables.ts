@@ -1,3 +1,4 @@
+import { clip } from '../../../../lib/text/clip.ts';
 import { convertInPieces, ExpressionFailure, spend, withBudget } from '../../../plan/expression/budget.ts';
 import { programOf, type Program, type Scope } from '../../../plan/expression/program.ts';
 import type { Subject } from '../../../plan/expression/subject.ts';
@@ -5,7 +6,6 @@ import { plainValue, typedValue, type Value } from '../../../plan/expression/val
 import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../plan/template/template.ts';
-import { clip } from '../../../plan/values/units.ts';
 import { IterationRandom } from './random.ts';
 
 export type { Value };

@@ -1,5 +1,4 @@
-import { visibleText } from '../../../lib/escape/terminal.ts';
-import { planLimits } from '../limits.ts';
+import { clipWord } from './clip.ts';
 
 /** The parsed value, or a message that says why the text was refused. */
 export type ParseResult<T> = { readonly ok: true; readonly value: T } | ParseFailure;
@@ -70,28 +69,4 @@ export function parseSizeBytes(value: string): ParseResult<number> {
 export function formatDurationMs(ms: number): string {
   const [unit, unitMs] = Object.entries(msPerUnit).findLast(([, size]) => ms > 0 && ms % size === 0) ?? ['ms', 1];
   return `${ms / unitMs}${unit}`;
-}
-
-/**
- * Shortens text to a single line that fits into a message. Messages reach logs and `/health/cluster`, which needs no
- * token, so quote only what cannot be a secret: never a header, a body, a URL, or text that may be part of one.
- */
-export function clip(text: string, maxLength = 60): string {
-  const line = visibleText(text);
-  return line.length <= maxLength ? line : `${line.slice(0, maxLength).replace(/\p{Cs}$/u, '')}...`;
-}
-
-/** Shortens the name of a plan, which may have any length, for the places that repeat it. */
-export function shortName(name: string | null): string | null {
-  if (name === null || name.length <= planLimits.nameLength) return name;
-  return `${name.slice(0, planLimits.nameLength - 3).replace(/\p{Cs}$/u, '')}...`;
-}
-
-/**
- * Shortens text to its first word. If a colon, a comma or a quote is missing, a key or a short value contains what
- * comes after it too, as in `Authorization Bearer ...`.
- */
-export function clipWord(text: string): string {
-  const word = /^[^\s:=,;]*/.exec(text)![0];
-  return clip(word === text ? text : `${word}...`);
 }
