@@ -42,7 +42,9 @@ const onlyInfra = (folder, ...allowed) => ({
 });
 
 /** Each folder of load/ may import only those before it. */
-const loadLayers = 'plan schedule result measure secrets generator judge validate aggregate history run'.split(' ');
+const loadLayers = 'plan schedule result measure secrets generator judge validate aggregate edit history run'.split(
+  ' ',
+);
 
 export default {
   forbidden: [

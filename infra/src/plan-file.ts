@@ -2,15 +2,11 @@ import { createHash } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
 import { maxSecretBytes, readFiles, readVariables } from '../../node/src/for-infra/nodes.ts';
 import { allowsCode } from '../../node/src/for-infra/settings.ts';
-import {
-  type BaselineOptions,
-  loadPlanOrUrl,
-  type PlanOverrides,
-  withBaseline,
-} from '../../node/src/for-infra/commands.ts';
+import { type BaselineOptions, loadPlanOrUrl, withBaseline } from '../../node/src/for-infra/commands.ts';
 import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import { TuttiError } from '../../node/src/lib/errors.ts';
 import { readTextFile } from '../../node/src/lib/text/read-text.ts';
+import type { PlanOverrides } from '../../node/src/load/editing.ts';
 import { isOutside, normalized, type Plan, planLimits, secretsIn } from '../../node/src/load/plans.ts';
 import { planHash } from '../../node/src/load/running.ts';
 import { StackConfigError } from './config/parse.ts';

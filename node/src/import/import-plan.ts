@@ -1,15 +1,7 @@
 import { TuttiError } from '../lib/errors.ts';
 import { sumBy } from '../lib/sum.ts';
-import { formatDurationMs } from '../lib/text/units.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
-import {
-  defaultGracefulStopMs,
-  gracefulStopFor,
-  journeyMs,
-  type Plan,
-  secretsIn,
-  type SecretValues,
-} from '../load/plans.ts';
+import { longerTimesFor, type Plan, secretsIn, type SecretValues } from '../load/plans.ts';
 import { parsePlan } from '../load/parsing.ts';
 import { withOrigin, withPlanHeaders } from './http/headers.ts';
 import { changesSomething, hasStandIn } from './http/request.ts';
@@ -164,7 +156,7 @@ function validPlan(
     if (steps.length === 0) throw refuse(['it has no request to import', ...omissions.describeLeftOut()].join('\n  '));
     const written = writePlan(draft, baseUrl);
     const parsed = parsePlan(written.text);
-    const longer = parsed.ok ? timesFor(parsed.plan) : null;
+    const longer = parsed.ok ? longerTimesFor(parsed.plan) : null;
     if (longer !== null) {
       draft = { ...draft, config: { ...draft.config, ...longer } };
       continue;
@@ -186,16 +178,6 @@ function validPlan(
     // If no problem belongs to a step, the whole plan is too large, so drop its last tenth.
     draft = without(draft, refusals.length > 0 ? refusals : stepsAfter(draft, Math.floor(steps.length * 0.9)));
   }
-}
-
-/** Returns a longer `duration` and `gracefulStop` if iterations are too long for the plan's values, or else null. */
-function timesFor({ durationMs, scenarios }: Plan): Readonly<Record<string, string>> | null {
-  const finishMs = Math.max(...scenarios.map(gracefulStopFor));
-  if (2 * Math.max(...scenarios.map(journeyMs)) <= durationMs || 2 * finishMs <= durationMs) return null;
-  return {
-    duration: formatDurationMs(2 * finishMs),
-    ...(finishMs > defaultGracefulStopMs && { gracefulStop: formatDurationMs(finishMs) }),
-  };
 }
 
 /** A step that must be removed. If `problem` is absent, the reason is that the plan is too large. */

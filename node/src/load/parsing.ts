@@ -9,15 +9,10 @@ export { filesNamedIn } from './plan/files/named-files.ts';
 export { parsePlan } from './plan/parse.ts';
 export { type CheckPlan, checkPlanHere, InvalidPlanError } from './validate/check-plan.ts';
 export { collectPlanFiles, type FileReader } from './validate/collect-files.ts';
+export { describeLoadAndLength, describePlan } from './validate/describe-plan.ts';
 export { PlanChecker } from './validate/plan-checker.ts';
 export { summarizeFile } from './validate/summarize-file.ts';
-export { meanThinkMs } from './validate/warnings/load-warnings.ts';
-export { planWarnings, withWarnings } from './validate/warnings/plan-warnings.ts';
-
-// The stages that overrides of the command line need
-export { ResolvedDocument } from './plan/resolve/resolve.ts';
-export { type RawLoad, rawLoads } from './plan/rules/load-rules.ts';
-export { loadSchema } from './plan/schema/load.ts';
+export { withWarnings } from './validate/warnings/plan-warnings.ts';
 
 // Reading a page as the extractions of a plan do
 export { HtmlDocument, type HtmlElement } from './generator/scenario/response/html-document.ts';

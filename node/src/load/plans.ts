@@ -1,23 +1,20 @@
 /** A plan that has been checked: its types, and what can be said of it without running it. This loads no parser. */
 
 // Scenarios, loads and thresholds
-export { choosesScenario, covers, splitByPlan, splitByRegion } from './judge/thresholds/each.ts';
 export { type Phase, phases } from './measure/phases.ts';
-export { describeIntensity, describeLoad } from './plan/describe-load.ts';
-export { hasNoTimeLimit, meanPacingMs, peakOf, rateOf, regionShares, withFlow } from './plan/estimates.ts';
-export { gracefulStopFor, journeyMs, requestsOf, weightedMean } from './plan/extent.ts';
+export { hostsOf, mayUseTls } from './plan/destinations.ts';
+export { hasNoTimeLimit, peakOf, regionShares } from './plan/estimates.ts';
+export { longerTimesFor } from './plan/extent.ts';
 export { withFileName } from './plan/file-name.ts';
-export { iterationFlowOf, nodesOf, sequencesOf, sharedVariables, variablesSetIn, wholeFlowOf } from './plan/flow.ts';
-export { brakeLeadMs, defaultGracefulStopMs, stoppedGraceMs, gracefulStopMsOf } from './plan/graceful-stop.ts';
-export { bodyOf, kindOf, requestOf } from './plan/kinds/kinds.ts';
+export { nodesOf, sequencesOf } from './plan/flow.ts';
+export { brakeLeadMs, gracefulStopMsOf, stoppedGraceMs } from './plan/graceful-stop.ts';
 export { plainGet } from './plan/kinds/request/request-step.ts';
 export { planLimits } from './plan/limits.ts';
-export { isMeasured, isServerTiming, mayRecord, type MetricType, serverTimingPrefix } from './plan/metrics.ts';
+export { isServerTiming, type MetricType, serverTimingPrefix } from './plan/metrics.ts';
 export {
   type Assertion,
   type DataFormat,
   type Extraction,
-  type FlowNode,
   formOf,
   type LargeFile,
   type Part,
@@ -27,26 +24,8 @@ export {
   type Step,
 } from './plan/plan.ts';
 export { defaultStepName } from './plan/raw-steps.ts';
-export {
-  countsByLoad,
-  loadTimes,
-  planOf,
-  regionsNamedIn,
-  type Schedule,
-  scheduleOf,
-  schedulesOf,
-} from './plan/schedules.ts';
-export {
-  type BaselineThreshold,
-  describeLimit,
-  describeThreshold,
-  isKnownOnlyAtEnd,
-  isUpperLimit,
-  phaseMetrics,
-  streamMetrics,
-  type Threshold,
-  unitOf,
-} from './plan/thresholds.ts';
+export { countsByLoad, loadTimes, planOf, regionsNamedIn, type Schedule, schedulesOf } from './plan/schedules.ts';
+export { describeThreshold, phaseMetrics, streamMetrics, type Threshold } from './plan/thresholds.ts';
 
 // Files
 export {
@@ -73,7 +52,6 @@ export {
   isVariableName,
   scanTemplate,
   variableNameSyntax,
-  variablesOf,
 } from './plan/template/template.ts';
 export {
   functionsCalledIn,
@@ -89,7 +67,7 @@ export { withoutLookAlikes } from './plan/yaml/look-alikes.ts';
 
 // Secrets
 export { secretsIn, type SecretValues, withBaseUrl } from './plan/secrets.ts';
-export { fromBase64, hidden, hidePlaces, KnownValues } from './secrets/known-values.ts';
+export { hidden, hideCredentials } from './secrets/known-values.ts';
 export { PlanValueMask } from './secrets/plan-value-mask.ts';
 export { RunSecrets } from './secrets/run-secrets.ts';
 export { credentialField, credentialHeader, noMask, TrafficMask } from './secrets/traffic-mask.ts';

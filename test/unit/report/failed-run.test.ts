@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { applyBaseline } from '../../../node/src/cli/results/baseline.ts';
+import { applyBaseline } from '../../../node/src/load/edit/apply-baseline.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { thresholdSentence } from '../../../node/src/load/judge/findings/thresholds.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';

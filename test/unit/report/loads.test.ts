@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { applyBaseline } from '../../../node/src/cli/results/baseline.ts';
-import type { LoadedPlan } from '../../../node/src/cli/plan/plan-file.ts';
+import { applyBaseline } from '../../../node/src/load/edit/apply-baseline.ts';
+import type { LoadedPlan } from '../../../node/src/load/edit/loaded-plan.ts';
 import { compareRuns } from '../../../node/src/load/judge/compare/compare.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import { thresholdToStopAt } from '../../../node/src/load/judge/thresholds/judge.ts';

@@ -1,14 +1,14 @@
 import { allowedMsOf, checkOutputFiles } from '../../../../node/src/for-infra/commands.ts';
 import { valuesByName } from '../../../../node/src/for-infra/nodes.ts';
 import type { PlanPayload } from '../../../../node/src/for-infra/google.ts';
-import { planLimits } from '../../../../node/src/load/plans.ts';
+import { mayUseTls, planLimits } from '../../../../node/src/load/plans.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { maxRunSecs } from '../../plan/runtime.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';
 import { costOf, describeNat } from '../../plan/cost.ts';
 import { describeEgress } from '../../plan/egress.ts';
 import { type DeployedPlan, loadCloudPlan, provisionsOf, readPlanValues } from '../../plan-file.ts';
-import { hostWarnings, mayUseTls } from '../plan-hosts.ts';
+import { hostWarnings } from '../plan-hosts.ts';
 import { googleAudiencesIn, natWarnings, timeLimitWarnings } from '../../plan-limits.ts';
 import { type CloudContext, type CommandOptions, textsOf } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';

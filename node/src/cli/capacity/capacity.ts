@@ -4,22 +4,21 @@ import { visibleText } from '../../lib/escape/terminal.ts';
 import { type ExitCode, exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import { parseDurationMs } from '../../lib/text/units.ts';
+import { describeLoads, notesOn, type PlanOverrides, thinkTimeMs, withRaisedLoad } from '../../load/editing.ts';
 import { type Plan, planLimits, planOf } from '../../load/plans.ts';
 import type { Capacity, SearchLimits } from '../../load/comparisons.ts';
 import { renderCapacityHtml, renderCapacityMarkdown, renderCapacityText } from '../../report/capacity/render.ts';
+import { loadNotes } from '../../report/capacity/words.ts';
 import { formatOfName } from '../../report/formats.ts';
 import { clientOf, type ClusterOptions, variable } from '../cluster/connect.ts';
 import { type PassEnvOptions, readPassedEnv } from '../cluster/pass-env.ts';
 import { checkTargets, forEachTarget } from '../results/out/write-reports.ts';
 import { printJson, printNote, textOptionsFor } from '../output.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
-import type { PlanOverrides } from '../plan/plan-overrides.ts';
 import { progressLine, type ProgressLine } from '../terminal/progress-line.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
-import { withRaisedLoad } from './raised-load.ts';
 import { runSearch } from './run-search.ts';
 import { clusterRunner, localRunner } from './runners.ts';
-import { notesOn, thinkTimeMs } from './search-plan.ts';
 import { systemClock, waitUntil } from '../../lib/clock.ts';
 
 export interface CapacityOptions
@@ -73,7 +72,7 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   await checkTargets(out);
   if (!isCluster && variable('TUTTI_NODES') !== null)
     printNote('note: the load comes from this machine; to use TUTTI_NODES, add --cluster');
-  for (const note of notesOn(loaded)) printNote(`note: ${visibleText(note)}`);
+  for (const note of [...loadNotes(describeLoads(loaded)), ...notesOn(loaded)]) printNote(`note: ${visibleText(note)}`);
 
   const stop = new AbortController();
   const { signal } = stop;

@@ -1,4 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
+import { describeLoads, planFor, type SearchedPlan, warmUpMs } from '../../load/editing.ts';
 import { describeThreshold, planOf, PlanValueMask, type Threshold } from '../../load/plans.ts';
 import {
   type Capacity,
@@ -15,9 +16,7 @@ import { resultText } from '../../report/capacity/words.ts';
 import { formatTime, type Overload, shortRate } from '../../load/results.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
-import { describeLoads, type SearchedPlan } from './raised-load.ts';
 import type { Runner } from './runners.ts';
-import { planFor, warmUpMs } from './search-plan.ts';
 import { shortTime } from '../../lib/text/format-number.ts';
 
 export interface SearchEffects {

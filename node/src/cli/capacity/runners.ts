@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import { createLog } from '../../lib/logger.ts';
+import type { LoadedPlan } from '../../load/editing.ts';
 import type { RunReport } from '../../load/results.ts';
 import { runStandalone, secretReader, withShownTarget } from '../../load/running.ts';
 import { configuredOutputs } from '../../outputs/configured.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { ClusterClient } from '../cluster/client.ts';
-import type { LoadedPlan } from '../plan/plan-file.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import type { PassedEnv } from '../cluster/pass-env.ts';
 import { stopRun } from '../cluster/stop-run.ts';

@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
+import type { LoadedPlan, PlanOverrides } from '../../load/editing.ts';
 import { clusterRatesProblem, exitCodeOf } from '../../load/results.ts';
 import type { PlanFiles } from '../../load/plans.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { checkOutputFiles, printJson, printLine, printNote, printReport } from '../output.ts';
-import { loadPlanOrUrl, type LoadedPlan } from '../plan/plan-file.ts';
+import { loadPlanOrUrl } from '../plan/plan-file.ts';
 import { progressLine } from '../terminal/progress-line.ts';
-import type { PlanOverrides } from '../plan/plan-overrides.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
 import { type PassedEnv, type PassEnvOptions, readPassedEnv, needsEnvOfNodes } from './pass-env.ts';
 import { awaitSubmission, followOrStopRun, listenForCancellation } from './stop-on-exit.ts';

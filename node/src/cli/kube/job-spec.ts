@@ -4,6 +4,7 @@ import { homedir, hostname } from 'node:os';
 import type { PlanPayload } from '../../integrations/google/secrets/plan-payload.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
+import type { LoadedPlan } from '../../load/editing.ts';
 import {
   isOutside,
   isSecretName,
@@ -16,7 +17,6 @@ import {
 import { generatorsFor, neededMemoryBytes } from '../../load/running.ts';
 import { readOtlpSettings } from '../../settings/outputs.ts';
 import { readSettings } from '../../settings/read.ts';
-import type { LoadedPlan } from '../plan/plan-file.ts';
 import { nodeImageName } from '../temporary-cluster/node-image.ts';
 import { pemProblems, readFiles, readVariables, valuesByName } from '../temporary-cluster/node-values.ts';
 import { allowsCode, isFileSetting, settingKinds } from '../temporary-cluster/setting-kinds.ts';

@@ -1,4 +1,4 @@
-import type { PlanOverrides } from '../plan/plan-overrides.ts';
+import type { PlanOverrides } from '../../load/editing.ts';
 import type { BaselineOptions } from '../results/baseline-option.ts';
 
 /** The parsed options of `tutti kube run`. */

@@ -1,6 +1,6 @@
 import { exitCodes } from '../../lib/exit-codes.ts';
+import type { LoadedPlan } from '../../load/editing.ts';
 import type { ClusterClient } from '../cluster/client.ts';
-import type { LoadedPlan } from '../plan/plan-file.ts';
 import { CommandFailure, type CommandHost } from '../temporary-cluster/cluster.ts';
 import type { KubeOptions } from './options.ts';
 import type { Job } from './job.ts';

@@ -4,32 +4,21 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { readBinaryFile, readText, readTextFile } from '../../lib/text/read-text.ts';
+import type { LoadedPlan, PlanOverrides } from '../../load/editing.ts';
 import type { FileReader } from '../../load/parsing.ts';
 import {
   type FileSummary,
   largeFileProblem,
   type NamedFile,
   pathProblem,
-  type Plan,
   type PlanFiles,
   planLimits,
   PlanValueMask,
   withFileName,
 } from '../../load/plans.ts';
-import { urlDefaults, type PlanOverrides } from './plan-overrides.ts';
+import { urlDefaults } from './plan-overrides.ts';
 
 const noticeAfterMs = 3_000;
-
-export interface LoadedPlan {
-  /** The name of the file in error messages. */
-  readonly displayName: string;
-  /** With the overrides written into it. */
-  readonly text: string;
-  /** Absent if the plan names no files. */
-  readonly files?: PlanFiles;
-  /** The parsed plan, with the locations of its large files on this machine. */
-  readonly plan: Plan;
-}
 
 /**
  * Reads and parses a plan, and prints its warnings; `-` is standard input. Throws PLAN_INVALID, which lists every
@@ -123,7 +112,7 @@ async function parseWith(
     if (!lacksLoad) throw thrown;
     return parseOverridden(original, overrides, place);
   });
-  const text = (await import('./select-scenarios.ts')).selectScenarios(
+  const text = (await import('../../load/editing.ts')).selectScenarios(
     whole.text,
     whole.plan,
     scenario,
@@ -149,7 +138,7 @@ async function parseOverridden(original: string, overrides: PlanOverrides, place
   if ((rate ?? users ?? duration ?? baseUrl ?? profile ?? overrides.var) === undefined) return parse(original, place);
   const { InvalidPlanError } = await import('../../load/parsing.ts');
   const included = await readFiles(original, place, ({ isPartOfPlan }) => isPartOfPlan === true);
-  const { text, locate } = (await import('./apply-overrides.ts')).applyOverrides(original, overrides, included);
+  const { text, locate } = (await import('../../load/editing.ts')).applyOverrides(original, overrides, included);
   return parse(text, place).catch((thrown: unknown) => {
     throw thrown instanceof InvalidPlanError
       ? new InvalidPlanError(place.displayName, thrown.problems.map(locate))

@@ -1,17 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDurationMs } from '../../lib/text/units.ts';
+import type { PlanOverrides } from '../../load/editing.ts';
 import { isVariableName, planLimits, variableNameSyntax } from '../../load/plans.ts';
-
-/** The options that override a plan, or describe the load on a URL that is given instead of one. */
-export interface PlanOverrides {
-  readonly rate?: number;
-  readonly users?: number;
-  readonly duration?: string | number;
-  readonly baseUrl?: string;
-  readonly profile?: string;
-  readonly scenario?: readonly string[];
-  readonly var?: readonly (readonly [name: string, value: string])[];
-}
 
 export const urlDefaults = { rate: 10, duration: '10s' } as const;
 

@@ -1,29 +1,11 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { sumBy } from '../../lib/sum.ts';
-import {
-  describeLoad,
-  hasNoTimeLimit,
-  iterationFlowOf,
-  kindOf,
-  meanPacingMs,
-  nodesOf,
-  type Plan,
-  planOf,
-  regionShares,
-  requestsOf,
-  type Scenario,
-  type Schedule,
-  schedulesOf,
-  sequencesOf,
-  weightedMean,
-  withFlow,
-} from '../../load/plans.ts';
-import { arrivalsBefore, totalAt } from '../../load/accounting.ts';
-import { formatCount, formatCounted, formatShare } from '../../lib/text/format-number.ts';
+import type { PlanOverrides } from '../../load/editing.ts';
+import { type Plan, schedulesOf } from '../../load/plans.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
 import { printJson, printLine } from '../output.ts';
 import { loadPlanSilently } from './plan-file.ts';
-import type { PlanOverrides } from './plan-overrides.ts';
-import { meanThinkMs, planWarnings, withWarnings } from '../../load/parsing.ts';
+import { describeLoadAndLength, describePlan, withWarnings } from '../../load/parsing.ts';
 import { toStoredPlan } from '../../load/stored-plans.ts';
 import { plotLoads } from './validate-plot.ts';
 
@@ -38,126 +20,8 @@ export async function validate(file: string, options: PlanOverrides & { readonly
   for (const line of describeRun(plan)) printLine(line);
 }
 
-function describeLoadAndLength(plan: Plan): string {
-  const schedules = schedulesOf(plan);
-  const isOpenEnded = schedules.some(hasNoTimeLimit);
-  if (schedules.length > 1)
-    return `${schedules.length} loads for ${isOpenEnded ? 'as long as their iterations take' : `${plan.durationMs / 1000} s`}`;
-  const { load, startMs, endMs } = schedules[0]!;
-  const limits = [
-    load.iterations !== undefined && formatCounted(load.iterations, 'iteration'),
-    !isOpenEnded && `${(endMs - startMs) / 1000} s`,
-  ];
-  return `${describeLoad(plan)} for ${limits.filter(Boolean).join(' or ')}`;
-}
-
-/** Says how much load a run of the plan will send, and what cannot work. */
+/** Plots the loads of a plan, and describes its run below that. */
 export function describeRun(plan: Plan): readonly string[] {
-  const schedules = schedulesOf(plan);
-  const lines = [
-    ...plotLoads(schedules).map((text, at): Line => [at === 0 ? 'load' : '', text]),
-    ...schedules.flatMap((each) => describeSchedule(plan, each)),
-    ...describeExtras(plan),
-    ...planWarnings(plan, Infinity).map((text): Line => ['warning', text]),
-  ];
-  return lines.map(([label, text]) => label.padEnd(10) + visibleText(text));
-}
-
-function describeSchedule(plan: Plan, schedule: Schedule): readonly Line[] {
-  const regions = [...regionShares(schedule)].map(([name, share]) => `${name} ${formatShare(share, 1)}`);
-  const lines: Line[] = [['requests', expectedRequests(planOf(plan, schedule), schedule)]];
-  if (regions.length > 0) lines.push(['regions', regions.join(', ')]);
-  if (schedulesOf(plan).length === 1) return lines;
-  return [
-    ['load', `${schedule.name}: ${describeLoad(schedule)}`],
-    ...lines.map(([label, text]): Line => ['', `  ${label}: ${text}`]),
-  ];
-}
-
-/** `plan` has only the scenarios of this load. */
-function expectedRequests(plan: Plan, schedule: Schedule): string {
-  const { scenarios } = plan;
-  const { isClosed, load, workers, startMs, endMs } = schedule;
-  const least = weightedMean(plan, (each) => requestsOf(each).least);
-  const most = weightedMean(plan, (each) => requestsOf(each).most);
-  const isExact = new Set(scenarios.map((each) => JSON.stringify(requestsOf(each)))).size === 1;
-  const isCached = scenarios.some(({ steps }) => steps.some(({ cacheMs }) => cacheMs !== undefined));
-  const iterations = isClosed ? load.iterations : arrivalsBefore(load, endMs);
-  if (iterations !== undefined) {
-    const mayEndSooner = isClosed && !hasNoTimeLimit(schedule);
-    const count =
-      isCached || mayEndSooner
-        ? `at most ${formatCount(iterations * most)}`
-        : (isExact ? '' : 'about ') + formatRange(iterations * least, iterations * most);
-    return `${count} in ${formatCounted(iterations, 'iteration')}, if all succeed`;
-  }
-  const [thinkMs, pacingMs] = [meanThinkMs(plan), meanPacingMs(schedule)];
-  const everyMs = Math.max(thinkMs, pacingMs);
-  if (everyMs === 0) {
-    return hasComputedPauses(plan)
-      ? 'known only during the run, because expressions compute the pauses'
-      : 'as many as the target answers, because each user sends the next one at once';
-  }
-  // The last iteration of each user may have just begun.
-  const begun =
-    load.curve === undefined
-      ? workers! * Math.ceil((endMs - startMs) / everyMs)
-      : (totalAt(load.curve, endMs) * 1000) / everyMs + workers!;
-  return `at most about ${formatCount(begun * most)}, because of the ${pacingMs > thinkMs ? 'pacing' : 'think time'}`;
-}
-
-function hasComputedPauses({ load, scenarios }: Plan): boolean {
-  const pauses = scenarios.flatMap((each) => [
-    ...each.steps.map(({ thinkTime }) => thinkTime),
-    ...nodesOf(iterationFlowOf(each)).filter((node) => node.type === 'pause'),
-  ]);
-  return [...pauses, 'pacing' in load ? load.pacing : null].some((pause) => pause?.expression !== undefined);
-}
-
-const formatRange = (least: number, most: number): string =>
-  least === most ? formatCount(most) : `${formatCount(least)} to ${formatCount(most)}`;
-
-function describeRequests(scenario: Scenario): string {
-  const { least, most } = requestsOf(scenario);
-  return least === most ? formatCounted(most, 'request') : `${formatRange(least, most)} requests`;
-}
-
-type Line = readonly [label: string, text: string];
-
-/** Describes what the plan does besides sending its steps once over HTTP/1.1. */
-function describeExtras(plan: Plan): readonly Line[] {
-  const { auth, httpVersion, profile, proxy, scenarios, sets = [], setup, tables = [], teardown } = plan;
-  const steps = sequencesOf(plan).flatMap((each) => each.steps);
-  const protocols = [
-    httpVersion && (httpVersion === '2' ? 'HTTP/2' : 'HTTP/2 where the server offers it'),
-    ...new Set(steps.map((step) => kindOf(step).protocolOf(step))),
-  ].filter((each) => typeof each === 'string');
-  const lines: readonly (Line | false | undefined)[] = [
-    profile !== undefined && ['profile', profile],
-    ...sets.map(({ name, table, strategy, per }): Line => [
-      'data',
-      `${name}: ${formatCounted(tables[table]!.rowCount, 'row')}, ${strategy}, one for each ${per ?? 'iteration'}`,
-    ]),
-    plan.metrics && ['metrics', plan.metrics.map(({ name, type }) => `${name} (${type})`).join(', ')],
-    setup && ['setup', `${describeRequests(setup)} before the load, not counted in the results`],
-    ...scenarios.flatMap((each): readonly (Line | undefined)[] => [
-      each.flow && ['flow', `${describeRequests(each)} in an iteration of "${each.name}"`],
-      ...(['onStart', 'onStop'] as const).map(
-        (key): Line | undefined =>
-          each[key] && [key, `${describeRequests(withFlow(each, each[key]))} for each user of "${each.name}"`],
-      ),
-      each.measured === false ? ['totals', `leave out "${each.name}"`] : undefined,
-      each.retry && [
-        'retries',
-        `up to ${each.retry.count} for each request of "${each.name}", which add to these numbers`,
-      ],
-      each.auth && ['auth', `${each.auth.type} in "${each.name}"`],
-    ]),
-    teardown && ['teardown', `${describeRequests(teardown)} after the load, not counted in the results`],
-    plan.code && ['code', `${plan.code.modules.map(({ path }) => path).join(', ')}; runs only with --allow-code`],
-    auth && ['auth', auth.type],
-    protocols.length > 0 && ['uses', protocols.join(', ')],
-    proxy !== undefined && ['proxy', proxy.replace(/^(.*:\/\/)?.*@/s, '$1***@')],
-  ];
-  return lines.filter((line) => typeof line === 'object');
+  const plot = plotLoads(schedulesOf(plan)).map((text, at) => [at === 0 ? 'load' : '', text] as const);
+  return [...plot, ...describePlan(plan)].map(([label, text]) => label.padEnd(10) + visibleText(text));
 }

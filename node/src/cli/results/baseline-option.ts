@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
+import type { LoadedPlan } from '../../load/editing.ts';
 import type { ConnectionOptions } from '../cluster/connect.ts';
 import { printNote } from '../output.ts';
-import type { LoadedPlan } from '../plan/plan-file.ts';
 
 export interface BaselineOptions {
   readonly baseline?: string;
@@ -25,7 +25,7 @@ export async function withBaseline(
   const { baseline } = options;
   if (baseline !== undefined) {
     const result = await (await import('./open-result.ts')).openResult(baseline, options);
-    return (await import('./baseline.ts')).applyBaseline(loaded, result, printNote);
+    return (await import('../../load/editing.ts')).applyBaseline(loaded, result, printNote);
   }
   if (loaded.plan.baselineThresholds === undefined) return loaded;
   const { skippedBaselines } = await import('../../load/parsing.ts');

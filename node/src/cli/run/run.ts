@@ -4,6 +4,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
+import type { PlanOverrides } from '../../load/editing.ts';
 import { exitCodeOf } from '../../load/results.ts';
 import { regionsNamedIn } from '../../load/plans.ts';
 import type { RunControls } from '../../load/running.ts';
@@ -12,7 +13,7 @@ import { readingToken, readSettings } from '../../settings/read.ts';
 import { addSummaryOptions, checkOutputFiles, printNote, printReport } from '../output.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
 import { progressLine, type ProgressLine } from '../terminal/progress-line.ts';
-import { addPlanOptions, type PlanOverrides } from '../plan/plan-overrides.ts';
+import { addPlanOptions } from '../plan/plan-overrides.ts';
 import { isNullOnWindows } from '../results/out/target.ts';
 import { addBaselineOption, type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
 

@@ -1,8 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { type ExitCode, exitCodes } from '../../lib/exit-codes.ts';
+import type { LoadedPlan } from '../../load/editing.ts';
 import { exitCodeOf } from '../../load/results.ts';
 import { printReport, type ReportOptions } from '../output.ts';
-import type { LoadedPlan } from '../plan/plan-file.ts';
 import { progressLine } from '../terminal/progress-line.ts';
 import { CommandFailure, type CommandHost, teardownMsOf, type TemporaryCluster } from './cluster.ts';
 import { awaitLastPush, followToResult } from './follow.ts';

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
+import type { PlanOverrides } from '../../load/editing.ts';
 import type { EndedIteration } from '../../load/trial.ts';
 import type { RunInputs, SharedValues } from '../../load/running.ts';
 import { noMask, type Plan, RunSecrets, type Scenario, TrafficMask, withBaseUrl } from '../../load/plans.ts';
@@ -10,7 +11,7 @@ import { colorsFor } from '../../report/text/layout.ts';
 import { readSettings } from '../../settings/read.ts';
 import { printLine, printNote, wantsColor } from '../output.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
-import { addPlanOptions, type PlanOverrides } from '../plan/plan-overrides.ts';
+import { addPlanOptions } from '../plan/plan-overrides.ts';
 import { addFlags } from '../node/setting-flags.ts';
 
 interface TryOptions extends PlanOverrides {

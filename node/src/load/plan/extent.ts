@@ -1,5 +1,7 @@
 import { sum } from '../../lib/sum.ts';
+import { formatDurationMs } from '../../lib/text/units.ts';
 import { iterationFlowOf } from './flow.ts';
+import { defaultGracefulStopMs } from './graceful-stop.ts';
 import { planLimits } from './limits.ts';
 import type { FlowNode, Plan, Scenario, Step } from './plan.ts';
 
@@ -28,6 +30,16 @@ export function journeyMs(scenario: Scenario): number {
 /** Suggests a `gracefulStop`: the longest think times and a few seconds for the responses, rounded up to ten seconds. */
 export function gracefulStopFor(scenario: Scenario): number {
   return Math.min(planLimits.gracefulStopMs, Math.ceil((leastThinkMs(scenario, 'maxMs') + 5_000) / 10_000) * 10_000);
+}
+
+/** Returns a longer `duration` and `gracefulStop` if iterations are too long for the plan's values, or else null. */
+export function longerTimesFor({ durationMs, scenarios }: Plan): Readonly<Record<string, string>> | null {
+  const finishMs = Math.max(...scenarios.map(gracefulStopFor));
+  if (2 * Math.max(...scenarios.map(journeyMs)) <= durationMs || 2 * finishMs <= durationMs) return null;
+  return {
+    duration: formatDurationMs(2 * finishMs),
+    ...(finishMs > defaultGracefulStopMs && { gracefulStop: formatDurationMs(finishMs) }),
+  };
 }
 
 /** Averages a figure of each scenario by their weights. */

@@ -145,6 +145,16 @@ export function hidePlaces(text: string, places: readonly Place[]): string {
   return shown + text.slice(Math.max(0, end));
 }
 
+/** Hides these values of headers in a text, which may also repeat only a token, or the password of Basic credentials. */
+export function hideCredentials(text: string, secrets: readonly string[]): string {
+  const known = new KnownValues();
+  for (const secret of secrets) {
+    const token = secret.slice(secret.indexOf(' ') + 1);
+    for (const each of [secret, token, ...fromBase64(token).split(':')]) known.add(each);
+  }
+  return hidePlaces(text, known.placesIn(text));
+}
+
 /** Returns the text that base64 or base64url stands for, or an empty string if it is not base64. */
 export function fromBase64(encoded: string): string {
   const digits = encoded.replace(/=+$/, '').replaceAll('-', '+').replaceAll('_', '/');

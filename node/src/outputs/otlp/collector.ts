@@ -7,7 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
 import { retryAfterMs } from '../../load/running.ts';
-import { fromBase64, hidePlaces, KnownValues } from '../../load/plans.ts';
+import { hideCredentials } from '../../load/plans.ts';
 import type { OtlpSettings } from '../../settings/outputs.ts';
 import { encodings, partialSuccessOf } from './messages.ts';
 
@@ -136,13 +136,8 @@ function failureOf(
     : null;
 }
 
-/** Makes a collector's message safe to log. It may repeat a header, its token, or the password of Basic credentials. */
+/** Makes a collector's message safe to log. */
 function excerptOf(message: string, secrets: readonly string[]): string {
-  const known = new KnownValues();
-  for (const secret of secrets) {
-    const token = secret.slice(secret.indexOf(' ') + 1);
-    for (const each of [secret, token, ...fromBase64(token).split(':')]) known.add(each);
-  }
-  const masked = visibleText(hidePlaces(message, known.placesIn(message)));
+  const masked = visibleText(hideCredentials(message, secrets));
   return masked.length > maxMessageLength ? `${masked.slice(0, maxMessageLength).toWellFormed()}...` : masked;
 }

@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { afterAll, describe, expect, it } from 'vitest';
-import { loadPlan, type LoadedPlan } from '../../../../node/src/cli/plan/plan-file.ts';
+import { loadPlan } from '../../../../node/src/cli/plan/plan-file.ts';
 import { addPlanOptions } from '../../../../node/src/cli/plan/plan-overrides.ts';
+import type { LoadedPlan } from '../../../../node/src/load/edit/loaded-plan.ts';
 import { withWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { planOf } from '../../load/plan/a-plan.ts';
 

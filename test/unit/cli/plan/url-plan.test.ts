@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { loadPlanOrUrl, planForUrl } from '../../../../node/src/cli/plan/plan-file.ts';
-import type { PlanOverrides } from '../../../../node/src/cli/plan/plan-overrides.ts';
+import type { PlanOverrides } from '../../../../node/src/load/edit/load-overrides.ts';
 import { withFileName } from '../../../../node/src/load/plan/file-name.ts';
 import { minimal, planOf } from '../../load/plan/a-plan.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { limitsOf } from '../../../../../node/src/cli/capacity/capacity.ts';
-import { withRaisedLoad } from '../../../../../node/src/cli/capacity/raised-load.ts';
-import { notesOn, planFor } from '../../../../../node/src/cli/capacity/search-plan.ts';
+import { withRaisedLoad } from '../../../../../node/src/load/edit/raised-load.ts';
+import { notesOn, planFor } from '../../../../../node/src/load/edit/search-plan.ts';
 import { TuttiError } from '../../../../../node/src/lib/errors.ts';
 import { describeThreshold } from '../../../../../node/src/load/plan/thresholds.ts';
 import type { Capacity } from '../../../../../node/src/load/judge/capacity/capacity.ts';

@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
-import { withRaisedLoad } from '../../../../../node/src/cli/capacity/raised-load.ts';
-import { notesOn, planFor } from '../../../../../node/src/cli/capacity/search-plan.ts';
-import { applyOverrides } from '../../../../../node/src/cli/plan/apply-overrides.ts';
-import type { LoadedPlan } from '../../../../../node/src/cli/plan/plan-file.ts';
+import type { LoadedPlan } from '../../../../../node/src/load/edit/loaded-plan.ts';
+import { describeLoads, withRaisedLoad } from '../../../../../node/src/load/edit/raised-load.ts';
+import { notesOn, planFor } from '../../../../../node/src/load/edit/search-plan.ts';
+import { applyOverrides } from '../../../../../node/src/load/edit/apply-overrides.ts';
 import { schedulesOf } from '../../../../../node/src/load/plan/schedules.ts';
 import { renderCapacityMarkdown } from '../../../../../node/src/report/capacity/render.ts';
+import { loadNotes } from '../../../../../node/src/report/capacity/words.ts';
 import { runAgainst, type Site } from '../../generator/simulated-site.ts';
 import { mix, rate, users } from '../../plan/a-mix.ts';
 import { planOf } from '../../plan/a-plan.ts';
@@ -45,7 +46,7 @@ thresholds: [{ metric: responseTime, scenario: a, expect: p95 < 1s }, { metric: 
     d: { model: 'rps', ratePerSecond: 8 },
   });
   expect(plan).toMatchObject({ durationMs: 20_000, profile: 'big', thresholds: [{ limit: 4_000 }] });
-  expect(notesOn(searched).join('\n')).toMatch(
+  expect([...loadNotes(describeLoads(searched)), ...notesOn(searched)].join('\n')).toMatch(
     /load of "b".*\n"d" runs in the background: 8 iterations\/s\n"c" .*\n"a" is left out/,
   );
 });

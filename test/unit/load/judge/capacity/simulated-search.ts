@@ -1,8 +1,8 @@
 import { limitsOf } from '../../../../../node/src/cli/capacity/capacity.ts';
-import { withRaisedLoad } from '../../../../../node/src/cli/capacity/raised-load.ts';
+import type { LoadedPlan } from '../../../../../node/src/load/edit/loaded-plan.ts';
+import { withRaisedLoad } from '../../../../../node/src/load/edit/raised-load.ts';
 import { runSearch } from '../../../../../node/src/cli/capacity/run-search.ts';
 import type { Runner } from '../../../../../node/src/cli/capacity/runners.ts';
-import type { LoadedPlan } from '../../../../../node/src/cli/plan/plan-file.ts';
 import { progressLine } from '../../../../../node/src/cli/terminal/progress-line.ts';
 import { checkPlanHere } from '../../../../../node/src/load/validate/check-plan.ts';
 import type { Capacity } from '../../../../../node/src/load/judge/capacity/capacity.ts';

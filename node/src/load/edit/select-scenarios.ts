@@ -1,22 +1,16 @@
 import { type Alias, isAlias, isCollection, type Node, parseDocument, visit } from 'yaml';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import {
-  type BaselineThreshold,
-  choosesScenario,
-  isMeasured,
-  mayRecord,
-  type Plan,
-  scanTemplate,
-  schedulesOf,
-  sequencesOf,
-  sharedVariables,
-  streamMetrics,
-  type Threshold,
-  variablesOf,
-  variablesSetIn,
-} from '../../load/plans.ts';
-import { at, editable, listAt, type Path, textsIn } from '../../load/plan-text.ts';
+import { choosesScenario } from '../judge/thresholds/each.ts';
+import { sequencesOf, sharedVariables, variablesSetIn } from '../plan/flow.ts';
+import { isMeasured, mayRecord } from '../plan/metrics.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Path } from '../plan/problems.ts';
+import { at, listAt, textsIn } from '../plan/raw-values.ts';
+import { schedulesOf } from '../plan/schedules.ts';
+import { scanTemplate, variablesOf } from '../plan/template/template.ts';
+import { type BaselineThreshold, streamMetrics, type Threshold } from '../plan/thresholds.ts';
+import { editable } from '../plan/yaml/edit.ts';
 import { withValue } from './apply-overrides.ts';
 
 /**

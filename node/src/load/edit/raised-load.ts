@@ -1,13 +1,14 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { clip } from '../../lib/text/clip.ts';
-import type { Capacity } from '../../load/comparisons.ts';
-import { checkPlanHere } from '../../load/parsing.ts';
-import { describeIntensity, type Schedule, scheduleOf, schedulesOf } from '../../load/plans.ts';
-import { at, readDocument } from '../../load/plan-text.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
-import { applyOverrides } from '../plan/apply-overrides.ts';
-import type { LoadedPlan } from '../plan/plan-file.ts';
-import { selectScenarios } from '../plan/select-scenarios.ts';
+import type { Capacity } from '../judge/capacity/capacity.ts';
+import { describeIntensity } from '../plan/describe-load.ts';
+import { at } from '../plan/raw-values.ts';
+import { type Schedule, scheduleOf, schedulesOf } from '../plan/schedules.ts';
+import { readDocument } from '../plan/yaml/document.ts';
+import { applyOverrides } from './apply-overrides.ts';
+import { type LoadedPlan, withText } from './loaded-plan.ts';
+import { selectScenarios } from './select-scenarios.ts';
 
 /** A plan with the load whose rate the search chooses. Its other loads are the background. */
 export interface SearchedPlan extends LoadedPlan {
@@ -46,13 +47,6 @@ function chooseLoad({ plan, text }: LoadedPlan, scenario: string | undefined): S
       : `there is no scenario "${clip(scenario)}"`;
   const names = plan.scenarios.map(({ name }) => `"${clip(name)}"`).join(', ');
   throw new TuttiError('SETTINGS_INVALID', `${problem}; give --load one of ${names}`);
-}
-
-/** Parses a changed text of a plan, whose large files stay where they are. Rejects with PLAN_INVALID. */
-export async function withText({ displayName, files, plan: before }: LoadedPlan, text: string): Promise<LoadedPlan> {
-  const plan = await checkPlanHere(text, displayName, files);
-  const largeFiles = plan.largeFiles?.map(({ path }) => before.largeFiles!.find((file) => file.path === path)!);
-  return { displayName, ...(files && { files }), text, plan: { ...plan, ...(largeFiles && { largeFiles }) } };
 }
 
 /** Names the raised load and describes the background, unless the plan has only one load. */

@@ -1,22 +1,18 @@
 import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap } from 'yaml';
-import { checkPlanHere, withWarnings } from '../../load/parsing.ts';
-import {
-  type BaselineThreshold,
-  describeLimit,
-  describeLoad,
-  describeThreshold,
-  planLimits,
-  splitByPlan,
-  splitByRegion,
-  unitOf,
-  withoutLookAlikes,
-} from '../../load/plans.ts';
-import { doubtAbout } from '../../load/comparisons.ts';
-import { describeActual, type RunReport } from '../../load/results.ts';
-import { baselineValue, limitFrom } from '../../load/saved-results.ts';
-import type { LoadedPlan } from '../plan/plan-file.ts';
-import { withValue } from '../plan/apply-overrides.ts';
-import { baselineTag } from '../../load/accounting.ts';
+import { baselineTag } from '../aggregate/tally.ts';
+import { doubtAbout } from '../judge/compare/obstacles.ts';
+import { describeActual } from '../judge/findings/thresholds.ts';
+import { baselineValue, limitFrom } from '../judge/thresholds/baseline.ts';
+import { splitByPlan, splitByRegion } from '../judge/thresholds/each.ts';
+import { describeLoad } from '../plan/describe-load.ts';
+import { planLimits } from '../plan/limits.ts';
+import { type BaselineThreshold, describeLimit, describeThreshold, unitOf } from '../plan/thresholds.ts';
+import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
+import type { RunReport } from '../result/schema/report.ts';
+import { checkPlanHere } from '../validate/check-plan.ts';
+import { withWarnings } from '../validate/warnings/plan-warnings.ts';
+import { withValue } from './apply-overrides.ts';
+import type { LoadedPlan } from './loaded-plan.ts';
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see

@@ -1,19 +1,12 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { noFiles, type PlanProblem } from '../../load/plans.ts';
-import {
-  at,
-  type Edit,
-  editable,
-  editAt,
-  edited,
-  entriesAt,
-  fieldOf,
-  LineIndex,
-  type Path,
-} from '../../load/plan-text.ts';
-import { ResolvedDocument } from '../../load/parsing.ts';
-import { type Change, loadChanges } from './load-overrides.ts';
-import type { PlanOverrides } from './plan-overrides.ts';
+import { noFiles } from '../plan/files/plan-files.ts';
+import type { PlanProblem } from '../plan/plan.ts';
+import { fieldOf, type Path } from '../plan/problems.ts';
+import { at, entriesAt } from '../plan/raw-values.ts';
+import { ResolvedDocument } from '../plan/resolve/resolve.ts';
+import { type Edit, editable, editAt, edited } from '../plan/yaml/edit.ts';
+import { LineIndex } from '../plan/yaml/line-index.ts';
+import { type Change, loadChanges, type PlanOverrides } from './load-overrides.ts';
 
 export interface OverriddenPlan {
   readonly text: string;

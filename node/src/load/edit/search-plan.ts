@@ -1,22 +1,16 @@
 import { sumBy } from '../../lib/sum.ts';
-import {
-  covers,
-  describeThreshold,
-  isKnownOnlyAtEnd,
-  isUpperLimit,
-  type Plan,
-  planLimits,
-  rateOf,
-  type Schedule,
-  schedulesOf,
-  type Threshold,
-} from '../../load/plans.ts';
-import { at, listAt, readDocument } from '../../load/plan-text.ts';
-import type { PlannedRun } from '../../load/comparisons.ts';
-import { loadNotes } from '../../report/capacity/words.ts';
-import { withValue } from '../plan/apply-overrides.ts';
-import type { LoadedPlan } from '../plan/plan-file.ts';
-import { describeLoads, type SearchedPlan, withText } from './raised-load.ts';
+import type { PlannedRun } from '../judge/capacity/capacity.ts';
+import { covers } from '../judge/thresholds/each.ts';
+import { rateOf } from '../plan/estimates.ts';
+import { planLimits } from '../plan/limits.ts';
+import type { Plan } from '../plan/plan.ts';
+import { at, listAt } from '../plan/raw-values.ts';
+import { type Schedule, schedulesOf } from '../plan/schedules.ts';
+import { describeThreshold, isKnownOnlyAtEnd, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
+import { readDocument } from '../plan/yaml/document.ts';
+import { withValue } from './apply-overrides.ts';
+import { type LoadedPlan, withText } from './loaded-plan.ts';
+import type { SearchedPlan } from './raised-load.ts';
 
 // Derives the plan for each run of a search. These plans are YAML text, so that the nodes of a cluster get ordinary
 // plans.
@@ -51,7 +45,6 @@ export function notesOn(searched: SearchedPlan): readonly string[] {
   const users = schedulesOf(plan).length === 1 ? "the plan's users" : `the users of "${raised.name}"`;
   const fixed = ['iterationsPerUser', 'iterations'].find((key) => key in raised.load);
   return [
-    ...loadNotes(describeLoads(searched)),
     raised.isClosed && `the search uses rates instead of ${users}`,
     fixed !== undefined && `the search ignores load.${fixed}: each rate is tested for a fixed duration`,
     ownLimitOf(raised) !== null && `the plan limits the raised load to ${raised.workers} iterations in flight`,

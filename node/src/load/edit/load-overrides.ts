@@ -1,7 +1,19 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { at, type Path } from '../../load/plan-text.ts';
-import { loadSchema, type RawLoad, rawLoads } from '../../load/parsing.ts';
-import type { PlanOverrides } from './plan-overrides.ts';
+import type { Path } from '../plan/problems.ts';
+import { at } from '../plan/raw-values.ts';
+import { type RawLoad, rawLoads } from '../plan/rules/load-rules.ts';
+import { loadSchema } from '../plan/schema/load.ts';
+
+/** The options that override a plan, or describe the load on a URL that is given instead of one. */
+export interface PlanOverrides {
+  readonly rate?: number;
+  readonly users?: number;
+  readonly duration?: string | number;
+  readonly baseUrl?: string;
+  readonly profile?: string;
+  readonly scenario?: readonly string[];
+  readonly var?: readonly (readonly [name: string, value: string])[];
+}
 
 /** What an option does to one key of the plan. Without a value, it removes the key. */
 export interface Change {

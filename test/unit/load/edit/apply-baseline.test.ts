@@ -1,12 +1,12 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { applyBaseline } from '../../../../node/src/cli/results/baseline.ts';
+import { applyBaseline } from '../../../../node/src/load/edit/apply-baseline.ts';
 import { openResult } from '../../../../node/src/cli/results/open-result.ts';
 import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import { describeThreshold } from '../../../../node/src/load/plan/thresholds.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { FakeGoogle } from '../../integrations/google/storage/fake-google.ts';
-import { degradedInput, input } from '../../load/result/sample.ts';
+import { degradedInput, input } from '../result/sample.ts';
 
 /** Each step has 1,000 requests in 20 s, which took from 1 to 100 ms. */
 const valid = buildReport(input());

@@ -1,0 +1,67 @@
+import { nodesOf, sequencesOf, variablesSetIn, wholeFlowOf } from './flow.ts';
+import { requestOf } from './kinds/kinds.ts';
+import type { Plan } from './plan.ts';
+import type { SecretValues } from './secrets.ts';
+
+interface Destination {
+  /** Null if it is known only during the run. */
+  readonly host: string | null;
+  readonly isPlain: boolean;
+  /** Says where the plan names it, in words that follow "the host". */
+  readonly place: string;
+  /** False if the plan may never connect to it. */
+  readonly isCertain: boolean;
+}
+
+/** Lists the hosts to which a run connects: its proxy, or else its targets. `values` fill the plan's templates. */
+export function hostsOf(plan: Plan, values: SecretValues): readonly Destination[] {
+  const { proxy, resolve } = plan;
+  const ofProxy = (url: string): Destination => ({
+    ...originOf(filled(url.includes('://') ? url : `http://${url}`, values)),
+    place: 'in config.proxy',
+    isCertain: true,
+  });
+  const diverted = (one: Destination): Destination =>
+    resolve?.host === one.host ? { ...one, host: resolve.address, place: 'in config.resolveTargetAddr' } : one;
+  return proxy === undefined ? destinationsOf(plan, values).map(diverted) : [ofProxy(proxy)];
+}
+
+/** Returns whether a plan has a URL or a proxy with TLS, or a URL that is known only during the run. */
+export const mayUseTls = (plan: Plan, values: SecretValues): boolean =>
+  /^https:/i.test(filled(plan.proxy ?? '', values)) || destinationsOf(plan, values).some(({ isPlain }) => !isPlain);
+
+/** Lists where the steps and the requests for tokens go. */
+function destinationsOf(plan: Plan, values: SecretValues): readonly Destination[] {
+  const sequences = sequencesOf(plan).filter(({ weight }) => weight > 0);
+  const changing = new Set(sequences.flatMap((each) => variablesSetIn(plan, each)));
+  const constants = (plan.variables ?? []).filter(({ name }) => !changing.has(name));
+  const known = { ...values, ...Object.fromEntries(constants.map(({ name, text }) => [name, text])) };
+  const base = { ...originOf(filled(plan.baseUrl, values)), place: 'in config.baseUrl' };
+  const ofUrl = (template: string, place: string, isCertain: boolean): Destination => {
+    const url = filled(template, known);
+    if (/^https?:\/\//i.test(url)) return { ...originOf(url), place, isCertain };
+    // A variable at the start may turn out to be a path or a whole URL.
+    return url.startsWith('${') ? { ...base, isPlain: false, isCertain: false } : { ...base, isCertain };
+  };
+  return sequences.flatMap((sequence) => {
+    const branches = nodesOf(wholeFlowOf(sequence)).filter(({ type }) => type === 'if' || type === 'forEach');
+    const optional = new Set(nodesOf(branches).flatMap((node) => ('step' in node ? node.step : [])));
+    const ofSteps = sequence.steps.flatMap((step, at) => {
+      const path = requestOf(step)?.path;
+      if (path === undefined) return [];
+      const { host } = originOf(path);
+      return ofUrl(path, host === null ? 'of a step' : `${host} of a step`, !optional.has(at));
+    });
+    const auth = sequence.auth ?? plan.auth;
+    return auth?.type === 'oauth2' ? [...ofSteps, ofUrl(auth.tokenUrl, 'in auth.tokenUrl', true)] : ofSteps;
+  });
+}
+
+const filled = (template: string, values: SecretValues): string =>
+  template.replace(/\$\{([^}]*)\}/g, (written, name: string) => values[name] ?? written);
+
+function originOf(url: string): Pick<Destination, 'host' | 'isPlain'> {
+  const [, host = ''] = /^https?:\/\/(?:[^/?#]*@)?(\[[^\]]*\]|[^:/?#]*)/i.exec(url) ?? [];
+  const parsed = host.includes('${') ? null : URL.parse(`http://${host}`);
+  return { host: parsed?.hostname ?? null, isPlain: /^http:/i.test(url) };
+}
