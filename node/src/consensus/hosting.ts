@@ -18,6 +18,5 @@ export { raftApiService } from './member/raft-api/contract.ts';
 export { maxRequestBytes } from './member/requests/request-client.ts';
 
 // The member and its timings
-export { LogThrottle } from './member/observation/log-throttle.ts';
 export { openInDirectory } from './member/open-in-directory.ts';
 export { rungOf, timingsForRung, timingsProblem } from './raft/timings.ts';

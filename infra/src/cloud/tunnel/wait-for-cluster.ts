@@ -1,4 +1,5 @@
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { LastMessage } from '../../../../node/src/lib/log-throttle.ts';
 import type { NodeOutputs, StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { locationOf } from '../deployed.ts';
@@ -32,10 +33,9 @@ export async function waitForCluster(
   const { cloudRun } = outputs;
   const deadlineMs = nowMs() + condition.timeoutMs;
   let tunnel: Tunnel | null = null;
-  let seen = '';
+  const seen = new LastMessage();
   const tell = (text: string): void => {
-    if (text !== seen) printer.progress(cloudRun === null ? `  ${node.id}: ${text}` : `  ${text}`);
-    seen = text;
+    if (seen.changesTo(text)) printer.progress(cloudRun === null ? `  ${node.id}: ${text}` : `  ${text}`);
   };
   try {
     for (;;) {
@@ -55,7 +55,7 @@ export async function waitForCluster(
       await condition.throwIfHopeless?.();
       if (nowMs() >= deadlineMs)
         throw new CloudFailure(
-          `waited ${Math.round(condition.timeoutMs / 1000)} s for ${condition.what} (last state: ${seen})`,
+          `waited ${Math.round(condition.timeoutMs / 1000)} s for ${condition.what} (last state: ${seen.text ?? ''})`,
           exitCodes.noCluster,
           { whileUp: `see tutti cloud status and tutti cloud logs ${node.id}` },
         );

@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { DesiredState } from '../../api-server/desired-state/desired-state.ts';
 import type { Host } from '../../api-server/hosts/host-provider.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import { LastMessage } from '../../lib/log-throttle.ts';
 import type { ClusterHealth } from '../../server/api/health.ts';
 import type { ApiServerClient } from './api-server-client.ts';
 
@@ -42,14 +43,13 @@ export async function reachDesiredState(
   { patienceMs, say }: { readonly patienceMs: number; readonly say: (line: string) => void },
 ): Promise<readonly Host[]> {
   const givingUpAt = performance.now() + patienceMs;
-  let told = '';
+  const told = new LastMessage();
   for (;;) {
     const [desired, hosts] = await Promise.all([client.desiredState(), client.hosts()]);
     const health = await Promise.all(hosts.map((host) => client.health(host)));
     const missing = whatIsMissing({ desired, hosts, health });
     if (missing === null) return hosts;
-    if (missing !== told) say(missing);
-    told = missing;
+    if (told.changesTo(missing)) say(missing);
     if (performance.now() >= givingUpAt) {
       const message = `the cluster has not reached its desired state after ${patienceMs / 1_000} s: ${missing}. It keeps trying.`;
       throw new TuttiError('TIMEOUT', message);

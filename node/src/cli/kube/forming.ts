@@ -1,4 +1,5 @@
 import { exitCodes } from '../../lib/exit-codes.ts';
+import { LastMessage } from '../../lib/log-throttle.ts';
 import type { ClusterHealth } from '../../server/api/health.ts';
 import { CommandFailure } from '../temporary-cluster/cluster.ts';
 import { nodeIdsOf } from './objects.ts';
@@ -20,7 +21,7 @@ export async function waitUntilFormed(session: Session): Promise<void> {
   const tracker = new ProblemTracker();
   const upload = uploader(session);
   let endMs = performance.now() + options.startTimeout;
-  let state = '';
+  const state = new LastMessage();
   let lastSaid: PodProblem | undefined;
   for (;;) {
     const { pods, problems } = await observe(session, signal);
@@ -35,8 +36,7 @@ export async function waitUntilFormed(session: Session): Promise<void> {
     }
     const [running, ready] = [pods.filter(isRunning), pods.filter(isReady)];
     const current = `${running.length} of ${spec.nodes} pods running, ${ready.length} ready`;
-    if (current !== state) host.say(`  ${current}`);
-    state = current;
+    if (state.changesTo(current)) host.say(`  ${current}`);
     const uploaded = await upload(running);
     endMs += uploaded.spentMs;
     const views =
@@ -51,7 +51,7 @@ export async function waitUntilFormed(session: Session): Promise<void> {
       const why =
         (problems[0] && withoutRepeating(problems[0], lastSaid)) ?? uploaded.problem ?? tunnels.problem ?? guess;
       throw new CommandFailure(
-        `no cluster after ${options.startTimeout / 1000} s (${state}); ${why}`,
+        `no cluster after ${options.startTimeout / 1000} s (${current}); ${why}`,
         exitCodes.noCluster,
       );
     }

@@ -1,4 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
+import { LastMessage } from '../../lib/log-throttle.ts';
 import type { RunReport } from '../../load/results.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { describeLoadEnd, type StopAnswer, stopCurrentRun, stopRun } from '../cluster/stop-run.ts';
@@ -100,7 +101,7 @@ async function draw(
   stop: StopIfInterrupted,
 ): Promise<void> {
   const isOver = (): boolean => signal.aborted;
-  let lastProblem = '';
+  const lastProblem = new LastMessage();
   for (let attempt = 0; !isOver(); attempt += 1) {
     try {
       return await run.withClient(attempt, signal, async (client) => {
@@ -116,8 +117,8 @@ async function draw(
       });
     } catch (thrown) {
       const problem = firstLineOf(thrown);
-      if (problem !== lastProblem && !isOver()) line.say(`cannot show the run, which goes on; retrying: ${problem}`);
-      lastProblem = problem;
+      if (lastProblem.changesTo(problem) && !isOver())
+        line.say(`cannot show the run, which goes on; retrying: ${problem}`);
       await pause(reopenAfterMs, signal).catch(() => undefined);
     }
   }

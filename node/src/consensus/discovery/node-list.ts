@@ -1,5 +1,6 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { TuttiError } from '../../lib/errors.ts';
+import { LastMessage } from '../../lib/log-throttle.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Discovery } from './discovery.ts';
 
@@ -16,7 +17,7 @@ export class NodeList {
   readonly close: () => void;
   #addresses: readonly string[] | null = null;
   #answeredMs = 0;
-  #problem: string | null = null;
+  readonly #problem = new LastMessage();
 
   constructor(options: NodeListOptions) {
     this.#options = options;
@@ -38,19 +39,19 @@ export class NodeList {
 
   /** Why the last request failed, or null. */
   problem(): string | null {
-    return this.#problem;
+    return this.#problem.text;
   }
 
   #answered(addresses: readonly string[]): void {
     this.#answeredMs = this.#options.clock.nowMs();
-    this.#problem = null;
+    this.#problem.clear();
     if (addresses.join() === this.#addresses?.join()) return;
     this.#addresses = addresses;
     this.#options.onChange();
   }
 
   #failed({ code, message }: TuttiError): void {
-    if (message !== this.#problem) this.#options.log.warn({ code }, `cannot look up the other nodes: ${message}`);
-    this.#problem = message;
+    if (this.#problem.changesTo(message))
+      this.#options.log.warn({ code }, `cannot look up the other nodes: ${message}`);
   }
 }

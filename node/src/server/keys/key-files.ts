@@ -1,5 +1,6 @@
 import { rejectedKeysMessage } from '../../consensus/network.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { LastMessage } from '../../lib/log-throttle.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Close } from '../close-all.ts';
 import { watchFiles } from './watch-files.ts';
@@ -110,15 +111,14 @@ interface ExpiryOptions extends WatchOptions {
  * this.
  */
 export function watchExpiry({ clock, unixMs, validToMs, settings, log }: ExpiryOptions): () => void {
-  let reported = '';
+  const reported = new LastMessage();
   let cancel = (): void => undefined;
   const look = (): void => {
     const untilMs = validToMs();
     const leftMs = untilMs - unixMs();
     const state = leftMs <= 0 ? 'expired' : leftMs <= warnBeforeMs ? 'expires' : '';
     const key = `${state} ${untilMs}`;
-    if (state !== '' && key !== reported) report(state === 'expired', new Date(untilMs).toISOString());
-    reported = key;
+    if (reported.changesTo(key) && state !== '') report(state === 'expired', new Date(untilMs).toISOString());
     cancel = clock.at(clock.nowMs() + checkEveryMs, look);
   };
   const report = (hasExpired: boolean, at: string): void => {

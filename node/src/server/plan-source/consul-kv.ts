@@ -5,6 +5,7 @@ import { deleteKeyIf, type KvBytes, readKeyBytes, textOfKey, writeKeyIf } from '
 import { watchConsul } from '../../integrations/consul/watch.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import { LastMessage } from '../../lib/log-throttle.ts';
 import type { Log } from '../../lib/log.ts';
 import { normalized } from '../../load/plans.ts';
 import { formatStatus, parseStatus } from '../status/format.ts';
@@ -127,10 +128,9 @@ function stopKey({ consul, key, log }: ConsulKvOptions): StopRequests {
 /** Adds the records to those in the key, so that neither a deposed leader nor a new cluster takes any away. */
 function statusKey({ consul, key, log }: ConsulKvOptions): WriteStatus {
   const name = statusNameOf(key);
-  let lastObstacle = '';
+  const lastObstacle = new LastMessage();
   const skip = (why: string): void => {
-    if (why !== lastObstacle) log.warn({}, `not writing the status of plans to ${name}: ${why}`);
-    lastObstacle = why;
+    if (lastObstacle.changesTo(why)) log.warn({}, `not writing the status of plans to ${name}: ${why}`);
   };
   return async ({ records }, signal) => {
     try {

@@ -3,6 +3,7 @@ import { type RetryContext, type RetryPolicy, withRetries } from '../../integrat
 import { type NewObject, writeNewObject } from '../../integrations/google/storage/write-object.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import { LastMessage } from '../../lib/log-throttle.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { gcsClient } from '../clients/gcs-access.ts';
@@ -46,11 +47,11 @@ export async function untilWritten<Result>(
   write: () => Promise<Result>,
   { clock, log, random, signal }: RetryContext & { readonly log: Log },
 ): Promise<Result | null> {
-  let lastFailure = '';
+  const lastFailure = new LastMessage();
   const policy: RetryPolicy = (thrown, failures) => {
     const { message } = TuttiError.from(thrown);
-    if (message !== lastFailure && !signal.aborted) log.error({}, `could not write ${what} yet; retrying: ${message}`);
-    lastFailure = message;
+    if (lastFailure.changesTo(message) && !signal.aborted)
+      log.error({}, `could not write ${what} yet; retrying: ${message}`);
     return backoffMs(failures, random, sharedServiceBackoff);
   };
   // The policy never gives up, so only the signal makes this reject.

@@ -6,6 +6,7 @@ import { watchConsul } from '../../../integrations/consul/watch.ts';
 import { sharedServiceBackoff } from '../../../lib/async/backoff.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
+import { LastMessage } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
 import { parseAddress } from '../../../lib/net/parse-address.ts';
 import { sharedLookup } from '../../../lib/net/shared-lookup.ts';
@@ -113,17 +114,17 @@ function instanceReader(
   { consul, dns, log }: ConsulSource,
   service: { readonly name: string; readonly tag: string },
 ): (signal: AbortSignal) => Promise<readonly Instance[]> {
-  let logged = '';
+  const logged = new LastMessage();
   return async (signal) => {
     if (dns !== null) {
       try {
         const instances = await instancesByDns(dns, service, signal);
-        logged = '';
+        logged.clear();
         return instances;
       } catch (thrown) {
         const { code, message } = TuttiError.from(thrown);
-        if (!signal.aborted && message !== logged) log.warn({ code }, `${message}; asking Consul's HTTP API instead`);
-        logged = message;
+        if (!signal.aborted && logged.changesTo(message))
+          log.warn({ code }, `${message}; asking Consul's HTTP API instead`);
       }
     }
     const blocking = { index: 0, wait: '0s' };

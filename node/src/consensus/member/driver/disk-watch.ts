@@ -2,7 +2,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { RaftCore } from '../../raft/core.ts';
 import type { Timings } from '../../raft/types.ts';
-import { LogThrottle } from '../observation/log-throttle.ts';
+import { LogThrottle } from '../../../lib/log-throttle.ts';
 
 /**
  * How often to check, during a write, whether timers still fire on time. Even if a check is late, this much of its time

@@ -3,7 +3,7 @@ import type { Log } from '../../../lib/log.ts';
 import type { RaftEvent } from '../../raft/core.ts';
 import type { NodeId, Role } from '../../raft/types.ts';
 import type { ConsensusEvent } from './events.ts';
-import { LogThrottle } from './log-throttle.ts';
+import { LogThrottle } from '../../../lib/log-throttle.ts';
 
 /**
  * Logs one line for each event in the cluster, with what an operator asks first: which node, which term, how many

@@ -4,7 +4,7 @@ import type { RaftInput } from '../../raft/core.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { PeerIdentity, PeerProblem, Transport } from '../../transport/transport.ts';
 import type { ConsensusEvent } from '../observation/events.ts';
-import { LogThrottle } from '../observation/log-throttle.ts';
+import { LogThrottle } from '../../../lib/log-throttle.ts';
 
 /**
  * How many problems to keep. Operators look at the newest, and a cluster of nine has at most half this many, even if

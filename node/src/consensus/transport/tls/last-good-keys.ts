@@ -1,4 +1,5 @@
 import { TuttiError } from '../../../lib/errors.ts';
+import { LastMessage } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { TlsIdentity, TlsSource } from '../options.ts';
 import { parseKeys, rejectedKeysMessage } from './keys.ts';
@@ -17,7 +18,7 @@ const sources = {
 export function lastGoodKeys(source: TlsSource, log: Log): TlsSource {
   let { identity } = parseKeys(callSource(source), sources);
   let rejected: TlsIdentity | null = null;
-  let lastLogged = '';
+  const lastLogged = new LastMessage();
   return () => {
     try {
       const current = callSource(source);
@@ -27,11 +28,10 @@ export function lastGoodKeys(source: TlsSource, log: Log): TlsSource {
         ({ identity } = parseKeys(current, sources));
       }
       rejected = null;
-      lastLogged = '';
+      lastLogged.clear();
     } catch (thrown) {
       const error = TuttiError.from(thrown);
-      if (error.message !== lastLogged) log.error({}, rejectedKeysMessage(error));
-      lastLogged = error.message;
+      if (lastLogged.changesTo(error.message)) log.error({}, rejectedKeysMessage(error));
     }
     return identity;
   };

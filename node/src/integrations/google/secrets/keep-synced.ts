@@ -1,6 +1,7 @@
 import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
 import { waitUntil } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
+import { LastMessage } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
 import { GoogleFailure, isTransient } from '../failure.ts';
 import type { Synced } from './sync.ts';
@@ -36,7 +37,7 @@ export function syncOnce(loop: SyncLoop): Promise<Synced> {
 export async function keepSynced(loop: SyncLoop & { readonly everyMs: number; readonly log: Log }): Promise<void> {
   const { clock, random, signal, everyMs, log } = loop;
   let failures = 0;
-  let lastFailure = '';
+  const lastFailure = new LastMessage();
   const isOver = (): boolean => signal.aborted;
   while (!isOver()) {
     let pauseMs = everyMs * (1 - random() / 10);
@@ -44,14 +45,14 @@ export async function keepSynced(loop: SyncLoop & { readonly everyMs: number; re
       const { isChanged, lines } = await loop.sync(signal);
       if (isChanged) log.info({}, `wrote new credentials: ${lines.join('; ')}`);
       else if (failures > 0) log.info({}, 'the credentials are up to date again');
-      [failures, lastFailure] = [0, ''];
+      failures = 0;
+      lastFailure.clear();
     } catch (thrown) {
       if (isOver()) return;
       const { code, message } = asError(thrown);
       failures += 1;
       pauseMs = Math.min(pauseMs, backoffMs(failures, random, longPauses));
-      if (message !== lastFailure) log.error({ code }, message);
-      lastFailure = message;
+      if (lastFailure.changesTo(message)) log.error({ code }, message);
     }
     await waitUntil(clock, clock.nowMs() + pauseMs, signal);
   }

@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { LogThrottle } from '../../../consensus/hosting.ts';
 import { type Clock, sleepUntil } from '../../../lib/clock.ts';
+import { LogThrottle } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
 import { checkToken, type RequestRefusal } from './access.ts';
 import { sendRefusal } from './errors.ts';

@@ -8,6 +8,7 @@ import { memberIds } from '../../../consensus/joining.ts';
 import type { ApiServerClient } from '../../../integrations/api-server/client.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
+import { LastMessage } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
 import { type ClusterMember, type HostsStep, nextHostsStep } from './hosts-step.ts';
 
@@ -51,9 +52,9 @@ export class HostsController {
   #isBusy = false;
   /** Whether something changed during the current step, so that another step may be due. */
   #isDue = false;
-  #lastStep = '';
+  readonly #lastStep = new LastMessage();
   #lastStepMs: number;
-  #problem = '';
+  readonly #problem = new LastMessage();
 
   constructor(options: HostsControllerOptions) {
     this.#options = options;
@@ -99,13 +100,12 @@ export class HostsController {
         // Only time as the leader counts towards `stuckAfterMs`.
         else this.#lastStepMs = this.#options.clock.nowMs();
       }
-      this.#problem = '';
+      this.#problem.clear();
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
-      if (message !== this.#problem) {
+      if (this.#problem.changesTo(message)) {
         this.#options.log.warn({ code }, `cannot bring the cluster to its desired size yet: ${message}`);
       }
-      this.#problem = message;
     } finally {
       this.#isBusy = false;
     }
@@ -123,11 +123,10 @@ export class HostsController {
     const step = nextHostsStep(view);
     if (step === null) return;
     const text = JSON.stringify(step);
-    if (text !== this.#lastStep) {
+    if (this.#lastStep.changesTo(text)) {
       this.#options.log.info(step, describe(step, view.state));
       this.#lastStepMs = clock.nowMs();
     }
-    this.#lastStep = text;
     await this.#take(step, context, state().hosts?.desired.numberReplicas ?? desired.numberReplicas);
   }
 

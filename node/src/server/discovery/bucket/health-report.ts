@@ -1,5 +1,6 @@
 import type { RunProgress } from '../../../cluster/coordinator/run-service.ts';
 import { systemClock } from '../../../lib/clock.ts';
+import { LastMessage } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
 import { startPolling } from '../../../lib/async/polling.ts';
 import type { ApiBackend } from '../../api/backend.ts';
@@ -32,7 +33,7 @@ export interface HealthReportOptions {
 
 /** Writes the report every few seconds while this node leads, until the returned function is called. */
 export function reportHealth({ store, key, backend, apiAddress, log }: HealthReportOptions): () => void {
-  let problem: string | null = null;
+  const problem = new LastMessage();
   const write = async (): Promise<number> => {
     if (!backend.status().leading) return followerMs;
     const version = (await store.read(key, everyMs))?.version ?? null;
@@ -43,16 +44,15 @@ export function reportHealth({ store, key, backend, apiAddress, log }: HealthRep
       run: backend.localRun() === null ? null : await backend.runs.progress(),
     };
     await store.writeIf(key, JSON.stringify(report), version, everyMs);
-    problem = null;
+    problem.clear();
     return everyMs;
   };
   return startPolling({
     request: write,
     onAnswer: (pauseMs) => pauseMs,
     onFailure: ({ code, message }) => {
-      if (message !== problem)
+      if (problem.changesTo(message))
         log.warn({ code }, `cannot write the health of the cluster to ${store.name}: ${message}`);
-      problem = message;
     },
     backoff: { firstMs: 1_000, maxMs: everyMs },
     clock: systemClock,

@@ -2,6 +2,7 @@ import { isWildcard } from '../../../consensus/network.ts';
 import type { ObjectAddress } from '../../../integrations/google/storage/read-object.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
+import { LastMessage } from '../../../lib/log-throttle.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { NodeContext } from '../../node-context.ts';
 import { readFounding } from '../founding-file.ts';
@@ -42,10 +43,9 @@ export function openGceList(
   onChange: () => void,
 ): KnownList {
   const { log } = hooks;
-  const lastFailure = { list: '', founders: '' };
+  const lastFailure = { list: new LastMessage(), founders: new LastMessage() };
   const failed = (what: keyof typeof lastFailure, { code, message }: TuttiError): void => {
-    if (message !== lastFailure[what]) log.warn({ code }, `${message}; retrying`);
-    lastFailure[what] = message;
+    if (lastFailure[what].changesTo(message)) log.warn({ code }, `${message}; retrying`);
   };
   const list = watchListAttribute({
     host: settings.gceMetadataHost ?? defaultMetadataHost,
@@ -53,7 +53,7 @@ export function openGceList(
     clock: systemClock,
     random: Math.random,
     onChange: () => {
-      lastFailure.list = '';
+      lastFailure.list.clear();
       log.info({ nodes: list.members()?.map(({ id }) => id) }, 'the list of nodes has changed');
       onChange();
     },
@@ -68,7 +68,7 @@ export function openGceList(
     origin,
     members: list,
     founders: () => object.known(),
-    foundersProblem: () => (lastFailure.founders === '' ? null : lastFailure.founders),
+    foundersProblem: () => lastFailure.founders.text,
     close: () => {
       list.close();
       object.close();

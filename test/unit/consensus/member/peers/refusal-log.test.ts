@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RefusalLog } from '../../../../../node/src/consensus/member/peers/peer-monitor.ts';
-import { repeatAfterMs } from '../../../../../node/src/consensus/member/observation/log-throttle.ts';
+import { repeatAfterMs } from '../../../../../node/src/lib/log-throttle.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 

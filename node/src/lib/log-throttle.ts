@@ -1,4 +1,26 @@
-import type { Clock } from '../../../lib/clock.ts';
+import type { Clock } from './clock.ts';
+
+/** Remembers the last message of a loop, so that the loop logs only changes. */
+export class LastMessage {
+  #text: string | null = null;
+
+  /** Null before the first message, and after `clear`. */
+  get text(): string | null {
+    return this.#text;
+  }
+
+  /** Remembers the message, and returns whether it differs from the previous one. */
+  changesTo(text: string): boolean {
+    const isNew = text !== this.#text;
+    this.#text = text;
+    return isNew;
+  }
+
+  /** Call this after a success, so that the next failure is logged even if its message is the same. */
+  clear(): void {
+    this.#text = null;
+  }
+}
 
 /** Once a minute is enough to show in any part of the log that the problem persists. */
 export const repeatAfterMs = 60_000;
