@@ -4,10 +4,10 @@
  */
 
 export { connectionProblem, isAnswering } from './member/peers/unconnected-peer.ts';
-export { canonicalHost, defaultClusterPort, formatAddress, parseClusterNodes } from './transport/addresses.ts';
+export { defaultClusterPort, parseClusterNodes } from './transport/addresses.ts';
 export { insecureBindProblem } from './transport/bind-security.ts';
 export { fewPeers } from './transport/connect/dial-queue.ts';
-export { findSelf, isWildcard, type OwnAddresses } from './transport/find-self.ts';
+export { findSelf, type OwnAddresses } from './transport/find-self.ts';
 export { PeerCredentials } from './transport/grpc/peer-credentials.ts';
 export { PreJoinListener } from './transport/peers/pre-join-listener.ts';
 export { checkUsable, type NodeKeys, parseKeyPair, parseKeys, rejectedKeysMessage } from './transport/tls/keys.ts';

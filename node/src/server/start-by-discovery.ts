@@ -1,6 +1,6 @@
 import { timingProfiles } from '../consensus/index.ts';
-import { formatAddress, isWildcard } from '../consensus/network.ts';
 import { systemClock } from '../lib/clock.ts';
+import { formatAddress, isWildcard } from '../lib/net/address.ts';
 import { openApi } from './api/server.ts';
 import { SwitchableBackend } from './api/switchable-backend.ts';
 import { closeOnce } from './close-all.ts';

@@ -1,6 +1,6 @@
 import type { Consensus, ListedPeer } from '../consensus/index.ts';
-import { formatAddress } from '../consensus/network.ts';
 import { systemClock } from '../lib/clock.ts';
+import { formatAddress } from '../lib/net/address.ts';
 import { openApi } from './api/server.ts';
 import type { Close } from './close-all.ts';
 import type { ClusterNodes } from './discovery/list/cluster-nodes.ts';

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { isPlainText, nodeIdPattern } from '../lib/text/names.ts';
-import { parseAddress } from '../lib/net/parse-address.ts';
+import { parseAddress } from '../lib/net/address.ts';
 import { TuttiError } from '../lib/errors.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -5,14 +5,13 @@ import {
   type Credentials,
   defaultCredentials,
   fetchBody,
-  fourAttempts,
   GoogleFailure,
   type GoogleRequest,
   isTransient,
   noCredentials,
   type ResourceKind,
-  withRetries,
 } from '../../../../node/src/for-infra/google.ts';
+import { fourAttempts, withRetries } from '../../../../node/src/lib/async/backoff.ts';
 import type { Api, Endpoints } from './endpoints.ts';
 
 /** Far more than the result of the longest run, which has some megabytes. */

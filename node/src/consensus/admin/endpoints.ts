@@ -1,5 +1,4 @@
-import { parseAddress } from '../../lib/net/parse-address.ts';
-import { formatAddress } from '../transport/addresses.ts';
+import { formatAddress, parseAddress } from '../../lib/net/address.ts';
 import { BadAdminRequest } from './errors.ts';
 import type { LeaderClient } from './leader-client.ts';
 import {

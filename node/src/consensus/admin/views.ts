@@ -1,5 +1,5 @@
 import type { Clock } from '../../lib/clock.ts';
-import { parseAddress } from '../../lib/net/parse-address.ts';
+import { parseAddress } from '../../lib/net/address.ts';
 import type { Consensus } from '../member/consensus.ts';
 import { clusterInfo, type ClusterNode } from '../member/service.ts';
 import { defaultClusterPort } from '../transport/addresses.ts';

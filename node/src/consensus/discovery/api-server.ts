@@ -1,7 +1,7 @@
 import type { ApiServerClient } from '../../integrations/api-server/client.ts';
 import type { Log } from '../../lib/log.ts';
-import { parseAddress } from '../../lib/net/parse-address.ts';
-import { defaultClusterPort, formatAddress } from '../transport/addresses.ts';
+import { formatAddress, parseAddress } from '../../lib/net/address.ts';
+import { defaultClusterPort } from '../transport/addresses.ts';
 import type { Discovery } from './discovery.ts';
 import { polledDiscovery } from './polled-discovery.ts';
 import type { RetryTiming } from '../../lib/clock.ts';

@@ -1,7 +1,8 @@
 import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { silentLog } from '../../lib/log.ts';
-import { formatAddress, parseClusterNodes } from '../transport/addresses.ts';
+import { formatAddress } from '../../lib/net/address.ts';
+import { parseClusterNodes } from '../transport/addresses.ts';
 import type { Discovery } from './discovery.ts';
 import { dnsDiscovery } from './dns.ts';
 import type { ConsulDiscoveryOptions, DiscoveryOptions } from './options.ts';

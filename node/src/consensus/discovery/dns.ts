@@ -1,7 +1,6 @@
 import { Resolver } from 'node:dns/promises';
 import { TuttiError } from '../../lib/errors.ts';
-import { parseAddress } from '../../lib/net/parse-address.ts';
-import { formatAddress } from '../transport/addresses.ts';
+import { formatAddress, parseAddress } from '../../lib/net/address.ts';
 import type { Discovery } from './discovery.ts';
 import type { DnsDiscoveryOptions } from './options.ts';
 import { polledDiscovery } from './polled-discovery.ts';

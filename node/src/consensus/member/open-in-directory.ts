@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { systemClock } from '../../lib/clock.ts';
+import { formatAddress } from '../../lib/net/address.ts';
 import type { DataDirectory } from '../storage/data-dir/data-dir.ts';
 import { createStores } from '../storage/open-stores.ts';
 import { createGrpcTransport, createTcpTransport } from '../transport/create-transport.ts';
-import { formatAddress } from '../transport/addresses.ts';
 import type { PeerTransportOptions } from '../transport/options.ts';
 import type { Consensus } from './consensus.ts';
 import { openConsensus } from './open-consensus.ts';

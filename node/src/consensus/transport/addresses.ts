@@ -1,7 +1,7 @@
-import { isIP, isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { TuttiError } from '../../lib/errors.ts';
 import { nodeIdProblem } from '../../lib/text/names.ts';
-import { parseAddress } from '../../lib/net/parse-address.ts';
+import { canonicalHost, formatAddress, parseAddress } from '../../lib/net/address.ts';
 import type { ListedPeer } from './transport.ts';
 
 export const defaultClusterPort = 7000;
@@ -33,24 +33,6 @@ export function parseClusterNodes(text: string, setting = 'CLUSTER_NODES'): read
   }
   if (problems.length > 0) throw new TuttiError('SETTINGS_INVALID', `${setting}: ${problems.join('; ')}`);
   return peers;
-}
-
-/** Returns "host:port", with IPv6 addresses in brackets. */
-export function formatAddress(host: string, port: number): string {
-  return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
-/** Returns one spelling for all forms of an address, so that texts can be compared: "[0:0::1]" becomes "::1". */
-export function canonicalHost(host: string): string {
-  const name = host
-    .replace(/^\[(.*)\]$/, '$1')
-    .toLowerCase()
-    .replace(/\.$/, '');
-  if (!isIPv6(name)) return name;
-  const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/.exec(name)?.[1];
-  if (mapped !== undefined) return mapped;
-  const zoneless = name.replace(/%.*$/, '');
-  return new URL(`http://[${zoneless}]/`).hostname.slice(1, -1);
 }
 
 /** Returns "host:port" in the canonical spelling, for comparisons. */

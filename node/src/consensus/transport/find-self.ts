@@ -1,5 +1,6 @@
+import { canonicalHost, formatAddress, isWildcard } from '../../lib/net/address.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
-import { addressKey, canonicalHost, formatAddress } from './addresses.ts';
+import { addressKey } from './addresses.ts';
 import type { ListedPeer } from './transport.ts';
 
 export interface OwnAddresses {
@@ -65,10 +66,6 @@ function isThisMachine(peer: ListedPeer, own: OwnAddresses): boolean {
       own.interfaceAddresses.map(canonicalHost).includes(host)
     );
   });
-}
-
-export function isWildcard(host: string): boolean {
-  return ['0.0.0.0', '::'].includes(canonicalHost(host));
 }
 
 function notFound(list: readonly ListedPeer[], own: OwnAddresses): string {

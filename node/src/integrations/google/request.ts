@@ -1,7 +1,6 @@
-import { backoffMs } from '../../lib/async/backoff.ts';
 import { unlessAborted } from '../../lib/async/deferred.ts';
 import { IdleTimeout } from '../../lib/async/idle-timeout.ts';
-import { type Clock, systemClock, waitUntil, type RetryTiming } from '../../lib/clock.ts';
+import { type RetryTiming, systemClock } from '../../lib/clock.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 import type { Credentials } from './credentials.ts';
 import { type FailureTexts, credentialsRemedy, failureOf, GoogleFailure, withRemedy } from './failure.ts';
@@ -18,9 +17,6 @@ export interface GoogleRequest extends FailureTexts {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
-
-/** The signal for a request that nothing cancels. */
-export const neverAborted: AbortSignal = new AbortController().signal;
 
 /**
  * Makes one attempt at a request to `host`. `send` gets the headers that authenticate the request, and must read the
@@ -83,31 +79,6 @@ export function fetchProblem(thrown: unknown): string {
 
 export interface RetryContext extends RetryTiming {
   readonly signal: AbortSignal;
-}
-
-/** Returns the pause before the next attempt in milliseconds, or null to give up. `failures` counts from 1. */
-export type RetryPolicy = (thrown: unknown, failures: number) => number | null;
-
-/** Returns the policy for requests that no deadline limits: four attempts, with about two seconds of pauses in all. */
-export const fourAttempts =
-  (mayRetry: (thrown: unknown) => boolean): RetryPolicy =>
-  (thrown, failures) =>
-    mayRetry(thrown) && failures < 4 ? backoffMs(failures, Math.random, { firstMs: 300, maxMs: 4_000 }) : null;
-
-/** Calls `send` until it succeeds. Rejects with the last error if the policy gives up or the signal aborts. */
-export async function withRetries<Result>(
-  send: () => Promise<Result>,
-  policy: RetryPolicy,
-  { clock = systemClock, signal = neverAborted }: { readonly clock?: Clock; readonly signal?: AbortSignal } = {},
-): Promise<Result> {
-  for (let failures = 1; ; failures += 1) {
-    try {
-      return await send();
-    } catch (thrown) {
-      const pauseMs = signal.aborted ? null : policy(thrown, failures);
-      if (pauseMs === null || !(await waitUntil(clock, clock.nowMs() + pauseMs, signal))) throw thrown;
-    }
-  }
 }
 
 /**

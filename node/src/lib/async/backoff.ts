@@ -1,3 +1,5 @@
+import { type Clock, systemClock, waitUntil } from '../clock.ts';
+
 export interface Backoff {
   /** The pause after the first failure. */
   readonly firstMs: number;
@@ -18,4 +20,32 @@ const mostDoublings = 20;
 export function backoffMs(failures: number, random: () => number, { firstMs, maxMs }: Backoff): number {
   const fullMs = Math.min(maxMs, firstMs * 2 ** Math.min(failures - 1, mostDoublings));
   return fullMs * (1 - random() / 2);
+}
+
+/** The signal for a request that nothing cancels. */
+export const neverAborted: AbortSignal = new AbortController().signal;
+
+/** Returns the pause before the next attempt in milliseconds, or null to give up. `failures` counts from 1. */
+export type RetryPolicy = (thrown: unknown, failures: number) => number | null;
+
+/** Returns the policy for requests that no deadline limits: four attempts, with about two seconds of pauses in all. */
+export const fourAttempts =
+  (mayRetry: (thrown: unknown) => boolean): RetryPolicy =>
+  (thrown, failures) =>
+    mayRetry(thrown) && failures < 4 ? backoffMs(failures, Math.random, { firstMs: 300, maxMs: 4_000 }) : null;
+
+/** Calls `send` until it succeeds. Rejects with the last error if the policy gives up or the signal aborts. */
+export async function withRetries<Result>(
+  send: () => Promise<Result>,
+  policy: RetryPolicy,
+  { clock = systemClock, signal = neverAborted }: { readonly clock?: Clock; readonly signal?: AbortSignal } = {},
+): Promise<Result> {
+  for (let failures = 1; ; failures += 1) {
+    try {
+      return await send();
+    } catch (thrown) {
+      const pauseMs = signal.aborted ? null : policy(thrown, failures);
+      if (pauseMs === null || !(await waitUntil(clock, clock.nowMs() + pauseMs, signal))) throw thrown;
+    }
+  }
 }

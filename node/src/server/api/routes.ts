@@ -19,9 +19,8 @@ import { clusterHealth, nodeState, readiness } from './health.ts';
 import { ignoringQuery, parameter, queryOf, type QueryRule, requireRun, taking } from './http/parameters.ts';
 import { acceptPlans, type SubmittedPlan, submittedPlan } from './submitted-plan.ts';
 import { type TokenGuard, authorizing } from './http/token-guard.ts';
-import { formatAddress, isWildcard } from '../../consensus/network.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
-import { parseAddress } from '../../lib/net/parse-address.ts';
+import { formatAddress, isWildcard, parseAddress } from '../../lib/net/address.ts';
 
 const maxIdempotencyKeyLength = 200;
 const maxFileNameLength = 1000;

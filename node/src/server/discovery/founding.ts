@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { LocatedNode } from '../../consensus/joining.ts';
 import { nodeIdPattern } from '../../lib/text/names.ts';
-import { parseAddress } from '../../lib/net/parse-address.ts';
+import { parseAddress } from '../../lib/net/address.ts';
 
 export type { Identify, LocatedNode, NodeInfo } from '../../consensus/joining.ts';
 import { parseJson } from '../../lib/text/parse-json.ts';

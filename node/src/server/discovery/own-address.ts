@@ -1,10 +1,9 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
-import { isWildcard } from '../../consensus/network.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
-import { parseAddress } from '../../lib/net/parse-address.ts';
+import { isWildcard, parseAddress } from '../../lib/net/address.ts';
 import type { Settings } from '../../settings/schema.ts';
 
 export interface HostAndPort {

@@ -1,7 +1,7 @@
 import { type Journal, unwrittenRecords } from '../../cluster/state/journal.ts';
-import { type RetryContext, type RetryPolicy, withRetries } from '../../integrations/google/request.ts';
+import type { RetryContext } from '../../integrations/google/request.ts';
 import { type NewObject, writeNewObject } from '../../integrations/google/storage/write-object.ts';
-import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
+import { backoffMs, type RetryPolicy, sharedServiceBackoff, withRetries } from '../../lib/async/backoff.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { LastMessage } from '../../lib/log-throttle.ts';
 import type { Log } from '../../lib/log.ts';

@@ -2,7 +2,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 import { instancesByDns } from '../../../../node/src/integrations/consul/dns.ts';
 import type { ConsulAddress } from '../../../../node/src/integrations/consul/http.ts';
 import { registerService } from '../../../../node/src/integrations/consul/services.ts';
-import { parseAddress } from '../../../../node/src/lib/net/parse-address.ts';
+import { parseAddress } from '../../../../node/src/lib/net/address.ts';
 import { availableOrSkip } from '../../../support/available.ts';
 import { ConsulAgent } from '../../../support/consul/agent.ts';
 import { findConsul } from '../../../support/consul/find.ts';

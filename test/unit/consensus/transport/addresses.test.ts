@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import {
   addressKey,
   areDifferentAddresses,
-  formatAddress,
   parseClusterNodes,
 } from '../../../../node/src/consensus/transport/addresses.ts';
 import { findSelf, type OwnAddresses } from '../../../../node/src/consensus/transport/find-self.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
+import { formatAddress } from '../../../../node/src/lib/net/address.ts';
 
 describe('parseClusterNodes', () => {
   it('parses ids, host names, IPv4, IPv6 and the default port', () => {

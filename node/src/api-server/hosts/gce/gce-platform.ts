@@ -1,10 +1,10 @@
-import { formatAddress } from '../../../consensus/network.ts';
 import type {
   Instance,
   InstanceProperties,
   TemplateName,
   ZoneInstances,
 } from '../../../integrations/google/compute/zone-instances.ts';
+import { formatAddress } from '../../../lib/net/address.ts';
 import type { Machine, Platform } from '../machines/platform.ts';
 import { apiPort, clusterPort, type InstanceSettings, settingsText } from './instance-settings.ts';
 

@@ -1,8 +1,8 @@
 import { computeScope, type TemplateName, ZoneInstances } from '../../../integrations/google/compute/zone-instances.ts';
 import { defaultCredentials, noCredentials } from '../../../integrations/google/credentials.ts';
 import { TuttiError } from '../../../lib/errors.ts';
+import { formatAddress } from '../../../lib/net/address.ts';
 import { isLoopback } from '../../../lib/net/loopback.ts';
-import { formatAddress } from '../../../consensus/network.ts';
 import { reachableAddress } from '../../../server/discovery/own-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { Patience } from '../decide.ts';

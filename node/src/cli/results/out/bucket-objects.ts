@@ -1,5 +1,5 @@
 import { isTransient } from '../../../integrations/google/failure.ts';
-import { neverAborted, withRetries } from '../../../integrations/google/request.ts';
+import { neverAborted, withRetries } from '../../../lib/async/backoff.ts';
 
 /** Shared by the commands that read and write results in Cloud Storage. */
 

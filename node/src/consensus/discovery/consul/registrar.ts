@@ -9,7 +9,7 @@ import { type Backoff, backoffMs, sharedServiceBackoff } from '../../../lib/asyn
 import type { RetryTiming } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
-import { formatAddress } from '../../transport/addresses.ts';
+import { formatAddress } from '../../../lib/net/address.ts';
 import { type Registrant, registrationOf, type RoleTag, serviceId } from './registration.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { ServiceRegistration } from '../../../integrations/consul/services.ts';
-import { formatAddress } from '../../transport/addresses.ts';
+import { formatAddress } from '../../../lib/net/address.ts';
 import type { Registration } from '../discovery.ts';
 
 /** Distinguishes the instances of one cluster from others of the same service. */

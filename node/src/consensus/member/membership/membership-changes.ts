@@ -2,7 +2,7 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { ErrorReason } from '../../../lib/error-reasons.ts';
 import { TuttiError, type ErrorCode } from '../../../lib/errors.ts';
 import { nodeIdProblem } from '../../../lib/text/names.ts';
-import { parseAddress } from '../../../lib/net/parse-address.ts';
+import { parseAddress } from '../../../lib/net/address.ts';
 import type { ChangeOutcome, MemberChange, RaftCore, RaftInput } from '../../raft/core.ts';
 import { decodeMembership, memberIds } from '../../raft/state/membership.ts';
 import type { Entry, NodeId, Membership } from '../../raft/types.ts';

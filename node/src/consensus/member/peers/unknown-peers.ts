@@ -1,4 +1,4 @@
-import { parseAddress } from '../../../lib/net/parse-address.ts';
+import { parseAddress } from '../../../lib/net/address.ts';
 import type { RaftCore } from '../../raft/core.ts';
 import { memberIds } from '../../raft/state/membership.ts';
 import type { NodeId } from '../../raft/types.ts';

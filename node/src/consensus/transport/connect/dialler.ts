@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import type { Clock } from '../../../lib/clock.ts';
-import { formatAddress } from '../addresses.ts';
+import { formatAddress } from '../../../lib/net/address.ts';
 import type { WireFrame } from '../codec/frames.ts';
 import {
   DiallerHandshake,

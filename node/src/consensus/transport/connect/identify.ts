@@ -1,5 +1,5 @@
 import type { Clock } from '../../../lib/clock.ts';
-import { parseAddress } from '../../../lib/net/parse-address.ts';
+import { parseAddress } from '../../../lib/net/address.ts';
 import { defaultClusterPort } from '../addresses.ts';
 import { protocolVersion } from '../codec/frames.ts';
 import type { HandshakeSettings } from '../handshake/handshake.ts';

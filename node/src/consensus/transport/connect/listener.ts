@@ -1,7 +1,7 @@
 import net from 'node:net';
 import type { Clock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import { formatAddress } from '../addresses.ts';
+import { formatAddress } from '../../../lib/net/address.ts';
 import type { TlsSource } from '../options.ts';
 import { remoteAddress, remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';

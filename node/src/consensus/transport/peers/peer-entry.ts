@@ -1,6 +1,6 @@
-import { parseAddress } from '../../../lib/net/parse-address.ts';
+import { canonicalHost, formatAddress, parseAddress } from '../../../lib/net/address.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { addressKey, canonicalHost, defaultClusterPort, formatAddress } from '../addresses.ts';
+import { addressKey, defaultClusterPort } from '../addresses.ts';
 import { stableAfterMs } from '../connect/backoff.ts';
 import type { ListedPeer, PeerIdentity, PeerStatus } from '../transport.ts';
 import { replacedDiskMarker } from '../../raft/membership/incarnations.ts';

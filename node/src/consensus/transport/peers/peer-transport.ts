@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { invariant } from '../../../lib/invariant.ts';
-import { parseAddress } from '../../../lib/net/parse-address.ts';
+import { canonicalHost, formatAddress, parseAddress } from '../../../lib/net/address.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { addressKey, canonicalHost, defaultClusterPort, formatAddress } from '../addresses.ts';
+import { addressKey, defaultClusterPort } from '../addresses.ts';
 import { Acceptor } from '../connect/acceptor.ts';
 import { DialQueue, fewPeers, maxDials } from '../connect/dial-queue.ts';
 import { Dialler } from '../connect/dialler.ts';

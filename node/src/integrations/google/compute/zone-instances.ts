@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { google } from '@google-cloud/compute/build/protos/protos.js';
+import { fourAttempts, neverAborted, withRetries } from '../../../lib/async/backoff.ts';
 import type { Credentials } from '../credentials.ts';
 import { GoogleFailure, isTransient, unlessMissing } from '../failure.ts';
-import { allPages, fourAttempts, neverAborted, withRetries } from '../request.ts';
+import { allPages } from '../request.ts';
 import { type ComputeCall, ComputeClient, computeTimeoutMs, type ResourceKind } from './client.ts';
 
 export type Instance = google.cloud.compute.v1.IInstance;

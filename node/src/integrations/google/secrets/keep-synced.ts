@@ -1,11 +1,11 @@
-import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
+import { type Backoff, backoffMs, type RetryPolicy, withRetries } from '../../../lib/async/backoff.ts';
 import { waitUntil } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { LastMessage } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
 import { GoogleFailure, isTransient } from '../failure.ts';
 import type { Synced } from './sync.ts';
-import { type RetryPolicy, withRetries, type RetryContext } from '../request.ts';
+import type { RetryContext } from '../request.ts';
 
 /** A transient failure is usually over after the first pause. */
 const pauses: Backoff = { firstMs: 500, maxMs: 2_000 };

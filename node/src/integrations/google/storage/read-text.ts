@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs } from '../../../lib/async/backoff.ts';
+import { type Backoff, backoffMs, type RetryPolicy, withRetries } from '../../../lib/async/backoff.ts';
 import { GoogleFailure } from '../failure.ts';
 import {
   type ObjectAddress,
@@ -8,7 +8,7 @@ import {
   type StoredText,
   tooLarge,
 } from './read-object.ts';
-import { type RetryPolicy, withRetries, type RetryContext } from '../request.ts';
+import type { RetryContext } from '../request.ts';
 
 /** The last attempt ends within this time, because `tutti reload` waits six seconds for a response. */
 const totalTimeoutMs = 5_000;

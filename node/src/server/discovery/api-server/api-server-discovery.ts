@@ -12,7 +12,7 @@ import type { Consensus } from '../../../consensus/index.ts';
 import { ApiServerClient } from '../../../integrations/api-server/client.ts';
 import { systemClock, sleep } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import { parseAddress } from '../../../lib/net/parse-address.ts';
+import { parseAddress } from '../../../lib/net/address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { Close } from '../../close-all.ts';
 import type { NodeContext } from '../../node-context.ts';

@@ -4,7 +4,7 @@ import { defaultClusterPort, PeerCredentials, TlsClient } from '../../../consens
 import type { TlsSource } from '../../../consensus/index.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { isLoopback } from '../../../lib/net/loopback.ts';
-import { parseAddress } from '../../../lib/net/parse-address.ts';
+import { parseAddress } from '../../../lib/net/address.ts';
 
 const RaftApi = makeClientConstructor(raftApiService, 'RaftApi');
 const leaderTimeoutMs = 3_000;

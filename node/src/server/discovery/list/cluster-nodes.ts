@@ -3,18 +3,12 @@ import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { deferred } from '../../../lib/async/deferred.ts';
 import { TuttiError } from '../../../lib/errors.ts';
+import { canonicalHost, formatAddress, isWildcard } from '../../../lib/net/address.ts';
 import { isLoopback } from '../../../lib/net/loopback.ts';
 import { advertisedAddress } from '../own-address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import { membersOf } from './member-list.ts';
-import {
-  canonicalHost,
-  findSelf,
-  formatAddress,
-  isWildcard,
-  type OwnAddresses,
-  parseClusterNodes,
-} from '../../../consensus/network.ts';
+import { findSelf, type OwnAddresses, parseClusterNodes } from '../../../consensus/network.ts';
 import type { ListedPeer } from '../../../consensus/index.ts';
 
 /** The longest that an unresponsive name server may delay the start. */

@@ -1,8 +1,8 @@
-import { isWildcard } from '../../../consensus/network.ts';
 import type { ObjectAddress } from '../../../integrations/google/storage/read-object.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { LastMessage } from '../../../lib/log-throttle.ts';
+import { isWildcard } from '../../../lib/net/address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { NodeContext } from '../../node-context.ts';
 import { readFounding } from '../founding-file.ts';

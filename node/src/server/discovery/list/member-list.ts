@@ -1,6 +1,7 @@
-import { formatAddress, parseClusterNodes } from '../../../consensus/network.ts';
+import { parseClusterNodes } from '../../../consensus/network.ts';
 import type { ListedPeer } from '../../../consensus/index.ts';
 import { TuttiError } from '../../../lib/errors.ts';
+import { formatAddress } from '../../../lib/net/address.ts';
 
 /** An entry of a list, kept outside the cluster, of the nodes that should be members. */
 export interface ListedMember {

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { neverAborted } from '../../../../../node/src/integrations/google/request.ts';
 import { downloadObject } from '../../../../../node/src/integrations/google/storage/download.ts';
+import { neverAborted } from '../../../../../node/src/lib/async/backoff.ts';
 import { BucketStore } from '../../../../../node/src/server/discovery/bucket/bucket-store.ts';
 import { FakeGoogle } from './fake-google.ts';
 

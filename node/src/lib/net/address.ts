@@ -23,3 +23,26 @@ function parsePort(text: string): number | null {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   return port >= 1 && port <= 65_535 ? port : null;
 }
+
+/** Returns "host:port", with IPv6 addresses in brackets. */
+export function formatAddress(host: string, port: number): string {
+  return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** Returns one spelling for all forms of an address, so that texts can be compared: "[0:0::1]" becomes "::1". */
+export function canonicalHost(host: string): string {
+  const name = host
+    .replace(/^\[(.*)\]$/, '$1')
+    .toLowerCase()
+    .replace(/\.$/, '');
+  if (!isIPv6(name)) return name;
+  const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/.exec(name)?.[1];
+  if (mapped !== undefined) return mapped;
+  const zoneless = name.replace(/%.*$/, '');
+  return new URL(`http://[${zoneless}]/`).hostname.slice(1, -1);
+}
+
+/** Returns whether the host stands for all addresses of this machine. */
+export function isWildcard(host: string): boolean {
+  return ['0.0.0.0', '::'].includes(canonicalHost(host));
+}
