@@ -34,7 +34,7 @@ export interface PlanValueSources extends GivenSettings {
 }
 
 /** The objects that the stack itself keeps in the config bucket. */
-const ownObjects = /^(plan\.yaml(\.(deployed|profiles))?|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
+const ownObjects = /^(plan\.yaml|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
 
 const codeProblem =
   'the nodes do not allow code; if you trust the plan, create the stack with --allow-code (PLAN_ALLOW_CODE in tutti:settings)';

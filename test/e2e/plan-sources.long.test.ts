@@ -151,7 +151,7 @@ it(
       await cluster.formed();
     };
     const profiles = (uploadProfile: string | null) =>
-      store.put('plan.yaml.profiles', JSON.stringify({ profile: 'staging', uploadProfile }));
+      store.put('plan.yaml.profiles/', JSON.stringify({ profile: 'staging', uploadProfile }));
     const next = statusReader(cluster, store);
     for (const { id } of cluster.members) cluster.startNode(id, flags, {}, released);
     await store.put('plan.yaml', recorder.plan('1s'));

@@ -95,7 +95,7 @@ it.for(['gce', 'cloudrun'])(
     await stack.destroy();
     const lastNode = deleted.findLastIndex((one) => /:(Instance|WorkerPool) /.test(one));
     const unneeded = /:(Instance|WorkerPool) |-(plan\.yaml|founders\.txt|relay)$/;
-    expect(deleted[0]).toMatch(/plan\.yaml\.deployed$/);
+    expect(deleted[0]).toMatch(/plan\.yaml\.deployed\/$/);
     expect(deleted.slice(1, lastNode).filter((one) => !unneeded.test(one))).toEqual([]);
   },
 );

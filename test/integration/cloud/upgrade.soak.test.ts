@@ -65,7 +65,7 @@ it.for([
     expect(events.filter((event) => event.startsWith('deleted'))).toEqual([expect.stringContaining('-config-bundle-')]);
     // A new version of the plan would start a run.
     expect(events.filter((event) => event.endsWith('-plan.yaml'))).toEqual([]);
-    expect(events).toContainEqual(expect.stringMatching(/^made .*plan\.yaml\.deployed$/));
+    expect(events).toContainEqual(expect.stringMatching(/^made .*plan\.yaml\.deployed\/$/));
     expect(events.at(-1)).toMatch(/^deleted/);
     expect(events.filter((event) => event.startsWith('changed')).map((event) => event.split('/').at(-2))).toEqual(
       regions.map(() => 'instances'),

@@ -122,9 +122,9 @@ describe('the objects beside the plan', () => {
     const named = (name: string): typeof graph.resources =>
       graph.resources.filter(({ inputs }) => inputs.name === name);
     const between = [...ofType(graph, 'compute/instance:Instance'), ...named('plan.yaml'), ...named('founders.txt')];
-    isMadeBefore(named('plan.yaml.profiles'), between);
-    isMadeBefore(between, named('plan.yaml.deployed'));
-    expect(named('plan.yaml.profiles')[0]!.inputs.content).toMatchObject({
+    isMadeBefore(named('plan.yaml.profiles/'), between);
+    isMadeBefore(between, named('plan.yaml.deployed/'));
+    expect(named('plan.yaml.profiles/')[0]!.inputs.content).toMatchObject({
       value: '{"profile":null,"uploadProfile":"staging"}\n',
     });
   });

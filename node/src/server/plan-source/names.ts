@@ -8,15 +8,16 @@ export const statusNameOf = (plan: string): string => `${plan}.status`;
 
 /**
  * Returns the object that a stack creates after its nodes, and therefore deletes before them. When it disappears, the
- * nodes stop the run and save its result (GCS_STACK_OBJECTS).
+ * nodes stop the run and save its result (GCS_STACK_OBJECTS). The names of a stack's objects end in a slash, because
+ * the name of a plan's file never does.
  */
-export const stackMarkerOf = (plan: string): string => `${plan}.deployed`;
+export const stackMarkerOf = (plan: string): string => `${plan}.deployed/`;
 
 /**
  * Returns the object that holds the `StackProfiles` as JSON. They are not settings, because a machine reads new settings
  * only when it restarts, and until then uploads would go to the wrong target.
  */
-export const stackProfilesOf = (plan: string): string => `${plan}.profiles`;
+export const stackProfilesOf = (plan: string): string => `${plan}.profiles/`;
 
 export interface StackProfiles {
   /** tutti:profile, which applies only to the stack's own plan. */
