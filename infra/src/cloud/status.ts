@@ -1,4 +1,4 @@
-import type { StatusRecord } from '../../../node/src/for-infra/nodes.ts';
+import { type StatusRecord, versionOf } from '../../../node/src/for-infra/nodes.ts';
 import { mapTexts, visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import type { RunReport } from '../../../node/src/load/results.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
@@ -6,7 +6,6 @@ import type { Machine } from './google/compute.ts';
 import type { Inventory } from './google/inventory.ts';
 import type { StoredObject } from './google/storage.ts';
 import { recordLines } from './uploads/status-log.ts';
-import { versionOf } from './uploads/stored-results.ts';
 import type { ClusterReport } from './tunnel/cluster-report.ts';
 import { describeProgress } from '../../../node/src/for-infra/commands.ts';
 import type { Printer } from './printer.ts';
@@ -77,7 +76,8 @@ export function joinStatus(sources: StatusSources): CloudStatus {
   const report = 'unknown' in cluster ? null : cluster;
   const submission = plan === null ? null : `${outputs.plan}#${plan.generation}`;
   const newestSubmission = newest?.report.run.submission ?? null;
-  const hasResult = record?.exitCode !== undefined || (newest !== null && versionOf(newest.report) === submission);
+  const hasResult =
+    record?.exitCode !== undefined || (newest !== null && versionOf(newest.report.run.submission ?? '') === submission);
   return {
     stack: outputs.stack,
     project: outputs.project,

@@ -15,5 +15,11 @@ export { tarOf } from '../cli/temporary-cluster/tar.ts';
 export type { ClusterHealth } from '../server/api/health.ts';
 export { healthObject } from '../server/discovery/bucket/names.ts';
 export type { StatusRecord } from '../cluster/state/status-record.ts';
-export { stackMarkerOf, type StackProfiles, stackProfilesOf, stopNameOf } from '../server/plan-source/names.ts';
+export {
+  stackMarkerOf,
+  type StackProfiles,
+  stackProfilesOf,
+  stopNameOf,
+  versionOf,
+} from '../server/plan-source/names.ts';
 export { parseStatus, statusFolder } from '../server/status/format.ts';

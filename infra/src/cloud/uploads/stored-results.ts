@@ -32,6 +32,3 @@ export async function readResult(storage: Pick<Storage, 'read'>, bucket: string,
   }
   throw new CloudFailure(`gs://${bucket}/${name} is not a result that this version can read (tutti.report/1)`);
 }
-
-/** Returns the version of the plan that started a run. For a plan with files, the leader appends "+..." to it. */
-export const versionOf = ({ run }: RunReport): string => run.submission?.split('+')[0] ?? '';

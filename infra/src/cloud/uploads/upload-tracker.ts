@@ -1,11 +1,11 @@
-import type { StatusRecord } from '../../../../node/src/for-infra/nodes.ts';
+import { type StatusRecord, versionOf } from '../../../../node/src/for-infra/nodes.ts';
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results.ts';
 import { objectOf } from '../../outputs.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';
 import { changesAfter, type KnownPlan, wasAppliedTo } from './older-nodes.ts';
 import { isDecisionOn, isRecord, recordLines, runOf, stateOf, StatusLog, writtenSince } from './status-log.ts';
-import { readResult, resultNameOf, resultNames, type StoredResult, versionOf } from './stored-results.ts';
+import { readResult, resultNameOf, resultNames, type StoredResult } from './stored-results.ts';
 
 /** How long a record may arrive after a later record, or after its result. */
 const lateRecordMs = 15_000;
@@ -133,10 +133,12 @@ export class UploadTracker {
     for (const name of resultNames(objects).toReversed()) {
       if (records.some(({ run, state }) => state === 'started' && name.endsWith(`-${run ?? ''}.json`))) continue;
       const result = await this.#result(name);
-      if (versionOf(result.report) === submission) return { lines, conclusion: this.#found(result, objects) };
+      if (versionOf(result.report.run.submission ?? '') === submission)
+        return { lines, conclusion: this.#found(result, objects) };
       others.push(result);
     }
-    const isLater = ({ report }: StoredResult): boolean => this.#laterVersions.has(versionOf(report));
+    const isLater = ({ report }: StoredResult): boolean =>
+      this.#laterVersions.has(versionOf(report.run.submission ?? ''));
     if (uploadedAt !== null && !hasEarlierRecords)
       for (const result of others.filter((other) => !isLater(other))) {
         const { id } = result.report.run;

@@ -10,15 +10,8 @@ import type { Log } from '../../lib/log.ts';
 import { normalized } from '../../load/plans.ts';
 import { formatStatus, parseStatus } from '../status/format.ts';
 import type { WriteStatus } from '../status/writers.ts';
-import { statusNameOf, stopNameOf } from './names.ts';
-import {
-  type PlanSource,
-  type SourcedPlan,
-  type StartedPlans,
-  type StopRequests,
-  VersionError,
-  versionOf,
-} from './source.ts';
+import { statusNameOf, stopNameOf, versionOf } from './names.ts';
+import { type PlanSource, type SourcedPlan, type StartedPlans, type StopRequests, VersionError } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 
 /** Consul normally responds within milliseconds. After this time, the attempt fails and is retried. */

@@ -1,4 +1,8 @@
-/** The objects and keys beside a shared plan, on which nodes, stacks and commands must agree. */
+/** The versions of a shared plan, and the objects and keys beside it, on which nodes, stacks and commands must agree. */
+
+/** Returns the part of a submission id that identifies one upload, whatever its files and its profile are. */
+export const versionOf = (submissionId: string): string =>
+  submissionId.split(/\+(?:profile:|files:|[\da-f-]{36}$)/, 1)[0]!;
 
 /** Returns the object or key whose content, `stop`, `stop all` or `stop RUN`, asks the leader to stop. */
 export const stopNameOf = (plan: string): string => `${plan}.stop`;

@@ -3,8 +3,9 @@ import type { PlanSubmission, Reloaded } from '../../cluster/coordinator/run-ser
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { unlessDeposed } from '../status/leader-journal.ts';
+import { versionOf } from './names.ts';
 import type { PlanVersions, PlanVersionsOptions } from './plan-versions.ts';
-import { type SourcedPlan, submissionOf, versionOf } from './source.ts';
+import { type SourcedPlan, submissionOf } from './source.ts';
 import type { StopWatcher } from './stop-watcher.ts';
 
 /** A shorter wait for other nodes gets no record. */

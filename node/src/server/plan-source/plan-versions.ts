@@ -5,7 +5,8 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import { InvalidPlanError } from '../../load/parsing.ts';
 import type { LeaderJournal } from '../status/leader-journal.ts';
-import { type PlanSource, type SourcedPlan, type StartedPlans, VersionError, versionOf } from './source.ts';
+import { versionOf } from './names.ts';
+import { type PlanSource, type SourcedPlan, type StartedPlans, VersionError } from './source.ts';
 
 /** How long a plan waits for a missing file or region. Files that are copied together with it arrive within this time. */
 const incompleteWaitMs = 30_000;

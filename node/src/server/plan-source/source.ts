@@ -20,10 +20,6 @@ export interface SourcedPlan {
   readonly stackProfile?: string;
 }
 
-/** Returns the part of a submission id that identifies one upload, whatever its files and its profile are. */
-export const versionOf = (submissionId: string): string =>
-  submissionId.split(/\+(?:profile:|files:|[\da-f-]{36}$)/, 1)[0]!;
-
 /** A version of the plan was found, but it or its files could not be read. It has the code and message of its cause. */
 export class VersionError extends TuttiError {
   readonly version: string;

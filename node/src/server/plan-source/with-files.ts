@@ -3,8 +3,8 @@ import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { collectPlanFiles } from '../../load/parsing.ts';
 import { type FileSummary, identityOf, isOutside, type NamedFile, type PlanFiles } from '../../load/plans.ts';
-import type { StackProfiles } from './names.ts';
-import { type PlanSource, type SourcedPlan, type SourceListener, VersionError, versionOf } from './source.ts';
+import { type StackProfiles, versionOf } from './names.ts';
+import { type PlanSource, type SourcedPlan, type SourceListener, VersionError } from './source.ts';
 
 export interface FilesOptions {
   readonly filesNamedIn: (planText: string, files: PlanFiles) => Promise<readonly NamedFile[]>;

@@ -13,7 +13,8 @@ import type { StatusRecord } from '../../cluster/state/status-record.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
 import { waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { type PlanSource, versionOf } from '../plan-source/source.ts';
+import { versionOf } from '../plan-source/names.ts';
+import type { PlanSource } from '../plan-source/source.ts';
 import { decisionRecord, type NewRecord, shortMessage, stamped } from './records.ts';
 import { untilWritten, type WriteStatus } from './writers.ts';
 

@@ -4,7 +4,7 @@ import { formatDurationMs } from '../../lib/text/units.ts';
 import { shownTargetOf } from '../../load/accounting.ts';
 import { exitCodeOf, headlineOf, type RunReport } from '../../load/results.ts';
 import { keyFigures } from '../../report/content/summary.ts';
-import { versionOf } from '../plan-source/source.ts';
+import { versionOf } from '../plan-source/names.ts';
 
 /** A record before the journal gives it its time. */
 export type NewRecord = Omit<StatusRecord, 'time'>;

@@ -5,12 +5,8 @@ import { expect, it } from 'vitest';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import { withProfile } from '../../../../node/src/load/plan/yaml/edit.ts';
 import { filesBeside, fileSource } from '../../../../node/src/server/plan-source/file.ts';
-import {
-  type PlanSource,
-  type SourcedPlan,
-  type SourceListener,
-  versionOf,
-} from '../../../../node/src/server/plan-source/source.ts';
+import { versionOf } from '../../../../node/src/server/plan-source/names.ts';
+import type { PlanSource, SourcedPlan, SourceListener } from '../../../../node/src/server/plan-source/source.ts';
 import { withFiles } from '../../../../node/src/server/plan-source/with-files.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
