@@ -35,7 +35,7 @@ interface Stack {
   readonly gcs: FakeGcsServer;
   readonly cluster: TestCluster;
   readonly cloud: (command: CloudCommand, options?: CommandOptions) => Started;
-  /** Starts `upload --wait` with a plan that does not end by itself. */
+  /** Starts `upload --wait` with a plan that outlasts the test. */
   readonly send: (scenario: string, rate?: number) => Started;
 }
 

@@ -136,7 +136,7 @@ describe('the objects beside the plan', () => {
     await expect(loadStackPlan({ ...given, uploadProfile: 'smog' })).rejects.toThrow(/tutti:plan: .*smog/);
   });
 
-  it.each(['deployed', 'profiles'])('cannot be overwritten by a file plan.yaml.%s', async (suffix) => {
+  it.each(['deployed', 'profiles'])('leave the name plan.yaml.%s to a file of the plan', async (suffix) => {
     const folder = mkdtempSync(join(tmpdir(), 'tutti-plan-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const request = { method: 'POST', path: '/', bodyFile: `plan.yaml.${suffix}` };
@@ -148,6 +148,7 @@ describe('the objects beside the plan', () => {
     };
     writeFileSync(join(folder, request.bodyFile), 'stop');
     writeFileSync(join(folder, 'a.yaml'), JSON.stringify(plan));
-    await expect(loadStackPlan({ ...config, plan: join(folder, 'a.yaml') })).rejects.toThrow('rename the file');
+    const loaded = await loadStackPlan({ ...config, plan: join(folder, 'a.yaml') });
+    expect(loaded!.files).toMatchObject([{ object: request.bodyFile }]);
   });
 });
