@@ -15,7 +15,10 @@ const alone = [
   'test/e2e/{helm-chart,kube-run,large-cluster}.soak.test.ts',
 ];
 
+const tags = [{ name: 'long', skip: depth === 'quick' }];
+
 const withProcesses = {
+  tags,
   setupFiles: ['test/support/fixed-seed.ts'],
   isolate: false,
   // Each wait within a test ends after two minutes at most, and says what did not happen.
@@ -35,6 +38,7 @@ export default defineConfig({
       {
         test: {
           name: 'fast',
+          tags,
           include: ['test/{unit,simulation}/**/*.test.ts', ...withBrowser],
           exclude: [...exclude, ...withMocks],
           setupFiles: ['test/support/fixed-seed.ts'],
