@@ -1,6 +1,11 @@
 /** A plan as JSON, in the form that the log stores and `tutti validate --json` prints. */
 
-export { fromLiteralFields, hasTemplatesInLenientFields, toLiteralFields } from './plan/compat/literal-fields.ts';
-export { fromStoredPlan, toStoredPlan } from './plan/compat/stored-plan.ts';
+// A plan converts to its stored form and back. Its keys decide which log format a node needs to read it.
+export { formatOfKeys, fromStoredPlan, toStoredPlan } from './plan/compat/stored-plan.ts';
+
+// The shapes check what a node reads from the log.
 export { loadCurve } from './plan/shape/load-shape.ts';
-export { planShape, type StoredPlan, type StoredStep } from './plan/shape/plan-shape.ts';
+export { planShape, type StoredPlan } from './plan/shape/plan-shape.ts';
+
+// Version 0.1.0 takes some fields literally that are templates today.
+export { fromLiteralFields, hasTemplatesInLenientFields, toLiteralFields } from './plan/compat/literal-fields.ts';

@@ -2,15 +2,19 @@ import type { FlowNode } from '../flow-node.ts';
 import { flowKeys } from '../flow.ts';
 import { noBody } from '../kinds/kind.ts';
 import { requestOf, stepKinds } from '../kinds/kinds.ts';
-import type { StoredPlan, StoredStep } from '../shape/plan-shape.ts';
+import { type StoredPlan, type StoredStep, planShape } from '../shape/plan-shape.ts';
 import type { FlowKey, Plan, Scenario, Step } from '../plan.ts';
 import type { StoredFlowNode } from '../shape/scenario-shape.ts';
 import { step as stepShape } from '../shape/step-shape.ts';
+import { logFormatOf } from '../shape/log-format.ts';
 
 type StoredScenario = StoredPlan['scenarios'][number];
 
 /** Returns a plan in the form that every release reads from the log, and that `tutti validate --json` prints. */
 export const toStoredPlan = (plan: Plan): StoredPlan => mapSequences(plan, storeScenario);
+
+/** Returns the newest log format that the shape declares for a key or a value of a plan, or 0 if it declares none. */
+export const formatOfKeys = (plan: Plan): number => logFormatOf(planShape, toStoredPlan(plan));
 
 /** The inverse of `toStoredPlan`. */
 export const fromStoredPlan = (plan: StoredPlan): Plan => mapSequences(plan, restoreScenario);

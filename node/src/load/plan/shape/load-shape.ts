@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { optionalSince } from './log-format.ts';
 
 /**
  * A rate or a number of users that changes with the run time. It follows straight lines from point to point, and keeps
@@ -13,25 +14,29 @@ export const loadCurve = z.strictObject({
    */
   points: z.array(z.strictObject({ atMs: z.number(), value: z.number(), total: z.number() })).min(1),
   /** The curve starts again at the time of its last point. */
-  repeats: z.literal(true).exactOptional(),
+  repeats: optionalSince(11, z.literal(true)),
   /** The run time from which the times of the points count. */
-  afterMs: z.number().exactOptional(),
+  afterMs: optionalSince(24, z.number()),
 });
 
 /**
  * A time that is uniformly distributed in [minMs, maxMs]. If an `expression` in CEL computes it instead, the two
  * figures are only estimates for warnings, and 0 if there is no estimate.
  */
-export const pause = z.strictObject({ minMs: z.number(), maxMs: z.number(), expression: z.string().exactOptional() });
+export const pause = z.strictObject({
+  minMs: z.number(),
+  maxMs: z.number(),
+  expression: optionalSince(24, z.string()),
+});
 
 const anyLoad = {
-  curve: loadCurve.exactOptional(),
+  curve: optionalSince(11, loadCurve),
   /** The load ends after this many iterations, or after `durationMs` (the maximum, if the plan sets no duration). */
-  iterations: z.number().exactOptional(),
+  iterations: optionalSince(21, z.number()),
   /** The run times at which the load begins and ends. Each is absent if it is that of the run. */
-  afterMs: z.number().exactOptional(),
-  untilMs: z.number().exactOptional(),
-  regions: z.array(z.strictObject({ name: z.string(), weight: z.number() })).exactOptional(),
+  afterMs: optionalSince(24, z.number()),
+  untilMs: optionalSince(24, z.number()),
+  regions: optionalSince(24, z.array(z.strictObject({ name: z.string(), weight: z.number() }))),
 };
 
 /** Rates are in iterations per second, across the cluster. With a curve, `workers` or the rate is its highest value. */
@@ -40,9 +45,9 @@ export const load = z.discriminatedUnion('model', [
     model: z.literal('concurrent'),
     ...anyLoad,
     /** If present, `iterations` is the total of all users. */
-    iterationsPerUser: z.number().exactOptional(),
+    iterationsPerUser: optionalSince(24, z.number()),
     /** The time from the start of a user's iteration to the start of its next one. */
-    pacing: pause.exactOptional(),
+    pacing: optionalSince(24, pause),
   }),
   z.strictObject({ model: z.literal('rps'), ratePerSecond: z.number().positive(), ...anyLoad }),
 ]);

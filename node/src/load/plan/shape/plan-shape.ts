@@ -12,11 +12,13 @@ import {
 import { load } from './load-shape.ts';
 import { auth, scenario, strategy } from './scenario-shape.ts';
 import { expectedStatus, nameValues, textOrNone } from './step-shape.ts';
+import { since, optionalSince } from './log-format.ts';
 
 /**
  * The stored form of a parsed plan, as the log, snapshots and `tutti validate --json` have it. The types in plan.ts
  * follow from it. It checks only types, not the rules for plans: the rules differ between versions, so only the leader
  * that accepts a plan applies them. A plan omits each optional key that it does not use, so that older nodes can read it.
+ * The numbers are the log formats that introduced a key or a value.
  */
 
 type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
@@ -24,8 +26,13 @@ export type StoredPlan = DeepReadonly<z.output<typeof planShape>>;
 export type StoredStep = StoredPlan['scenarios'][number]['steps'][number];
 
 const threshold = z.strictObject({
-  metric: z.union([z.enum([...timeMetrics, ...countMetrics]), z.enum(phaseMetrics), z.enum(streamMetrics), z.string()]),
-  type: z.enum(metricTypes).exactOptional(),
+  metric: z.union([
+    z.enum([...timeMetrics, ...countMetrics]),
+    since(18, z.enum(phaseMetrics)),
+    since(22, z.enum(streamMetrics)),
+    z.string(),
+  ]),
+  type: optionalSince(24, z.enum(metricTypes)),
   statistic: z.union([
     z.enum(['min', 'mean', 'max', 'count', 'share', 'perSecond']),
     z.templateLiteral(['p', z.number()]),
@@ -33,22 +40,23 @@ const threshold = z.strictObject({
   ]),
   operator: z.enum(['<', '<=', '>', '>=']),
   limit: z.number(),
-  scenario: z.string().exactOptional(),
-  step: z.string().exactOptional(),
-  region: z.string().exactOptional(),
-  each: z.enum(['step', 'scenario', 'region']).exactOptional(),
-  status: expectedStatus.exactOptional(),
-  outcome: z.enum(outcomes).exactOptional(),
-  error: z
-    .union([
+  scenario: optionalSince(15, z.string()),
+  step: optionalSince(15, z.string()),
+  region: optionalSince(15, z.string()),
+  each: optionalSince(24, z.enum(['step', 'scenario', 'region'])),
+  status: optionalSince(15, expectedStatus),
+  outcome: optionalSince(18, z.enum(outcomes)),
+  error: optionalSince(
+    15,
+    z.union([
       z.enum(errorCategories).exclude(['auth_error', 'code_error']),
-      z.literal('auth_error'),
-      z.literal('code_error'),
-    ])
-    .exactOptional(),
-  fromMs: z.number().exactOptional(),
-  toMs: z.number().exactOptional(),
-  abortOnFail: z.literal(true).exactOptional(),
+      since(20, z.literal('auth_error')),
+      since(24, z.literal('code_error')),
+    ]),
+  ),
+  fromMs: optionalSince(15, z.number()),
+  toMs: optionalSince(15, z.number()),
+  abortOnFail: optionalSince(15, z.literal(true)),
 }) satisfies z.ZodType<Threshold>;
 
 /** Test data, as the leader read them from a file or from the plan. */
@@ -61,7 +69,7 @@ const table = z.strictObject({
   /** The rows, packed (files/table.ts). Empty if the file is large. */
   rows: z.string(),
   /** `file` is the position in `largeFiles`, and `encoding` is null for UTF-8 or UTF-16. */
-  large: z.strictObject({ file: z.number(), format: z.enum(['csv', 'json']), encoding: textOrNone }).exactOptional(),
+  large: optionalSince(17, z.strictObject({ file: z.number(), format: z.enum(['csv', 'json']), encoding: textOrNone })),
 });
 
 /** A file that requests send as it is. */
@@ -71,7 +79,7 @@ const bodyFile = z.strictObject({
   /** Compressed (lib/packed.ts). Empty if the file is large. */
   content: z.string(),
   /** Its position in `largeFiles`. */
-  large: z.number().exactOptional(),
+  large: optionalSince(17, z.number()),
 });
 
 /** A file that is too large to travel with the plan, so each node reads it itself. `path` is as the plan calls it. */
@@ -95,15 +103,15 @@ export const planShape = z.strictObject({
     runId: textOrNone,
   }),
   /** The name of the file, which stands for a plan without a name (file-name.ts). */
-  fileName: z.string().exactOptional(),
+  fileName: optionalSince(23, z.string()),
   baseUrl: z.string(),
   /** What reports show for a `baseUrl` that uses values of the machine (run/shown-target.ts). */
-  shownTarget: z.string().exactOptional(),
+  shownTarget: optionalSince(24, z.string()),
   /** The maximum time for one request, from connecting to the last byte of the response. */
   timeoutMs: z.number(),
   durationMs: z.number().positive(),
   /** Absent for the default (graceful-stop.ts). */
-  gracefulStopMs: z.number().exactOptional(),
+  gracefulStopMs: optionalSince(23, z.number()),
   /**
    * For `concurrent`, the virtual users of the whole cluster. For `rps`, the maximum number of iterations in flight in
    * the whole cluster; if null, the rate determines it.
@@ -117,46 +125,49 @@ export const planShape = z.strictObject({
   pool: z.strictObject({
     maxIdlePerHost: z.number(),
     idleTimeoutMs: z.number(),
-    maxLifetimeMs: z.number().exactOptional(),
+    maxLifetimeMs: optionalSince(24, z.number()),
   }),
   /** Absent if all users share the connections. */
-  connections: z.enum(['perUser', 'perIteration', 'perRequest']).exactOptional(),
+  connections: optionalSince(16, z.union([z.enum(['perUser', 'perRequest']), since(24, z.literal('perIteration'))])),
   /** Examples of failed responses keep the start of their body, also where they are stored. */
-  showBodies: z.literal(true).exactOptional(),
+  showBodies: optionalSince(18, z.literal(true)),
   /** Each request carries a W3C trace id. */
-  traceparent: z.literal(true).exactOptional(),
+  traceparent: optionalSince(18, z.literal(true)),
   /** The address of a trace, with `${traceId}` in place of its id. */
-  traceUrl: z.string().exactOptional(),
+  traceUrl: optionalSince(24, z.string()),
   /** At least one scenario runs under this load. If the text gives each scenario a load, this is the first of them. */
   load,
   /** Requests to baseUrl from the end of the run to the next plan, with at most `workers` in flight. */
-  standby: z.strictObject({ ratePerSecond: z.number().positive(), workers: z.number() }).exactOptional(),
+  standby: optionalSince(12, z.strictObject({ ratePerSecond: z.number().positive(), workers: z.number() })),
   scenarios: z.array(scenario).min(1),
-  tables: z.array(table).exactOptional(),
-  files: z.array(bodyFile).exactOptional(),
-  largeFiles: z.array(largeFile).exactOptional(),
-  thresholds: z.array(threshold).exactOptional(),
-  auth: auth.exactOptional(),
+  tables: optionalSince(14, z.array(table)),
+  files: optionalSince(14, z.array(bodyFile)),
+  largeFiles: optionalSince(17, z.array(largeFile)),
+  thresholds: optionalSince(15, z.array(threshold)),
+  auth: optionalSince(20, auth),
   /** Every iteration starts with these. `isJson` marks a number, true or false. */
-  variables: z.array(z.strictObject({ name: z.string(), text: z.string(), isJson: z.boolean() })).exactOptional(),
+  variables: optionalSince(20, z.array(z.strictObject({ name: z.string(), text: z.string(), isJson: z.boolean() }))),
   /** Run once for the whole cluster, before and after the load. They have no data. */
-  setup: scenario.exactOptional(),
-  teardown: scenario.exactOptional(),
+  setup: optionalSince(21, scenario),
+  teardown: optionalSince(21, scenario),
   /** Absent for HTTP/1.1. */
-  httpVersion: z.enum(['2', 'auto']).exactOptional(),
+  httpVersion: optionalSince(22, z.enum(['2', 'auto'])),
   /** A URL. Like `baseUrl`, it may contain secrets such as `${env.NAME}`. */
-  proxy: z.string().exactOptional(),
+  proxy: optionalSince(22, z.string()),
   /** The definitions of each .proto file that a step names, with its imports, packed (grpc/protobuf.ts). */
-  protos: z.array(z.string()).exactOptional(),
+  protos: optionalSince(22, z.array(z.string())),
   /** The named sets of test data. `table` is a position in `tables`. */
-  sets: z
-    .array(z.strictObject({ name: z.string(), table: z.number(), strategy, per: z.literal('user').exactOptional() }))
-    .exactOptional(),
-  metrics: z.array(z.strictObject({ name: z.string(), type: z.enum(metricTypes) })).exactOptional(),
+  sets: optionalSince(
+    24,
+    z.array(
+      z.strictObject({ name: z.string(), table: z.number(), strategy, per: optionalSince(24, z.literal('user')) }),
+    ),
+  ),
+  metrics: optionalSince(24, z.array(z.strictObject({ name: z.string(), type: z.enum(metricTypes) }))),
   /** The first module exports the `functions`, which the steps call. */
-  code: z.strictObject({ modules: z.array(codeModule).min(1), functions: z.array(z.string()) }).exactOptional(),
+  code: optionalSince(24, z.strictObject({ modules: z.array(codeModule).min(1), functions: z.array(z.string()) })),
   /** The name of the profile that chose the variables. */
-  profile: z.string().exactOptional(),
+  profile: optionalSince(24, z.string()),
   /** What will probably not work as intended (validate/warnings). Reports show these texts, so they quote no values. */
-  warnings: z.array(z.string()).exactOptional(),
+  warnings: optionalSince(24, z.array(z.string())),
 });

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import type { FlowNode } from '../flow-node.ts';
 import { load, pause } from './load-shape.ts';
 import { call, nameValues, step, textOrNone } from './step-shape.ts';
+import { optionalSince } from './log-format.ts';
 
 export type StoredFlowNode = FlowNode<'websocket' | 'request' | 'grpc'>;
 
@@ -10,7 +11,7 @@ const flowNode = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('step'), step: z.number() }),
   z.strictObject({ type: z.literal('set'), values: nameValues }),
   z.strictObject({ type: z.literal('record'), values: nameValues }),
-  z.strictObject({ type: z.literal('call'), call, timeoutMs: z.number().exactOptional() }),
+  z.strictObject({ type: z.literal('call'), call, timeoutMs: optionalSince(24, z.number()) }),
   z.strictObject({ type: z.literal('pause'), ...pause.shape }),
   z.strictObject({ type: z.literal('if'), condition: z.string(), steps: flow, else: flow }),
   z.strictObject({
@@ -18,7 +19,7 @@ const flowNode = z.discriminatedUnion('type', [
     in: z.string(),
     as: z.string(),
     max: z.number(),
-    parallel: z.number().exactOptional(),
+    parallel: optionalSince(24, z.number()),
     steps: flow,
   }),
   z.strictObject({
@@ -49,7 +50,7 @@ export const auth = z.discriminatedUnion('type', [
     user: textOrNone,
     password: textOrNone,
     /** Further fields of the request for a token. Their names are not templates. */
-    form: nameValues.exactOptional(),
+    form: optionalSince(23, nameValues),
   }),
 ]);
 
@@ -61,24 +62,27 @@ export const scenario = z.strictObject({
   /** In the order of the document. A step in a loop is listed once. */
   steps: z.array(step),
   /** Gives each iteration a row of a table, by its position in `tables`. */
-  data: z.strictObject({ table: z.number(), strategy }).exactOptional(),
+  data: optionalSince(14, z.strictObject({ table: z.number(), strategy })),
   /** Absent if the steps simply follow each other. */
-  flow: flow.exactOptional(),
+  flow: optionalSince(20, flow),
   /** The parts of the flow that have a total time. */
-  groups: z.array(z.strictObject({ name: z.string(), kind: z.enum(['group', 'parallel', 'repeat']) })).exactOptional(),
-  retry: z.strictObject({ count: z.number(), delayMs: z.number() }).exactOptional(),
+  groups: optionalSince(
+    20,
+    z.array(z.strictObject({ name: z.string(), kind: z.enum(['group', 'parallel', 'repeat']) })),
+  ),
+  retry: optionalSince(20, z.strictObject({ count: z.number(), delayMs: z.number() })),
   /** Takes precedence over `auth` of the plan. */
-  auth: auth.exactOptional(),
+  auth: optionalSince(20, auth),
   /** From the `config` of the scenario, or else of the plan. Absent if a virtual user keeps its cookies. */
-  cookies: z.literal('perIteration').exactOptional(),
+  cookies: optionalSince(23, z.literal('perIteration')),
   /** Absent if the scenario shares the load of the plan. `workers` means what it means for that load. */
-  load: load.exactOptional(),
-  workers: z.number().exactOptional(),
+  load: optionalSince(24, load),
+  workers: optionalSince(24, z.number()),
   /** The data sets that the scenario uses, by their position in `sets` of the plan. */
-  sets: z.array(z.number()).exactOptional(),
+  sets: optionalSince(24, z.array(z.number())),
   /** The steps of these flows are in `steps` too, so a scenario that has one of them also has a `flow`. */
-  onStart: flow.exactOptional(),
-  finally: flow.exactOptional(),
-  onStop: flow.exactOptional(),
-  measured: z.literal(false).exactOptional(),
+  onStart: optionalSince(24, flow),
+  finally: optionalSince(24, flow),
+  onStop: optionalSince(24, flow),
+  measured: optionalSince(24, z.literal(false)),
 });
