@@ -3,16 +3,21 @@
  * this only when they have a plan to read.
  */
 
-// Checking a plan and its files
-export { skippedBaselines } from './judge/thresholds/baseline.ts';
-export { filesNamedIn } from './plan/files/named-files.ts';
+// A command checks a plan on its own thread, and a node on a separate one. `parsePlan` returns the problems instead of
+// throwing them.
 export { parsePlan } from './plan/parse.ts';
 export { type CheckPlan, checkPlanHere, InvalidPlanError } from './validate/check-plan.ts';
-export { collectPlanFiles, type FileReader } from './validate/collect-files.ts';
-export { describeLoadAndLength, describePlan } from './validate/describe-plan.ts';
 export { PlanChecker } from './validate/plan-checker.ts';
+
+// The files that a plan names are collected before the check. A large file stays where it is, and is only summarized.
+export { filesNamedIn } from './plan/files/named-files.ts';
+export { collectPlanFiles, type FileReader } from './validate/collect-files.ts';
 export { summarizeFile } from './validate/summarize-file.ts';
+
+// Commands tell the user what a valid plan will do, and what will probably not work.
+export { skippedBaselines } from './judge/thresholds/baseline.ts';
+export { describeLoadAndLength, describePlan } from './validate/describe-plan.ts';
 export { withWarnings } from './validate/warnings/plan-warnings.ts';
 
-// Reading a page as the extractions of a plan do
+// `tutti import` reads a page as the extractions of a plan do.
 export { HtmlDocument, type HtmlElement } from './generator/scenario/response/html-document.ts';

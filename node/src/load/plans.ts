@@ -23,7 +23,7 @@ export {
   type Scenario,
   type Step,
 } from './plan/plan.ts';
-export { defaultStepName } from './plan/raw-steps.ts';
+export { defaultStepName } from './plan/draft/steps.ts';
 export { countsByLoad, loadTimes, planOf, regionsNamedIn, type Schedule, schedulesOf } from './plan/schedules.ts';
 export { describeThreshold, phaseMetrics, streamMetrics, type Threshold } from './plan/thresholds.ts';
 

@@ -1,7 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { Path } from '../plan/problems.ts';
-import { at } from '../plan/raw-values.ts';
-import { type RawLoad, rawLoads } from '../plan/rules/load-rules.ts';
+import { draftOf } from '../plan/draft/read-draft.ts';
+import { type PlacedLoad, loadsIn } from '../plan/rules/load-rules.ts';
 import { loadSchema } from '../plan/schema/load.ts';
 
 /** The options that override a plan, or describe the load on a URL that is given instead of one. */
@@ -26,28 +26,30 @@ export interface Change {
 
 /** Lists what `--duration`, `--rate` and `--users` change. Throws SETTINGS_INVALID if they do not fit the plan. */
 export function loadChanges(root: unknown, overrides: PlanOverrides): readonly Change[] {
-  const written = rawLoads(root);
-  const loads = written.length > 0 ? written : [{ load: undefined, owner: [], scenarios: [] }];
-  return [...amountChanges(root, loads, overrides), ...durationChanges(loads, overrides)];
+  const plan = draftOf(root);
+  const written = loadsIn(plan);
+  const loads = written.length > 0 ? written : [{ load: {}, owner: [] }];
+  const hasDuration = (overrides.duration ?? plan.config?.duration) !== undefined;
+  return [...amountChanges(loads, overrides, hasDuration), ...durationChanges(loads, overrides)];
 }
 
 const invalid = (message: string): TuttiError => new TuttiError('SETTINGS_INVALID', message);
 const chooseOne = 'choose one with --scenario, or use variables in the loads and set them with --var';
 
-function durationChanges(loads: readonly RawLoad[], { duration: value }: PlanOverrides): readonly Change[] {
+function durationChanges(loads: readonly PlacedLoad[], { duration: value }: PlanOverrides): readonly Change[] {
   if (value === undefined) return [];
   const option = '--duration';
   const ofRun = { option, path: ['config', 'duration'], value };
   // The last stage of the plan's own load is held until `config.duration`.
-  const hasLength = ({ load, owner }: RawLoad): boolean =>
-    at(load, 'duration') !== undefined || (owner.length > 0 && at(load, 'stages') !== undefined);
+  const hasLength = ({ load, owner }: PlacedLoad): boolean =>
+    load.duration !== undefined || (owner.length > 0 && load.stages !== undefined);
   if (loads.length > 1) {
     if (!loads.every(hasLength)) return [ofRun];
     throw invalid(`${option}: each of the plan's ${loads.length} loads has a length of its own; ${chooseOne}`);
   }
   const only = loads[0]!;
   const ofLoad = hasLength(only) ? [{ option, path: [...only.owner, 'load', 'duration'], value }] : [];
-  const start = at(only.load, 'after') === undefined ? [] : [{ option, path: [...only.owner, 'load', 'after'] }];
+  const start = only.load.after === undefined ? [] : [{ option, path: [...only.owner, 'load', 'after'] }];
   return [ofRun, ...ofLoad, ...start];
 }
 
@@ -56,20 +58,19 @@ const loadKeys = [...new Set(loadSchema.options.flatMap(({ shape }) => Object.ke
 const alwaysKept = ['iterations', 'after', 'duration', 'regions'];
 const keptBy = { '--rate': [...alwaysKept, 'maxInFlight'], '--users': [...alwaysKept, 'iterationsPerUser', 'pacing'] };
 
-function amountChanges(root: unknown, loads: readonly RawLoad[], overrides: PlanOverrides): readonly Change[] {
-  const { rate, users, duration = at(at(root, 'config'), 'duration') } = overrides;
+function amountChanges(loads: readonly PlacedLoad[], { rate, users }: PlanOverrides, hasDuration: boolean): Change[] {
   if (rate === undefined && users === undefined) return [];
   const option = rate === undefined ? '--users' : '--rate';
   if (loads.length > 1) throw invalid(`${option}: the plan has ${loads.length} loads; ${chooseOne}`);
   const { load, owner } = loads[0]!;
   const kept = keptBy[option];
-  const lengths = ['stages', 'iterationsPerUser', 'iterations', 'duration'].filter(
-    (key) => at(load, key) !== undefined,
+  const lengths = (['stages', 'iterationsPerUser', 'iterations', 'duration'] as const).filter(
+    (key) => load[key] !== undefined,
   );
-  if (duration === undefined && lengths.length > 0 && !lengths.some((key) => kept.includes(key)))
+  if (!hasDuration && lengths.length > 0 && !lengths.some((key) => kept.includes(key)))
     throw invalid(`${option} replaces the ${lengths[0]!}, which say when the run ends; add --duration`);
   // Nodes of earlier releases know only `config.workers`, so `users` is written only where the plan needs new keys anyway.
-  const usesWorkers = owner.length === 0 && at(load, 'users') === undefined;
+  const usesWorkers = owner.length === 0 && load.users === undefined;
   const values: Record<string, Change['value']> = {
     model: rate === undefined ? 'concurrent' : 'rps',
     target: rate,
@@ -79,6 +80,6 @@ function amountChanges(root: unknown, loads: readonly RawLoad[], overrides: Plan
     .filter((key) => !kept.includes(key))
     .map((key) => ({ option, path: [...owner, 'load', key], value: values[key] }));
   // `--rate` removes the plan's number of users, which would otherwise become a limit on the iterations in flight.
-  const setsWorkers = usesWorkers && (users !== undefined || at(load, 'model') === 'concurrent');
+  const setsWorkers = usesWorkers && (users !== undefined || load.model === 'concurrent');
   return setsWorkers ? [...ofLoad, { option, path: ['config', 'workers'], value: users }] : ofLoad;
 }

@@ -1,6 +1,5 @@
 import { buildPlan } from './build/build.ts';
 import { withLiteralText } from './template/literal-text.ts';
-import { loadFindings } from './rules/load-rules.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from './yaml/look-alikes.ts';
 import { type Finding, toProblems } from './problems.ts';
@@ -11,7 +10,7 @@ import type { Plan, PlanParseResult } from './plan.ts';
 import { ResolvedDocument } from './resolve/resolve.ts';
 import { ruleFindings } from './rules/rules.ts';
 import { planSchema } from './schema/schema.ts';
-import { thresholdFindings } from './rules/threshold-rules.ts';
+import { followVariables } from './rules/plan-variables.ts';
 
 /**
  * Parses the text of a plan. Files, object stores, HTTP, the command line and the reducer of the replicated state all
@@ -56,12 +55,9 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Fi
   // For a single document, generating a faster parser takes longer than it saves.
   const parsed = planSchema.safeParse(document.value, { reportInput: true, jitless: true });
   const issues = (parsed.error?.issues ?? []).flatMap((issue) => findingsOf(issue, document.value));
-  const rules = [
-    ...ruleFindings(document.value, data.tables),
-    ...loadFindings(document.value),
-    ...thresholdFindings(document.value),
-  ];
+  const variables = followVariables(document.draft, data.tables);
+  const rules = ruleFindings(document, data.tables, variables);
   const all = [...ofYaml, ...document.place([...issues, ...data.findings, ...rules])];
   if (!parsed.success || all.length > 0) return all;
-  return document.finish(withLiteralText(buildPlan(parsed.data, document, data)));
+  return document.finish(withLiteralText(buildPlan(parsed.data, document, data, variables.setsOfScenario)));
 }

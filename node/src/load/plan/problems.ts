@@ -3,6 +3,7 @@ import { clip, clipWord } from '../../lib/text/clip.ts';
 import type { LineIndex } from './yaml/line-index.ts';
 import { planLimits } from './limits.ts';
 import type { PlanProblem } from './plan.ts';
+import { nearest } from '../../lib/text/nearest.ts';
 
 /** A path from the root of the document: keys of mappings and indexes of lists. */
 export type Path = readonly (string | number)[];
@@ -94,3 +95,14 @@ function besidePlan(plan: string, path: string): string {
   const folderLength = Math.max(plan.lastIndexOf('/'), plan.lastIndexOf('\\')) + 1;
   return (/^(?:\/|[A-Za-z]:)/.test(path) ? '' : plan.slice(0, folderLength)) + clip(path, 300);
 }
+
+/** Suggests the known name that is nearest to a misspelled one. Returns null if none is near. */
+export function didYouMean(name: string, known: readonly string[]): string | null {
+  const near = nearest(name, known);
+  return near === null ? null : `did you mean "${clip(near)}"?`;
+}
+
+/** Returns a finding that points at the last key of the path, rather than at its value. */
+export const atKey = (path: Path, message: string): Finding => ({ path, at: 'key', message });
+
+export const missing = (path: Path, hint: string): Finding => ({ path, at: 'parent', message: `is missing; ${hint}` });

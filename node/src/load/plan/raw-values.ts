@@ -1,18 +1,18 @@
-import { planLimits } from './limits.ts';
 import type { Path } from './problems.ts';
 import type { LenientSyntax } from './template/literal-text.ts';
 
-/** These functions read a document that may not fit the schema. */
+/** These functions read YAML that may not fit the schema. Checks of a plan read its typed draft instead (draft/). */
 
 export function at(value: unknown, key: string): unknown {
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return undefined;
   return (value as Record<string, unknown>)[key];
 }
 
+export const valueAt = (root: unknown, path: Path): unknown => path.map(String).reduce(at, root);
+
 export function listAt(value: unknown, key: string): readonly unknown[] {
   const list = at(value, key);
-  // The schema refuses longer lists, so the rest need not be checked.
-  return Array.isArray(list) ? (list as unknown[]).slice(0, planLimits.stepsInAll + 1) : [];
+  return Array.isArray(list) ? list : [];
 }
 
 export function entriesAt(value: unknown, key: string): readonly [string, unknown][] {
@@ -41,10 +41,4 @@ export function textsIn(value: unknown, path: Path, withNames = false): readonly
     const name: readonly PlacedTemplate[] = withNames && !isList ? [{ path: place, text: key, at: 'key' }] : [];
     return [...name, ...textsIn(child, place, withNames)];
   });
-}
-
-/** A value of the raw document, and its place. */
-export interface PlacedValue {
-  readonly value: unknown;
-  readonly path: Path;
 }

@@ -1,5 +1,6 @@
 import { formatOfKeys } from '../../../load/stored-plans.ts';
 import {
+  commonMethods,
   functionsCalledIn,
   messageFieldsReadIn,
   nodesOf,
@@ -12,14 +13,15 @@ import {
 } from '../../../load/plans.ts';
 
 /**
- * Returns the log format that a plan needs, or 0 if every version can read it. Keys and their values have their formats
- * in load/plan/shape. This adds the functions of expressions, and new combinations of older keys.
+ * Returns the log format that a plan needs, or 0 if every version can read it. Each key has its format in
+ * load/plan/shape. This adds the newer uses of older keys.
  */
 export function formatOfPlan(plan: Plan): number {
   return Math.max(
     formatOfKeys(plan),
     plan.thresholds?.some(hasTimesByStatus) ? 18 : 0,
     sequencesOf(plan).some(hasNestedScopes) ? 23 : 0,
+    plan.connections === 'perIteration' || sequencesOf(plan).some(hasOtherMethod) ? 24 : 0,
     functionsCalledIn(plan).some((name) => functionsOfFormat24.includes(name)) ? 24 : 0,
   );
 }
@@ -28,6 +30,9 @@ export function formatOfPlan(plan: Plan): number {
 const hasTimesByStatus = ({ metric, status }: Threshold): boolean => status !== undefined && metric !== 'requests';
 
 const functionsOfFormat24: readonly string[] = ['randomNormal', 'resolveUrl', 'xmlEscape'];
+
+const hasOtherMethod = ({ steps }: Scenario): boolean =>
+  steps.some((step) => step.kind === 'request' && !commonMethods.includes(step.method));
 
 const hasNestedScopes = ({ flow = [] }: Scenario): boolean =>
   nodesOf(flow).some((node) => node.type === 'scope' && nodesOf(node.steps).some(({ type }) => type === 'scope'));

@@ -4,15 +4,16 @@ import type { PlanData } from '../files/read-plan-data.ts';
 import type { FlowKey, FlowNode, Group, Scenario, Step } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import {
-  defaultParallelName,
-  defaultStepName,
   isRow,
   totalName,
   isSingleRow,
   opensScope,
   stepListKeys,
-  type StepListKey,
-} from '../raw-steps.ts';
+  type PlacedStep,
+  reportedNames,
+  scenarioSteps,
+  stepsAt,
+} from '../draft/steps.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import type { StepInput } from '../schema/step.ts';
 import type { PlanDocument } from '../yaml/document.ts';
@@ -21,10 +22,10 @@ import { buildCall } from '../kinds/call/parse-call.ts';
 
 type Built = Pick<Scenario, 'steps' | 'groups' | FlowKey>;
 
-/** Splits the nested steps at `path` into the rows of the report and the flow between them. */
-export function buildSteps(inputs: readonly StepInput[], path: Path, document: PlanDocument, data: PlanData): Built {
-  const builder = new FlowBuilder(document, data, undefined);
-  return builder.finish({ flow: builder.list(inputs, path) });
+/** Splits the nested steps of a hook into the rows of the report and the flow between them. */
+export function buildSteps(plan: PlanInput, hook: 'setup' | 'teardown', document: PlanDocument, data: PlanData): Built {
+  const builder = new FlowBuilder(stepsAt(plan, hook, []), document, data, undefined);
+  return builder.finish({ flow: builder.list(plan[hook]!, [hook]) });
 }
 
 /** Does the same as `buildSteps` for all lists of steps of the scenario at `path`. */
@@ -34,9 +35,8 @@ export function buildScenarioSteps(
   document: PlanDocument,
   data: PlanData,
 ): Built {
-  const builder = new FlowBuilder(document, data, input.config?.timeout);
+  const builder = new FlowBuilder(scenarioSteps(input, path), document, data, input.config?.timeout);
   const flows = stepListKeys.flatMap((key) => {
-    builder.beginList(key);
     const flow = builder.list(input[key] ?? [], [...path, key]);
     return flow.length === 0 ? [] : [[key === 'steps' ? 'flow' : key, flow] as const];
   });
@@ -51,17 +51,14 @@ class FlowBuilder {
   readonly #timeoutMs: number | undefined;
   /** The steps that open the conversations around the current place, the innermost last. */
   readonly #openers: StepInput[] = [];
-  /** The current outermost list, and what it has so far. Default names are made from these. */
-  #current = { key: 'steps' as StepListKey, rows: [] as StepInput[], parallels: 0 };
+  /** The names in the report by the path of each step: its own name, and then that of its total time. */
+  readonly #names: ReadonlyMap<string, readonly { readonly name: string }[]>;
 
-  constructor(document: PlanDocument, data: PlanData, timeoutMs: number | undefined) {
+  constructor(all: readonly PlacedStep[], document: PlanDocument, data: PlanData, timeoutMs: number | undefined) {
+    this.#names = Map.groupBy(reportedNames(all), ({ path }) => path.join());
     this.#document = document;
     this.#data = data;
     this.#timeoutMs = timeoutMs;
-  }
-
-  beginList(key: StepListKey): void {
-    this.#current = { key, rows: [], parallels: 0 };
   }
 
   /** Leaves out the flow if it is only the sequence of all rows. */
@@ -107,6 +104,7 @@ class FlowBuilder {
   #action(input: StepInput, path: Path): readonly FlowNode[] {
     const { set, parallel, steps = [] } = input;
     const document = this.#document;
+    const [reported] = this.#names.get(path.join()) ?? [];
     if (set !== undefined) {
       const values = Object.entries(set).map(([name, value]) => ({
         name,
@@ -115,8 +113,7 @@ class FlowBuilder {
       return [{ type: 'set', values }];
     }
     if (parallel !== undefined) {
-      const fallback = defaultParallelName(this.#current.parallels++, this.#current.key);
-      const group = this.groups.push({ name: input.name ?? fallback, kind: 'parallel' }) - 1;
+      const group = this.groups.push({ name: reported!.name, kind: 'parallel' }) - 1;
       const branches = parallel.map((each, index) => asOneNode(this.#nodes(each, [...path, 'parallel', index])));
       return [{ type: 'parallel', group, steps: branches }];
     }
@@ -128,8 +125,7 @@ class FlowBuilder {
     }
     if (!isRow(input)) return this.list(steps, [...path, 'steps']);
     const step = this.steps.length;
-    this.#current.rows.push(input);
-    const defaults = { name: defaultStepName(this.#current.rows, this.#current.key), timeoutMs: this.#timeoutMs };
+    const defaults = { name: reported!.name, timeoutMs: this.#timeoutMs };
     const rowOf = (name: string): number => this.steps.findIndex((each) => each.name === name);
     const row = buildStep(input, { path, document, data: this.#data, opener: this.#openers.at(-1), rowOf }, defaults);
     // The row of a step with inner steps gets no think time, because that follows the inner steps, as in any block.

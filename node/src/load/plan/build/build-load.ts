@@ -2,14 +2,16 @@ import { planLimits } from '../limits.ts';
 import type { CurvePoint, LoadCurve, Plan, Scenario } from '../plan.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import { buildThinkTime } from './build-step.ts';
+import type { Absent, PlanDraft, LoadDraft } from '../draft/draft.ts';
+import { sumBy } from '../../../lib/sum.ts';
 
-type LoadInput = NonNullable<PlanInput['load']>;
+export type LoadInput = NonNullable<PlanInput['load']>;
 type InputOf<Model extends LoadInput['model']> = Extract<LoadInput, { model: Model }>;
 
 type Built = Pick<Plan, 'workers' | 'load'>;
 
 /** The Rust tool has the same default. */
-export const defaultVirtualUsers = 10;
+const defaultVirtualUsers = 10;
 /** k6 has the same defaults. */
 const defaultStart = { rps: 0, concurrent: 1 };
 
@@ -21,8 +23,7 @@ export function buildLoads(
   { config, load, scenarios }: PlanInput,
   rowsOf: (scenario: number) => number,
 ): Built & { readonly durationMs: number; readonly ofScenarios: readonly Pick<Scenario, 'workers' | 'load'>[] } {
-  const endOf = (input: LoadInput): number =>
-    ownEndMs(input, input === load && config.duration !== undefined) ?? config.duration ?? planLimits.durationMs;
+  const endOf = (input: LoadInput): number => endMsOf(input, { config, load }) ?? planLimits.durationMs;
   const durationMs = Math.max(...[load, ...scenarios.map((each) => each.load)].map((each) => (each ? endOf(each) : 0)));
   const build = (input: LoadInput, scenario: number): Built =>
     buildLoad(input, {
@@ -42,17 +43,22 @@ export function buildLoads(
   return { ...build(load ?? scenarios[sharing]!.load!, sharing), durationMs, ofScenarios };
 }
 
-/**
- * Returns the run time at which a load ends, or null if it has no length of its own. The load of the plan
- * `holdsLastStage` until `config.duration`.
- */
-export function ownEndMs(load: LoadInput, holdsLastStage: boolean): number | null {
-  const lengthMs = load.duration ?? (holdsLastStage ? null : stagesMs(load));
-  return lengthMs === null ? null : (load.after ?? 0) + lengthMs;
+export const stagesMs = ({ stages }: LoadDraft): number | null =>
+  stages ? sumBy(stages, ({ duration }) => duration ?? 0) : null;
+
+/** Returns the run time at which a load ends, or null if neither it nor the plan has a length. */
+export function endMsOf(load: LoadDraft, plan: PlanDraft = {}): number | null {
+  const runMs = plan.config?.duration ?? null;
+  const holdsLastStage = load === plan.load && runMs !== null;
+  const lengthMs = load.duration ?? (holdsLastStage ? null : stagesMs(load)) ?? 0;
+  return lengthMs > 0 ? (load.after ?? 0) + lengthMs : runMs;
 }
 
-export const stagesMs = (load: LoadInput): number | null =>
-  'stages' in load && load.stages !== undefined ? curveOf(load)!.points.at(-1)!.atMs : null;
+/** Returns the highest number of users of a load. `workers` is that of `config`, if it applies to the load. */
+export function usersOf(load: InputOf<'concurrent'>, workers: number | Absent): number {
+  const curve = curveOf(load);
+  return curve === null ? (load.users ?? workers ?? defaultVirtualUsers) : highestOf(curve);
+}
 
 function buildLoad(
   input: LoadInput,
@@ -73,7 +79,7 @@ function buildLoad(
     return { workers: input.maxInFlight ?? workers ?? null, load: { model: 'rps', ratePerSecond, ...common } };
   }
   const { iterationsPerUser } = input;
-  const users = curve === null ? (input.users ?? workers ?? defaultVirtualUsers) : highestOf(curve);
+  const users = usersOf(input, workers);
   const pacing = buildThinkTime({ thinkTime: input.pacing });
   const perUser = iterationsPerUser !== undefined && { iterations: users * iterationsPerUser, iterationsPerUser };
   return { workers: users, load: { model: 'concurrent', ...common, ...perUser, ...(pacing && { pacing }) } };

@@ -2,7 +2,7 @@ import type { StepPlace } from '../kinds/step-syntax.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
 import type { Assertion, Extraction, Step } from '../plan.ts';
 import type { Path } from '../problems.ts';
-import { kindsIn } from '../raw-steps.ts';
+import { kindsIn } from '../draft/steps.ts';
 import type { StepInput } from '../schema/step.ts';
 import { isIdentifier } from '../template/expression-text.ts';
 import { isExpression } from '../template/template.ts';
@@ -10,16 +10,16 @@ import type { PlanDocument } from '../yaml/document.ts';
 import { jsonOf, textOf } from './values.ts';
 import { buildOnMessage, buildRecord } from '../schema/metrics.ts';
 
-/** Builds a step that sends or receives something. `defaults` apply if it has no name or no timeout of its own. */
+/** Builds a step that sends or receives something. Its own timeout takes precedence over the given one. */
 export function buildStep(
   input: StepInput,
   place: StepPlace,
-  defaults: { readonly name: string; readonly timeoutMs: number | undefined },
+  given: { readonly name: string; readonly timeoutMs: number | undefined },
 ): Step {
   const { path, document } = place;
-  const timeoutMs = input.timeout ?? defaults.timeoutMs;
+  const timeoutMs = input.timeout ?? given.timeoutMs;
   return {
-    name: input.name ?? defaults.name,
+    name: given.name,
     ...syntaxes[kindsIn(input)[0]!].build(input, place),
     extract: input.extract.map((each, at) => buildExtraction(each, [...path, 'extract', at], document)),
     assertions: input.assertions.map(({ not, ...each }, at) => ({

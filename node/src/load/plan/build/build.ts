@@ -4,7 +4,6 @@ import { defaultGracefulStopMs } from '../graceful-stop.ts';
 import type { Auth, DataSet, Plan, Scenario } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import { iterationSources } from '../rules/data-rules.ts';
-import { followVariables } from '../rules/plan-variables.ts';
 import type { AuthInput } from '../schema/auth.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import { buildThresholds } from '../schema/thresholds.ts';
@@ -14,6 +13,7 @@ import { buildLoads } from './build-load.ts';
 import { formFields, jsonOf, pairs, textOf } from './values.ts';
 import { metricTypeIn } from '../rules/metric-rules.ts';
 import { buildMetrics } from '../schema/metrics.ts';
+import type { UsedSets } from '../rules/plan-variables.ts';
 
 type ScenarioInput = PlanInput['scenarios'][number];
 
@@ -21,7 +21,7 @@ type ScenarioInput = PlanInput['scenarios'][number];
  * Builds the plan from the schema's output. Unquoted numbers and booleans that are used as text keep their spelling in
  * the document.
  */
-export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanData): Plan {
+export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanData, usedSets: UsedSets): Plan {
   const { bodies, tables, largeFiles, protos } = data;
   const { config, metadata, standby, setup, teardown, thresholds = [] } = input;
   const httpVersion = String(config.httpVersion);
@@ -29,12 +29,9 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
     const { strategy, per } = input.data![name]!;
     return { name, table: table!, strategy, ...(per === 'user' && { per }) };
   });
-  const usedSets = sets.length === 0 ? [] : followVariables(document.value, tables).setsOfScenario;
-  const setsOf = (scenario: number): readonly number[] => usedSets[scenario] ?? [];
   const { durationMs, workers, load, ofScenarios } = buildLoads(
     input,
-    (scenario) =>
-      tables.tables[iterationSources(document.value, tables, scenario, setsOf(scenario))[0]!.table]!.rowCount,
+    (scenario) => tables.tables[iterationSources(input, tables, scenario, usedSets[scenario]!)[0]!.table]!.rowCount,
   );
   return {
     version: '1.0',
@@ -71,7 +68,7 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
       ...dataOf(tables, index, scenario.dataFile?.strategy),
       ...((scenario.config?.cookies ?? config.cookies) === 'perIteration' && { cookies: 'perIteration' }),
       ...ofScenarios[index],
-      ...(setsOf(index).length > 0 && { sets: setsOf(index) }),
+      ...(usedSets[index]!.length > 0 && { sets: usedSets[index]! }),
     })),
     ...(tables.tables.length > 0 && { tables: tables.tables }),
     ...(bodies.files.length > 0 && { files: bodies.files }),
@@ -81,10 +78,10 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
     ...(config.auth !== undefined && { auth: buildAuth(config.auth, ['config', 'auth'], document) }),
     ...buildVariables(input.variables ?? {}, document),
     ...(setup !== undefined && {
-      setup: { name: 'setup', weight: 1, ...buildSteps(setup, ['setup'], document, data) },
+      setup: { name: 'setup', weight: 1, ...buildSteps(input, 'setup', document, data) },
     }),
     ...(teardown !== undefined && {
-      teardown: { name: 'teardown', weight: 1, ...buildSteps(teardown, ['teardown'], document, data) },
+      teardown: { name: 'teardown', weight: 1, ...buildSteps(input, 'teardown', document, data) },
     }),
     ...(httpVersion !== '1.1' && { httpVersion: httpVersion === 'auto' ? 'auto' : '2' }),
     ...(config.proxy !== undefined && { proxy: config.proxy.trim() }),

@@ -8,7 +8,13 @@ import type { Finding } from '../problems.ts';
 import { type Import, type ParsedModule, parseModule, type Position } from './parse-module.ts';
 
 const maxModules = 100;
-export const moduleExtension = /\.m?[jt]s$/;
+const moduleExtension = /\.m?[jt]s$/;
+
+/** Returns why a text cannot be the value of `code`, or null. */
+export const codePathProblem = (path: string): string | null =>
+  moduleExtension.test(path.trim()) && !path.trim().includes('\n')
+    ? null
+    : 'expected the path of a file that ends in .ts, .mts, .js or .mjs';
 
 interface Module extends ParsedModule {
   readonly path: string;

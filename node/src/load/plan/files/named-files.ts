@@ -1,6 +1,5 @@
 import { protoFileOf } from '../grpc/read-protos.ts';
-import { grpcSteps } from '../raw-steps.ts';
-import { at, entriesAt, listAt } from '../raw-values.ts';
+import { grpcSteps } from '../draft/steps.ts';
 import { ResolvedDocument } from '../resolve/resolve.ts';
 import { readDocument } from '../yaml/document.ts';
 import { withoutLookAlikes } from '../yaml/look-alikes.ts';
@@ -24,24 +23,24 @@ export function filesNamedIn(planText: string, files: PlanFiles = noFiles): read
   const repaired = new ResolvedDocument(written, files, true);
   const isHarmed = repaired.files.hasLookAlikes && repaired.inclusionFindings.some(({ code }) => code === undefined);
   const document = isHarmed ? new ResolvedDocument(written, files) : repaired;
-  const modules = moduleGraphOf(document.value, files)?.named ?? [];
+  const modules = moduleGraphOf(document.draft, files)?.named ?? [];
   const parts = [...document.files.named, ...modules].map((path): NamedFile => ({
     path,
     formats: [],
     isPartOfPlan: true,
   }));
   const sources = [
-    ...listAt(document.value, 'scenarios').map((scenario) => at(scenario, 'dataFile')),
-    ...entriesAt(document.value, 'data').map(([, set]) => set),
+    ...(document.draft.scenarios ?? []).map((scenario) => scenario.dataFile),
+    ...Object.values(document.draft.data ?? {}),
   ];
   const tables = sources.flatMap((data) => {
-    const path = at(data, 'path');
+    const path = data?.path;
     return typeof path === 'string' && path.trim() !== '' ? [{ path, format: formatOf(data) }] : [];
   });
-  const sent = namedFiles(document.value);
+  const sent = namedFiles(document.draft);
   const messages = sent.filter(({ isMessage }) => isMessage).map(({ file }) => file);
   const paths = new Set([...messages, ...tables.map(({ path }) => path), ...sent.map(({ file }) => file)]);
-  const protos = grpcSteps(document.value).flatMap(({ step }) => protoFileOf(at(step, 'grpc')) ?? []);
+  const protos = grpcSteps(document.draft).flatMap(({ step }) => protoFileOf(step.grpc) ?? []);
   const others = [...paths].map((path) => {
     const formats = tables.flatMap((table) =>
       normalized(table.path) === normalized(path) ? (table.format ?? []) : [],

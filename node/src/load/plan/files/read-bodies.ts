@@ -2,9 +2,9 @@ import { pack } from '../../../lib/packed.ts';
 import { planLimits } from '../limits.ts';
 import type { BodyFile } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
-import { allRawSteps, kindsIn, automaticMessages } from '../raw-steps.ts';
-import { at, listAt } from '../raw-values.ts';
+import { allSteps, automaticMessages } from '../draft/steps.ts';
 import { type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
+import { type PlanDraft, placedItems, textsAt } from '../draft/draft.ts';
 
 /** The files that the requests of a plan send. */
 export interface PlanBodies {
@@ -15,11 +15,11 @@ export interface PlanBodies {
   readonly findings: readonly Finding[];
 }
 
-export function readBodies(root: unknown, given: GivenFiles): PlanBodies {
+export function readBodies(plan: PlanDraft, given: GivenFiles): PlanBodies {
   const files: BodyFile[] = [];
   const positions = new Map<string, number>();
   const findings: Finding[] = [];
-  const named = namedFiles(root);
+  const named = namedFiles(plan);
   for (const { file, path } of named) {
     if (positions.has(file)) continue;
     const content = given.at(file);
@@ -52,24 +52,16 @@ interface SentFile {
 }
 
 /** Lists the paths of the files that requests send, and where the plan names them. */
-export function namedFiles(root: unknown): readonly SentFile[] {
-  return allRawSteps(root).flatMap(({ step, path }) => {
-    const request = at(step, 'request');
-    const places = [
-      { file: at(request, 'bodyFile'), path: [...path, 'request', 'bodyFile'] },
-      { file: at(at(step, 'send'), 'file'), path: [...path, 'send', 'file'] },
-      ...kindsIn(step)
-        .flatMap((kind) => automaticMessages(at(step, kind), [...path, kind]))
-        .map(({ value, path: place }) => ({ file: at(value, 'file'), path: [...place, 'file'] })),
-      ...listAt(request, 'multipart').map((part, place) => ({
-        file: at(part, 'file'),
-        path: [...path, 'request', 'multipart', place, 'file'],
-      })),
+export function namedFiles(plan: PlanDraft): readonly SentFile[] {
+  return allSteps(plan).flatMap(({ step, path }) => {
+    const parts = placedItems(step.request?.multipart, [...path, 'request', 'multipart']);
+    const named = [
+      ...textsAt(step.request, [...path, 'request'], ['bodyFile']),
+      ...textsAt(step.send, [...path, 'send'], ['file']),
+      ...[...automaticMessages({ step, path }), ...parts].flatMap((each) => textsAt(each.value, each.path, ['file'])),
     ];
-    return places.flatMap(({ file, path: place }) =>
-      typeof file === 'string' && file.trim() !== ''
-        ? [{ file, path: place, isMessage: place[path.length] !== 'request' }]
-        : [],
-    );
+    return named
+      .filter(({ text }) => text.trim() !== '')
+      .map((each) => ({ file: each.text, path: each.path, isMessage: each.path[path.length] !== 'request' }));
   });
 }

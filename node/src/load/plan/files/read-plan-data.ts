@@ -1,12 +1,12 @@
 import { readProtos, type PlanProtos } from '../grpc/read-protos.ts';
 import type { LargeFile, Plan } from '../plan.ts';
 import type { Finding } from '../problems.ts';
-import { grpcSteps } from '../raw-steps.ts';
-import type { PlanDocument } from '../yaml/document.ts';
+import { grpcSteps } from '../draft/steps.ts';
 import { filesSizeProblem, GivenFiles, travellingBytes, type PlanFiles } from './plan-files.ts';
 import { readBodies, type PlanBodies } from './read-bodies.ts';
 import { readTables, type PlanTables } from './read-tables.ts';
 import { readCode } from '../code/read-code.ts';
+import type { DraftedDocument } from '../draft/draft.ts';
 
 /** Everything that a plan takes from files. */
 export interface PlanData extends Pick<Plan, 'code'> {
@@ -17,12 +17,12 @@ export interface PlanData extends Pick<Plan, 'code'> {
   readonly findings: readonly Finding[];
 }
 
-export function readPlanData(document: PlanDocument, files: PlanFiles): PlanData {
+export function readPlanData(document: DraftedDocument, files: PlanFiles): PlanData {
   const given = new GivenFiles(files);
   const tables = readTables(document, given);
-  const bodies = readBodies(document.value, given);
-  const protos = readProtos(grpcSteps(document.value), document, files);
-  const code = readCode(document.value, files);
+  const bodies = readBodies(document.draft, given);
+  const protos = readProtos(grpcSteps(document.draft), document, files);
+  const code = readCode(document.draft, files);
   const tooLarge = filesSizeProblem(travellingBytes(files));
   const size: readonly Finding[] = tooLarge === null ? [] : [{ path: ['scenarios'], at: 'key', message: tooLarge }];
   return {

@@ -2,14 +2,15 @@ import { clipWord } from '../../../lib/text/clip.ts';
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import type { DataFormat, DataTable, Scenario } from '../plan.ts';
-import type { Finding, Path } from '../problems.ts';
-import { at, entriesAt, listAt } from '../raw-values.ts';
+import { type Finding, type Path, atKey } from '../problems.ts';
+import { at } from '../raw-values.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { columnsOf, packTable, type Cell, type ReadTable } from './table.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';
 import { type FileSummary, type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
 import { readCsv } from './read-csv.ts';
 import { readJson } from './read-json.ts';
+import { type ScenarioDraft, type DraftedDocument, notAMapping, keysIn } from '../draft/draft.ts';
 
 /** The test data of a plan. */
 export interface PlanTables {
@@ -20,32 +21,30 @@ export interface PlanTables {
    * cannot be read, in which case `findings` says why.
    */
   readonly ofScenario: readonly (number | null | undefined)[];
-  readonly sets: readonly RawSet[];
+  readonly sets: readonly NamedSet[];
   readonly findings: readonly Finding[];
 }
 
 /** An entry of `data`. */
-interface RawSet {
+interface NamedSet {
   readonly name: string;
   /** The position in `tables`, or null if the data cannot be read. */
   readonly table: number | null;
   readonly isPerUser: boolean;
-  readonly written: unknown;
+  readonly written: ScenarioDraft['dataFile'];
 }
 
 const sources = ['path', 'rows', 'content'] as const;
 
 /** Reads the data of all scenarios and sets, from the files that came with the plan or from the plan itself. */
-export function readTables(document: PlanDocument, files: GivenFiles): PlanTables {
+export function readTables(document: DraftedDocument, files: GivenFiles): PlanTables {
   const tables: DataTable[] = [];
   const findings: Finding[] = [];
   const known = new Map<string, number | null>();
-  const positionOf = (data: unknown, path: Path): number | null => {
-    const file = at(data, 'path');
+  const positionOf = (data: ScenarioDraft['dataFile'], path: Path): number | null => {
+    const file = data?.path;
     const key =
-      typeof file === 'string'
-        ? JSON.stringify([normalized(file), at(data, 'format'), at(data, 'encoding')])
-        : path.join();
+      typeof file === 'string' ? JSON.stringify([normalized(file), data?.format, data?.encoding]) : path.join();
     const earlier = known.get(key);
     if (earlier !== undefined) return earlier;
     const read = readTable(data, path, document, files);
@@ -55,16 +54,16 @@ export function readTables(document: PlanDocument, files: GivenFiles): PlanTable
     known.set(key, position);
     return position;
   };
-  const ofScenario = listAt(document.value, 'scenarios').map((scenario, index) => {
-    const data = at(scenario, 'dataFile');
+  const ofScenario = (document.draft.scenarios ?? []).map((scenario, index) => {
+    const data = scenario.dataFile;
     return data === undefined ? undefined : positionOf(data, ['scenarios', index, 'dataFile']);
   });
-  const sets = entriesAt(document.value, 'data')
+  const sets = Object.entries(document.draft.data ?? {})
     .slice(0, planLimits.itemsPerList)
     .map(([name, written]) => {
       // The schema reports a set that is not a mapping.
-      const table = typeof written === 'object' ? positionOf(written, ['data', name]) : null;
-      return { name, table, isPerUser: at(written, 'per') === 'user', written };
+      const table = written ? positionOf(written, ['data', name]) : null;
+      return { name, table, isPerUser: written?.per === 'user', written };
     });
   return { tables, ofScenario, sets, findings };
 }
@@ -80,34 +79,31 @@ export function dataOf(
 }
 
 function readTable(
-  data: unknown,
+  data: ScenarioDraft['dataFile'],
   path: Path,
   document: PlanDocument,
   files: GivenFiles,
 ): { readonly table: DataTable } | { readonly findings: readonly Finding[] } {
-  const given = sources.filter((key) => at(data, key) !== undefined);
+  const given = keysIn(data, sources);
   const [source] = given;
   if (source === undefined || given.length > 1) {
     const message =
       source === undefined
         ? 'needs a "path", or the data itself in "rows" or "content"'
         : `has both ${given.join(' and ')}; remove one of them`;
-    return { findings: [{ path, at: 'key', message }] };
+    return { findings: [atKey(path, message)] };
   }
-  const value = at(data, source);
   const place = [...path, source];
   const inlineName =
     path[0] === 'data' ? `the set "${clipWord(String(path[1]))}"` : `the data of scenario ${Number(path[1]) + 1}`;
   if (source === 'rows') {
     // Read only a list of mappings. The schema reports any other value.
-    const isList = Array.isArray(value) && value.every((row) => typeof row === 'object' && row !== null);
-    const read = isList ? rowsOf(value as readonly object[], place, document) : null;
-    if (read === null) return { findings: [] };
-    return read.ok
-      ? { table: packTable(inlineName, read.value) }
-      : { findings: [{ path: place, at: 'key', message: read.message }] };
+    if (data?.rows == null || data.rows.includes(notAMapping)) return { findings: [] };
+    const read = rowsOf(data.rows, place, document);
+    return read.ok ? { table: packTable(inlineName, read.value) } : { findings: [atKey(place, read.message)] };
   }
-  if (typeof value !== 'string' || value.trim() === '') return { findings: [] };
+  const value = data?.[source];
+  if (value == null || value.trim() === '') return { findings: [] };
   const isPath = source === 'path';
   const content = isPath ? files.at(value) : Buffer.from(value);
   if (content === null) return { findings: [missingFileAt(place)] };
@@ -121,11 +117,10 @@ function readTable(
 }
 
 /** Returns how a `dataFile` or a set is read, or null if it names an unknown encoding, which the schema reports. */
-export function formatOf(data: unknown): DataFormat | null {
-  const [path, encoding] = [at(data, 'path'), at(data, 'encoding')];
-  if (typeof encoding === 'string' && encodingProblem(encoding) !== null) return null;
-  const format = at(data, 'format') ?? (typeof path === 'string' && /\.json$/i.test(path) ? 'json' : 'csv');
-  return { format: format === 'json' ? 'json' : 'csv', encoding: typeof encoding === 'string' ? encoding : null };
+export function formatOf(data: ScenarioDraft['dataFile']): DataFormat | null {
+  const encoding = data?.encoding ?? null;
+  if (encoding !== null && encodingProblem(encoding) !== null) return null;
+  return { format: data?.format ?? (/\.json$/i.test(data?.path ?? '') ? 'json' : 'csv'), encoding };
 }
 
 function packedTable(name: string, bytes: Buffer, { format, encoding }: DataFormat): ParseResult<DataTable> {

@@ -2,14 +2,15 @@ import { clip } from '../../../lib/text/clip.ts';
 import { jsonOf } from '../build/values.ts';
 import type { Value } from '../expression/values.ts';
 import { fieldOf, type Finding, type Path } from '../problems.ts';
-import { allRawSteps } from '../raw-steps.ts';
-import { at, entriesAt, listAt } from '../raw-values.ts';
+import { allSteps } from '../draft/steps.ts';
+import { at, entriesAt, valueAt } from '../raw-values.ts';
 import { annotatedSchema, isFigure, type JsonSchema, typesOf } from '../schema/json-schema.ts';
 import { scanTemplate } from '../template/template.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { Constants } from './constants.ts';
 import { type Container, fieldsOf, isContainer } from './fields.ts';
 import { renameInCel, renameInTemplate } from './parameters.ts';
+import type { DraftedDocument } from '../draft/draft.ts';
 
 /** The texts that are fixed before the run, like figures. Each node adds its own secrets to the addresses. */
 const addresses = ['config.baseUrl', 'config.proxy', 'config.traceUrl'];
@@ -31,7 +32,7 @@ export class FigureFiller {
   readonly #changing: Set<unknown>;
 
   /** `ofWith` are the mappings under `set` that stand for a `with`, and `columns` are those of the scenarios' data. */
-  constructor(document: PlanDocument, ofWith: WeakSet<object>, columns: readonly string[]) {
+  constructor(document: DraftedDocument, ofWith: WeakSet<object>, columns: readonly string[]) {
     const root = document.value;
     this.#document = document;
     this.#arguments = ofWith;
@@ -39,11 +40,11 @@ export class FigureFiller {
     this.#constants = new Constants(new Set(ofProfiles.map(([name]) => name)));
     for (const [name, value] of entriesAt(root, 'variables'))
       this.#constants.values.set(name, this.#literal(value, ['variables', name]));
-    const ofSteps = allRawSteps(root).flatMap(({ step }) => [
-      ...listAt(step, 'extract').map((each) => at(each, 'name')),
-      at(at(step, 'forEach'), 'as'),
-      at(step, 'as'),
-      ...(ofWith.has(at(step, 'set') as object) ? [] : entriesAt(step, 'set').map(([name]) => name)),
+    const ofSteps = allSteps(document.draft).flatMap(({ step, path }) => [
+      ...(step.extract ?? []).map(({ name }) => name),
+      step.forEach?.as,
+      step.as,
+      ...(ofWith.has(valueAt(root, [...path, 'set']) as object) ? [] : Object.keys(step.set ?? {})),
     ]);
     this.#changing = new Set([...columns, ...ofSteps]);
   }

@@ -1,7 +1,6 @@
 import type { PlanFiles } from '../files/plan-files.ts';
 import type { Plan } from '../plan.ts';
 import { fieldOf, type Finding, type Path } from '../problems.ts';
-import { at } from '../raw-values.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { Expander } from './expand.ts';
 import { isContainer, isMapping } from './fields.ts';
@@ -10,13 +9,16 @@ import { fieldSeenFrom, type Origin, Origins, placedAt } from './origins.ts';
 import { withoutLocalNames, withWrittenNames } from './parameters.ts';
 import { applyProfile, profileFindings, profileWarnings } from './profiles.ts';
 import { TextFiles } from './text-files.ts';
+import type { PlanDraft, DraftedDocument } from '../draft/draft.ts';
+import { draftOf } from '../draft/read-draft.ts';
 
 /**
  * A plan as if its author had written everything out: with the values of its profile, the steps and bodies of other
  * files, and figures in place of variables. The schema, the rules and the builder see only this document.
  */
-export class ResolvedDocument implements PlanDocument {
+export class ResolvedDocument implements DraftedDocument {
   readonly value: unknown;
+  draft: PlanDraft;
   readonly files: TextFiles;
   readonly #written: PlanDocument;
   readonly #origins: Origins;
@@ -34,6 +36,7 @@ export class ResolvedDocument implements PlanDocument {
     this.#expander = isNeeded ? new Expander(this.files, this.#origins) : null;
     this.value = this.#expander?.expand(source) ?? written.value;
     if (isNeeded && isMapping(this.value)) applyProfile(this.value, this.#origins);
+    this.draft = draftOf(this.value);
   }
 
   /** Says why files could not be included. These findings have their places already. */
@@ -46,6 +49,7 @@ export class ResolvedDocument implements PlanDocument {
     if (this.#expander === null) return;
     this.#figures = new FigureFiller(this, this.#expander.arguments, columns);
     this.#figures.fill();
+    this.draft = draftOf(this.value);
   }
 
   /** Adds the findings of profiles and figures to those of the resolved plan, and places all where they were written. */
@@ -68,7 +72,7 @@ export class ResolvedDocument implements PlanDocument {
   finish(built: Plan): Plan {
     const figures = this.#figures;
     if (figures === null) return built;
-    const profile = at(this.value, 'profile');
+    const { profile } = this.draft;
     const remainders = new Set(figures.remainders.values());
     const warnings = [...(built.warnings ?? []), ...remainders, ...profileWarnings(this.#written.value, figures.uses)];
     const plan = {

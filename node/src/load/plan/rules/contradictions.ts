@@ -1,37 +1,35 @@
 import { isSameNumber } from '../values/numbers.ts';
 import type { Finding, Path } from '../problems.ts';
-import { at, listAt } from '../raw-values.ts';
-import { canBothAccept, describeStatus, parseExpectedStatus } from '../values/statuses.ts';
+import { canBothAccept, describeStatus } from '../values/statuses.ts';
+import { type StepDraft, type AssertionDraft, isOneOf } from '../draft/draft.ts';
 
 /** Finds assertions of a step that no response can meet, so that the step would always fail. `path` leads to the step. */
-export function contradictions(step: unknown, path: Path): readonly Finding[] {
-  const assertions = listAt(step, 'assertions');
-  const isHead = String(at(at(step, 'request'), 'method')).toUpperCase() === 'HEAD';
-  return assertions.flatMap((assertion, index): readonly Finding[] => {
-    if (at(assertion, 'not') === true) return [];
-    if (isHead && ['jsonPath', 'xpath', 'bodyContains', 'bodyMatches'].includes(String(at(assertion, 'type')))) {
+export function contradictions(step: StepDraft, path: Path): readonly Finding[] {
+  return (step.assertions ?? []).flatMap((assertion, index, all): readonly Finding[] => {
+    if (assertion.not === true) return [];
+    if (
+      step.request?.method === 'HEAD' &&
+      isOneOf(assertion.type, ['jsonPath', 'xpath', 'bodyContains', 'bodyMatches'])
+    ) {
       const message = 'cannot hold, because the response to HEAD has no body; use GET, or remove the assertion';
       return [{ path: [...path, 'assertions', index], message }];
     }
-    const earlier = assertions.slice(0, index);
-    const number = earlier.findIndex((each) => contradict(each, assertion)) + 1;
-    if (number === 0) return [];
-    const remedy = at(assertion, 'type') === 'statusCode' ? statusRemedy(earlier[number - 1], assertion) : 'remove one';
-    const message = `cannot hold together with assertion ${number} of this step; ${remedy}`;
+    const earlier = all.slice(0, index).findIndex((each) => remedyFor(each, assertion) !== null);
+    if (earlier === -1) return [];
+    const message = `cannot hold together with assertion ${earlier + 1} of this step; ${remedyFor(all[earlier]!, assertion)!}`;
     return [{ path: [...path, 'assertions', index, 'expected'], message }];
   });
 }
 
-function contradict(one: unknown, other: unknown): boolean {
-  const type = at(one, 'type');
-  if (type !== at(other, 'type') || at(one, 'not') === true) return false;
-  if (type === 'jsonPath' || type === 'xpath') {
-    return at(one, 'path') === at(other, 'path') && !canBothEqual(at(one, 'expected'), at(other, 'expected'));
-  }
-  if (type !== 'statusCode') return false;
-  const statuses = parseExpectedStatus(at(one, 'expected'));
-  const others = parseExpectedStatus(at(other, 'expected'));
-  return statuses.ok && others.ok && !canBothAccept(statuses.value, others.value);
+/** Returns what to do if two assertions contradict each other, or null if both can hold. */
+function remedyFor(one: AssertionDraft, other: AssertionDraft): string | null {
+  if (one.type !== other.type || one.not === true) return null;
+  if (one.type === 'jsonPath' || one.type === 'xpath')
+    return one.path === other.path && !canBothEqual(one.expected, other.expected) ? 'remove one' : null;
+  if (one.type !== 'statusCode' || other.type !== 'statusCode') return null;
+  if (one.expected == null || other.expected == null || canBothAccept(one.expected, other.expected)) return null;
+  const accepted = `${describeStatus(one.expected)}, ${describeStatus(other.expected)}`;
+  return `to accept either status, write a single assertion with expected: [${accepted}]`;
 }
 
 function canBothEqual(one: unknown, other: unknown): boolean {
@@ -44,10 +42,6 @@ function canBothEqual(one: unknown, other: unknown): boolean {
 const isConstant = (expected: unknown): expected is string | number | boolean =>
   ['string', 'number', 'boolean'].includes(typeof expected) && !/^\*$|\$\{/.test(String(expected));
 
-function statusRemedy(one: unknown, other: unknown): string {
-  const accepted = [one, other].map((each) => {
-    const parsed = parseExpectedStatus(at(each, 'expected'));
-    return parsed.ok ? describeStatus(parsed.value) : '';
-  });
-  return `to accept either status, write a single assertion with expected: [${accepted.join(', ')}]`;
-}
+/** Returns whether the `min` of a think time or a pacing is longer than its `max`. */
+export const isReversed = (pause: StepDraft['thinkTime']): boolean =>
+  typeof pause === 'object' && (pause?.min ?? 0) > (pause?.max ?? Infinity);

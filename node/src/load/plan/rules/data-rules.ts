@@ -1,26 +1,27 @@
 import { clipWord } from '../../../lib/text/clip.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { planLimits } from '../limits.ts';
-import type { Finding } from '../problems.ts';
-import { scenarioSteps, withInnerSteps } from '../raw-steps.ts';
-import { at, entriesAt, listAt } from '../raw-values.ts';
+import { type Finding, atKey } from '../problems.ts';
+import { scenarioSteps, withInnerSteps } from '../draft/steps.ts';
 import { isIdentifier } from '../template/expression-text.ts';
-import type { PlanVariables } from './plan-variables.ts';
+import type { PlanVariables, UsedSets } from './plan-variables.ts';
+import type { PlanDraft, ScenarioDraft } from '../draft/draft.ts';
+import { loadsIn } from './load-rules.ts';
 
 /** Checks the names of the data sets, and `iterations: rows`. */
 export function dataFindings(
-  root: unknown,
+  plan: PlanDraft,
   data: PlanTables,
   { names, setsOfScenario }: PlanVariables,
 ): readonly Finding[] {
-  const sets = entriesAt(root, 'data');
+  const sets = Object.keys(plan.data ?? {});
   if (sets.length > planLimits.itemsPerList)
-    return [{ path: ['data'], at: 'key', message: `has more than ${planLimits.itemsPerList} sets; remove some` }];
-  const ofNames = sets.flatMap(([name]): readonly Finding[] => {
+    return [atKey(['data'], `has more than ${planLimits.itemsPerList} sets; remove some`)];
+  const ofNames = sets.flatMap((name): readonly Finding[] => {
     const problem = setNameProblem(name, names);
-    return problem === null ? [] : [{ path: ['data', name], at: 'key', message: `"${clipWord(name)}" ${problem}` }];
+    return problem === null ? [] : [atKey(['data', name], `"${clipWord(name)}" ${problem}`)];
   });
-  return [...ofNames, ...rowFindings(root, data, setsOfScenario)];
+  return [...ofNames, ...rowFindings(plan, data, setsOfScenario)];
 }
 
 function setNameProblem(name: string, variables: ReadonlySet<string>): string | null {
@@ -31,28 +32,19 @@ function setNameProblem(name: string, variables: ReadonlySet<string>): string | 
 }
 
 /** Checks that each load with `iterations: rows` can use each row exactly once. */
-function rowFindings(
-  root: unknown,
-  data: PlanTables,
-  setsOfScenario: PlanVariables['setsOfScenario'],
-): readonly Finding[] {
+function rowFindings(plan: PlanDraft, data: PlanTables, setsOfScenario: UsedSets): readonly Finding[] {
   if (data.ofScenario.includes(null) || data.sets.some(({ table }) => table === null)) return [];
-  const scenarios = listAt(root, 'scenarios').map((scenario, index) => ({
+  const scenarios = (plan.scenarios ?? []).map((scenario, index) => ({
     scenario,
-    owner: at(scenario, 'load') === undefined ? root : scenario,
-    path: at(scenario, 'load') === undefined ? [] : ['scenarios', index],
-    sources: iterationSources(root, data, index, setsOfScenario[index]!),
+    load: scenario.load === undefined ? plan.load : scenario.load,
+    sources: iterationSources(plan, data, index, setsOfScenario[index]!),
   }));
-  return [...new Set(scenarios.map(({ path }) => path.join()))].flatMap((load): readonly Finding[] => {
-    const own = scenarios.filter(({ path }) => path.join() === load);
-    const {
-      owner,
-      path,
-      sources: [source],
-    } = own[0]!;
-    if (at(at(owner, 'load'), 'iterations') !== 'rows') return [];
+  return loadsIn(plan).flatMap(({ load, owner }): readonly Finding[] => {
+    const own = scenarios.filter((each) => each.load === load);
+    if (load.iterations !== 'rows' || own.length === 0) return [];
+    const [source] = own[0]!.sources;
     const refuse = (message: string): readonly Finding[] => [
-      { path: [...path, 'load', 'iterations'], message: `${message}, or write a number` },
+      { path: [...owner, 'load', 'iterations'], message: `${message}, or write a number` },
     ];
     const takesSource = ({ sources }: (typeof own)[number]): boolean => sources.some(({ id }) => id === source?.id);
     if (own.some(({ sources }) => sources.length > 1))
@@ -70,7 +62,7 @@ function rowFindings(
         'cannot use each row once, because another load takes rows of the same set; give each load its own set',
       );
     const steps = own.flatMap(({ scenario }) => withInnerSteps(scenarioSteps(scenario, [])));
-    return !source.isSet && steps.some(({ step }) => at(step, 'cache') !== undefined)
+    return !source.isSet && steps.some(({ step }) => step.cache !== undefined)
       ? refuse('cannot use each row once, because a user with a cached step keeps its row; remove "cache"')
       : [];
   });
@@ -89,18 +81,18 @@ interface Source {
  * `per: user`. Random data counts only if there is no other. All tables must have been read.
  */
 export function iterationSources(
-  root: unknown,
+  plan: PlanDraft,
   data: PlanTables,
   scenario: number,
   sets: readonly number[],
 ): readonly Source[] {
-  const isRandom = (written: unknown): boolean => at(written, 'strategy') === 'random';
+  const isRandom = (written: ScenarioDraft['dataFile']): boolean => written?.strategy === 'random';
   const all = sets
     .map((set) => data.sets[set]!)
     .filter(({ isPerUser }) => !isPerUser)
     .map(({ name, table, written }): Source => ({ id: name, isSet: true, table: table!, isRandom: isRandom(written) }));
   const table = data.ofScenario[scenario];
-  const dataFile = at(listAt(root, 'scenarios')[scenario], 'dataFile');
+  const dataFile = plan.scenarios?.[scenario]?.dataFile;
   if (table != null) all.push({ id: table, isSet: false, table, isRandom: isRandom(dataFile) });
   return all.every((each) => each.isRandom) ? all : all.filter((each) => !each.isRandom);
 }

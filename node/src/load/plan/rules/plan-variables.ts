@@ -1,38 +1,40 @@
 import { formatOf, type PlanTables } from '../files/read-tables.ts';
 import { TableRows } from '../files/table.ts';
-import type { DataTable } from '../plan.ts';
+import type { DataTable, NameValue } from '../plan.ts';
 import type { Finding } from '../problems.ts';
-import { scenarioSteps, stepsAt } from '../raw-steps.ts';
-import { at, entriesAt, listAt, textsIn, type PlacedTemplate } from '../raw-values.ts';
+import { scenarioSteps, stepsAt, type StepListKey } from '../draft/steps.ts';
+import { textsIn, type PlacedTemplate } from '../raw-values.ts';
 import { builtinVariables } from '../template/template.ts';
-import { parseCustomHeaders } from '../values/headers.ts';
 import { branchOf, merge, type Scope, type Sets } from './scope.ts';
 import { TemplateChecker } from './step-templates.ts';
 import { checkSteps, settersIn, type Setter } from './step-variables.ts';
 import { metricTypeIn } from './metric-rules.ts';
+import type { PlanDraft, ScenarioDraft } from '../draft/draft.ts';
+
+/** The positions of the sets that each scenario uses, also through general headers, `auth` and `pacing`. */
+export type UsedSets = readonly (readonly number[])[];
 
 export interface PlanVariables {
   readonly findings: readonly Finding[];
   /** All variables of the plan, apart from the columns of its sets. */
   readonly names: ReadonlySet<string>;
-  /** The positions of the sets that each scenario uses, also through general headers, `auth` and `pacing`. */
-  readonly setsOfScenario: readonly (readonly number[])[];
+  readonly setsOfScenario: UsedSets;
 }
 
 /**
  * Follows the flow of the setup, the scenarios and the teardown, and checks each template and expression against the
  * variables that are set where it stands.
  */
-export function followVariables(root: unknown, data: PlanTables): PlanVariables {
-  const checker = new TemplateChecker(setColumns(data), (name) => metricTypeIn(root, name));
+export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariables {
+  const checker = new TemplateChecker(setColumns(data), (name) => metricTypeIn(plan, name));
   const constants: readonly Setter[] = [
     ...builtinVariables.map((name): Setter => ({
       name,
       type: name === 'uuid' || name === 'newUuid' ? 'string' : 'int',
     })),
-    ...entriesAt(root, 'variables').map(([name]) => ({ name, type: null })),
+    ...Object.keys(plan.variables ?? {}).map((name) => ({ name, type: null })),
   ];
-  const setup = stepsAt(root, 'setup', []);
+  const setup = stepsAt(plan, 'setup', []);
   const afterSetup = scopeOf(constants, settersIn(setup));
   checkSteps(setup, { ...afterSetup, part: 'hook' }, checker);
   const ofSetup = settersIn(setup).map(({ name, type }) => ({ name, type }));
@@ -41,20 +43,20 @@ export function followVariables(root: unknown, data: PlanTables): PlanVariables 
     known: new Set(afterSetup.known),
     possible: new Set(afterSetup.possible),
   });
-  const scenarios = listAt(root, 'scenarios').map((scenario, index) => {
+  const scenarios = (plan.scenarios ?? []).map((scenario, index) => {
     const position = data.ofScenario[index];
     const table = typeof position === 'number' ? data.tables[position] : position;
-    const type = cellType(at(scenario, 'dataFile'));
+    const type = cellType(scenario.dataFile);
     const columns = (table?.columns ?? []).map((name): Setter => ({ name, type }));
     const own = settersIn(scenarioSteps(scenario, []));
-    checkScenario(root, index, table?.columns ?? [], startAfterSetup(columns, own, table), checker);
+    checkScenario(plan, index, table?.columns ?? [], startAfterSetup(columns, own, table), checker);
     // Like a general header, `auth` is left out until its variables are set.
     const atEnd = scopeOf([...constants, ...ofSetup, ...columns, ...own], [], table);
-    const auth = at(scenario, 'auth');
+    const { auth } = scenario;
     for (const template of textsIn(auth, ['scenarios', index, 'auth'])) checker.template(template, atEnd);
     return { setters: [...columns, ...own], sets: checker.takeUsedSets(), hasAuth: auth !== undefined };
   });
-  const teardown = stepsAt(root, 'teardown', []);
+  const teardown = stepsAt(plan, 'teardown', []);
   checkSteps(teardown, { ...startAfterSetup([], settersIn(teardown)), part: 'hook' }, checker);
   const all = [...constants, ...ofSetup, ...scenarios.flatMap(({ setters }) => setters), ...settersIn(teardown)];
   const anywhere = scopeOf(all, [], data.ofScenario.includes(null) ? null : undefined);
@@ -62,8 +64,8 @@ export function followVariables(root: unknown, data: PlanTables): PlanVariables 
     for (const template of templates) checker.template(template, anywhere);
     return checker.takeUsedSets();
   };
-  const ofHeaders = checkGeneral(customHeaderTemplates(at(root, 'config')));
-  const ofAuth = checkGeneral(textsIn(at(at(root, 'config'), 'auth'), ['config', 'auth']));
+  const ofHeaders = checkGeneral(customHeaderTemplates(plan.config));
+  const ofAuth = checkGeneral(textsIn(plan.config?.auth, ['config', 'auth']));
   const setsOfScenario = scenarios.map(({ sets, hasAuth }) => {
     const used = new Set([...sets, ...ofHeaders, ...(hasAuth ? [] : ofAuth)]);
     return data.sets.flatMap(({ name }, position) => (used.has(name) ? [position] : []));
@@ -73,14 +75,14 @@ export function followVariables(root: unknown, data: PlanTables): PlanVariables 
 
 /** Checks the four lists of steps of a scenario, and its pacing. `columns` are those of its `dataFile`. */
 function checkScenario(
-  root: unknown,
+  plan: PlanDraft,
   index: number,
   columns: readonly string[],
   shared: Scope,
   checker: TemplateChecker,
 ): void {
-  const [scenario, path] = [listAt(root, 'scenarios')[index], ['scenarios', index]];
-  const after = (key: string, before: Scope): Scope => {
+  const [scenario, path] = [plan.scenarios![index]!, ['scenarios', index]];
+  const after = (key: StepListKey, before: Scope): Scope => {
     const scope = branchOf(before);
     checkSteps(stepsAt(scenario, key, path), scope, checker);
     return scope;
@@ -90,16 +92,16 @@ function checkScenario(
   const ended: Scope = { ...branchOf(started), part: 'end' };
   merge(ended, after('steps', started), () => false);
   merge(ended, after('finally', ended), () => false);
-  const [owner, ownerPath] = at(scenario, 'load') === undefined ? [root, []] : [scenario, path];
-  checker.pause(at(at(owner, 'load'), 'pacing'), [...ownerPath, 'load', 'pacing'], ended);
+  const [owner, ownerPath] = scenario.load === undefined ? [plan, []] : [scenario, path];
+  checker.pause(owner.load?.pacing, [...ownerPath, 'load', 'pacing'], ended);
   const ofUser = new Set(settersIn(stepsAt(scenario, 'onStart', path)).map(({ name }) => name));
   const known = new Set([...started.known].filter((name) => shared.known.has(name) || ofUser.has(name)));
   const gone = new Set([...ended.known, ...ended.possible].filter((name) => !started.possible.has(name)));
   after('onStop', { ...started, known, gone, part: 'onStop' });
 }
 
-const cellType = (data: unknown): Setter['type'] =>
-  at(data, 'rows') === undefined && formatOf(data)?.format === 'csv' ? 'string' : null;
+const cellType = (data: ScenarioDraft['dataFile']): Setter['type'] =>
+  data?.rows === undefined && formatOf(data)?.format === 'csv' ? 'string' : null;
 
 function setColumns({ sets, tables }: PlanTables): Sets {
   return new Map(
@@ -139,17 +141,16 @@ function namesBelowTitle(table: DataTable | null | undefined): () => readonly st
 }
 
 /** Returns the headers of `customHeaders` in either form, as far as they can be read. */
-export function customHeaders(config: unknown): readonly (readonly [name: string, value: unknown])[] {
-  const written = at(config, 'customHeaders');
-  if (typeof written !== 'string') return entriesAt(config, 'customHeaders');
-  const parsed = parseCustomHeaders(written);
-  return parsed.ok ? parsed.value.map(({ name, value }) => [name, value]) : [];
+export function customHeaders(config: PlanDraft['config']): readonly (readonly [name: string, value: unknown])[] {
+  const headers = config?.customHeaders ?? {};
+  // The schema has turned a text into a list.
+  return Array.isArray(headers) ? headers.map(({ name, value }: NameValue) => [name, value]) : Object.entries(headers);
 }
 
 /** A general header may use what any scenario extracts. Steps that do not have the value yet are sent without it. */
-function customHeaderTemplates(config: unknown): readonly PlacedTemplate[] {
+function customHeaderTemplates(config: PlanDraft['config']): readonly PlacedTemplate[] {
   const path = ['config', 'customHeaders'];
-  const isText = typeof at(config, 'customHeaders') === 'string';
+  const isText = Array.isArray(config?.customHeaders);
   return customHeaders(config).flatMap(([name, text]): readonly PlacedTemplate[] =>
     typeof text === 'string' ? [{ path: isText ? path : [...path, name], text, lenient: 'text' }] : [],
   );

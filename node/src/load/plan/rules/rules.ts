@@ -1,89 +1,94 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { clip } from '../../../lib/text/clip.ts';
-import { parseDurationMs } from '../../../lib/text/units.ts';
-import { contradictions } from './contradictions.ts';
+import { contradictions, isReversed } from './contradictions.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { regexProblem } from '../values/regex.ts';
 import { withoutStrayOpenings } from '../template/literal-text.ts';
-import { fieldOf, type Finding, type Path } from '../problems.ts';
+import { fieldOf, type Finding, type Path, didYouMean, atKey, missing } from '../problems.ts';
 import { planLimits } from '../limits.ts';
 import {
-  allRawSteps,
-  atKey,
+  allSteps,
   isRow,
-  rawSequences,
+  sequencesIn,
   reportedNames,
   stepsByList,
   withInnerSteps,
-  type RawStep,
-} from '../raw-steps.ts';
-import { at, entriesAt, listAt } from '../raw-values.ts';
+  type PlacedStep,
+  refuseKey,
+} from '../draft/steps.ts';
 import { headerFindings } from '../kinds/request/rules.ts';
 import { variableNameProblem } from '../schema/response.ts';
 import { keyFindings, mostSteps } from './step-keys.ts';
 import { dataFindings } from './data-rules.ts';
-import { customHeaders, followVariables } from './plan-variables.ts';
-import { nearest } from '../../../lib/text/nearest.ts';
+import { customHeaders, type PlanVariables } from './plan-variables.ts';
 import { ownMetricFindings } from './metric-rules.ts';
+import { type Absent, type PlanDraft, type ScenarioDraft, type DraftedDocument, notAMapping } from '../draft/draft.ts';
+import { loadFindings } from './load-rules.ts';
+import { thresholdFindings } from './threshold-rules.ts';
 
 /**
  * Checks the rules that involve several fields. It finds repeated names, mutually exclusive keys, and variables that no
- * step sets. It works on the raw document, even if that does not fit the schema, so that all problems are reported at
- * once.
+ * step sets. It reads the draft, so it also finds them in a plan that does not fit the schema.
  */
-export function ruleFindings(root: unknown, data: PlanTables): readonly Finding[] {
-  const config = at(root, 'config');
-  const scenarios = listAt(root, 'scenarios');
-  const steps = allRawSteps(root);
+export function ruleFindings(
+  document: DraftedDocument,
+  data: PlanTables,
+  variables: PlanVariables,
+): readonly Finding[] {
+  const plan = document.draft;
+  const { config } = plan;
+  const scenarios = plan.scenarios ?? [];
+  const steps = allSteps(plan);
   const generalHeaders = generalHeaderNames(config);
-  const hasAuth = [config, ...scenarios].some((each) => at(each, 'auth') !== undefined);
+  const hasAuth = [config, ...scenarios].some((each) => each?.auth !== undefined);
   const addedHeaders = hasAuth ? [...generalHeaders, 'authorization'] : generalHeaders;
-  const variables = followVariables(root, data);
-  const findings = [
+  return [
     ...duplicateNames(scenarios, ['scenarios']),
     ...regexFindings(steps),
-    ...rawSequences(root).flatMap((each) => [
+    ...sequencesIn(plan).flatMap((each) => [
       ...stepsByList(each).flatMap(([, list]) => listFindings(list, addedHeaders)),
-      ...duplicateStepNames(each),
+      ...duplicates(reportedNames(each)),
     ]),
     ...steps.flatMap(stepFindings),
-    ...headerFindings(entriesAt(config, 'customHeaders'), ['config', 'customHeaders']),
-    ...authFindings(config, ['config'], generalHeaders),
-    ...scenarios.flatMap((scenario, index) => authFindings(scenario, ['scenarios', index], generalHeaders)),
-    ...constantFindings(root),
-    ...ownMetricFindings(root),
-    ...dataFindings(root, data, variables),
+    ...headerFindings(Array.isArray(config?.customHeaders) ? [] : customHeaders(config), ['config', 'customHeaders']),
+    ...authFindings(config?.auth, ['config'], generalHeaders),
+    ...scenarios.flatMap(({ auth }, index) => authFindings(auth, ['scenarios', index], generalHeaders)),
+    ...constantFindings(plan),
+    ...ownMetricFindings(plan),
+    ...dataFindings(plan, data, variables),
     ...variables.findings,
+    ...countFindings(plan),
+    ...loadFindings(document),
+    ...thresholdFindings(plan),
   ];
-  const count = sumBy(rawSequences(root), (sequence) => reportedNames(sequence).length);
-  if (count <= planLimits.stepsInAll) return findings;
+}
+
+function countFindings(plan: PlanDraft): readonly Finding[] {
+  const count = sumBy(sequencesIn(plan), (sequence) => reportedNames(sequence).length);
+  if (count <= planLimits.stepsInAll) return [];
   const message = `the plan has ${count} steps in all; reduce them to ${planLimits.stepsInAll} or fewer`;
-  return [...findings, { path: ['scenarios'], at: 'key', message }];
+  return [atKey(['scenarios'], message)];
 }
 
 /** Checks an outermost list of steps as a whole. */
-function listFindings(steps: readonly RawStep[], generalHeaders: readonly string[]): readonly Finding[] {
+function listFindings(steps: readonly PlacedStep[], generalHeaders: readonly string[]): readonly Finding[] {
   const path = steps[0]?.path.slice(0, -1);
   if (path === undefined) return [];
   const ofKeys = keyFindings(steps, generalHeaders);
   const findings = [...ofKeys, ...sinceFindings(steps)];
   const rows = withInnerSteps(steps).filter(({ step }) => isRow(step));
-  const add = (message: string): number => findings.push({ path, at: 'key', message });
+  const add = (message: string): number => findings.push(atKey(path, message));
   const list = path.at(-1);
   if (list === 'onStart' || list === 'onStop')
-    for (const row of rows.filter(({ step }) => at(step, 'cache') !== undefined))
-      findings.push(atKey(row, 'cache', `has no effect in "${list}", which runs once for each user; remove it`));
+    for (const row of rows)
+      findings.push(...refuseKey(row, 'cache', `has no effect in "${list}", which runs once for each user; remove it`));
   if (list === 'steps') {
-    if (
-      rows.length === 0 &&
-      ofKeys.length === 0 &&
-      steps.every(({ step }) => typeof step === 'object' && step !== null)
-    )
+    if (rows.length === 0 && ofKeys.length === 0 && steps.every(({ step }) => step !== notAMapping))
       add('send nothing; add a step with "request"');
-    if (rows.length > 0 && rows.every(({ step }) => at(step, 'cache') !== undefined))
+    if (rows.length > 0 && rows.every(({ step }) => step.cache !== undefined))
       add('all have a cache, so a user would send nothing after its first iteration; remove one "cache"');
   }
-  if (mostSteps(steps) > planLimits.stepsPerIteration)
+  if (mostSteps(steps.map(({ step }) => step)) > planLimits.stepsPerIteration)
     add(
       `may take more than ${planLimits.stepsPerIteration} steps in one iteration; reduce "max" or "times" of their loops`,
     );
@@ -91,51 +96,40 @@ function listFindings(steps: readonly RawStep[], generalHeaders: readonly string
 }
 
 /** Checks that the `since` of each `receive` names an earlier step. */
-function sinceFindings(steps: readonly RawStep[]): readonly Finding[] {
+function sinceFindings(steps: readonly PlacedStep[]): readonly Finding[] {
   const rows = reportedNames(steps).filter(({ isGroup }) => !isGroup);
   return rows.flatMap(({ step, path }, row): readonly Finding[] => {
-    const since = at(at(step, 'receive'), 'since');
-    const earlier = typeof since === 'string' ? rows.slice(0, row).map(({ name }) => String(name)) : [];
-    if (typeof since !== 'string' || earlier.includes(since)) return [];
-    const near = nearest(since, earlier);
-    const hint =
-      near === null ? 'write the name of a request or a "send" before this step' : `did you mean "${clip(near)}"?`;
+    const since = step.receive?.since;
+    if (since == null) return [];
+    const earlier = rows.slice(0, row).map(({ name }) => name);
+    if (earlier.includes(since)) return [];
+    const hint = didYouMean(since, earlier) ?? 'write the name of a request or a "send" before this step';
     return [{ path: [...path, 'receive', 'since'], message: `no earlier step is named "${clip(since)}"; ${hint}` }];
   });
 }
 
-function stepFindings({ step, path }: RawStep): readonly Finding[] {
+function stepFindings({ step, path }: PlacedStep): readonly Finding[] {
+  const reversed = { path: [...path, 'thinkTime', 'min'], message: 'is longer than max; swap them' };
   return [
-    ...thinkTimeFindings(at(step, 'thinkTime'), [...path, 'thinkTime']),
+    ...(isReversed(step.thinkTime) ? [reversed] : []),
     ...contradictions(step, path),
-    ...duplicateNames(listAt(step, 'extract'), [...path, 'extract']),
+    ...duplicateNames(step.extract ?? [], [...path, 'extract']),
   ];
 }
 
-/** `parent` is `config` or a scenario. */
-function authFindings(parent: unknown, path: Path, generalHeaders: readonly string[]): readonly Finding[] {
-  const auth = at(parent, 'auth');
+/** `path` leads to `config` or a scenario. */
+function authFindings(auth: ScenarioDraft['auth'], path: Path, generalHeaders: readonly string[]): readonly Finding[] {
   if (auth === undefined) return [];
   if (generalHeaders.includes('authorization'))
-    return [
-      {
-        path: [...path, 'auth'],
-        at: 'key',
-        message: 'cannot be combined with Authorization in customHeaders; remove one of them',
-      },
-    ];
-  if (at(auth, 'type') !== 'oauth2') return [];
-  const findings = entriesAt(auth, 'form').flatMap(([name]): Finding[] => {
+    return [atKey([...path, 'auth'], 'cannot be combined with Authorization in customHeaders; remove one of them')];
+  if (auth?.type !== 'oauth2') return [];
+  const findings = Object.keys(auth.form ?? {}).flatMap((name): Finding[] => {
     const message = tokenFieldProblem(name);
-    return message === null ? [] : [{ path: [...path, 'auth', 'form', name], at: 'key', message }];
+    return message === null ? [] : [atKey([...path, 'auth', 'form', name], message)];
   });
-  const lacking = ['user', 'password'].filter((key) => at(auth, key) === undefined);
+  const lacking = (['user', 'password'] as const).filter((key) => auth[key] === undefined);
   if (lacking.length === 1)
-    findings.push({
-      path: [...path, 'auth', lacking[0]!],
-      at: 'parent',
-      message: 'is missing; write both "user" and "password", or neither',
-    });
+    findings.push(missing([...path, 'auth', lacking[0]!], 'write both "user" and "password", or neither'));
   return findings;
 }
 
@@ -156,11 +150,11 @@ function tokenFieldProblem(name: string): string | null {
   return name.includes('${') ? 'the name of a field is not a template; use variables only in its value' : null;
 }
 
-function constantFindings(root: unknown): readonly Finding[] {
-  return entriesAt(root, 'variables').flatMap(([name, value]): readonly Finding[] => {
+function constantFindings(plan: PlanDraft): readonly Finding[] {
+  return Object.entries(plan.variables ?? {}).flatMap(([name, value]): readonly Finding[] => {
     const path = ['variables', name];
     const problem = variableNameProblem(name);
-    if (problem !== null) return [{ path, at: 'key', message: problem }];
+    if (problem !== null) return [atKey(path, problem)];
     const looksComputed = typeof value === 'string' && /\$\{(?:env|secret)\./.test(value);
     return looksComputed
       ? [{ path, message: 'is not a template; use the secret where it is needed, or in a step with "set"' }]
@@ -168,23 +162,16 @@ function constantFindings(root: unknown): readonly Finding[] {
   });
 }
 
-function generalHeaderNames(config: unknown): readonly string[] {
+function generalHeaderNames(config: PlanDraft['config']): readonly string[] {
   const names = customHeaders(config).map(([name]) => name.toLowerCase());
-  return at(config, 'traceparent') === true ? [...names, 'traceparent'] : names;
-}
-
-function thinkTimeFindings(thinkTime: unknown, path: Path): Finding[] {
-  const min = durationAt(thinkTime, 'min');
-  const max = durationAt(thinkTime, 'max');
-  if (min === null || max === null || min <= max) return [];
-  return [{ path: [...path, 'min'], message: 'is longer than max; swap them' }];
+  return config?.traceparent === true ? [...names, 'traceparent'] : names;
 }
 
 /**
  * Compiles each distinct expression once, up to a limit, because compiling is the most expensive part of the
  * validation.
  */
-function regexFindings(steps: readonly RawStep[]): Finding[] {
+function regexFindings(steps: readonly PlacedStep[]): Finding[] {
   const problems = new Map<string, string | null>();
   return steps.flatMap(placedRegexes).flatMap(({ path, text }): Finding[] => {
     if (!problems.has(text)) {
@@ -198,23 +185,19 @@ function regexFindings(steps: readonly RawStep[]): Finding[] {
 
 const tooManyRegexes = `the plan has more than ${planLimits.regexes} different regular expressions; remove some`;
 
-function placedRegexes({ step, path }: RawStep): readonly { readonly path: Path; readonly text: string }[] {
-  return ['extract', 'assertions'].flatMap((list) =>
-    listAt(step, list).flatMap((item, place) => {
-      const type = at(item, 'type');
-      const text = type === 'bodyMatches' || type === 'regex' ? at(item, 'regex') : undefined;
-      if (typeof text !== 'string') return [];
+function placedRegexes({ step, path }: PlacedStep): readonly { readonly path: Path; readonly text: string }[] {
+  return (['extract', 'assertions'] as const).flatMap((list) =>
+    (step[list] ?? []).flatMap(({ type, regex: text }, place) => {
+      if (type == null || text == null) return [];
       return [{ path: [...path, list, place, 'regex'], text: type === 'regex' ? text : withoutStrayOpenings(text) }];
     }),
   );
 }
 
-const duplicateNames = (items: readonly unknown[], path: Path): readonly Finding[] =>
-  duplicates(items.map((item, index) => ({ name: at(item, 'name'), path: [...path, index] })));
+const duplicateNames = (items: readonly Pick<ScenarioDraft, 'name'>[], path: Path): readonly Finding[] =>
+  duplicates(items.map((item, index) => ({ name: item.name, path: [...path, index] })));
 
-const duplicateStepNames = (steps: readonly RawStep[]): readonly Finding[] => duplicates(reportedNames(steps));
-
-function duplicates(items: readonly { readonly name: unknown; readonly path: Path }[]): readonly Finding[] {
+function duplicates(items: readonly { readonly name: string | Absent; readonly path: Path }[]): readonly Finding[] {
   const first = new Map<string, Path>();
   return items.flatMap(({ name, path }): Finding[] => {
     if (typeof name !== 'string') return [];
@@ -223,19 +206,7 @@ function duplicates(items: readonly { readonly name: unknown; readonly path: Pat
     if (earlier === undefined) return [];
     const isSameList = fieldOf(earlier.slice(0, -1)) === fieldOf(path.slice(0, -1));
     const other = isSameList ? `item ${Number(earlier.at(-1)) + 1} in this list` : fieldOf(earlier);
-    return [
-      {
-        path: [...path, 'name'],
-        mentions: earlier,
-        message: `"${clip(name)}" is already the name of ${other}; choose another name`,
-      },
-    ];
+    const message = `"${clip(name)}" is already the name of ${other}; choose another name`;
+    return [{ path: [...path, 'name'], mentions: earlier, message }];
   });
-}
-
-export function durationAt(value: unknown, key: string): number | null {
-  const written = at(value, key);
-  if (typeof written !== 'number' && typeof written !== 'string') return null;
-  const parsed = parseDurationMs(written);
-  return parsed.ok ? parsed.value : null;
 }

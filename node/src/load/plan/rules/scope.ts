@@ -3,6 +3,7 @@ import { nearest } from '../../../lib/text/nearest.ts';
 import type { Place } from '../expression/check.ts';
 import { planLimits } from '../limits.ts';
 import type { Path } from '../problems.ts';
+import type { StepDraft } from '../draft/draft.ts';
 
 /** The variables at some place of the plan. */
 export interface Scope {
@@ -17,7 +18,7 @@ export interface Scope {
   readonly typeOf: Place['typeOf'];
   readonly belowTitle: () => readonly string[];
   /** The step that opens the innermost conversation around this place. */
-  opener?: unknown;
+  opener?: StepDraft | undefined;
   /** Present where fewer variables exist than in `steps`. `end` stands for `finally` and `pacing`. */
   readonly part?: 'hook' | 'end' | 'onStop';
   /** In `onStop`, the variables that the iterations had. */

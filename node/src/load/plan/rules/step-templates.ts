@@ -1,6 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { checkExpression, type CheckedExpression, type Place } from '../expression/check.ts';
-import { isComputedPause, parseComputedPause } from '../template/computed-pause.ts';
 import { celString, namesIn } from '../template/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { keepOnlyLikelyVariables } from '../template/literal-text.ts';
@@ -16,11 +15,12 @@ import {
 import type { PlacedTemplate } from '../raw-values.ts';
 import { columnProblem, unsetMessage, type Scope, type SetColumns, type Sets } from './scope.ts';
 import type { MetricType } from '../metrics.ts';
+import type { StepDraft } from '../draft/draft.ts';
 
 /** Checks the templates and expressions of one plan. */
 export class TemplateChecker {
   readonly findings: Finding[] = [];
-  readonly metricTypeOf: (name: unknown) => MetricType | undefined;
+  readonly metricTypeOf: (name: string) => MetricType | undefined;
   readonly #checked = new Map<string, CheckedExpression>();
   readonly #sets: Sets;
   readonly #usedSets = new Set<string>();
@@ -37,11 +37,10 @@ export class TemplateChecker {
     return used;
   }
 
-  /** Checks a `thinkTime` or a `pacing` if it is computed, unless the schema refuses it. */
-  pause(value: unknown, path: Path, scope: Scope): void {
-    const parsed = isComputedPause(value) ? parseComputedPause(value) : null;
-    if (parsed?.ok !== true) return;
-    const { placeholder, unitMs } = parsed.value;
+  /** Checks a `thinkTime` or a `pacing` if it is computed. */
+  pause(pause: StepDraft['thinkTime'], path: Path, scope: Scope): void {
+    if (typeof pause !== 'object' || pause?.placeholder == null) return;
+    const { placeholder, unitMs } = pause;
     if (!isExpression(placeholder)) this.template({ path, text: `\${${placeholder}}` }, scope);
     else this.expression(placeholder, { path }, scope, { result: unitMs === null ? 'pause' : 'amount' }, '}');
   }

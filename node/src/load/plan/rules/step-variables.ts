@@ -1,4 +1,3 @@
-import type { LenientSyntax } from '../template/literal-text.ts';
 import type { Path } from '../problems.ts';
 import {
   isRow,
@@ -6,18 +5,19 @@ import {
   stepsByList,
   type StepListKey,
   withInnerSteps,
-  type RawStep,
+  type PlacedStep,
   isSingleRow,
   kindsIn,
   opensScope,
-} from '../raw-steps.ts';
-import { at, entriesAt, listAt, textsIn, type PlacedTemplate, type PlacedValue } from '../raw-values.ts';
+} from '../draft/steps.ts';
+import { textsIn, type PlacedTemplate } from '../raw-values.ts';
 import { branchOf, merge, type Scope } from './scope.ts';
 import type { TemplateChecker } from './step-templates.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
 import { bindingIn } from '../kinds/step-syntax.ts';
 import type { Binding } from '../kinds/kind.ts';
 import { messageEntries, recordsAt } from './metric-rules.ts';
+import { type Absent, type StepDraft, type Placed, textsAt, placedItems } from '../draft/draft.ts';
 
 /** A place that gives a variable a value. */
 export interface Setter {
@@ -29,59 +29,54 @@ export interface Setter {
 }
 
 /** Lists the places where steps set variables. */
-export function settersIn(steps: readonly RawStep[]): readonly Setter[] {
+export function settersIn(steps: readonly PlacedStep[]): readonly Setter[] {
   return stepsByList(steps).flatMap(([list, ofList]) => settersInList(ofList, list));
 }
 
-function settersInList(steps: readonly RawStep[], list: StepListKey): readonly Setter[] {
+function settersInList(steps: readonly PlacedStep[], list: StepListKey): readonly Setter[] {
   let rows = 0;
   return withInnerSteps(steps).flatMap(({ step }) => {
     const row = `step ${isRow(step) ? ++rows : rows + 1}${list === 'steps' ? '' : ` of "${list}"`}`;
-    const extracted = listAt(step, 'extract').flatMap((each): readonly Setter[] => {
-      const name = at(each, 'name');
-      const isText =
-        at(each, 'type') !== 'jsonPath' &&
-        at(each, 'type') !== 'xpath' &&
-        at(each, 'pick') !== 'all' &&
-        (at(each, 'default') ?? '') === '';
+    const extracted = (step.extract ?? []).flatMap(({ name, type, pick, default: fallback }): readonly Setter[] => {
+      const isText = type !== 'jsonPath' && type !== 'xpath' && pick !== 'all' && (fallback ?? '') === '';
       return typeof name === 'string' ? [{ name, type: isText ? 'string' : null, row }] : [];
     });
-    const others = [at(step, 'as'), at(at(step, 'forEach'), 'as'), ...entriesAt(step, 'set').map(([name]) => name)];
+    const others = [step.as, step.forEach?.as, ...Object.keys(step.set ?? {})];
     return [...extracted, ...others.filter((name) => typeof name === 'string').map((name) => ({ name, type: null }))];
   });
 }
 
 /** Checks steps in order, and adds what they set to the scope. */
-export function checkSteps(steps: readonly RawStep[], scope: Scope, checker: TemplateChecker): void {
-  for (const raw of steps) {
-    const condition = at(raw.step, 'if');
+export function checkSteps(steps: readonly PlacedStep[], scope: Scope, checker: TemplateChecker): void {
+  for (const placed of steps) {
+    const condition = placed.step.if;
     if (condition === undefined) {
-      checkLoop(raw, scope, checker);
+      checkLoop(placed, scope, checker);
       continue;
     }
     const [taken, other] = [branchOf(scope), branchOf(scope)];
-    const tested = checkBare(condition, [...raw.path, 'if'], scope, checker, { result: 'bool' });
+    const tested = checkBare(condition, [...placed.path, 'if'], scope, checker, { result: 'bool' });
     // After `if: '!has(vars.x)'`, the variable is set in the `else` branch.
     const isNegated = typeof condition === 'string' && /^\s*!/.test(condition);
     for (const name of tested) (isNegated ? other : taken).known.add(name);
-    checkLoop(raw, taken, checker);
-    checkSteps(stepsAt(raw.step, 'else', raw.path), other, checker);
+    checkLoop(placed, taken, checker);
+    checkSteps(stepsAt(placed.step, 'else', placed.path), other, checker);
     merge(scope, taken, (name) => other.known.has(name));
     merge(scope, other, (name) => taken.known.has(name));
   }
 }
 
-function checkLoop(raw: RawStep, scope: Scope, checker: TemplateChecker): void {
-  const { step, path } = raw;
-  const forEach = at(step, 'forEach');
-  const element = at(forEach, 'as');
+function checkLoop(placed: PlacedStep, scope: Scope, checker: TemplateChecker): void {
+  const { step, path } = placed;
+  const { forEach } = step;
+  const element = forEach?.as;
   const inside = forEach === undefined ? scope : branchOf(scope);
-  checkBare(at(forEach, 'in'), [...path, 'forEach', 'in'], scope, checker, { result: 'list' });
+  checkBare(forEach?.in, [...path, 'forEach', 'in'], scope, checker, { result: 'list' });
   if (typeof element === 'string') inside.known.add(element);
-  checkAction(raw, inside, checker);
-  checkUntil(raw, inside, checker);
+  checkAction(placed, inside, checker);
+  checkUntil(placed, inside, checker);
   // A single row pauses in each round, and a block after its last round.
-  const checkPause = (where: Scope): void => checker.pause(at(step, 'thinkTime'), [...path, 'thinkTime'], where);
+  const checkPause = (where: Scope): void => checker.pause(step.thinkTime, [...path, 'thinkTime'], where);
   if (isSingleRow(step)) checkPause(inside);
   if (typeof element === 'string') inside.known.delete(element);
   // The list may be empty, so no variable that the loop sets is certain to be set.
@@ -90,8 +85,8 @@ function checkLoop(raw: RawStep, scope: Scope, checker: TemplateChecker): void {
 }
 
 /** The condition of a repeated step sees the response and what the step extracts from it, even if the step may fail. */
-function checkUntil({ step, path }: RawStep, scope: Scope, checker: TemplateChecker): void {
-  const until = at(at(step, 'repeat'), 'until');
+function checkUntil({ step, path }: PlacedStep, scope: Scope, checker: TemplateChecker): void {
+  const until = step.repeat?.until;
   if (until === undefined) return;
   const afterRound = branchOf(scope);
   for (const name of extractedBy(step)) afterRound.known.add(name);
@@ -101,40 +96,34 @@ function checkUntil({ step, path }: RawStep, scope: Scope, checker: TemplateChec
   });
 }
 
-const extractedBy = (step: unknown): readonly string[] =>
-  [...listAt(step, 'extract').map((each) => at(each, 'name')), at(step, 'as')].filter(
-    (name) => typeof name === 'string',
-  );
+const extractedBy = (step: StepDraft): readonly string[] =>
+  [...(step.extract ?? []).map((each) => each.name), step.as].filter((name) => typeof name === 'string');
 
-function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void {
-  const { step, path } = raw;
-  for (const [name, value] of entriesAt(step, 'set')) {
+function checkAction(placed: PlacedStep, scope: Scope, checker: TemplateChecker): void {
+  const { step, path } = placed;
+  for (const [name, value] of Object.entries(step.set ?? {})) {
     for (const template of textsIn(value, [...path, 'set', name], true)) checker.template(template, scope);
     scope.known.add(name);
   }
-  for (const template of textsIn(at(step, 'with'), [...path, 'with'], true)) checker.template(template, scope);
-  for (const template of templatesOf(raw)) checker.template(template, scope);
-  const isReceive = at(step, 'receive') !== undefined;
+  for (const template of textsIn(step.with, [...path, 'with'], true)) checker.template(template, scope);
+  for (const template of templatesOf(placed)) checker.template(template, scope);
+  const isReceive = step.receive !== undefined;
   const incoming = bindingIn(isReceive ? scope.opener : step);
-  for (const condition of kindsIn(step).flatMap((kind) => syntaxes[kind].conditions(raw)))
-    checkBare(condition.value, condition.path, scope, checker, { result: 'bool', binding: incoming });
+  for (const condition of kindsIn(step).flatMap((kind) => syntaxes[kind].conditions(placed)))
+    checkBare(condition.text, condition.path, scope, checker, { result: 'bool', binding: incoming });
   const binding = isReceive ? incoming : 'response';
-  listAt(step, 'assertions').forEach((each, index) =>
-    checkBare(at(each, 'expect'), [...path, 'assertions', index, 'expect'], scope, checker, {
-      result: 'bool',
-      binding,
-    }),
-  );
-  for (const entry of messageEntries(raw)) {
+  for (const each of placedItems(step.assertions, [...path, 'assertions']))
+    checkBare(each.value.expect, [...each.path, 'expect'], scope, checker, { result: 'bool', binding });
+  for (const entry of messageEntries(placed)) {
     const place = { result: 'bool', binding: incoming } as const;
-    const tested = checkBare(at(entry.value, 'when'), [...entry.path, 'when'], scope, checker, place);
+    const tested = checkBare(entry.value.when, [...entry.path, 'when'], scope, checker, place);
     checkRecords(entry, tested, scope, checker, incoming);
   }
   const own = { value: step, path };
-  if (isRow(step)) checkRecords(own, extractedBy(step), scope, checker, at(step, 'send') ? undefined : binding);
-  const extracted = at(step, 'onFailure') === 'continue' ? scope.possible : scope.known;
+  if (isRow(step)) checkRecords(own, extractedBy(step), scope, checker, step.send ? undefined : binding);
+  const extracted = step.onFailure === 'continue' ? scope.possible : scope.known;
   // The response to a gRPC call arrives after its inner steps.
-  const isAnsweredLast = at(step, 'grpc') !== undefined;
+  const isAnsweredLast = step.grpc !== undefined;
   if (!isAnsweredLast) for (const name of extractedBy(step)) extracted.add(name);
   checkParallel(stepsAt(step, 'parallel', path), scope, checker);
   const { opener } = scope;
@@ -147,21 +136,20 @@ function checkAction(raw: RawStep, scope: Scope, checker: TemplateChecker): void
 
 /** Checks the `record` of a step or of an entry of `onMessage`. It sees the variables in `alsoSet` too. */
 function checkRecords(
-  parent: PlacedValue,
+  parent: Placed<Pick<StepDraft, 'record'>>,
   alsoSet: readonly string[],
   scope: Scope,
   checker: TemplateChecker,
   binding: Binding | undefined,
 ): void {
   for (const { value, path } of recordsAt(parent)) {
-    const result = checker.metricTypeOf(path.at(-1));
+    const result = checker.metricTypeOf(String(path.at(-1)));
     if (result === undefined) continue;
-    const source = typeof value === 'number' || typeof value === 'boolean' ? String(value) : value;
-    checkBare(source, path, { ...scope, known: new Set([...scope.known, ...alsoSet]) }, checker, { result, binding });
+    checkBare(value, path, { ...scope, known: new Set([...scope.known, ...alsoSet]) }, checker, { result, binding });
   }
 }
 
-function checkParallel(branches: readonly RawStep[], scope: Scope, checker: TemplateChecker): void {
+function checkParallel(branches: readonly PlacedStep[], scope: Scope, checker: TemplateChecker): void {
   if (branches.length === 0) return;
   const before = branchOf(scope);
   const taken = new Set<string>();
@@ -179,7 +167,7 @@ function checkParallel(branches: readonly RawStep[], scope: Scope, checker: Temp
 
 /** Checks an expression without `${}`, unless the schema refuses it. Returns the variables that it tests for being set. */
 function checkBare(
-  source: unknown,
+  source: string | Absent,
   path: Path,
   scope: Scope,
   checker: TemplateChecker,
@@ -188,29 +176,22 @@ function checkBare(
   return typeof source === 'string' && source.trim() !== '' ? checker.expression(source, { path }, scope, place) : [];
 }
 
-/**
- * The syntax of each lenient field (template/literal-text.ts), keyed by the type of the extraction or assertion and the
- * field's key.
- */
-const lenientFields = new Map<string, LenientSyntax>([
-  ['jsonPath.jsonPath', 'jsonPath'],
-  ['jsonPath.path', 'jsonPath'],
-  ['bodyContains.text', 'text'],
-  ['bodyMatches.regex', 'regex'],
-]);
-
 /** Lists the fields of a step that can contain variables. */
-function templatesOf({ step, path }: RawStep): readonly PlacedTemplate[] {
-  const ofResponse = ['extract', 'assertions'].flatMap((list) =>
-    listAt(step, list).flatMap((item, index) =>
-      ['jsonPath', 'regex', 'css', 'xpath', 'path', 'expected', 'text', 'default'].flatMap((key) =>
-        textsIn(at(item, key), [...path, list, index, key], key === 'default').map((each) => {
-          const type = at(item, 'type');
-          const lenient = lenientFields.get(`${typeof type === 'string' ? type : ''}.${key}`);
-          return { ...each, isRegex: key === 'regex', ...(lenient !== undefined && { lenient }) };
-        }),
-      ),
-    ),
-  );
-  return [...kindsIn(step).flatMap((kind) => syntaxes[kind].templates(at(step, kind), [...path, kind])), ...ofResponse];
+function templatesOf({ step, path }: PlacedStep): readonly PlacedTemplate[] {
+  const marked = (texts: readonly PlacedTemplate[], syntax: Partial<PlacedTemplate>): readonly PlacedTemplate[] =>
+    texts.map((text) => ({ ...text, ...syntax }));
+  return [
+    ...kindsIn(step).flatMap((kind) => syntaxes[kind].templates({ step, path })),
+    ...placedItems(step.extract, [...path, 'extract']).flatMap(({ value, path: place }) => [
+      ...marked(textsAt(value, place, ['jsonPath']), { lenient: 'jsonPath' }),
+      ...marked(textsAt(value, place, ['regex']), { isRegex: true }),
+      ...textsAt(value, place, ['css', 'xpath', 'default'], true),
+    ]),
+    ...placedItems(step.assertions, [...path, 'assertions']).flatMap(({ value, path: place }) => [
+      ...marked(textsAt(value, place, ['path']), value.type === 'jsonPath' ? { lenient: 'jsonPath' } : {}),
+      ...marked(textsAt(value, place, ['regex']), { isRegex: true, lenient: 'regex' }),
+      ...marked(textsAt(value, place, ['text']), { lenient: 'text' }),
+      ...textsAt(value, place, ['expected']),
+    ]),
+  ];
 }

@@ -49,12 +49,15 @@ export function parsedText<T>(texts: FieldTexts, parse: (text: string) => ParseR
     .meta({ ...texts, hasSyntax: true });
 }
 
+/** The texts that a draft keeps as they are written, so that the rules find their variables even if they are refused. */
+export const keptAsWritten = z.registry();
+
 /** Text that is valid if `problemOf` returns null. */
 export function checkedText(texts: FieldTexts, problemOf: (text: string) => string | null): z.ZodType<string, string> {
   return parsedText(texts, (text) => {
     const message = text.trim() === '' ? 'must not be empty' : problemOf(text);
     return message === null ? { ok: true, value: text } : { ok: false, message };
-  });
+  }).register(keptAsWritten);
 }
 
 export function plainText(title: string, description: string, mask?: Mask): z.ZodString {

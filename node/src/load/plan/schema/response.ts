@@ -12,14 +12,15 @@ import {
   duration,
   expression,
   jsonValue,
-  parsedText,
   plainText,
   scalarText,
   valueOrIssue,
+  parsedText,
+  keptAsWritten,
 } from './fields.ts';
 
 const jsonPath = (description: string): z.ZodType<string, string> =>
-  parsedText({ title: 'a JSONPath such as "$.items[0].id"', description }, parseJsonPath);
+  parsedText({ title: 'a JSONPath such as "$.items[0].id"', description }, parseJsonPath).register(keptAsWritten);
 
 const xpath = (description: string): z.ZodType<string, string> =>
   checkedText({ title: 'an XPath such as "//Order/@id"', description }, (text) => {

@@ -8,7 +8,7 @@ import { scenarioSchema } from './scenario.ts';
 import { stepList } from './step.ts';
 import { thresholdsSchema } from './thresholds.ts';
 import { metricsSchema } from './metrics.ts';
-import { codePathProblem } from '../code/read-code.ts';
+import { codePathProblem } from '../code/module-graph.ts';
 
 const metadata = z
   .strictObject({

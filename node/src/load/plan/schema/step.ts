@@ -9,10 +9,14 @@ import {
   valueOrIssue,
   wholeNumber,
 } from './fields.ts';
-import { kindKeys } from '../kinds/syntaxes.ts';
 import { isComputedPause, parseComputedPause } from '../template/computed-pause.ts';
 import { assertionSchema, extractionSchema, variableNameProblem } from './response.ts';
 import { recordSchema } from './metrics.ts';
+import { requestKeys } from '../kinds/request/schema.ts';
+import { grpcKeys } from '../kinds/grpc/schema.ts';
+import { callKeys } from '../kinds/call/schema.ts';
+import { messageStepKeys } from '../kinds/message/schema.ts';
+import { webSocketKeys } from '../kinds/websocket/schema.ts';
 
 const thinkTimeBounds = { minMs: 0, maxMs: planLimits.thinkTimeMs };
 
@@ -83,7 +87,11 @@ const ownKeys = z.strictObject({
       mask: 'prose',
     })
     .optional(),
-  ...kindKeys,
+  ...requestKeys,
+  ...grpcKeys,
+  ...webSocketKeys,
+  ...messageStepKeys,
+  ...callKeys,
   set: z
     .record(z.string(), jsonValue('The value.'))
     .meta({

@@ -26,8 +26,10 @@ function partsOf(shape: z.core.$ZodType, value: unknown): readonly (readonly [z.
   if (shape instanceof z.ZodExactOptional || shape instanceof z.ZodNullable || shape instanceof z.ZodLazy)
     return [[shape.unwrap(), value]];
   if (shape instanceof z.ZodArray) return (value as unknown[]).map((item) => [shape.element, item]);
-  if (shape instanceof z.ZodUnion)
-    return [[namedOption(shape, value) ?? shape.options.find((each) => z.safeParse(each, value).success)!, value]];
+  if (shape instanceof z.ZodUnion) {
+    const option = namedOption(shape, value) ?? shape.options.find((each) => z.safeParse(each, value).success);
+    return option === undefined ? [] : [[option, value]];
+  }
   const fields = shape instanceof z.ZodObject ? Object.entries<z.ZodType>(shape.shape) : [];
   return fields.flatMap(([key, field]) => (at(value, key) === undefined ? [] : [[field, at(value, key)]]));
 }

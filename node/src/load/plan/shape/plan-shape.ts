@@ -128,7 +128,7 @@ export const planShape = z.strictObject({
     maxLifetimeMs: optionalSince(24, z.number()),
   }),
   /** Absent if all users share the connections. */
-  connections: optionalSince(16, z.union([z.enum(['perUser', 'perRequest']), since(24, z.literal('perIteration'))])),
+  connections: optionalSince(16, z.enum(['perUser', 'perIteration', 'perRequest'])),
   /** Examples of failed responses keep the start of their body, also where they are stored. */
   showBodies: optionalSince(18, z.literal(true)),
   /** Each request carries a W3C trace id. */

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { pause } from './load-shape.ts';
 import { since, optionalSince } from './log-format.ts';
-import { commonMethods } from '../values/methods.ts';
 
 const nameValue = z.strictObject({ name: z.string(), value: z.string() });
 export const nameValues = z.array(nameValue);
@@ -89,7 +88,7 @@ export const call = z.strictObject({ function: z.string(), with: z.string(), as:
 /** Every kind of step is stored with the keys of a request; stored-plan.ts converts between that form and `Step`. */
 export const step = z.strictObject({
   name: z.string(),
-  method: z.union([z.enum(commonMethods), since(24, z.string())]),
+  method: z.string(),
   /** A template. Either relative to baseUrl or a complete http(s) URL. */
   path: z.string(),
   /** Values are templates, percent-encoded after substitution. */

@@ -127,3 +127,5 @@ export const streamSchema = z
     where: expression('Only an `event` for which this holds counts for `firstEvent` and `eventGap`.').optional(),
   })
   .meta({ title: 'a mapping with format', description: 'Reads the response to `request` as a stream of events.' });
+
+export const requestKeys = { request: requestSchema.optional(), stream: streamSchema.optional() };
