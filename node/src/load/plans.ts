@@ -11,21 +11,10 @@ export { brakeLeadMs, gracefulStopMsOf, stoppedGraceMs } from './plan/graceful-s
 export { plainGet } from './plan/kinds/request/request-step.ts';
 export { planLimits } from './plan/limits.ts';
 export { isServerTiming, type MetricType, serverTimingPrefix } from './plan/metrics.ts';
-export {
-  type Assertion,
-  type DataFormat,
-  type Extraction,
-  formOf,
-  type LargeFile,
-  type Part,
-  type Plan,
-  type PlanProblem,
-  type Scenario,
-  type Step,
-} from './plan/plan.ts';
+export { type DataFormat, type LargeFile, type Plan, type PlanProblem, type Scenario, type Step } from './plan/plan.ts';
 export { defaultStepName } from './plan/draft/steps.ts';
 export { countsByLoad, loadTimes, planOf, regionsNamedIn, type Schedule, schedulesOf } from './plan/schedules.ts';
-export { describeThreshold, phaseMetrics, streamMetrics, type Threshold } from './plan/thresholds.ts';
+export { describeThreshold, type Threshold } from './plan/thresholds.ts';
 
 // Files
 export {
