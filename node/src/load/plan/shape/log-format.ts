@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { namedOption } from '../named-option.ts';
-import { at } from '../raw-values.ts';
 
 const formats = z.registry<{ format: number }>();
 
@@ -30,6 +29,7 @@ function partsOf(shape: z.core.$ZodType, value: unknown): readonly (readonly [z.
     const option = namedOption(shape, value) ?? shape.options.find((each) => z.safeParse(each, value).success);
     return option === undefined ? [] : [[option, value]];
   }
+  const mapping = value as Record<string, unknown>;
   const fields = shape instanceof z.ZodObject ? Object.entries<z.ZodType>(shape.shape) : [];
-  return fields.flatMap(([key, field]) => (at(value, key) === undefined ? [] : [[field, at(value, key)]]));
+  return fields.flatMap(([key, field]) => (mapping[key] === undefined ? [] : [[field, mapping[key]]]));
 }
