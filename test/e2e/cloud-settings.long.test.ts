@@ -7,7 +7,7 @@ import type { TLSSocket } from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { credentialsMount } from '../../infra/src/boot/credentials.ts';
 import { machineSettings } from '../../infra/src/boot/settings.ts';
-import { issueCertificate, makeAuthority } from '../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../node/src/lib/net/certificates.ts';
 import { definitionOf } from '../../infra/src/cloud/stacks/flags.ts';
 import { readPlanValues } from '../../infra/src/plan-file.ts';
 import { planCluster } from '../../infra/src/plan/cluster-plan.ts';

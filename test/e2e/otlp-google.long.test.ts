@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { issueCertificate, makeAuthority } from '../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../node/src/lib/net/certificates.ts';
 import { openServer } from '../integration/load/generator/run-iterations.ts';
 import { availableOrSkip } from '../support/available.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { issueCertificate, makeAuthority } from '../../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../../node/src/lib/net/certificates.ts';
 import { disconnect, messageFrom } from '../helper-process.ts';
 import type { WideNetwork } from './network.ts';
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { issueCertificate, makeAuthority } from '../../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../../node/src/lib/net/certificates.ts';
 import type { Kubernetes } from './cluster.ts';
 import { nodeImage } from './images.ts';
 import { createNamespace, listOf } from './namespace.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { violations } from '../../../infra/policy/rules.ts';
-import { issueCertificate, makeAuthority } from '../../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../../node/src/lib/net/certificates.ts';
 import { definitionOf } from '../../../infra/src/cloud/stacks/flags.ts';
 import { readPlanValues } from '../../../infra/src/plan-file.ts';
 import { identityProblems, natWarnings } from '../../../infra/src/plan-limits.ts';

@@ -23,7 +23,7 @@ export const keys: CloudCommand = {
   examples: ['tutti cloud keys', 'tutti cloud keys --authority add'],
   notes:
     'Each node loads its new keys within five minutes, without a restart. Wait for that between two steps of --authority:\n' +
-    'journalctl -u tutti-credentials and the log of the node show it. Needs `openssl`.',
+    'journalctl -u tutti-credentials and the log of the node show it.',
   async run(context, _args, options) {
     const step = stepOf(options);
     const outputs = await deployedStack(context);

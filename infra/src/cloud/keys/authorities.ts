@@ -1,7 +1,8 @@
+import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
-import { type KeyAndCertificate, makeAuthority } from './certificates.ts';
+import { hasExplicitCurve, type KeyAndCertificate, makeAuthority } from '../../../../node/src/lib/net/certificates.ts';
 
 /** The steps that replace an authority. All nodes must load their new keys between two steps. */
 export const authoritySteps = ['add', 'switch', 'drop'] as const;
@@ -19,7 +20,8 @@ export interface Authorities {
 /**
  * Opens the authorities of a stack, after one step of a replacement if `step` is given. They are in a folder that only
  * the user can read: the current authority, which signs, and during a replacement also the next or the previous
- * authority, each with its key. The first call creates the first authority. Throws if the step is out of order.
+ * authority, each with its key. The first call creates the first authority. Throws if the step is out of order,
+ * or if the nodes would refuse the authority.
  */
 export function openAuthorities(folder: string, name: string, step: AuthorityStep | null): Authorities {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -44,6 +46,8 @@ export function openAuthorities(folder: string, name: string, step: AuthoritySte
   }
   if (step === 'drop') rmSync(previous);
   const all = [own, next, previous].filter((file) => existsSync(file)).map(read);
+  if (step === null && hasExplicitCurve(new X509Certificate(all[0]!.certificate)))
+    throw new Error(`${own} has explicit curve parameters, which the nodes refuse; delete it to get a new authority`);
   return { signing: all[0]!, trusted: all.map(({ certificate }) => certificate).join('') };
 }
 

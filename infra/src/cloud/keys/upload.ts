@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { issueCertificate } from './certificates.ts';
+import { issueCertificate } from '../../../../node/src/lib/net/certificates.ts';
 import type { Secrets } from '../google/secrets.ts';
 import type { Authorities } from './authorities.ts';
 
@@ -26,8 +26,7 @@ export interface UploadOptions {
 
 /**
  * Creates a key and a certificate for each node, uploads them and returns the names of the new secret versions. The
- * keys exist only in memory and, while openssl runs, in a private temporary folder. An existing API token stays, since
- * clients use it.
+ * keys exist only in memory. An existing API token stays, since clients use it.
  */
 export async function uploadKeys(options: UploadOptions): Promise<readonly string[]> {
   const { nodes, authorities, tokenSecret, isNewToken, secrets, progress } = options;

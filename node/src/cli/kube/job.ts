@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { CommandFailure, type CommandHost } from '../temporary-cluster/cluster.ts';
-import { createClusterKeys } from './certificates.ts';
+import { issueCertificate, makeAuthority } from '../../lib/net/certificates.ts';
 import { createFromInput, type Kubectl, listOf } from './kubectl.ts';
 import {
   containerName,
@@ -91,10 +91,11 @@ export class Job {
   /** Creates the Job first, without pods, so that every other object has an owner with a deadline from the start. */
   async create(archive: Buffer, signal: AbortSignal): Promise<Credentials> {
     const spec = this.#spec;
-    const credentials = {
-      ...createClusterKeys([...nodeIdsOf(spec), ...hostsOf(spec)]),
-      token: randomBytes(24).toString('hex'),
-    };
+    // The pods share their Secret, and so one certificate. It ends with the Job, and the authority's key is dropped.
+    const authority = makeAuthority('tutti authority', Infinity);
+    const names = [...nodeIdsOf(spec), ...hostsOf(spec)].map((name) => `DNS:${name}`);
+    const { key, certificate } = issueCertificate(authority, names, Infinity);
+    const credentials = { ca: authority.certificate, cert: certificate, key, token: randomBytes(24).toString('hex') };
     try {
       this.#createdMs = Date.now();
       // An interrupt during this call would leave it unknown whether there is a Job to delete.

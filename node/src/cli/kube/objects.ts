@@ -1,7 +1,6 @@
 import type { PlanPayload } from '../../integrations/google/secrets/plan-payload.ts';
 import { sumBy } from '../../lib/sum.ts';
-import type { ClusterKeys } from './certificates.ts';
-import { folders, type PodSetup, ports, setupVariable } from './pod/layout.ts';
+import { type ClusterKeys, folders, type PodSetup, ports, setupVariable } from './pod/layout.ts';
 
 export type Texts = Readonly<Record<string, string>>;
 

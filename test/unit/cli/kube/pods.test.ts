@@ -1,11 +1,9 @@
-import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { createClusterKeys } from '../../../../node/src/cli/kube/certificates.ts';
 import {
   type KubeEvent,
   type Pod,
@@ -15,15 +13,17 @@ import {
 } from '../../../../node/src/cli/kube/pod-problems.ts';
 import { FileExchange, uploadFile } from '../../../../node/src/cli/kube/pod/file-exchange.ts';
 import { preparePod } from '../../../../node/src/cli/kube/pod/prepare-pod.ts';
+import { issueCertificate, makeAuthority } from '../../../../node/src/lib/net/certificates.ts';
 
-it.each(['sslserver', 'sslclient'])('openssl accepts the certificate of the pods as that of an %s', (purpose) => {
-  const folder = mkdtempSync(join(tmpdir(), 'tutti-kube-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const { ca, cert: input } = createClusterKeys(['a-0', 'a-0.a']);
-  writeFileSync(join(folder, 'ca'), ca);
-  const args = ['verify', '-CAfile', 'ca', '-check_ss_sig', '-purpose', purpose, '-verify_hostname', 'a-0.a'];
-  expect(execFileSync('openssl', args, { cwd: folder, input, encoding: 'utf8' })).toContain('OK');
-});
+function createClusterKeys(names: readonly string[]): Record<'ca' | 'cert' | 'key', string> {
+  const authority = makeAuthority('test', Infinity);
+  const { key, certificate } = issueCertificate(
+    authority,
+    names.map((name) => `DNS:${name}`),
+    Infinity,
+  );
+  return { ca: authority.certificate, cert: certificate, key };
+}
 
 it('pods share a large file only if it is unchanged, and only with holders of their keys', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-kube-'));

@@ -8,7 +8,7 @@ import { computeRequests, type ApiOptions } from '../../../../infra/src/cloud/go
 import { type Compute, computeOf } from '../../../../infra/src/cloud/google/compute.ts';
 import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
-import { issueCertificate, makeAuthority } from '../../../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../../../node/src/lib/net/certificates.ts';
 import { rateLimited } from '../../../support/cloud/fake-compute.ts';
 import { FakeGoogleCloud } from '../../../support/cloud/fake-google-cloud.ts';
 

@@ -10,7 +10,6 @@ import { fakeContext, type FakeContext } from '../../../support/cloud/fake-conte
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
 
 const external: StackOutputs = { ...stackOutputs, keys: 'external' };
-/** Each node's keys take two runs of openssl. */
 const oneNode: StackOutputs = { ...external, nodes: external.nodes.slice(0, 1) };
 const token = stackOutputs.apiToken!;
 

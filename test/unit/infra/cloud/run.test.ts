@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import type { Engine } from '../../../../infra/src/cloud/pulumi/engine.ts';
 import type { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import type { Compute } from '../../../../infra/src/cloud/google/compute.ts';
-import { issueCertificate, makeAuthority } from '../../../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../../../node/src/lib/net/certificates.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { leftoverWarnings, ownStacksIn } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
 import { planCluster } from '../../../../infra/src/plan/cluster-plan.ts';

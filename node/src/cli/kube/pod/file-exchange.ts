@@ -8,8 +8,7 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import type { ClusterKeys } from '../certificates.ts';
-import type { SharedFile } from './layout.ts';
+import type { ClusterKeys, SharedFile } from './layout.ts';
 
 const connectTimeoutMs = 5_000;
 const idleTimeoutMs = 60_000;

@@ -24,3 +24,6 @@ export interface SharedFile {
   readonly bytes: number;
   readonly sha256: string;
 }
+
+/** The files for mutual TLS, in PEM, under the names that node:tls gives them. */
+export type ClusterKeys = Readonly<Record<'ca' | 'cert' | 'key', string>>;

@@ -1,5 +1,5 @@
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
-import { issueCertificate, makeAuthority } from '../../../../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../../../../node/src/lib/net/certificates.ts';
 import { LoopbackCluster, networkTransports } from '../support/loopback.ts';
 import { Recorder } from '../support/recorder.ts';
 

@@ -2,7 +2,7 @@ import {
   issueCertificate,
   type KeyAndCertificate,
   makeAuthority,
-} from '../../../../../infra/src/cloud/keys/certificates.ts';
+} from '../../../../../node/src/lib/net/certificates.ts';
 import type { TlsIdentity } from '../../../../../node/src/consensus/transport/options.ts';
 
 export interface KeyChanges {

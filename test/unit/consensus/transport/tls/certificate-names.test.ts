@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { issueCertificate, makeAuthority } from '../../../../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../../../../node/src/lib/net/certificates.ts';
 import {
   findCertificateMismatch,
   namesInCertificate,

@@ -8,7 +8,7 @@ import {
   type Synced,
   type SyncOptions,
 } from '../../../../../node/src/integrations/google/secrets/sync.ts';
-import { issueCertificate, makeAuthority } from '../../../../../infra/src/cloud/keys/certificates.ts';
+import { issueCertificate, makeAuthority } from '../../../../../node/src/lib/net/certificates.ts';
 import { FakeGoogle } from '../storage/fake-google.ts';
 import { FakeSecrets } from '../storage/fake-secrets.ts';
 import { HastyClock } from '../storage/hasty-clock.ts';

@@ -12,16 +12,27 @@ import { fakeBackend } from '../../../../unit/server/api/fake-backend.ts';
 import { LoopbackCluster, networkTransports } from '../support/loopback.ts';
 import { Recorder } from '../support/recorder.ts';
 
-const marked = /<!-- run by \S*\/docs-page\.test\.ts -->\s+```sh\n([\s\S]*?)```/.exec(
+const marked = /<!-- run by \S*\/docs-page\.long\.test\.ts -->\s+```sh\n([\s\S]*?)```/.exec(
   readFileSync('docs/reference/security.md', 'utf8'),
 );
 
-describe('the keys of docs/reference/security.md', () => {
+/** Gives openssl the defaults of a Mac's LibreSSL: explicit curve parameters, and no extensions from a configuration. */
+const likeLibreSsl = `export OPENSSL_CONF=/dev/null
+openssl() {
+  if [ "$1" = req ]; then shift; set -- req -pkeyopt ec_param_enc:explicit "$@"; fi
+  command openssl "$@"
+}
+`;
+
+describe.each([
+  ['sh', ''],
+  ['zsh', likeLibreSsl],
+])('the keys that %s makes from docs/reference/security.md', (shell, prelude) => {
   let folder: string;
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'tutti-tls-page-'));
     const script = marked![1]!.replace(/10\.0\.0\.\d/g, '127.0.0.1');
-    execFileSync('sh', ['-eu', '-c', script], { cwd: folder, stdio: 'pipe' });
+    execFileSync(shell, ['-eu', '-c', prelude + script], { cwd: folder, stdio: 'pipe' });
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 

@@ -1,0 +1,106 @@
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { type Authorities, openAuthorities } from '../../../../../infra/src/cloud/keys/authorities.ts';
+import { lastGoodKeys } from '../../../../../node/src/consensus/transport/tls/last-good-keys.ts';
+import { silentLog } from '../../../../../node/src/lib/log.ts';
+import {
+  issueCertificate,
+  type KeyAndCertificate,
+  makeAuthority,
+} from '../../../../../node/src/lib/net/certificates.ts';
+import { openssl } from '../../../../cloud/provider/openssl.ts';
+
+const names = ['DNS:a', 'DNS:a.example', 'IP:10.0.200.1'];
+const ecKey = 'genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256';
+
+/** Lets openssl check the certificate as that of a server and of a client. Throws with its reason. */
+function verify(ca: string, { certificate }: KeyAndCertificate, ...options: readonly string[]): void {
+  const checks = '-CAfile @ca -check_ss_sig -auth_level 2 -verify_hostname a.example -verify_ip 10.0.200.1'.split(' ');
+  for (const purpose of ['sslserver', 'sslclient']) {
+    const args = ['verify', ...checks, ...options, '-purpose', purpose, '@certificate'];
+    expect(openssl(args, { ca, certificate })).toContain(': OK');
+  }
+}
+
+/** Lets openssl create a key and a certificate, which is self-signed unless the options name an authority. */
+function fromOpenssl(
+  keyCommand: string,
+  options: readonly string[] = [],
+  files: Record<string, string> = {},
+): KeyAndCertificate {
+  const key = openssl(keyCommand.split(' '));
+  const args = ['req', '-x509', '-key', '@key', '-subj', '/CN=tutti dev', ...options];
+  return { key, certificate: openssl(args, { key, ...files }) };
+}
+
+function folderWith({ key, certificate }: KeyAndCertificate): string {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-authority-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'authority.pem'), key + certificate);
+  return folder;
+}
+
+it.each([365, 20_000])('a certificate for %i days passes the strict checks of openssl until it expires', (days) => {
+  const authority = makeAuthority('tutti ü', Infinity);
+  const issued = issueCertificate(authority, names, days);
+  const verifyOn = (day: number): void =>
+    verify(authority.certificate, issued, '-x509_strict', '-attime', (Date.now() / 1000 + day * 86_400).toFixed(0));
+  for (const day of [-0.01, 0, days - 0.1]) verifyOn(day);
+  expect(() => verifyOn(-0.1)).toThrow('not yet valid');
+  expect(() => verifyOn(days + 0.1)).toThrow('has expired');
+  expect(new X509Certificate(issued.certificate).ca).toBe(false);
+});
+
+describe('an existing authority', () => {
+  // Go writes the name as a PrintableString, and the provider may compute the key id in any way.
+  const config = `[req]\nstring_mask=default\nx509_extensions=own\n[own]\nbasicConstraints=critical,CA:TRUE
+keyUsage=critical,keyCertSign,cRLSign,digitalSignature\nsubjectKeyIdentifier=0123456789abcdef`;
+
+  it.each([
+    ['of tutti 0.5.0', ecKey, []],
+    ["in the form of Pulumi's TLS provider", 'ecparam -name prime256v1 -genkey -noout', ['-config', '@config']],
+    ['with an RSA key and a longer name', 'genrsa 2048', ['-subj', '/C=DE/O=shop/CN=load']],
+    ['with an Ed25519 key', 'genpkey -algorithm ed25519', []],
+    ['without extensions', ecKey, ['-config', '/dev/null', '-subj', '/CN=old']],
+  ])('%s signs, also while another replaces it', (_, keyCommand, options) => {
+    const folder = folderWith(fromOpenssl(keyCommand, options, { config }));
+    const steps = ([null, 'add', 'switch', 'drop'] as const).map((step) => openAuthorities(folder, 'tutti dev', step));
+    const expectTrust = ({ trusted }: Authorities, { signing }: Authorities): void =>
+      verify(trusted, issueCertificate(signing, names, 1));
+    for (const [at, later] of steps.slice(1).entries()) {
+      expectTrust(later, steps[at]!);
+      expectTrust(steps[at]!, later);
+    }
+    expect(() => expectTrust(steps[3]!, steps[0]!)).toThrow('unable to get local issuer');
+  });
+
+  it('signs nothing with the wrong key, or for a name that cannot be encoded', () => {
+    const authority = makeAuthority('one', 1);
+    const { key } = makeAuthority('another', 1);
+    expect(() => issueCertificate({ ...authority, key }, names, 1)).toThrow('does not belong');
+    expect(() => issueCertificate(authority, ['IP:::1'], 1)).toThrow('nor an IPv4 address');
+  });
+});
+
+describe('explicit curve parameters', () => {
+  const explicitKey = `${ecKey} -pkeyopt ec_param_enc:explicit`;
+  const [explicit, named] = [fromOpenssl(explicitKey), makeAuthority('named', 1)];
+  const ca = explicit.certificate + named.certificate;
+  const load = ({ key, certificate: cert }: KeyAndCertificate): unknown =>
+    lastGoodKeys(() => ({ key, cert, ca }), silentLog);
+
+  it("in a node's certificate or its authority are refused with the remedy", () => {
+    const own = fromOpenssl(explicitKey, ['-CA', '@ca', '-CAkey', '@ca'], { ca: named.key + named.certificate });
+    expect(() => load(own)).toThrow(/^tls\.cert: .*explicit curve parameters.*ec_param_enc:named_curve/);
+    expect(() => load(issueCertificate(explicit, names, 1))).toThrow(/^tls\.ca: .*explicit curve parameters/);
+    expect(() => openAuthorities(folderWith(explicit), 'tutti', null)).toThrow(/authority\.pem has explicit curve/);
+  });
+
+  it('do no harm in a self-signed certificate, or in an authority that has not signed it', () => {
+    expect(() => load(explicit)).not.toThrow();
+    expect(() => load(issueCertificate(named, names, 1))).not.toThrow();
+  });
+});
