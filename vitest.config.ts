@@ -1,12 +1,16 @@
+import { availableParallelism, homedir } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import type { ProjectConfig } from 'vitest/node';
 import { byDepth, depth } from './test/support/depth.ts';
 import { LongestFirst } from './test/support/longest-first.ts';
+import { maxWorkers } from './test/support/ports.ts';
+import { sourceCondition } from './test/support/source-condition.ts';
 
 const exclude = { quick: ['test/**/*.{long,soak}.test.ts'], all: ['test/**/*.soak.test.ts'], soak: [] }[depth];
 /** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
 const withBrowser = ['test/e2e/{history,import,live-page,reports,standalone-page}.long.test.ts', 'test/apps/*.test.ts'];
 /** These replace modules, for which they need Vite's loader. */
-const withMocks = ['test/unit/**/{node-disk,dial,entry-point,start-member}.test.ts'];
+const withMocks = ['test/**/{node-disk,dial,entry-point,start-member,call-back,two-addresses}{,.long}.test.ts'];
 /** These run last, one at a time. */
 const alone = [
   // These require that no load is late or lost, and generators yield the processor to any other program.
@@ -15,61 +19,61 @@ const alone = [
   'test/e2e/{helm-chart,kube-run,large-cluster}.soak.test.ts',
 ];
 
-const tags = [{ name: 'long', skip: depth === 'quick' }];
+const isQuick = depth === 'quick';
+/** The folder that node/bin/tutti uses too. */
+const compileCache =
+  process.env.NODE_COMPILE_CACHE || `${process.env.XDG_CACHE_HOME || `${homedir()}/.cache`}/tutti/compiled`;
+const cores = availableParallelism();
 
-const withProcesses = {
-  tags,
-  setupFiles: ['test/support/fixed-seed.ts'],
+/**
+ * A quick run has one queue of files, and more workers than cores, because many tests wait for elections and reconnects.
+ * Longer runs take the projects in turn.
+ */
+const inTurn = (groupOrder: number, workers: number): ProjectConfig => ({
+  sequence: { groupOrder: isQuick ? 0 : groupOrder },
+  maxWorkers: Math.min(isQuick ? cores + 2 : workers, maxWorkers),
+});
+
+const common = {
+  setupFiles: ['test/support/each-file.ts'],
+  tags: [{ name: 'long', skip: isQuick }],
+  // Without isolation, each worker loads a module once instead of once for each file. So a test must leave nothing
+  // behind, and what several files share must set its hooks in a function that each file calls.
   isolate: false,
+  // Node.js loads the modules itself, because Vite takes longer, and its wrappers slow down hot code by a fifth.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: [sourceCondition, '--disable-warning=ExperimentalWarning'],
+  // Without the cache, each worker, thread and child process would strip the types of hundreds of modules again.
+  env: { NODE_COMPILE_CACHE: compileCache },
   // Each wait within a test ends after two minutes at most, and says what did not happen.
   testTimeout: 300_000,
   hookTimeout: 240_000,
-};
+} satisfies ProjectConfig;
 
-// Without isolation, each worker loads a module once instead of once for each file, which halves the time of the unit
-// tests. So a test must leave nothing behind, and what several files share must set its hooks in a function that each
-// file calls.
+const projects: readonly ProjectConfig[] = [
+  {
+    name: 'processes',
+    include: ['test/{integration,e2e}/**/*.test.ts'],
+    exclude: [...exclude, ...withBrowser, ...withMocks, ...alone],
+    ...inTurn(1, 3),
+  },
+  { name: 'mocks', include: withMocks, exclude, experimental: { viteModuleRunner: true }, ...inTurn(1, 3) },
+  {
+    name: 'fast',
+    include: ['test/{unit,simulation}/**/*.test.ts', ...withBrowser],
+    exclude: [...exclude, ...withMocks],
+    // Most tests have a simulated clock, and a limit cannot stop one that computes: it would only fail a test that has
+    // passed.
+    testTimeout: byDepth({ all: 600_000, soak: 2_400_000 }),
+    ...inTurn(0, cores),
+  },
+  { name: 'alone', include: alone, exclude, ...inTurn(2, 1) },
+];
+
 export default defineConfig({
-  resolve: { alias: { 'tutti/consensus': new URL('node/src/consensus/index.ts', import.meta.url).pathname } },
   test: {
     sequence: { sequencer: LongestFirst },
     globalSetup: ['test/support/state-folder.ts'],
-    projects: [
-      {
-        test: {
-          name: 'fast',
-          tags,
-          include: ['test/{unit,simulation}/**/*.test.ts', ...withBrowser],
-          exclude: [...exclude, ...withMocks],
-          setupFiles: ['test/support/fixed-seed.ts'],
-          // These tests compute all the time, so more workers than cores would only slow each other down.
-          maxWorkers: 2,
-          // Node.js loads the modules itself here, because Vite's wrappers around each import slow down hot code by a fifth.
-          experimental: { viteModuleRunner: false, nodeLoader: false },
-          execArgv: ['--conditions=tutti-source', '--disable-warning=ExperimentalWarning'],
-          isolate: false,
-          // Most tests have a simulated clock, and a limit cannot stop one that computes: it would only fail a test
-          // that has passed.
-          testTimeout: byDepth({ all: 600_000, soak: 2_400_000 }),
-          hookTimeout: 240_000,
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        test: {
-          ...withProcesses,
-          name: 'processes',
-          include: ['test/{integration,e2e}/**/*.test.ts', ...withMocks],
-          exclude: [...exclude, ...withBrowser, ...alone],
-          // These tests mostly wait for elections and reconnects, so there are more workers than cores. The long ones
-          // wait less.
-          maxWorkers: depth === 'quick' ? 4 : 3,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        test: { ...withProcesses, name: 'alone', include: alone, exclude, maxWorkers: 1, sequence: { groupOrder: 2 } },
-      },
-    ],
+    projects: projects.map((project) => ({ test: { ...common, ...project } })),
   },
 });

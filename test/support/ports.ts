@@ -2,10 +2,10 @@ import { createServer } from 'node:net';
 
 const lowestPort = 20_000;
 /** For each worker. All ranges together end below the system's own ephemeral ports (32768). */
-const portCount = 3_000;
-/** The highest `maxWorkers` in vitest.config.ts. */
-const workerCount = 4;
-const firstPort = lowestPort + (Number(process.env.VITEST_POOL_ID ?? 0) % workerCount) * portCount;
+const portCount = 1_000;
+/** There are ranges for this many workers. */
+export const maxWorkers = 12;
+const firstPort = lowestPort + (Number(process.env.VITEST_POOL_ID ?? 0) % maxWorkers) * portCount;
 /** Depends on the process, so that two runs of the suite on one machine rarely use the same ports. */
 let nextPort = (process.pid * 101) % portCount;
 
