@@ -13,6 +13,22 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # scripts/test has not run on a Mac yet, so this job cannot fail the workflow. Once it has passed, remove
+  # `continue-on-error`.
+  macos:
+    name: macOS (untried)
+    runs-on: macos-15
+    continue-on-error: true
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: scripts/test
+
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 75
