@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { constants, setPriority, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { failuresOf, slowestOf, type TestReport } from './lib/test-report.ts';
+import { failuresOf, skippedOf, slowestOf, type TestReport } from './lib/test-report.ts';
 
-/** Runs the checks and the tests at the same time. The last line counts every check and every test. */
+/** Runs the checks and the tests. The last line counts every check and every test. */
 const [flag, ...more] = process.argv.slice(2);
 if (more.length > 0 || ![undefined, '--all', '--soak'].includes(flag)) {
   console.error('usage: scripts/test [--all | --soak]');
@@ -17,10 +17,14 @@ const all = depth !== 'quick';
 const startedMs = performance.now();
 
 const bin = (name: string): string => join('node_modules', '.bin', name);
-const checks: readonly (readonly [name: string, ...command: string[]])[] = [
+type Check = readonly [name: string, ...command: string[]];
+const quickChecks: readonly Check[] = [
   // Otherwise the first dozen nodes that the tests start would each compile all their modules, and take twice as long.
   ['compiled code', join('node', 'bin', 'tutti'), 'precompile'],
   ['format', bin('oxfmt'), '--check'],
+];
+/** Together, these take minutes of a slow core. */
+const slowChecks: readonly Check[] = [
   ['lint', bin('oxlint'), '--max-warnings=0', '--report-unused-disable-directives'],
   ['import rules', bin('depcruise'), '--config', '.dependency-cruiser.mjs', '--output-type=err', 'node/src', 'infra'],
   ['types', 'node_modules/typescript-native/bin/tsc', '--noEmit', '-p', 'tsconfig.json'],
@@ -33,20 +37,28 @@ const checks: readonly (readonly [name: string, ...command: string[]])[] = [
  */
 const fairToGenerators = all ? ['nice', '-n', '16'] : [];
 
-const tally = { passed: 0, failed: 0, skipped: 0 };
+const tally = { passed: 0, failed: 0, long: 0 };
 /** Printed again at the end, because a CI may keep only the last lines of a long log. */
 const failures: string[] = [];
+const skipped: string[] = [];
 const slowest: string[] = [];
 
-const checked = Promise.all(checks.map(([name, ...command]) => check(name, command)));
+await Promise.all(quickChecks.map(([name, ...command]) => check(name, command)));
+// At the lowest priority, the slow checks take only the processor time that the tests leave.
+const checked = Promise.all(
+  all ? slowChecks.map(([name, ...command]) => check(name, ['nice', '-n', '19', ...command])) : [],
+);
 if (all && (await run([process.execPath, 'test/support/build-tools.ts'])) !== 0) tally.failed++;
 await test();
 await checked;
 
-if (tally.skipped > 0) console.log(`NOT CHECKED: ${tally.skipped} tests were skipped; each says why above`);
+for (const name of skipped) console.log(`NOT CHECKED: ${name}`);
 if (!all) {
   const { length } = globSync('test/**/*.{long,soak}.test.ts');
-  console.log(`Not run: ${length} test files that take longer or need more than Node.js (--all and --soak run them)`);
+  console.log(
+    `Left to --all and --soak: ${length} files and ${tally.long} tests that are slow or need more than Node.js`,
+  );
+  console.log('Left to --all and `npm run check`: lint, import rules and types');
 }
 console.log(`Slowest: ${slowest.join(', ')}`);
 for (const failure of failures) console.log(`FAILED ${failure}`);
@@ -59,7 +71,7 @@ async function check(name: string, command: readonly string[]): Promise<void> {
   const { exitCode, output } = await runQuietly(command);
   const seconds = ((Date.now() - started) / 1000).toFixed(1);
   // Printed at once, so that the output of checks that run at the same time does not mix.
-  process.stdout.write(`${output}${exitCode === 0 ? 'ok    ' : 'FAILED'} ${name} (${seconds} s)\n`);
+  process.stdout.write(`${exitCode === 0 ? 'ok    ' : `${output}FAILED`} ${name} (${seconds} s)\n`);
   if (exitCode !== 0) failures.push(`${name}:\n${output}`);
   tally[exitCode === 0 ? 'passed' : 'failed']++;
 }
@@ -68,7 +80,9 @@ async function test(): Promise<void> {
   const reportDirectory = mkdtempSync(join(tmpdir(), 'tutti-test-'));
   try {
     const reportFile = join(reportDirectory, 'report.json');
-    const reporters = ['default', 'json', './scripts/lib/failure-reporter.ts'].map((name) => `--reporter=${name}`);
+    // `minimal` shows only the tests that fail, with what they have logged.
+    const progress = all ? ['default'] : ['minimal', './scripts/lib/progress-reporter.ts'];
+    const reporters = [...progress, 'json', './scripts/lib/failure-reporter.ts'].map((name) => `--reporter=${name}`);
     const vitest = ['node_modules/vitest/vitest.mjs', 'run', ...reporters];
     const exitCode = await run([...fairToGenerators, process.execPath, ...vitest, `--outputFile.json=${reportFile}`], {
       TUTTI_TEST_DEPTH: depth,
@@ -77,7 +91,8 @@ async function test(): Promise<void> {
     slowest.push(...slowestOf(report));
     tally.passed += report.numPassedTests;
     tally.failed += report.numFailedTests;
-    tally.skipped += report.numPendingTests;
+    skipped.push(...skippedOf(report, all));
+    tally.long = report.numPendingTests - skipped.length;
     failures.push(...failuresOf(report));
     // A test file that does not load has no failed test in it. Only the exit code shows that.
     if (exitCode !== 0 && report.numFailedTests === 0) tally.failed++;
@@ -87,14 +102,13 @@ async function test(): Promise<void> {
   }
 }
 
-/** Runs a command at low priority, so that it takes only the processor time that the tests leave. */
+/** Runs a command, and collects its output. */
 function runQuietly([file, ...args]: readonly string[]): Promise<{
   readonly exitCode: number;
   readonly output: string;
 }> {
   return new Promise((resolve, reject) => {
     const child = spawn(file!, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW);
     let output = '';
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes: Buffer) => (output += String(bytes)));
     child.on('error', reject);

@@ -14,6 +14,7 @@ export interface TestReport {
     readonly assertionResults: readonly {
       readonly fullName: string;
       readonly status: string;
+      readonly tags?: readonly string[];
       readonly failureMessages: readonly string[] | null;
     }[];
   }[];
@@ -31,6 +32,16 @@ export function failuresOf(report: TestReport): string[] {
       (test) => `${name}: ${test.fullName}\n${(test.failureMessages ?? []).join('\n').slice(0, messageLength)}`,
     );
   });
+}
+
+/** Returns the names of the tests that should have run, but were skipped. */
+export function skippedOf({ testResults }: TestReport, includesLong: boolean): string[] {
+  return testResults
+    .flatMap(({ assertionResults }) => assertionResults)
+    .filter(
+      ({ status, tags = [] }) => !['passed', 'failed'].includes(status) && (includesLong || !tags.includes('long')),
+    )
+    .map(({ fullName }) => fullName);
 }
 
 /** Returns the files that took longest, each with its seconds. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { failuresOf, type TestReport } from '../../../scripts/lib/test-report.ts';
+import { failuresOf, skippedOf, type TestReport } from '../../../scripts/lib/test-report.ts';
 
 type FileReport = TestReport['testResults'][number];
 
@@ -16,6 +16,17 @@ describe('the last words of scripts/test', () => {
     ];
     const failures = failuresOf(report({ name: 'sums.test.ts', status: 'failed', message: '', assertionResults }));
     expect(failures).toEqual(['sums.test.ts: divides\nexpected 1 to be 2']);
+  });
+
+  it('name each skipped test, unless a quick run has left it out', () => {
+    const assertionResults = [
+      { fullName: 'adds', status: 'passed', failureMessages: [] },
+      { fullName: 'divides', status: 'skipped', failureMessages: [] },
+      { fullName: 'factors', status: 'skipped', failureMessages: [], tags: ['long'] },
+    ];
+    const sums = report({ name: 'sums.test.ts', status: 'passed', message: '', assertionResults });
+    expect(skippedOf(sums, false)).toEqual(['divides']);
+    expect(skippedOf(sums, true)).toEqual(['divides', 'factors']);
   });
 
   it('name a file that did not load', () => {

@@ -226,6 +226,7 @@ describe('run', () => {
   });
 
   it('stops the run through the tunnel that shows it', async () => {
+    const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     const interrupt = new AbortController();
     const { run } = nodes;
     let reads = 0;
@@ -241,6 +242,7 @@ describe('run', () => {
       pause: () => delay(60_000, undefined, { signal }),
     });
     expect(await code).toBe(0);
+    expect(write).toHaveBeenCalledWith(expect.stringContaining('stopped run-1'));
   });
 
   it('deletes the stack if the stopped run has no result, but keeps results that the user has not got', async () => {
