@@ -10,16 +10,19 @@ import { buildReport } from '../../node/src/load/aggregate/build-report.ts';
 import { input } from '../unit/load/result/sample.ts';
 import { planFile, smallPlan } from './support/plan-file.ts';
 import { run, tutti } from './support/tutti.ts';
+import { variants } from '../support/depth.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-bad-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-it.each([
-  [['valdate', 'x'], 'Did you mean validate?'],
-  [['run', 'plan.yaml', '--jsn'], 'Did you mean --json?)\n(tutti run --help lists its options)'],
-  [['status', '--node', 'ftp://x'], "'ftp://x' is not a URL like http://"],
-  [['submit', 'examples/minimal.yaml', '--out', 'result.json'], '--out needs --wait'],
-])('%j ends with 104 and an explanation', async (args, message) => {
+it.each(
+  variants([
+    [['valdate', 'x'], 'Did you mean validate?'],
+    [['run', 'plan.yaml', '--jsn'], 'Did you mean --json?)\n(tutti run --help lists its options)'],
+    [['status', '--node', 'ftp://x'], "'ftp://x' is not a URL like http://"],
+    [['submit', 'examples/minimal.yaml', '--out', 'result.json'], '--out needs --wait'],
+  ]),
+)('%j ends with 104 and an explanation', async (args, message) => {
   const ended = await tutti(args);
   expect(ended.stderr).toContain(message);
   expect(ended.code).toBe(104);
@@ -42,7 +45,7 @@ async function nodeThatAnswers(status: number, body: object): Promise<string> {
 
 const refusal = { error: { code: 'PLAN_INVALID', message: 'refused' } };
 
-it('a refused submission neither creates nor changes its result files', async () => {
+it('a refused submission neither creates nor changes its result files', { tags: 'long' }, async () => {
   const [out, kept] = [join(directory, 'new.json'), join(directory, 'kept.json')];
   const earlier = '{"schema":"tutti.report/1"}';
   writeFileSync(kept, earlier);
@@ -52,11 +55,13 @@ it('a refused submission neither creates nor changes its result files', async ()
   expect(readFileSync(kept, 'utf8')).toBe(earlier);
 });
 
-it.each([
-  ['run', 'version: "1.0"\n'],
-  ['submit', '{"name":"package"}'],
-  ['result', '{"schema":"tutti.report/1"}\n{"schema":"tutti.report/1"}'],
-] as const)('%s refuses first of all to replace a file that holds %j', async (command, content) => {
+it.each(
+  variants([
+    ['run', 'version: "1.0"\n'],
+    ['submit', '{"name":"package"}'],
+    ['result', '{"schema":"tutti.report/1"}\n{"schema":"tutti.report/1"}'],
+  ] as const),
+)('%s refuses first of all to replace a file that holds %j', async (command, content) => {
   const [out, node] = [join(directory, 'precious'), await nodeThatAnswers(400, refusal)];
   writeFileSync(out, content);
   const plan = planFile(directory, smallPlan.replace('127.0.0.1:9', node));
@@ -69,23 +74,27 @@ it.each([
   expect(readFileSync(out, 'utf8')).toBe(content);
 });
 
-it('an empty file, an earlier result and /dev/stdout take a result, and nothing that was in a log is lost', async () => {
-  const report = buildReport(input());
-  const node = await nodeThatAnswers(200, report);
-  const [out, log] = [join(directory, 'empty'), join(directory, 'log')];
-  writeFileSync(out, '');
-  writeFileSync(log, 'precious\n');
-  for (let times = 0; times < 2; times += 1) {
-    expect(await tutti(['result', '--node', node, '--out', out])).toMatchObject({ code: 0 });
-    expect(JSON.parse(readFileSync(out, 'utf8'))).toEqual(report);
-  }
-  await run('sh', ['-c', `node/bin/tutti result --node ${node} --out /dev/stdout >>${log}`]);
-  const text = readFileSync(log, 'utf8');
-  expect(text.startsWith('precious\n')).toBe(true);
-  expect(JSON.parse(text.slice(text.indexOf('\n{')))).toEqual(report);
-});
+it(
+  'an empty file, an earlier result and /dev/stdout take a result, and nothing that was in a log is lost',
+  { tags: 'long' },
+  async () => {
+    const report = buildReport(input());
+    const node = await nodeThatAnswers(200, report);
+    const [out, log] = [join(directory, 'empty'), join(directory, 'log')];
+    writeFileSync(out, '');
+    writeFileSync(log, 'precious\n');
+    for (let times = 0; times < 2; times += 1) {
+      expect(await tutti(['result', '--node', node, '--out', out])).toMatchObject({ code: 0 });
+      expect(JSON.parse(readFileSync(out, 'utf8'))).toEqual(report);
+    }
+    await run('sh', ['-c', `node/bin/tutti result --node ${node} --out /dev/stdout >>${log}`]);
+    const text = readFileSync(log, 'utf8');
+    expect(text.startsWith('precious\n')).toBe(true);
+    expect(JSON.parse(text.slice(text.indexOf('\n{')))).toEqual(report);
+  },
+);
 
-it.each([[[]], [['--json']]])('--out - with %j prints the JSON alone to standard output', async (flags) => {
+it.each(variants([[[]], [['--json']]]))('--out - with %j prints the JSON alone to standard output', async (flags) => {
   const report = buildReport(input());
   const node = await nodeThatAnswers(200, report);
   const ended = await tutti(['result', '--node', node, '--out', '-', ...flags]);

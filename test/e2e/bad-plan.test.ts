@@ -8,6 +8,7 @@ import { silentLog } from '../../node/src/lib/log.ts';
 import { fakeBackend } from '../unit/server/api/fake-backend.ts';
 import { planFile, smallPlan } from './support/plan-file.ts';
 import { tutti } from './support/tutti.ts';
+import { variants } from '../support/depth.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-bad-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -29,7 +30,7 @@ scenarios:
       - request: { method: GETT, path: / }
 `,
     );
-    for (const command of ['validate', 'run', 'submit']) {
+    for (const command of variants(['validate', 'run', 'submit'])) {
       const ended = await tutti([command, file]);
       expect(ended.code).toBe(104);
       expect(ended.stdout).toBe('');
@@ -40,7 +41,7 @@ scenarios:
     }
   });
 
-  it('is named by its file even if only the nodes refuse it, as another version may', async () => {
+  it('is named by its file even if only the nodes refuse it, as another version may', { tags: 'long' }, async () => {
     const server = await startApi({
       backend: fakeBackend({
         runs: {
@@ -64,7 +65,7 @@ scenarios:
     }
   });
 
-  it('is refused if the file does not exist', async () => {
+  it('is refused if the file does not exist', { tags: 'long' }, async () => {
     const missing = await tutti(['validate', join(directory, 'none.yaml')]);
     expect(missing.code).toBe(104);
     expect(missing.stderr).toContain('there is no such file');

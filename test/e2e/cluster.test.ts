@@ -127,7 +127,7 @@ describe('any node of a cluster', () => {
     await expectFiredOnce(cluster, recorder, 60);
   });
 
-  it('reports a member that comes back with an empty disk, as that member does itself', async () => {
+  it('reports a member that comes back with an empty disk, as that member does itself', { tags: 'long' }, async () => {
     const id = (wiped = await follower());
     await cluster.processes.kill(id, 'SIGKILL');
     rmSync(join(cluster.directory, id), { recursive: true });
@@ -147,7 +147,7 @@ describe('any node of a cluster', () => {
     expect(await cluster.until('the member to report itself', isReported)).toBe(true);
   });
 
-  it('refuses to start with a log that is lost, and names the remedy', async () => {
+  it('refuses to start with a log that is lost, and names the remedy', { tags: 'long' }, async () => {
     // The cluster can miss only one of its three nodes, so this is the same one as above.
     const id = wiped!;
     await cluster.processes.kill(id, 'SIGKILL');

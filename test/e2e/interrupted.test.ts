@@ -1,6 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Started } from './support/started.ts';
+import { variants } from '../support/depth.ts';
 
 /** The progress of a run that does not end. */
 const progress = {
@@ -34,10 +35,12 @@ afterAll(() => {
   server.close();
 });
 
-it.each([
-  ['interrupted', ['node/bin/tutti'], 'SIGINT'],
-  ['left by npx', ['npx', 'tutti'], 'SIGTERM'],
-] as const)('submit --wait, %s, warns that the cluster continues to send load', async (_how, program, signal) => {
+it.each(
+  variants([
+    ['interrupted', ['node/bin/tutti'], 'SIGINT'],
+    ['left by npx', ['npx', 'tutti'], 'SIGTERM'],
+  ] as const),
+)('submit --wait, %s, warns that the cluster continues to send load', async (_how, program, signal) => {
   const command = new Started([...program, 'submit', 'examples/minimal.yaml', '--wait', '--node', node]);
   onTestFinished(() => command.killGroup());
   await command.says('running');

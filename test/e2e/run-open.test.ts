@@ -93,7 +93,7 @@ scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { reque
     expect(timeline!.reduce((sum, { requests }) => sum + requests, 0)).toBe(totals.requests);
   });
 
-  it('runs another plan from the page, and ends at Ctrl-C after printing its result', async () => {
+  it('runs another plan from the page, and ends at Ctrl-C after printing its result', { tags: 'long' }, async () => {
     const { run_id: runId } = (await (await post('/config', plan(), 'application/yaml')).json()) as { run_id: string };
     await until('its end', ({ progress }) => progress.runId === runId && progress.state === 'finished');
     const report = (await (await fetch(`${origin}/result`)).json()) as RunReport;

@@ -115,8 +115,11 @@ scenarios:
   `);
 });
 
-it('tutti try names the step and the category of a failure that follows the inner steps', async () => {
-  const plan = planWith(`scenarios:
+it(
+  'tutti try names the step and the category of a failure that follows the inner steps',
+  { tags: 'long' },
+  async () => {
+    const plan = planWith(`scenarios:
   - name: watcher
     steps:
       - name: feed
@@ -126,11 +129,12 @@ it('tutti try names the step and the category of a failure that follows the inne
           - { name: break it, request: { method: GET, path: /break } }
           - thinkTime: 300ms
 `);
-  const { code, stdout, stderr } = await tutti(['try', plan]);
-  expect(code, stderr).toBe(1);
-  expect(stdout).toMatch(/^- FAILED in step 1 \(feed\): reset_error: \w.*\n {3}> GET \S+\/events\n[^]* {3}< 200 /m);
-  expect(stdout).toMatch(/\nwatcher: FAILED in step 1\n$/);
-});
+    const { code, stdout, stderr } = await tutti(['try', plan]);
+    expect(code, stderr).toBe(1);
+    expect(stdout).toMatch(/^- FAILED in step 1 \(feed\): reset_error: \w.*\n {3}> GET \S+\/events\n[^]* {3}< 200 /m);
+    expect(stdout).toMatch(/\nwatcher: FAILED in step 1\n$/);
+  },
+);
 
 it('tutti try --verbose shows one iteration of each scenario, and ends with 1 if one fails', async () => {
   const { code, stdout, stderr } = await tutti(['try', file, '--verbose']);
@@ -147,7 +151,7 @@ it('tutti try --verbose shows one iteration of each scenario, and ends with 1 if
   expect(stderr).toBe('*** hides values that look like secrets; add --show-secrets to see them\n');
 });
 
-it('tutti try shows a single scenario, with its secrets if asked', async () => {
+it('tutti try shows a single scenario, with its secrets if asked', { tags: 'long' }, async () => {
   const { code, stdout, stderr } = await tutti(['try', file, '--scenario', 'member', '--show-secrets', '--verbose']);
   expect(code).toBe(0);
   expect(stdout).toContain('   > Authorization: Bearer top-secret-1\n');
@@ -158,7 +162,7 @@ it('tutti try shows a single scenario, with its secrets if asked', async () => {
   expect(unknown.stderr).toContain('choose one of "member", "guest"');
 });
 
-it('tutti try keeps names and values on their lines, and hides what reports hide', async () => {
+it('tutti try keeps names and values on their lines, and hides what reports hide', { tags: 'long' }, async () => {
   const plan = planFile(
     mkdtempSync(join(directory, 'names-')),
     `version: "1.0"
@@ -184,7 +188,7 @@ scenarios:
   expect(stdout + brief.stdout).not.toMatch(/^passed|north|hunter2/m);
 });
 
-it('tutti try runs the setup and the teardown, and shows each decision', async () => {
+it('tutti try runs the setup and the teardown, and shows each decision', { tags: 'long' }, async () => {
   const withFlow = planFile(
     directory,
     `version: "1.0"
@@ -246,7 +250,7 @@ scenarios:
   expect(stdout).not.toContain('top-secret');
 });
 
-it('tutti try follows a user from onStart to onStop, and masks its row', async () => {
+it('tutti try follows a user from onStart to onStop, and masks its row', { tags: 'long' }, async () => {
   const plan = planWith(`data:
   account: { rows: [{ name: ann, password: top-secret-3, wait: 600 }], per: user }
 scenarios:
@@ -273,7 +277,7 @@ scenarios:
   expect(code).toBe(1);
 });
 
-it('tutti try mentions an early close that fails no step', async () => {
+it('tutti try mentions an early close that fails no step', { tags: 'long' }, async () => {
   const plan = planWith(`scenarios:
   - { name: a, steps: [{ websocket: { path: / }, steps: [{ request: { method: GET, path: / }, thinkTime: 200ms }] }] }
 `);

@@ -33,7 +33,7 @@ it('tutti run loads a URL without a plan file', async () => {
   expect(target.requests()).toBe(books.answered);
 });
 
-it('tutti submit sends the same plan to a cluster', async () => {
+it('tutti submit sends the same plan to a cluster', { tags: 'long' }, async () => {
   const submitted: PlanSubmission[] = [];
   const submit = (submission: PlanSubmission): ReturnType<ReturnType<typeof fakeBackend>['runs']['submit']> => {
     submitted.push(submission);
@@ -57,7 +57,7 @@ it('tutti submit sends the same plan to a cluster', async () => {
   ]);
 });
 
-it('a URL can only have one kind of load', async () => {
+it('a URL can only have one kind of load', { tags: 'long' }, async () => {
   const ended = await tutti(['run', `http://127.0.0.1:${target.port}/`, '--users', '3', '--rate', '5']);
   expect(ended.code).toBe(104);
   expect(ended.stderr).toContain("'--rate <number>' cannot be used with option '--users <count>'");

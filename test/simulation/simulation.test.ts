@@ -4,9 +4,9 @@ import { knownSeeds } from './known-seeds.ts';
 import { otherTimingsOf, seedsWithOtherTimings } from './faults/other-timings.ts';
 import { runSeed, runTraced } from './run-seed.ts';
 import { runSeeds } from './run-seeds.ts';
-import { byDepth } from '../support/depth.ts';
+import { byDepth, depth } from '../support/depth.ts';
 
-const perTest = 50;
+const perTest = byDepth({ quick: 20, all: 50 });
 /** A seed takes about 100 ms, and `npm run simulate` runs more. The first fifty include a few that take seconds. */
 const firstSeeds = byDepth({
   quick: [51],
@@ -42,22 +42,30 @@ describe('a cluster of cores under faults', () => {
     expect(Math.min(besideBroken, withDead)).toBeGreaterThan(perTest / 10);
   });
 
-  it('does the same with timings for distant regions, with custom ones, and with those that follow the network', () => {
-    const plans = seedsWithOtherTimings(byDepth({ quick: 8, all: 15, soak: 15 })).map((seed) => ({
-      seed,
-      focus: otherTimingsOf(seed)!,
-    }));
-    expect(plans.filter(({ focus }) => focus.retimeMeanMs !== undefined).length).toBeGreaterThan(0);
-    const results = plans.map(({ seed, focus }) => runSeed(seed, createRaft, focus));
-    expect(results.every(({ committed }) => committed > 0)).toBe(true);
-  });
+  it(
+    'does the same with timings for distant regions, with custom ones, and with those that follow the network',
+    { tags: 'long' },
+    () => {
+      const plans = seedsWithOtherTimings(15).map((seed) => ({
+        seed,
+        focus: otherTimingsOf(seed)!,
+      }));
+      expect(plans.filter(({ focus }) => focus.retimeMeanMs !== undefined).length).toBeGreaterThan(0);
+      const results = plans.map(({ seed, focus }) => runSeed(seed, createRaft, focus));
+      expect(results.every(({ committed }) => committed > 0)).toBe(true);
+    },
+  );
 
-  it.each(knownSeeds)('survives known seed $seed: $showed', ({ seed }) => {
-    const { isGood, text } = runSeeds(seed, 1);
-    expect(isGood, text).toBe(true);
-  });
+  // Seed 19 alone takes longer than all the others.
+  it.each(knownSeeds.filter(({ seed }) => depth !== 'quick' || seed !== 19))(
+    'survives known seed $seed: $showed',
+    ({ seed }) => {
+      const { isGood, text } = runSeeds(seed, 1);
+      expect(isGood, text).toBe(true);
+    },
+  );
 
-  it('repeats a seed event by event, and differs for another seed', () => {
+  it('repeats a seed event by event, and differs for another seed', { tags: 'long' }, () => {
     const [traced, ...others] = [7, 8, 9, 10, 11].map((seed) => runTraced(seed)) as [ReturnType<typeof runTraced>];
     for (const one of [traced, ...others]) expect(runTraced(one.seed)).toEqual(one);
     expect(new Set([traced, ...others].map(({ hash }) => hash)).size).toBe(5);

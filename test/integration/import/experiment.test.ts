@@ -7,7 +7,7 @@ import { importedHar, postForm, postJson } from './recording.ts';
 import { openSite } from './site.ts';
 
 describe('a replay leaves the recorded items alone', () => {
-  it('and learns more ids than it has attempts', async () => {
+  it('and learns more ids than it has attempts', { tags: 'long' }, async () => {
     const { notes, respond } = notebook((all) => json({ made: all.at(-1)!.id }));
     const visit = Array.from({ length: 10 }, (_, at) => [
       postJson('/add', {}),

@@ -201,7 +201,7 @@ describe('a HAR file', () => {
     ]);
   });
 
-  it('takes as many requests as a plan can hold', async () => {
+  it('takes as many requests as a plan can hold', { tags: 'long' }, async () => {
     const { taken, leftOut, steps } = await imported(
       har(Array.from({ length: 520 }, (_, at) => ({ url: `/page?n=${at}` }))),
     );

@@ -138,7 +138,7 @@ describe('a replay', () => {
     expect([site.received.length, plays]).toEqual([2, [expect.stringContaining('generates a new id'), null]]);
   });
 
-  it('plays eight times at most, even if each play gets further', async () => {
+  it('plays eight times at most, even if each play gets further', { tags: 'long' }, async () => {
     const recorded = Array.from({ length: 8 }, (_, at) => ({
       ...postForm(`/rack${'abcdefgh'[at]}`, { name: `kind_${at}` }),
       status: 201,

@@ -7,7 +7,7 @@ import type { IterationStart } from '../../../node/src/load/generator/scenario/r
 import { accountedIn } from '../../../node/src/load/measure/merge.ts';
 import { schedulesOf } from '../../../node/src/load/plan/schedules.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
-import { byDepth } from '../../support/depth.ts';
+import { byDepth, variants } from '../../support/depth.ts';
 import { faults, stop, strike } from './faults.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import { World } from './world.ts';
@@ -115,7 +115,7 @@ function drawPlan({ random }: World): string {
   return textOf({ data: { ...data, voucher: unique(600, 'iteration') }, scenarios });
 }
 
-const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 5, all: 100, soak: 1_000 }));
+const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 1, all: 100, soak: 1_000 }));
 const first = Number(process.env['FIRST_SEED'] ?? 1);
 
 it(`keeps the guarantees for each load of a random plan under random faults, for ${seeds} seeds`, async () => {
@@ -159,7 +159,7 @@ describe('a plan with a rate in two regions, paced users and a late batch', () =
   ];
   const text = textOf({ data, scenarios }, '20s');
 
-  it.each([300, 2_000])(
+  it.each(variants([300, 2_000]))(
     'is sent whole although a node shuts down and another joins (elections of %i ms)',
     async (electionMs) => {
       const sim = await started(text, 1, 3, electionMs);
@@ -193,13 +193,17 @@ describe('a plan with a rate in two regions, paced users and a late batch', () =
     expect(report).toMatchObject({ books: { lost }, verdict: { kind: 'degraded' } });
   });
 
-  it('starts the users of a node that is cut off at the horizon, and names the possible overlap', async () => {
-    const sim = await started(text);
-    sim.world.after(5_000, () => strike(sim, 'n1', 'cutOff', 20_000));
-    const { input, run, sent } = await checked(sim);
-    expect(input.possibleOverlaps).toEqual([{ node: 'n1', atMs: run.tables[1]!.fromMs }]);
-    expect(sent[1]!.length).toBeGreaterThanOrEqual(30);
-  });
+  it(
+    'starts the users of a node that is cut off at the horizon, and names the possible overlap',
+    { tags: 'long' },
+    async () => {
+      const sim = await started(text);
+      sim.world.after(5_000, () => strike(sim, 'n1', 'cutOff', 20_000));
+      const { input, run, sent } = await checked(sim);
+      expect(input.possibleOverlaps).toEqual([{ node: 'n1', atMs: run.tables[1]!.fromMs }]);
+      expect(sent[1]!.length).toBeGreaterThanOrEqual(30);
+    },
+  );
 
   it('changes only the load that is named', async () => {
     const sim = await started(text);

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { checkFinished } from './checks.ts';
 import { planText, SimulatedCluster } from './simulated-cluster.ts';
+import { variants } from '../../support/depth.ts';
 
 /** Runs 50 arrivals a second for a minute. All nodes go after 5 s, and may resume within 30 s. */
 async function restartAll(
@@ -24,12 +25,14 @@ async function restartAll(
   return sim;
 }
 
-it.each([
-  ['kill', 0],
-  ['end', 0],
-  ['kill', -12_500],
-  ['kill', 8_000],
-] as const)(
+it.each(
+  variants([
+    ['kill', 0],
+    ['end', 0],
+    ['kill', -12_500],
+    ['kill', 8_000],
+  ] as const),
+)(
   'a run goes on after all nodes have restarted, and sends nothing twice (%s, clock off by %i ms)',
   async (how, errorMs) => {
     const sim = await restartAll(how, 10_000, errorMs);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { agentKey } from '../../../node/src/cluster/state/state.ts';
 import type { RunProgress } from '../../../node/src/cluster/coordinator/run-service.ts';
 import { arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
-import { depth } from '../../support/depth.ts';
+import { variants } from '../../support/depth.ts';
 import { ownerOf } from '../../support/stripes.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
@@ -11,7 +11,7 @@ import { checkFinished } from './checks.ts';
 import { closedPlanText, others, runningAt, SimulatedCluster } from './simulated-cluster.ts';
 
 const horizonMs = 1_500;
-const seeds = depth === 'quick' ? [1, 2] : [1, 2, 3, 4, 5];
+const seeds = variants([1, 2, 3, 4, 5]);
 
 describe('a leader that is killed during a run', () => {
   it.each(seeds)(

@@ -263,7 +263,7 @@ describe('setup and teardown', () => {
   });
 });
 
-const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 6, all: 60, soak: 1_000 }));
+const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 2, all: 60, soak: 1_000 }));
 const first = Number(process.env['FIRST_SEED'] ?? 1);
 
 it(`with random faults, nothing runs twice and every iteration is accounted for, for ${seeds} seeds`, async () => {

@@ -30,16 +30,20 @@ it('a large plan runs if the run in progress ends before the log decides', async
   expect(sim.run(id)).toMatchObject({ id: runId, planText: largePlan });
 });
 
-it('measurements wait for a slow path, the load does not, and the run waits for the measurements', async () => {
-  const sim = await runningAt(0, { seconds: 120 });
-  const { world } = sim;
-  // The path has room for one command in 14 seconds.
-  const logTransfer = (): object => ({ movedAtMs: 0, isBacklogged: world.nowMs % 14_000 > 50 });
-  Object.assign(sim.leader()!.consensus, { logTransfer });
-  expect(await sim.untilOver(170_000)).toBe(false);
-  expect(await sim.untilOver(600_000)).toBe(true);
-  expect(checkFinished(sim).report.books).toMatchObject({ fired: 6_000, lost: 0 });
-});
+it(
+  'measurements wait for a slow path, the load does not, and the run waits for the measurements',
+  { tags: 'long' },
+  async () => {
+    const sim = await runningAt(0, { seconds: 120 });
+    const { world } = sim;
+    // The path has room for one command in 14 seconds.
+    const logTransfer = (): object => ({ movedAtMs: 0, isBacklogged: world.nowMs % 14_000 > 50 });
+    Object.assign(sim.leader()!.consensus, { logTransfer });
+    expect(await sim.untilOver(170_000)).toBe(false);
+    expect(await sim.untilOver(600_000)).toBe(true);
+    expect(checkFinished(sim).report.books).toMatchObject({ fired: 6_000, lost: 0 });
+  },
+);
 
 it.each([
   { advancesForMs: 60_000, phase: 'finished' },

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decodeSnapshot, encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
-import { byDepth } from '../../support/depth.ts';
+import { byDepth, variants } from '../../support/depth.ts';
 import { SourcedCluster, type Sourcing } from './shared-source.ts';
 import { others, planText } from './simulated-cluster.ts';
 
@@ -130,13 +130,18 @@ describe('status records', () => {
 });
 
 describe('a stop request', () => {
-  it.each([
-    ['stop\n', 'stopping, ended 1 (105), started 2, ended 2'],
-    ['\ufeff"Stop all" \r\n', 'stopping, superseded 2, ended 1 (105)'],
-    ['stop RUN', 'stopping, ended 1 (105), started 2, ended 2'],
-    ['stop run-other', 'ignored, ended 1, started 2, ended 2'],
-    ['stop\nCentral Station\n', 'ignored, ended 1, started 2, ended 2'],
-  ])('%j, with a waiting plan, leads to: %s', async (text, expected) => {
+  it.each(
+    variants(
+      [
+        ['stop\n', 'stopping, ended 1 (105), started 2, ended 2'],
+        ['\ufeff"Stop all" \r\n', 'stopping, superseded 2, ended 1 (105)'],
+        ['stop RUN', 'stopping, ended 1 (105), started 2, ended 2'],
+        ['stop run-other', 'ignored, ended 1, started 2, ended 2'],
+        ['stop\nCentral Station\n', 'ignored, ended 1, started 2, ended 2'],
+      ],
+      2,
+    ),
+  )('%j, with a waiting plan, leads to: %s', async (text, expected) => {
     const cluster = await running();
     cluster.source.put(plan('next', 8));
     await pass(cluster, 500);
@@ -225,7 +230,7 @@ describe.each(byDepth({ quick: [5_000], all: [300, 5_000], soak: [300, 5_000] })
     }
     const all = ['n0', 'n1', 'n2'];
 
-    it.each([0, 700, 2_500, 11_000])('of all nodes, %i ms apart, saves the run', async (gapMs) => {
+    it.each(variants([0, 700, 2_500, 11_000]))('of all nodes, %i ms apart, saves the run', async (gapMs) => {
       const cluster = await running({ electionTimeoutMaxMs });
       await shutDown(cluster, all, gapMs);
       expect(await story(cluster)).toBe('started 1, ended 1 (123)');

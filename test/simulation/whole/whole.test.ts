@@ -41,7 +41,7 @@ describe('members as in production, on a simulated disk, network and clock', () 
     for (const [what, times] of Object.entries(leastOften)) expect(seen[what], what).toBeGreaterThanOrEqual(times);
   });
 
-  it.each(knownWholeSeeds)('survives known seed $seed: $showed', async ({ seed }) => {
+  it.each(knownWholeSeeds)('survives known seed $seed: $showed', { tags: 'long' }, async ({ seed }) => {
     const { acknowledged } = await runWholeSeeds(seed, 1);
     expect(acknowledged).toBeGreaterThan(0);
   });

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compileCounted, findMatches, hasMatch } from '../../../node/src/lib/text/regex-search.ts';
 import { LimitExceeded, withWorkLimit } from '../../../node/src/lib/work-limit.ts';
+import { byDepth } from '../../support/depth.ts';
 
 const withSmallLimit = <Result>(evaluate: () => Result): Result => withWorkLimit(evaluate, 200_000);
 
@@ -48,7 +49,7 @@ describe('the search with a regular expression', () => {
         outcomes.add('finished');
         expect(found).toEqual([...(new RegExp(pattern).exec(text) ?? [])]);
       }),
-      { seed: 45, numRuns: 150 },
+      { seed: 45, numRuns: byDepth({ quick: 30, all: 150 }) },
     );
     expect(outcomes.size).toBe(2);
   });

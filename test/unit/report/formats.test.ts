@@ -100,7 +100,7 @@ describe('Markdown', () => {
     );
   });
 
-  it('fits into a comment on GitHub, and keeps what failed', () => {
+  it('fits into a comment on GitHub, and keeps what failed', { tags: 'long' }, () => {
     const text = renderAs('md', largestReport());
     expect(Buffer.byteLength(text)).toBeLessThanOrEqual(60_000);
     expect(text).toContain('| **FAILED** | threshold 99 ');

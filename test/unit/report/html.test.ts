@@ -169,7 +169,7 @@ it('shows why a run was aborted, and no figures', () => {
   expect(find(reports.aborted(), '.figures, figure')).toEqual([]);
 });
 
-it('stays below 3 MB for a day with 500 steps, and lists them all', () => {
+it('stays below 3 MB for a day with 500 steps, and lists them all', { tags: 'long' }, () => {
   const report = largestReport();
   expect(Buffer.byteLength(renderAs('html', report))).toBeLessThan(3_000_000);
   expect(find(report, '#steps tbody.step')).toHaveLength(500);

@@ -33,7 +33,7 @@ function reportOfSteps(count: number): RunReport {
   return buildReport(input({ plan, regions: [{ region: 'eu', measurements: createMeasurements(plan) }] }));
 }
 
-it('each metric of a large plan is described once and has every step', async () => {
+it('each metric of a large plan is described once and has every step', { tags: 'long' }, async () => {
   const { text } = await renderMetrics(reportOfSteps(1_200), null);
   const lines = text.split('\n');
   expect(lines.filter((line) => line.startsWith('# TYPE tutti_requests_total '))).toHaveLength(1);

@@ -12,6 +12,7 @@ import { renderJunit } from '../../../node/src/report/junit.ts';
 import { renderMarkdown } from '../../../node/src/report/markdown/markdown.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { runAgainst, type Site } from '../load/generator/simulated-site.ts';
+import { variants } from '../../support/depth.ts';
 
 const hang = 1e9;
 const healthy: Site = { responseMs: () => 50 };
@@ -111,7 +112,7 @@ describe('a region that fails while the others are served', () => {
     expect(summaryOf(report)).toMatch(/GENERATOR-LIMITED: the target responds too slowly/);
   });
 
-  it('is still known when its seconds have been merged', () => {
+  it('is still known when its seconds have been merged', { tags: 'long' }, () => {
     const { outages, stalls } = reportOf(
       { asia: silent(101, 106), us: healthy },
       { duration: '11m', load: 'model: rps, target: 3' },
@@ -141,14 +142,16 @@ describe('a region that fails while the others are served', () => {
 
 const random = seededRandom(1);
 
-it.each<[string, Site]>([
-  ['stalls', silent(5, 13)],
-  ['fails for a while', failing((atMs) => atMs > 5_000 && atMs < 13_000)],
-  ['fails at random', failing(() => random() < 0.3)],
-  ['hangs at random', { responseMs: () => (random() < 0.2 ? hang : 50) }],
-  ['is always slow', { responseMs: () => 2_000 + random() * 6_000 }],
-  ['becomes slow', { responseMs: (atMs) => (atMs < 40_000 ? 50 : 3_000 + random() * 3_000) }],
-])('no region is blamed for a target that %s everywhere', (_, site) => {
+it.each<[string, Site]>(
+  variants([
+    ['stalls', silent(5, 13)],
+    ['fails for a while', failing((atMs) => atMs > 5_000 && atMs < 13_000)],
+    ['fails at random', failing(() => random() < 0.3)],
+    ['hangs at random', { responseMs: () => (random() < 0.2 ? hang : 50) }],
+    ['is always slow', { responseMs: () => 2_000 + random() * 6_000 }],
+    ['becomes slow', { responseMs: (atMs) => (atMs < 40_000 ? 50 : 3_000 + random() * 3_000) }],
+  ]),
+)('no region is blamed for a target that %s everywhere', (_, site) => {
   for (const rate of [1, 10]) {
     const options = { duration: '2m', config: 'workers: 10', load: `model: rps, target: ${rate}` };
     expect(reportOf({ asia: site, eu: site, us: site }, options).outages).toBeUndefined();

@@ -49,7 +49,7 @@ describe('the verbose text report', () => {
     expect(lines[at + 11]).toContain('2 more times');
   });
 
-  it('has a timeline for the longest possible run', () => {
+  it('has a timeline for the longest possible run', { tags: 'long' }, () => {
     const durationMs = planLimits.durationMs;
     const firedPerSecond = Array.from({ length: durationMs / 1_000 }, (_, second) => (second === 1_234 ? 7 : 100));
     const page = text(input({ run: { ...input().run, durationMs }, firedPerSecond }));

@@ -32,7 +32,7 @@ describe('the thread that renders reports', { timeout: 120_000 }, () => {
     return { clock, renderer };
   }
 
-  it('is replaced after a job has failed, and after it was idle', async () => {
+  it('is replaced after a job has failed, and after it was idle', { tags: 'long' }, async () => {
     const { clock, renderer } = open();
     const report = reports.valid();
     const broken = renderer.render('csv', { schema: 'tutti.report/1' } as RunReport);

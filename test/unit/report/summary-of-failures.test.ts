@@ -5,6 +5,7 @@ import { renderReport, type TextOptions } from '../../../node/src/report/text/re
 import { asNodeUsage, usageReport } from '../../../node/src/load/measure/node-usage.ts';
 import { noUsage } from '../../../node/src/load/measure/usage.ts';
 import { explainedReport, reports, threshold } from './reports.ts';
+import { variants } from '../../support/depth.ts';
 
 const linesOf = (report: RunReport, options: Partial<TextOptions> = {}): string[] =>
   renderReport(report, { width: 80, color: false, ...options }).split('\n');
@@ -68,27 +69,30 @@ function failingJourney(stepCount: number, causeCount: number): RunReport {
   };
 }
 
-it.each([1, 2, 3, 5, 6, 20])('it also fits with %d causes of failures, and points at --verbose', (count) => {
-  const usual = failingJourney(5, count);
-  const [scenario] = usual.scenarios;
-  const variants: readonly RunReport[] = [
-    usual,
-    { ...usual, run: { ...usual.run, target: `https://${'shop.'.repeat(11)}example` } },
-    { ...usual, verdict: { kind: 'valid', reasons: [], notes: ['some requests were late'] } },
-    {
-      ...usual,
-      scenarios: [{ ...scenario!, steps: scenario!.steps.map((step) => ({ ...step, extractionsFailed: 1 })) }],
-    },
-  ];
-  for (const report of variants) {
-    const lines = linesOf(report, { height: 24 });
-    expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(22);
-    expect(lines.filter((line) => line.startsWith('  GET '))).toHaveLength(5);
-    expect(lines.join('\n')).toMatch(
-      /--verbose shows more[^]*^what failed\n +40 .*: status 401[^]*^ {2}FAILED .* limit 1$[^]*^VALID/m,
-    );
-  }
-});
+it.each(variants([1, 20, 2, 3, 5, 6], 2))(
+  'it also fits with %d causes of failures, and points at --verbose',
+  (count) => {
+    const usual = failingJourney(5, count);
+    const [scenario] = usual.scenarios;
+    const cases: readonly RunReport[] = [
+      usual,
+      { ...usual, run: { ...usual.run, target: `https://${'shop.'.repeat(11)}example` } },
+      { ...usual, verdict: { kind: 'valid', reasons: [], notes: ['some requests were late'] } },
+      {
+        ...usual,
+        scenarios: [{ ...scenario!, steps: scenario!.steps.map((step) => ({ ...step, extractionsFailed: 1 })) }],
+      },
+    ];
+    for (const report of cases) {
+      const lines = linesOf(report, { height: 24 });
+      expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(22);
+      expect(lines.filter((line) => line.startsWith('  GET '))).toHaveLength(5);
+      expect(lines.join('\n')).toMatch(
+        /--verbose shows more[^]*^what failed\n +40 .*: status 401[^]*^ {2}FAILED .* limit 1$[^]*^VALID/m,
+      );
+    }
+  },
+);
 
 it('the summary leaves out the least useful details first, and none if it has room or goes to a pipe', () => {
   const shown = (causeCount: number, height?: number): readonly number[] => {

@@ -43,20 +43,24 @@ it('all files and the changelog have the version of package.json (if not, run sc
   expect(/^## (\d.*)/m.exec(readFileSync('CHANGELOG.md', 'utf8'))?.[1]).toBe(version);
 });
 
-it('sets only the current version of tutti, and packs both packages with checksums', { timeout: 60_000 }, () => {
-  const { status, stderr } = release('9.8.7', notes);
-  expect(status, stderr).toBe(0);
-  for (const [file, text] of Object.entries(expected)) expect(read(file), file).toContain(text);
-  expect(read('package-lock.json').match(/"9\.8\.7"/g)).toHaveLength(4);
-  expect(read('docs/upgrading.md')).toBe(readFileSync('docs/upgrading.md', 'utf8'));
-  const lines = ['tutti-9.8.7.tgz', 'tutti-cloud-9.8.7.tgz'].map((name) => {
-    const bytes = readFileSync(join(clone, 'release/9.8.7', name));
-    return `${createHash('sha256').update(bytes).digest('hex')}  ${name}\n`;
-  });
-  expect(read('release/9.8.7/SHA256SUMS')).toBe(lines.join(''));
-});
+it(
+  'sets only the current version of tutti, and packs both packages with checksums',
+  { tags: 'long', timeout: 60_000 },
+  () => {
+    const { status, stderr } = release('9.8.7', notes);
+    expect(status, stderr).toBe(0);
+    for (const [file, text] of Object.entries(expected)) expect(read(file), file).toContain(text);
+    expect(read('package-lock.json').match(/"9\.8\.7"/g)).toHaveLength(4);
+    expect(read('docs/upgrading.md')).toBe(readFileSync('docs/upgrading.md', 'utf8'));
+    const lines = ['tutti-9.8.7.tgz', 'tutti-cloud-9.8.7.tgz'].map((name) => {
+      const bytes = readFileSync(join(clone, 'release/9.8.7', name));
+      return `${createHash('sha256').update(bytes).digest('hex')}  ${name}\n`;
+    });
+    expect(read('release/9.8.7/SHA256SUMS')).toBe(lines.join(''));
+  },
+);
 
-it('writes no checksums if a package does not compile', { timeout: 60_000 }, () => {
+it('writes no checksums if a package does not compile', { tags: 'long', timeout: 60_000 }, () => {
   const { status, stderr } = release('9.8.7', notes, true);
   expect([status, stderr]).toEqual([1, expect.stringContaining('cannot pack tutti')]);
   expect(existsSync(join(clone, 'release/9.8.7/SHA256SUMS'))).toBe(false);

@@ -15,8 +15,11 @@ import { Ledger } from './real-node.ts';
 
 closeMembersAfterEach();
 
-it('five members with different storage form one cluster, are lost and return, and keep every acknowledged write', () =>
-  checkLosses({ a: 'wal', b: 'lmdb', c: 'level', d: 'lmdb', e: 'level' }));
+it(
+  'five members with different storage form one cluster, are lost and return, and keep every acknowledged write',
+  { tags: 'long' },
+  () => checkLosses({ a: 'wal', b: 'lmdb', c: 'level', d: 'lmdb', e: 'level' }),
+);
 
 describe.each(databaseKinds)('a member with %s', (storage) => {
   it('can be inspected and recovered when the others are lost', async () => {

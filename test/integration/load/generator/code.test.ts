@@ -65,7 +65,7 @@ it('passes JSON and bytes, keeps a state for each user, and shares the variables
   ]);
 });
 
-it('fails the step of a function that misbehaves, names it, and goes on', async () => {
+it('fails the step of a function that misbehaves, names it, and goes on', { tags: 'long' }, async () => {
   const cases = [
     ['throws', `throw new Error('no key')`, ' (a.ts, line 1): no key'],
     ['exits', 'process.exit(3)', ' (a.ts, line 2): process.exit() would end the generator'],

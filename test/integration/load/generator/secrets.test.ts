@@ -20,7 +20,7 @@ import { planOf } from '../../../unit/load/plan/a-plan.ts';
 import { iterate, planWith } from './protocols/run-steps.ts';
 import { closeAll, listen } from './a-client.ts';
 
-const seeds = Array.from({ length: byDepth({ quick: 2, all: 8, soak: 50 }) }, (_, at) => at + 1);
+const seeds = Array.from({ length: byDepth({ quick: 1, all: 8, soak: 50 }) }, (_, at) => at + 1);
 
 it.each(seeds)('no secret leaves a generator, whatever its origin, form and place (seed %i)', async (seed) => {
   const planted = await plantSecrets(seed);

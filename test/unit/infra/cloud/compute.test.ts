@@ -33,7 +33,7 @@ const address = { project: 'p', zone: 'z', instance: 'm' };
 describe('Compute Engine', () => {
   const labels = { application: 'tutti', stack: 'dev' };
 
-  it('repeats a request after a 403 for a rate limit, and does not blame a role', async () => {
+  it('repeats a request after a 403 for a rate limit, and does not blame a role', { tags: 'long' }, async () => {
     google.failures.push(rateLimited);
     expect(await compute.quotas('p', 'r')).toEqual([]);
     google.failures.push(rateLimited);

@@ -71,7 +71,7 @@ describe('when an HTTPS target stalls', () => {
       'afterwards',
       '{ model: rps, start: 500, stages: [{ target: 500, duration: 4s }, { target: 15000, duration: 6s }] }',
     ],
-  ])('a generator that is overloaded %s is still blamed', async (_when, load) => {
+  ])('a generator that is overloaded %s is still blamed', { tags: 'long' }, async (_when, load) => {
     const report = await reportOf(stalling(2_000, 3_000), {
       load,
       config: '{ baseUrl: "https://127.0.0.1", duration: 10s }',

@@ -221,7 +221,7 @@ describe('the timeline', () => {
     expect(stalls).toEqual([{ fromMs: near(3_300, 0.15), toMs: 9_000, longestWaitMs: near(5_700) }]);
   });
 
-  it('keeps a stall when its seconds are merged into wider periods', () => {
+  it('keeps a stall when its seconds are merged into wider periods', { tags: 'long' }, () => {
     const { timeline, stalls } = reportOf(stalling, { scenarios, duration: '11m', load: 'model: rps, target: 4' });
     expect(timeline![0]!.toMs).toBe(2_000);
     expect(stalls).toMatchObject([{ toMs: 9_000 }]);

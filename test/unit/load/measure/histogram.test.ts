@@ -10,6 +10,7 @@ import {
   middleOf,
 } from '../../../../node/src/load/measure/histogram/histogram.ts';
 import { encodeHistogram } from '../../../../node/src/load/measure/encoding/encode-histogram.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 /** Realistic durations: many small, few large, over all octaves. */
 const duration = fc
@@ -83,7 +84,7 @@ describe('quantiles', () => {
         const theirs = oracle.getValueAtPercentile(q * 100);
         expect(Math.abs(of(values).quantile(q) - theirs)).toBeLessThanOrEqual(1 + theirs / 256);
       }),
-      { numRuns: 100 },
+      { numRuns: byDepth({ quick: 20, all: 100 }) },
     );
   });
 

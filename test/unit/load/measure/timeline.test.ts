@@ -9,6 +9,7 @@ import {
   type MeasuredSecond,
   type Timeline,
 } from '../../../../node/src/load/measure/timeline/timeline.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 interface Given {
   readonly second: number;
@@ -92,7 +93,7 @@ describe('the timeline', () => {
       fc.property(fc.array(second, { maxLength: 60, size: 'max' }), (seconds) => {
         expect(timelineOf(seconds)).toEqual(timelineOf(seconds.toSorted((a, b) => a.second - b.second)));
       }),
-      { numRuns: 30 },
+      { numRuns: byDepth({ quick: 8, all: 30 }) },
     );
   });
 

@@ -320,7 +320,7 @@ describe('the list of problems', () => {
 });
 
 // V8 hashes strings of more than 16,383 characters by their length alone, so a map of such keys takes minutes.
-test.each(largeShapes)('a text of the shape %s is judged, whatever its size', (shape) => {
+test.each(largeShapes)('a text of the shape %s is judged, whatever its size', { tags: 'long' }, (shape) => {
   const parsed = parsePlan(largePlan(shape));
   expect(parsed.ok ? parsed.plan.scenarios.length : parsed.problems.length).toBeGreaterThan(0);
   expect(parsed.ok).toBe(['steps', 'longTexts'].includes(shape));

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import type { PlanProblem } from '../../../../node/src/load/plan/plan.ts';
 import { planOf } from './a-plan.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 /** Every place of a plan that may hold a secret has one, in every style of YAML. */
 const plan = `version: "1.0"
@@ -123,6 +124,6 @@ test('no edit of a plan makes a message quote a secret', () => {
       );
       problemsWithoutSecrets(edited);
     }),
-    { numRuns: 500 },
+    { numRuns: byDepth({ quick: 50, all: 500 }) },
   );
 });

@@ -5,6 +5,7 @@ import { totalAt, userChanges, usersAt, valueAt } from '../../../../node/src/loa
 import { meanUsers } from '../../../../node/src/load/schedule/load-changes.ts';
 import type { LoadCurve } from '../../../../node/src/load/plan/plan.ts';
 import { curvedRates, day, loadOf, rateOf, rateStages, type Stage } from './curves.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 const instants = fc.oneof(fc.integer({ min: 0, max: 300_000 }), fc.double({ min: 0, max: 300_000, noNaN: true }));
 
@@ -39,7 +40,7 @@ describe('arrivals at a rate that changes over time', () => {
         const times = Array.from({ length: arrivalsBefore(load, ms) }, (_, index) => arrivalTimeMs(load, index));
         expect(times).toEqual(times.toSorted((a, b) => a - b));
       }),
-      { numRuns: 200 },
+      { numRuns: byDepth({ quick: 40, all: 200 }) },
     );
   });
 

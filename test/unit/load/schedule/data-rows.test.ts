@@ -5,6 +5,7 @@ import type { DataStrategy, Plan, Scenario } from '../../../../node/src/load/pla
 import { seededRandom } from '../../../../node/src/load/generator/scenario/values/random.ts';
 import { anEngine, type AnEngine } from '../generator/engine/an-engine.ts';
 import { aPlan, aStep } from '../generator/fixtures.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 const withData = (strategy: DataStrategy, rowCount: number, plan: Partial<Plan> = {}): Plan => {
   const scenario: Scenario = { name: 'a', weight: 1, steps: [aStep()], data: { table: 0, strategy } };
@@ -102,7 +103,7 @@ it('random rows are the same on every node, and all rows occur', () => {
 
 it('with virtual users and unique, no row is used twice while users move between nodes', () => {
   const random = seededRandom(3);
-  for (let round = 0; round < 40; round++) {
+  for (let round = 0; round < byDepth({ quick: 6, all: 40 }); round++) {
     const nodes = ['a', 'b', 'c'];
     const times = Array.from({ length: 4 }, () => Math.ceil(random() * 9_000)).toSorted((a, b) => a - b);
     const tables = [0, ...times].map((fromMs) => {

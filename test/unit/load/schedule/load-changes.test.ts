@@ -13,6 +13,7 @@ import type { StripeTable } from '../../../../node/src/load/schedule/types.ts';
 import type { Load } from '../../../../node/src/load/plan/plan.ts';
 import { rps } from '../generator/engine/an-engine.ts';
 import { curvedRates, type Rate } from './curves.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 const rates = fc.oneof(fc.integer({ min: 1, max: 5_000 }), fc.double({ min: 0.01, max: 5_000, noNaN: true }));
 const loads: fc.Arbitrary<Rate> = fc.oneof(rates.map(rps), curvedRates);
@@ -119,7 +120,7 @@ describe('tables that change the load', () => {
         }
         for (let index = 0; index < end; index++) expect(owners[index]).toBe(ownerOf(tables, load, index));
       }),
-      { numRuns: 40 },
+      { numRuns: byDepth({ quick: 6, all: 40 }) },
     );
   });
 

@@ -10,6 +10,7 @@ import { drawScenario } from '../../../../node/src/load/schedule/choose-scenario
 import { inFlightShare, OwnArrivals, tableAt } from '../../../../node/src/load/schedule/stripes.ts';
 import type { StripeTable } from '../../../../node/src/load/schedule/types.ts';
 import { countStripe, ownerOf, usersOf, usersOfNode } from '../../../support/stripes.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 const rps = (ratePerSecond: number) => ({ model: 'rps', ratePerSecond }) as const;
 const rates = fc.oneof(
@@ -86,7 +87,7 @@ describe('stripes', () => {
           for (let index = 0; index < end; index++) expect(owners.get(index)).toEqual([ownerOf(tables, load, index)]);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: byDepth({ quick: 10, all: 60 }) },
     );
   });
 

@@ -3,6 +3,7 @@ import { afterEach, expect, it } from 'vitest';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { call, closeServers, start } from './api-server.ts';
 import { fakeBackend } from './fake-backend.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 afterEach(closeServers);
 
@@ -64,5 +65,8 @@ it('answers every request with a result or with its problem, and goes on answeri
     expect([200, 400, 404, 405, 413, 415, 503, undefined]).toContain(reply?.status);
     expect((await call(server, 'GET', '/health')).status).toBe(200);
   };
-  await fc.assert(fc.asyncProperty(request, answered), { numRuns: 300, seed: 20_261_222 });
+  await fc.assert(fc.asyncProperty(request, answered), {
+    numRuns: byDepth({ quick: 100, all: 300 }),
+    seed: 20_261_222,
+  });
 });

@@ -58,7 +58,7 @@ describe('a download', slow, () => {
     expect(wrong!.status).toBe(401);
   });
 
-  it('includes the plan if no token is set, but never that of another run', async () => {
+  it('includes the plan if no token is set, but never that of another run', { tags: 'long' }, async () => {
     expect((await call(await start(backend()), 'GET', '/result.html')).body).toContain('internal.example');
     expect((await call(await start(backend('r-2')), 'GET', '/result.html')).body).toContain(
       'did not have the plan of this run',

@@ -158,21 +158,25 @@ describe('the result of a run', () => {
     expect(keeper.logged).toEqual([expect.stringMatching(/: forbidden$/), 'wrote the result']);
   });
 
-  it('comes from the history, under the same name, if another run and another leader came first', async () => {
-    const keeper = new Keeper();
-    keeper.ended('run-1');
-    await vi.waitFor(() => expect(keeper.script.state.journal).toBeDefined(), patient);
-    keeper.end();
-    keeper.ended('run-2');
-    const run = keeper.script.state.run!;
-    await keeper.history.keep(run.id, run.submittedAtUnixMs, () => buildReportInSlices(reportInput(run), nextTurn));
-    keeper.ended('run-3');
-    keeper.leads = true;
-    keeper.changed();
-    await vi.waitFor(() => expect(keeper.bucket.size).toBe(15), patient);
-    expect(runsIn(keeper)).toEqual(['run-1', 'run-2', 'run-3']);
-    expect(new Set([...keeper.bucket.keys()].map((name) => name.split('-run-')[0])).size).toBe(1);
-  });
+  it(
+    'comes from the history, under the same name, if another run and another leader came first',
+    { tags: 'long' },
+    async () => {
+      const keeper = new Keeper();
+      keeper.ended('run-1');
+      await vi.waitFor(() => expect(keeper.script.state.journal).toBeDefined(), patient);
+      keeper.end();
+      keeper.ended('run-2');
+      const run = keeper.script.state.run!;
+      await keeper.history.keep(run.id, run.submittedAtUnixMs, () => buildReportInSlices(reportInput(run), nextTurn));
+      keeper.ended('run-3');
+      keeper.leads = true;
+      keeper.changed();
+      await vi.waitFor(() => expect(keeper.bucket.size).toBe(15), patient);
+      expect(runsIn(keeper)).toEqual(['run-1', 'run-2', 'run-3']);
+      expect(new Set([...keeper.bucket.keys()].map((name) => name.split('-run-')[0])).size).toBe(1);
+    },
+  );
 
   it('is not written after the term has ended', async () => {
     const keeper = new Keeper();

@@ -184,26 +184,30 @@ describe('the health service', () => {
     return (client.watch as (request: object) => grpc.ClientReadableStream<Answer>).call(client, { service: raftApi });
   }
 
-  it('reports every change to a client that watches it, for longer than a handshake may take', async () => {
-    // Without b there is no majority, so no election can change the status during the wait.
-    ports = await freePorts(4);
-    const [id, list] = ['a', `a=${at('a')},b=${at('b')}`];
-    const { consensus } = await open(id, list, 'grpc');
-    const reports: unknown[] = [];
-    const stream = watch(id);
-    stream.on('data', ({ status: reported }: Answer) => reports.push(reported));
-    stream.on('error', ({ message }) => reports.push(message));
-    await eventually('the first report', () => reports.length === 1);
-    // A later connection that proves nothing is closed at the time limit.
-    const silent = net.connect(portOf(id), '127.0.0.1');
-    await once(silent, 'close');
-    const other = await open('b', list, 'grpc');
-    await asLeader(async (leading) => leading === consensus || leading.transferLeadership(id));
-    await eventually('a second report', () => reports.length > 1);
-    await stop(other);
-    await eventually('a third report', () => reports.length > 2);
-    expect(reports.slice(0, 3)).toEqual(['NOT_SERVING', 'SERVING', 'NOT_SERVING']);
-  });
+  it(
+    'reports every change to a client that watches it, for longer than a handshake may take',
+    { tags: 'long' },
+    async () => {
+      // Without b there is no majority, so no election can change the status during the wait.
+      ports = await freePorts(4);
+      const [id, list] = ['a', `a=${at('a')},b=${at('b')}`];
+      const { consensus } = await open(id, list, 'grpc');
+      const reports: unknown[] = [];
+      const stream = watch(id);
+      stream.on('data', ({ status: reported }: Answer) => reports.push(reported));
+      stream.on('error', ({ message }) => reports.push(message));
+      await eventually('the first report', () => reports.length === 1);
+      // A later connection that proves nothing is closed at the time limit.
+      const silent = net.connect(portOf(id), '127.0.0.1');
+      await once(silent, 'close');
+      const other = await open('b', list, 'grpc');
+      await asLeader(async (leading) => leading === consensus || leading.transferLeadership(id));
+      await eventually('a second report', () => reports.length > 1);
+      await stop(other);
+      await eventually('a third report', () => reports.length > 2);
+      expect(reports.slice(0, 3)).toEqual(['NOT_SERVING', 'SERVING', 'NOT_SERVING']);
+    },
+  );
 
   it('ends a call with thousands of empty messages, and lets a client send 16 KiB beyond its message', async () => {
     await openThree();

@@ -107,7 +107,7 @@ it('a member that missed compacted entries is brought up by a snapshot while wri
   expect(again.ledger.applied).toEqual(back.ledger.applied);
 });
 
-it('many snapshots take no more disk space than the latest ones and the log after them', async () => {
+it('many snapshots take no more disk space than the latest ones and the log after them', { tags: 'long' }, async () => {
   const policy = { ...defaultSnapshotPolicy, logBytes: 1024 * 1024 };
   const members = await Promise.all(['a', 'b', 'c'].map((id) => open(id, policy)));
   for (let n = 0; n < 200; n += 1) await write(`${n} `);

@@ -214,7 +214,7 @@ describe('commands from several leaders, in any order and repeated at will', () 
         expect(report.totals.response.count).toBe(fired);
         expect(report.books).toMatchObject({ fired, balanced: true });
       }),
-      { numRuns: byDepth({ quick: 60, all: 300, soak: 300 }) },
+      { numRuns: byDepth({ quick: 30, all: 300 }) },
     );
   });
 
@@ -234,7 +234,7 @@ describe('commands from several leaders, in any order and repeated at will', () 
         expect(Buffer.from(encodeSnapshot(replica)).toString()).toBe(expected);
         expect(Buffer.from(encodeSnapshot(late)).toString()).toBe(expected);
       }),
-      { numRuns: 50 },
+      { numRuns: byDepth({ quick: 10, all: 50 }) },
     );
   });
 
@@ -253,7 +253,7 @@ describe('commands from several leaders, in any order and repeated at will', () 
           ({ state } = applied);
         });
       }),
-      { numRuns: 50 },
+      { numRuns: byDepth({ quick: 10, all: 50 }) },
     );
   });
 });

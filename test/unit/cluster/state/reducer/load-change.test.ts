@@ -91,7 +91,7 @@ describe('a change of the load during a run', () => {
     expect(planned(script.run)).toBe(75 + 4.5 * 200);
   });
 
-  it('is refused for now before the run has started, and for good if it can never work', () => {
+  it('is refused for now before the run has started, and for good if it can never work', { tags: 'long' }, () => {
     const early = new Script();
     early.submit();
     expect(change(early, terms({ ratePerSecond: 1 }))).toMatchObject({ code: 'STALE_COMMAND' });

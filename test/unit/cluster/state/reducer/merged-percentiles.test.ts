@@ -26,6 +26,7 @@ import { Histogram } from '../../../../../node/src/load/measure/histogram/histog
 import type { Percentiles, RunReport } from '../../../../../node/src/load/result/schema/report.ts';
 import { VirtualClock } from '../../../load/generator/fixtures.ts';
 import { durationMs, planOf, planText, ratePerSecond, Script } from './script.ts';
+import { byDepth } from '../../../../support/depth.ts';
 
 const startMs = 1_000;
 const generatorsPerNode = 2;
@@ -212,7 +213,7 @@ describe('the percentiles in a report', () => {
             check(report.totals.service, samples.serviceUs);
           },
         ),
-        { numRuns: 15 },
+        { numRuns: byDepth({ quick: 3, all: 15 }) },
       );
     },
   );

@@ -85,7 +85,7 @@ it('a transfer continues after each broken connection, though newer snapshots we
   expect([away.machine.restores, transferred.indexes.size]).toEqual([1, 1]);
 });
 
-it('the log after a snapshot is kept until the member has caught up (S5)', async () => {
+it('the log after a snapshot is kept until the member has caught up (S5)', { tags: 'long' }, async () => {
   const scene = await slowTransfer();
   const { cluster, leader, away } = scene;
   const count = cluster.onSend;
@@ -101,26 +101,30 @@ it('the log after a snapshot is kept until the member has caught up (S5)', async
   expect(away.machine.restores).toBe(1);
 });
 
-it('files and log kept for a member are dropped once it has caught up, or is away for long', async () => {
-  const scene = await slowTransfer();
-  const { cluster, leader, away, transferred } = scene;
-  const kept = (): number => cluster.snapshotFiles.get(leader.id)!.length;
-  const nextSnapshots = async (): Promise<void> => {
-    const taken = leader.machine.snapshots;
-    await writeUntil(scene, () => leader.machine.snapshots > taken + 2);
-  };
-  cluster.rejoin(away.id);
-  await writeUntil(scene, () => transferred.bytes > 10 * chunkBytes);
-  await nextSnapshots();
-  expect(kept()).toBe(3);
-  cluster.isolate(away.id);
-  const goneMs = cluster.time.nowMs;
-  await cluster.time.until('a long absence', () => cluster.time.nowMs > goneMs + 61_000, 70_000);
-  await nextSnapshots();
-  expect(kept()).toBe(2);
-  cluster.rejoin(away.id);
-  await writeUntil(scene, () => hasAll(scene));
-  await nextSnapshots();
-  expect(kept()).toBe(2);
-  expect(cluster.disks.get(leader.id)!.entries.length).toBeLessThan(10);
-});
+it(
+  'files and log kept for a member are dropped once it has caught up, or is away for long',
+  { tags: 'long' },
+  async () => {
+    const scene = await slowTransfer();
+    const { cluster, leader, away, transferred } = scene;
+    const kept = (): number => cluster.snapshotFiles.get(leader.id)!.length;
+    const nextSnapshots = async (): Promise<void> => {
+      const taken = leader.machine.snapshots;
+      await writeUntil(scene, () => leader.machine.snapshots > taken + 2);
+    };
+    cluster.rejoin(away.id);
+    await writeUntil(scene, () => transferred.bytes > 10 * chunkBytes);
+    await nextSnapshots();
+    expect(kept()).toBe(3);
+    cluster.isolate(away.id);
+    const goneMs = cluster.time.nowMs;
+    await cluster.time.until('a long absence', () => cluster.time.nowMs > goneMs + 61_000, 70_000);
+    await nextSnapshots();
+    expect(kept()).toBe(2);
+    cluster.rejoin(away.id);
+    await writeUntil(scene, () => hasAll(scene));
+    await nextSnapshots();
+    expect(kept()).toBe(2);
+    expect(cluster.disks.get(leader.id)!.entries.length).toBeLessThan(10);
+  },
+);

@@ -4,6 +4,7 @@ import { TuttiError } from '../../../../../node/src/lib/errors.ts';
 import { createWalStore } from '../../../../../node/src/consensus/storage/wal/wal-store.ts';
 import { batch, directory, entry, modelOf, printLog, recoverFrom, store, walOptions } from './log-model.ts';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
+import { byDepth } from '../../../../support/depth.ts';
 
 const mostlyZeros = new Uint8Array(1050);
 // The only non-zero byte in its sector: if it is damaged, the sector must not pass for one that was never written.
@@ -69,9 +70,10 @@ describe('damage to acknowledged data', () => {
   it('never causes a silent loss or an unexplained crash: each byte flipped, inverted, zeroed', async () => {
     const { disk, files } = await storedLog();
     const whole = printLog(modelOf(batches));
+    const stride = byDepth({ quick: 7, all: 1 });
     let refused = 0;
     for (const path of files) {
-      for (let at = 0; at < disk.contents(path).length; at += 1) {
+      for (let at = 0; at < disk.contents(path).length; at += stride) {
         for (const change of [(byte: number) => byte ^ 0xff, (byte: number) => byte ^ (1 << (at % 8)), () => 0]) {
           const outcome = await outcomeOf(
             withFile(disk, path, (bytes) => {
@@ -86,7 +88,7 @@ describe('damage to acknowledged data', () => {
       }
     }
     // Frames and headers make up most of these files, so most changes are detected. The rest hit unused bytes.
-    expect(refused).toBeGreaterThan(files.length * 2048);
+    expect(refused).toBeGreaterThan((files.length * 2048) / stride);
   }, 60_000);
 
   it('is refused if a file is shorter than it was created, at every length', async () => {

@@ -7,6 +7,7 @@ import { ManualClock } from '../../../../support/manual-clock.ts';
 import { batch, entry, modelOf, printLog, recoverFrom, seededRandom, walOptions } from './log-model.ts';
 import { part, type Part, toBatch } from './log-parts.ts';
 import { settle, SimulatedDisk } from '../disk/simulated-disk.ts';
+import { byDepth } from '../../../../support/depth.ts';
 
 interface Step {
   readonly ending: 'goOn' | 'close' | 'kill' | 'powerCut';
@@ -44,7 +45,7 @@ it('holds what a list in memory would hold, through restarts, kills and power cu
       await wal.close();
       expect(printLog(await recoverFrom(disk))).toBe(printLog(modelOf(stored)));
     }),
-    { numRuns: 150 },
+    { numRuns: byDepth({ quick: 50, all: 150 }) },
   );
 });
 
@@ -115,7 +116,7 @@ it('W8: ends up with the same content after the disk was full, and always holds 
       expect(printLog(await recoverFrom(disk))).toBe(printLog(modelOf(given)));
     },
   );
-  await fc.assert(isKept, { numRuns: 100 });
+  await fc.assert(isKept, { numRuns: byDepth({ quick: 30, all: 100 }) });
 });
 
 it('takes no more space over many compactions than the log after the last one needs', async () => {

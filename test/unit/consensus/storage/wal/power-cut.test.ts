@@ -4,6 +4,7 @@ import type { PersistBatch } from '../../../../../node/src/consensus/raft/types.
 import { createWalStore } from '../../../../../node/src/consensus/storage/wal/wal-store.ts';
 import { batch, entry, modelOf, printLog, recoverFrom, seededRandom, walOptions } from './log-model.ts';
 import { errno, SimulatedDisk } from '../disk/simulated-disk.ts';
+import { byDepth } from '../../../../support/depth.ts';
 
 /**
  * Votes, truncations, zeros, long and short entries, two compactions, and a log replaced by a snapshot. Some batches
@@ -73,7 +74,7 @@ describe('W1, W3, W4: power cut during every disk operation', () => {
     const whole = new SimulatedDisk();
     expect(await runScript(whole)).toBe(all.length);
     for (let cut = 1; cut <= whole.operations; cut += 1) {
-      for (let seed = 0; seed < 6; seed += 1) {
+      for (let seed = 0; seed < byDepth({ quick: 3, all: 6 }); seed += 1) {
         const disk = new SimulatedDisk();
         disk.powerCutAt = cut;
         const acknowledged = await runScript(disk);

@@ -8,6 +8,7 @@ import type { StripeTable } from '../../../../../node/src/load/schedule/types.ts
 import { curvedRates } from '../../schedule/curves.ts';
 import { aPlan } from '../fixtures.ts';
 import { anEngine, rps, alone, sum } from './an-engine.ts';
+import { byDepth } from '../../../../support/depth.ts';
 
 describe('the counts of an engine', () => {
   const shares = ['a', 'b', 'c'].flatMap((node) => [0, 1].map((index) => ({ node, index, of: 2 })));
@@ -129,7 +130,7 @@ describe('the counts of an engine', () => {
           expect(planned).toBe(arrivalsBefore(course, stop.atMs));
         },
       ),
-      { numRuns: 150 },
+      { numRuns: byDepth({ quick: 20, all: 150 }) },
     );
   });
 

@@ -5,6 +5,7 @@ import type { StripeTable } from '../../../../../node/src/load/schedule/types.ts
 import { anEngine, alone, sum } from './an-engine.ts';
 import { loadOf } from '../../schedule/curves.ts';
 import { aPlan } from '../fixtures.ts';
+import { byDepth } from '../../../../support/depth.ts';
 
 describe('a closed model whose number of users changes', () => {
   it('starts each new user at its time, and lets a user that goes finish its iteration', () => {
@@ -90,7 +91,7 @@ describe('a closed model whose number of users changes', () => {
           if (!hasChanged(ms - 110, ms)) expect(busy.toSorted((x, y) => x - y)).toEqual(wanted);
         }
       }),
-      { numRuns: 60 },
+      { numRuns: byDepth({ quick: 15, all: 60 }) },
     );
   });
 });

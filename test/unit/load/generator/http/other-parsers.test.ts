@@ -5,6 +5,7 @@ import { Client } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { ResponseParser } from '../../../../../node/src/load/generator/http/http1/parser.ts';
+import { byDepth } from '../../../../support/depth.ts';
 
 /** The same responses in every run, so that a failure can be repeated. */
 const seed = 20_26;
@@ -142,7 +143,7 @@ describe('the parser agrees with others', () => {
         expect(await viaNode(response)).toEqual(seen);
         expect(await viaUndici(response)).toEqual(seen);
       }),
-      { numRuns: 400, seed },
+      { numRuns: byDepth({ quick: 60, all: 400 }), seed },
     );
   });
 
@@ -159,7 +160,7 @@ describe('the parser agrees with others', () => {
         accepted++;
         expect([node, undici]).toEqual([seen, seen]);
       }),
-      { numRuns: 400, seed },
+      { numRuns: byDepth({ quick: 60, all: 400 }), seed },
     );
     expect(accepted).toBeGreaterThan(50);
   });

@@ -81,7 +81,7 @@ describe('a JSONPath that is read from the bytes', () => {
         );
         for (const body of damaged.filter(hasNoBackslash)) expectSameAsParser(body, paths.slice(-8));
       }),
-      { numRuns: byDepth({ quick: 300, all: 3_000, soak: 30_000 }) },
+      { numRuns: byDepth({ quick: 100, all: 3_000, soak: 30_000 }) },
     );
   }, 300_000);
 

@@ -73,7 +73,7 @@ describe('the search finds within 10 % the capacity of', () => {
       expect(sentenceOf(capacity)).toMatch(/^the target holds 2[\d.]+ iterations\/s \(7[\d.]+ requests\/s\); at /);
     });
 
-  it('a target with a threshold that fails long before its queue grows', async () => {
+  it('a target with a threshold that fails long before its queue grows', { tags: 'long' }, async () => {
     let recent: number[] = [];
     const responseMs = (atMs: number): number =>
       5 * (recent = [...recent.filter((ms) => ms > atMs - 1_000), atMs]).length;
@@ -110,13 +110,12 @@ describe('the search', () => {
     });
   });
 
-  if (depth !== 'quick')
-    it('is not misled by one bad run', async () => {
-      const answer: Site['answer'] = (atMs) => ({ status: atMs > 25_000 && atMs < 27_000 ? 500 : 200 });
-      const capacity = await searchAgainst({ ...siteOf(2, 70), answer }, { max: 100 });
-      expect(steps(capacity)[1]).toBe('20 failed');
-      expectFound(capacity, 28.6);
-    });
+  it('is not misled by one bad run', { tags: 'long' }, async () => {
+    const answer: Site['answer'] = (atMs) => ({ status: atMs > 25_000 && atMs < 27_000 ? 500 : 200 });
+    const capacity = await searchAgainst({ ...siteOf(2, 70), answer }, { max: 100 });
+    expect(steps(capacity)[1]).toBe('20 failed');
+    expectFound(capacity, 28.6);
+  });
 
   it('says if the maximum held, or even the lowest rate failed', async () => {
     const held = await searchAgainst(siteOf(4, 50), { max: 25, min: 10 });
@@ -127,13 +126,19 @@ describe('the search', () => {
     );
   });
 
-  it('does not blame the target for the generators, or for the limit on iterations in flight', async () => {
-    const slowSender = await searchAgainst({ responseMs: () => 10, sendCpuMs: 40 }, { max: 100 });
-    expect(sentenceOf(slowSender)).toMatch(/^the target holds at least 2[\d.]+ .* the generators were the limit$/);
-    const config = '{ baseUrl: "https://127.0.0.1", duration: 1m, workers: 15 }';
-    expect((await searchAgainst({ responseMs: () => 1_000 }, { max: 100, plan: { config } })).outcome).toBe('workers');
-    expectFound(await searchAgainst(siteOf(1, 60), { max: 100, plan: { config } }), 16.7);
-  });
+  it(
+    'does not blame the target for the generators, or for the limit on iterations in flight',
+    { tags: 'long' },
+    async () => {
+      const slowSender = await searchAgainst({ responseMs: () => 10, sendCpuMs: 40 }, { max: 100 });
+      expect(sentenceOf(slowSender)).toMatch(/^the target holds at least 2[\d.]+ .* the generators were the limit$/);
+      const config = '{ baseUrl: "https://127.0.0.1", duration: 1m, workers: 15 }';
+      expect((await searchAgainst({ responseMs: () => 1_000 }, { max: 100, plan: { config } })).outcome).toBe(
+        'workers',
+      );
+      expectFound(await searchAgainst(siteOf(1, 60), { max: 100, plan: { config } }), 16.7);
+    },
+  );
 
   it('repeats a run that lost a node, but not for ever, and keeps what it knows', async () => {
     const lost = (report: RunReport): RunReport => ({

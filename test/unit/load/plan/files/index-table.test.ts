@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { decodeText } from '../../../../../node/src/load/plan/files/decode-text.ts';
 import { indexTable } from '../../../../../node/src/load/plan/files/index-table.ts';
 import { readCsv } from '../../../../../node/src/load/plan/files/read-csv.ts';
+import { variants } from '../../../../support/depth.ts';
 
 function asLarge(bytes: Buffer, encoding: string | null = null, format: 'csv' | 'json' = 'csv'): unknown {
   const read = indexTable(bytes, { format, encoding });
@@ -56,13 +57,15 @@ it.each(['', 'a\n', 'a,a\n1,2', 'a,b\n\n1,5" wide\n2,3\n', 'a,b\n1,"2"3\n', 'a\n
 /** Longer than the pieces in which it is decoded, with characters that cross their ends. */
 const text = `name\n${'😀'.repeat(300_000)}\nZoë`;
 
-it.each([
-  ['UTF-8 with a mark', Buffer.from(`\ufeff"${text.replace('\n', '"\n')}`), 'windows-1252'],
-  ['UTF-16', Buffer.from(text, 'utf16le'), null],
-  ['UTF-16, big-endian', Buffer.from(`\ufeffab${text}`, 'utf16le').swap16(), null],
-  ['a code page', Buffer.from('name\nZo\xeb \x80', 'latin1'), 'windows-1252'],
-  ['Shift JIS', Buffer.from(`name\n${'\x93\xfa'.repeat(600_000)}`, 'latin1'), 'shift_jis'],
-])('decodes %s', (_name, bytes, encoding) => {
+it.each(
+  variants([
+    ['UTF-8 with a mark', Buffer.from(`\ufeff"${text.replace('\n', '"\n')}`), 'windows-1252'],
+    ['UTF-16', Buffer.from(text, 'utf16le'), null],
+    ['UTF-16, big-endian', Buffer.from(`\ufeffab${text}`, 'utf16le').swap16(), null],
+    ['a code page', Buffer.from('name\nZo\xeb \x80', 'latin1'), 'windows-1252'],
+    ['Shift JIS', Buffer.from(`name\n${'\x93\xfa'.repeat(600_000)}`, 'latin1'), 'shift_jis'],
+  ]),
+)('decodes %s', (_name, bytes, encoding) => {
   expect(asLarge(bytes, encoding)).toBeTypeOf('object');
   expect(asLarge(bytes, encoding)).toEqual(asSmall(bytes, encoding));
 });

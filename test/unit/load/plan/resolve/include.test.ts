@@ -111,7 +111,6 @@ test.each<[string, Folder, string | RegExp]>([
   ['include: a.yaml', { 'a.yaml': Buffer.from('- name: é', 'latin1') }, 'line 1, column 9: this is not UTF-8'],
   ['include: a.yaml', { 'a.yaml': '- include: b.yaml', 'b.yaml': '- include: a.yaml' }, '(a.yaml > b.yaml > a.yaml)'],
   ['include: 0.yaml', levels(9, 1), 'more than 8 levels deep'],
-  ['include: 0.yaml', levels(6, 50), 'with its files, the plan exceeds 50000 values'],
   ['parallel: [include: a.yaml, include: a.yaml]', { 'a.yaml': `- ${get('/${x}')}` }, '1 problem in'],
   [
     'include: a.yaml',
@@ -137,6 +136,12 @@ test.each<[string, Folder, string | RegExp]>([
   ['request: { method: PUT, path: /, body: a, bodyTemplate: t }', {}, 'bodyTemplate: cannot be combined with body'],
 ])('%s is refused (%#)', async (step, folder, message) => {
   await expect(load([step], folder)).rejects.toThrow(message);
+});
+
+test('includes that multiply are refused', { tags: 'long' }, async () => {
+  await expect(load(['include: 0.yaml'], levels(6, 50))).rejects.toThrow(
+    'with its files, the plan exceeds 50000 values',
+  );
 });
 
 const xml = (encoding: string): string => `<?xml version="1.0" encoding="${encoding}"?>\r\n<a>é \${user}</a>`;

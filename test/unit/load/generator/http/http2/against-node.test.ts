@@ -18,7 +18,7 @@ import {
   type Seen,
 } from './wire.ts';
 
-const numRuns = byDepth({ quick: 100, all: 500, soak: 5_000 });
+const numRuns = byDepth({ quick: 40, all: 500, soak: 5_000 });
 const timeoutMs = 600_000;
 
 const withoutPseudo = (flat: readonly string[] = []): Pair[] =>
