@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, it } from 'vitest';
 
-const launcher = new URL('../../../node/bin/tutti', import.meta.url).pathname;
+const launcher = join(import.meta.dirname, '../../../node/bin/tutti');
 // Ends the process before the program starts, and prints how it was started.
 const say = 'data:text/javascript,process.stdout.write(process.env.UV_THREADPOOL_SIZE);process.exit()';
 

@@ -18,7 +18,7 @@ function put(folder: string, name: string, script: string): void {
 export function putGcloud(folder: string, urls: Readonly<Record<string, string>>, lastWords = ''): void {
   const environment = `FAKE_GCLOUD_URLS='${JSON.stringify(urls)}' FAKE_GCLOUD_LAST_WORDS='${lastWords}'`;
   // Without exec, because the real gcloud is also a shell script that starts other programs.
-  put(folder, 'gcloud', `${environment} ${process.execPath} ${gcloud} "$@"\nexit $?`);
+  put(folder, 'gcloud', `${environment} '${process.execPath}' '${gcloud}' "$@"\nexit $?`);
 }
 
 /** Does the same as `putGcloud`, but the first tunnel fails with this message. */

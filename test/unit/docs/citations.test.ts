@@ -17,7 +17,8 @@ function deadCitations(file: string, text: string): readonly string[] {
 }
 
 describe('comments', () => {
-  it('cite only pages and decision records of this repository', () => {
+  // This needs git, and a clone.
+  it('cite only pages and decision records of this repository', { tags: 'long' }, () => {
     const files = execFileSync('git', ['ls-files', '*.ts', '*.mjs', '*.sh', '*.yml', '*.proto'], { encoding: 'utf8' });
     const dead = files
       .split('\n')

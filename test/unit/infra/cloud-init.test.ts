@@ -31,7 +31,7 @@ describe('cloudInit', () => {
     ['with a superblock, behind a KiB of zeros', Buffer.alloc(16 * 1024 * 1024).fill(1, 1080, 1082), 'mount'],
     ['that ends too soon', Buffer.alloc(4096), 'mount'],
     ['that is not there', null, 'mount'],
-  ])('mounts a disk %s, and creates a file system only on an empty one', (_, content, calls) => {
+  ])('mounts a disk %s, and creates a file system only on an empty one', { tags: 'long' }, (_, content, calls) => {
     const folder = mkdtempSync(join(tmpdir(), 'tutti-disk-'));
     try {
       const disk = join(folder, 'disk');

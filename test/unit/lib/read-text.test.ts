@@ -8,13 +8,16 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { readText, readTextFile } from '../../../node/src/lib/text/read-text.ts';
 
 let folder: string;
-let pipe: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'tutti-read-'));
-  pipe = join(folder, 'pipe');
-  execFileSync('mkfifo', [pipe]);
 });
 afterEach(() => rmSync(folder, { recursive: true }));
+
+function makePipe(): string {
+  const pipe = join(folder, 'pipe');
+  execFileSync('mkfifo', [pipe]);
+  return pipe;
+}
 
 it('reads a file', async () => {
   const file = join(folder, 'file');
@@ -23,14 +26,17 @@ it('reads a file', async () => {
   expect((await readTextFile(file, 5)).length).toBeGreaterThan(5);
 });
 
-it('reads what a program writes to a pipe, even if that program comes later', async () => {
+// On macOS, Node.js does not see the end of a named pipe.
+it('reads what a program writes to a pipe, even if that program comes later', { tags: 'long' }, async () => {
+  const pipe = makePipe();
   const text = 'é'.repeat(200_000);
   const reading = readTextFile(pipe, 1_000_000);
   createWriteStream(pipe).end(text);
   expect(await reading).toBe(text);
 });
 
-it('gives up a pipe that nobody writes to, and can read from it again', async () => {
+it('gives up a pipe that nobody writes to, and can read from it again', { tags: 'long' }, async () => {
+  const pipe = makePipe();
   const patience = new AbortController();
   const reading = readTextFile(pipe, 100, patience.signal);
   patience.abort();
@@ -40,7 +46,8 @@ it('gives up a pipe that nobody writes to, and can read from it again', async ()
   expect(await again).toBe('a plan');
 });
 
-it('stops reading a pipe that never ends', async () => {
+it('stops reading a pipe that never ends', { tags: 'long' }, async () => {
+  const pipe = makePipe();
   const reading = readTextFile(pipe, 1_000);
   const writer = createWriteStream(pipe);
   const closed = new Promise((resolve) => writer.once('error', resolve));

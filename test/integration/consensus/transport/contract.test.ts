@@ -1,3 +1,4 @@
+import { describe } from 'vitest';
 import { MemoryNetwork } from '../../../support/memory-network/memory-network.ts';
 import { systemClock } from '../../../../node/src/lib/clock.ts';
 import { type CreateTransport, identityOf, LoopbackCluster, networkTransports } from './support/loopback.ts';
@@ -16,8 +17,10 @@ function network(create: CreateTransport, host: string, secret: string | null): 
 
 for (const [name, create] of networkTransports) {
   transportContract(`${name} over IPv4`, network(create, '127.0.0.1', null));
-  transportContract(`${name} over IPv6 with a secret`, network(create, '::1', 'a shared secret'));
-  transportContract(`${name} by host name`, network(create, 'localhost', null));
+  describe('at other addresses', { tags: 'long' }, () => {
+    transportContract(`${name} over IPv6 with a secret`, network(create, '::1', 'a shared secret'));
+    transportContract(`${name} by host name`, network(create, 'localhost', null));
+  });
 }
 
 transportContract('memory', () => {

@@ -19,7 +19,7 @@ describe.each(pairs)('%s transport: limits', (_, connect) => {
     expect([...atA.down, ...atB.down]).toEqual([]);
   });
 
-  it('delivers a frame of nearly the largest size', async () => {
+  it('delivers a frame of nearly the largest size', { tags: 'long' }, async () => {
     const { a, atB } = pair;
     expect(a.send('b', numbered(9, maxFrameBytes - 100))).toBe(true);
     await atB.until(() => atB.frames.length === 1);

@@ -34,8 +34,9 @@ const inTurn = async (client: HttpClient, port: number, turns: readonly number[]
   return answers.map((answer) => answer.replace(/^200 127\.0\.0\./, ''));
 };
 
+// The long tests need a second loopback address, which not every system has.
 describe('the addresses of a name', () => {
-  it('are used in turn, and each turn stays with its address and its connection', async () => {
+  it('are used in turn, and each turn stays with its address and its connection', { tags: 'long' }, async () => {
     const { port } = await serverAt('127.0.0.1');
     await serverAt('127.0.0.2', port);
     const name = new Name('127.0.0.2', '127.0.0.1');
@@ -44,7 +45,7 @@ describe('the addresses of a name', () => {
     expect([client.counts().connectionsOpened, name.lookups]).toEqual([2, 1]);
   });
 
-  it('are replaced by the others while they refuse connections', async () => {
+  it('are replaced by the others while they refuse connections', { tags: 'long' }, async () => {
     const { port, server } = await serverAt('127.0.0.1');
     const clock = new ShiftedClock();
     const client = aClient(
@@ -62,20 +63,24 @@ describe('the addresses of a name', () => {
     expect(await inTurn(client, port, [0, 1])).toEqual(['2', '2']);
   });
 
-  it('of the other family are only used while all of the preferred one refuse connections', async () => {
-    const { port, server } = await serverAt('127.0.0.1');
-    await listen(
-      createServer((_, response) => response.end('IPv6')),
-      '::1',
-      port,
-    );
-    const client = aClient({ pool: { maxIdlePerHost: 0, idleTimeoutMs: 1 } }, new Name('127.0.0.1', '::1').lookup);
-    expect(await inTurn(client, port, [0, 1, 2])).toEqual(['1', '1', '1']);
-    server.close();
-    expect(await inTurn(client, port, [0, 1])).toEqual(['200 IPv6', '200 IPv6']);
-  });
+  it(
+    'of the other family are only used while all of the preferred one refuse connections',
+    { tags: 'long' },
+    async () => {
+      const { port, server } = await serverAt('127.0.0.1');
+      await listen(
+        createServer((_, response) => response.end('IPv6')),
+        '::1',
+        port,
+      );
+      const client = aClient({ pool: { maxIdlePerHost: 0, idleTimeoutMs: 1 } }, new Name('127.0.0.1', '::1').lookup);
+      expect(await inTurn(client, port, [0, 1, 2])).toEqual(['1', '1', '1']);
+      server.close();
+      expect(await inTurn(client, port, [0, 1])).toEqual(['200 IPv6', '200 IPv6']);
+    },
+  );
 
-  it('are looked up again after a while, without a request that waits for it', async () => {
+  it('are looked up again after a while, without a request that waits for it', { tags: 'long' }, async () => {
     const { port } = await serverAt('127.0.0.1');
     await serverAt('127.0.0.2', port);
     const [name, clock] = [new Name('127.0.0.1'), new ShiftedClock()];
@@ -88,17 +93,21 @@ describe('the addresses of a name', () => {
     expect(name.lookups).toBe(2);
   });
 
-  it('are looked up again when the only one refuses a connection, but not for each request', async () => {
-    const { port } = await serverAt('127.0.0.1');
-    const [name, clock] = [new Name('127.0.0.2'), new ShiftedClock()];
-    const client = aClient({}, name.lookup, clock.nowMs);
-    expect(await inTurn(client, port, [0, 1, 2])).toEqual(['connect_error', 'connect_error', 'connect_error']);
-    expect(name.lookups).toBe(1);
-    name.addresses = ['127.0.0.1'];
-    clock.shiftMs += httpLimits.lookupRetryMs;
-    expect(await inTurn(client, port, [0])).toEqual(['1']);
-    expect(name.lookups).toBe(2);
-  });
+  it(
+    'are looked up again when the only one refuses a connection, but not for each request',
+    { tags: 'long' },
+    async () => {
+      const { port } = await serverAt('127.0.0.1');
+      const [name, clock] = [new Name('127.0.0.2'), new ShiftedClock()];
+      const client = aClient({}, name.lookup, clock.nowMs);
+      expect(await inTurn(client, port, [0, 1, 2])).toEqual(['connect_error', 'connect_error', 'connect_error']);
+      expect(name.lookups).toBe(1);
+      name.addresses = ['127.0.0.1'];
+      clock.shiftMs += httpLimits.lookupRetryMs;
+      expect(await inTurn(client, port, [0])).toEqual(['1']);
+      expect(name.lookups).toBe(2);
+    },
+  );
 
   it('stay in use for a minute if the name cannot be looked up any more', async () => {
     const { port } = await serverAt('127.0.0.1');

@@ -153,7 +153,7 @@ describe('addresses', () => {
     expect(await get(client, 'http://shop.example/')).toBe('200 shop.example');
   });
 
-  it('can be IPv6', async () => {
+  it('can be IPv6', { tags: 'long' }, async () => {
     const port = await http((request, response) => response.end(request.headers.host), '::1');
     expect(await get(aClient(), `http://[::1]:${port}/`)).toBe(`200 [::1]:${port}`);
   });

@@ -5,7 +5,7 @@ import { createServer, type ServerOptions } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { TlsIdentity } from '../../../../node/src/consensus/transport/options.ts';
 import { TestAuthority } from '../../consensus/transport/support/certificates.ts';
 import { aClient, ask, closeAll, get, listen, raw } from './a-client.ts';
@@ -79,7 +79,10 @@ describe('certificates', () => {
     const url = `https://127.0.0.1:${await https(keys)}/`;
     const bundle = `# Other\n${new TestAuthority('other').pem}\n# Ours\n${authority.pem.replaceAll('\n', '\r\n')}`;
     expect(await get(withEnvironment({ [name]: file('bundle.pem', bundle) }), url)).toBe('200 ok');
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
     expect(await get(withEnvironment({ [name]: join(folder, 'missing.pem') }), url)).toBe('tls_error');
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining(`${name} is ignored: ENOENT`));
   });
 
   it('are refused with the reason and the remedy', async () => {

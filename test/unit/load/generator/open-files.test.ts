@@ -9,7 +9,8 @@ it("the limit of open files on macOS is the lower of the process's and the kerne
   const folder = mkdtempSync(join(tmpdir(), 'tutti-sysctl-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const sysctl = join(folder, 'sysctl');
-  expect(limitOnMac(sysctl)).toBe(Number(execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' })));
+  const own = execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).trim();
+  expect(limitOnMac(sysctl)).toBe(own === 'unlimited' ? Infinity : Number(own));
   writeFileSync(sysctl, '#!/bin/sh\n[ "$*" = "-n kern.maxfilesperproc" ] && echo 200\n', { mode: 0o755 });
   expect(limitOnMac(sysctl)).toBe(200);
 });

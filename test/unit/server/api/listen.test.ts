@@ -4,7 +4,8 @@ import fastify from 'fastify';
 import { expect, it } from 'vitest';
 import { addressesOf, listen } from '../../../../node/src/server/api/http/http-server.ts';
 
-it('one server answers on every address, until it closes', async () => {
+// Not every system has 127.0.0.2.
+it('one server answers on every address, until it closes', { tags: 'long' }, async () => {
   const server = fastify({ forceCloseConnections: true });
   server.get('/', (request) => request.socket.localAddress);
   let requests = 0;
@@ -19,7 +20,7 @@ it('one server answers on every address, until it closes', async () => {
   for (const host of hosts) await expect(ask(host)).rejects.toThrow('fetch failed');
 });
 
-it('an address that is in use does not keep the server from its first one', async () => {
+it('an address that is in use does not keep the server from its first one', { tags: 'long' }, async () => {
   const taken = createServer().listen(0, '127.0.0.2');
   await once(taken, 'listening');
   const { port } = taken.address() as AddressInfo;

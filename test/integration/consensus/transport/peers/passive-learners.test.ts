@@ -70,7 +70,7 @@ class Trio {
 }
 
 describe('a passive learner', () => {
-  it('pings another learner rarely, and stays connected', async () => {
+  it('pings another learner rarely, and stays connected', { tags: 'long' }, async () => {
     const trio = await Trio.start();
     await trio.pass(7_000);
     expect(trio.silentMs('ab')).toBe(7_000);
