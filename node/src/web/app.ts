@@ -13,7 +13,7 @@ import { PlanForm } from './controls/plan-form.ts';
 import type { HistoryPageProps } from './history/history-page.ts';
 import { Link, type Place, usePlace } from './history/place.ts';
 import { RunView } from './run/run-view.ts';
-import { Nodes } from './run/tables.ts';
+import { Nodes } from './run/sections.ts';
 import { alertOf, type Connection, isOutOfDate } from './status.ts';
 import { onDemand } from './parts.ts';
 

@@ -7,6 +7,9 @@ import { useEffect, useState } from 'preact/hooks';
 export const heading = (title: string, details: ComponentChildren, actions: ComponentChildren): ComponentChild =>
   h('div', { class: 'heading' }, h('div', null, h('h1', null, title), details), actions);
 
+export const card = (title: string, ...children: ComponentChildren[]): ComponentChild =>
+  h('section', { class: 'card', 'aria-label': title }, h('div', { class: 'title' }, h('h2', null, title)), ...children);
+
 export const muted = (...children: ComponentChildren[]): ComponentChild => h('p', { class: 'muted' }, ...children);
 
 /** Draws a button that looks like a link. */

@@ -26,11 +26,12 @@ import { causeTable, compactStepTable, liveSteps } from '../../report/tables/liv
 import { nodeColumns } from '../../report/tables/run.ts';
 import { type Row as TableRow, type Table, tableOf, titleColumn } from '../../report/tables/table.ts';
 import { usageColumns } from '../../report/tables/usage.ts';
-import { alignTable, colorOf, withoutMinorColumns } from '../../report/text/table.ts';
+import { alignTable, colorOf, headingOf, withoutMinorColumns, withTitle } from '../../report/text/table.ts';
 import { thresholdLines } from '../../report/text/threshold-section.ts';
 import { compactLoadTable } from '../../report/text/load-table.ts';
 import { compactRegionTable } from '../../report/text/region-section.ts';
 import { metricTable } from '../../report/tables/metrics.ts';
+import { arrange, type Content } from '../../report/sections.ts';
 
 /** A part of the view below the charts. The view shows its full form if there is room, and otherwise its brief form. */
 interface Section {
@@ -44,37 +45,45 @@ interface Section {
  * Draws errors, nodes, usage, steps, events and the verdict so far. Each is a table if there is room, or else brief.
  */
 export function details(progress: RunProgress, live: LiveRun | null, { width, height }: Size): readonly Row[] {
-  const byImportance = {
-    errors: errors(progress, live),
-    nodes: nodes(progress, live, width),
-    ...(live !== null && {
-      verdict: verdict(live.report, width),
-      failing: failingStep(live, width),
-      loads: loads(live.report, width),
-      usage: usage(live.report, width),
-      events: events(live.report),
-      regions: regions(live.report, width),
-      features: features(live.report, width),
-    }),
-  };
-  const shown = new Map<Section | undefined, readonly Row[]>();
-  for (const section of Object.values(byImportance)) shown.set(section, section.brief);
+  const { byImportance, inOrder } = sectionsOf(progress, live, width);
+  const shown = new Map(inOrder.map((section) => [section, section.brief]));
   let left = height - [...shown.values()].flat().length;
   // The steps have no brief form, so they get their rows first. Empty rows surround them only if there is room.
   const top = live === null ? [] : [...steps(live, width, left)];
   if (left > top.length) top.unshift([]);
   if (left > top.length && top.length > 1) top.push([]);
   left -= top.length;
-  for (const section of Object.values(byImportance)) {
+  for (const section of byImportance) {
     const room = left + shown.get(section)!.length - 1;
     const rows = section.brief.length === 0 ? shortened(section.full, room) : section.full;
     if (rows.length === 0 || rows.length > room) continue;
     shown.set(section, [...rows, []]);
     left = room - rows.length;
   }
-  const order = ['loads', 'regions', 'features', 'failing', 'errors', 'events', 'nodes', 'usage', 'verdict'] as const;
-  const rows = order.flatMap((name) => shown.get(byImportance[name]) ?? []);
+  const rows = [...shown.values()].flat();
   return [...top, ...(rows.at(-1)?.length === 0 ? rows.slice(0, -1) : rows)];
+}
+
+type Sections = Readonly<Record<'byImportance' | 'inOrder', readonly Section[]>>;
+
+/** The view's own sections get room in the order in which they are listed here. Ordinary sections get what is left. */
+function sectionsOf(progress: RunProgress, live: LiveRun | null, width: number): Sections {
+  const always = { errors: errors(progress, live), nodes: nodes(progress, live, width) };
+  if (live === null) return { byImportance: Object.values(always), inOrder: Object.values(always) };
+  const { report } = live;
+  const own = {
+    ...always,
+    verdict: verdict(report, width),
+    failures: failingStep(live, width),
+    loads: loads(report, width),
+    usage: usage(report, width),
+    events: optional(latestEvents(report), width),
+    regions: optional(compactRegionTable(report), width),
+    kinds: features(report, width),
+  };
+  const inOrder = arrange('terminal', report, (content) => optional(content, width), own);
+  const first = Object.values(own).filter((section) => inOrder.includes(section));
+  return { byImportance: [...new Set([...first, ...inOrder])], inOrder };
 }
 
 /** Returns how many rows `details` needs to show errors, nodes, usage and the verdict in brief. */
@@ -101,9 +110,13 @@ function rowsOf<Item>(
   return alignTable(table, width).map((line, at) => [span(line, at === 0 ? 'bold' : styleOf(table.rows[at - 1]!))]);
 }
 
-function regions(report: RunReport, width: number): Section {
-  const table = compactRegionTable(report);
-  return { brief: [], full: table.rows.length === 0 ? [] : rowsOf(table, width) };
+/** Returns a section that appears only if there is room. */
+function optional(content: Content, width: number): Section {
+  const rows =
+    'items' in content
+      ? [[span(headingOf(content.title), 'bold')], ...content.items.map((item) => [span(`  ${item}`)])]
+      : rowsOf(withoutMinorColumns(withTitle(content), width), width);
+  return { brief: [], full: rows.length > 1 ? rows : [] };
 }
 
 type Errors = RunReport['totals']['errors'];
@@ -269,10 +282,9 @@ function features(report: RunReport, width: number): Section {
 
 const maxEventsShown = 4;
 
-function events(report: RunReport): Section {
+function latestEvents(report: RunReport): Content {
   const latest = eventsOf(report).slice(-maxEventsShown).reverse();
-  const rows = latest.map((event) => [span(`  at ${formatRunTime(event.atMs)}: ${event.text}`)]);
-  return { brief: [], full: rows.length === 0 ? [] : [[span('latest events', 'bold')], ...rows] };
+  return { title: 'Latest events', items: latest.map(({ atMs, text }) => `at ${formatRunTime(atMs)}: ${text}`) };
 }
 
 /** A table that leaves out steps is worth its rows only if it shows this many. */

@@ -11,9 +11,9 @@ import { script } from './script.ts';
 import { foldingStyle, stepTable } from './step-table.ts';
 import { note, shortTable, table } from './table.ts';
 import { type StepRow, stepRows } from '../tables/steps.ts';
-import { assertionTable } from '../tables/requests.ts';
 import { slowestTable } from '../tables/details.ts';
 import { errorTable, storyTable } from '../tables/run.ts';
+import { arrange, type Content } from '../sections.ts';
 
 /** Every HTML report starts with this text. */
 export const htmlStart = '<!doctype html>\n<!-- tutti.report/1 -->\n';
@@ -32,7 +32,7 @@ export function renderHtml(report: RunReport, plan: ShownPlan): string {
     facts: factsOf(report),
     headline: headlineOf(report),
     explanation: markup`<p class="note">Measurement ${sentence}.</p>
-${reasons.length === 0 ? null : markup`<ul>${reasons.map((reason) => markup`<li>${reason}</li>`)}</ul>`}`,
+${list(reasons)}`,
     content: markup`${report.verdict.kind === 'aborted' ? null : figures(report)}
 <nav aria-label="Sections">${parts.map(({ id, title }) => markup`<a href="#${id}">${title}</a> `)}</nav>
 ${parts.map(section)}`,
@@ -60,17 +60,16 @@ function section({ id, title, content, isOpen }: Part & { readonly id: string })
 /** Longer lists would push the next section off the screen. They begin with what matters most. */
 const rowsShown = 4;
 
+const list = (items: readonly string[]): Markup | null =>
+  items.length === 0 ? null : markup`<ul>${items.map((item) => markup`<li>${item}</li>`)}</ul>`;
+
+const draw = (content: Content): Part => ({
+  title: content.title,
+  content: 'items' in content ? list(content.items) : shortTable(content, rowsShown),
+});
+
 function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan): readonly Part[] {
-  const { verdict, books } = report;
-  const items = (report.warnings ?? []).map((text) => markup`<li>${text}</li>`);
-  const warnings = { title: 'Warnings', content: items.length === 0 ? null : markup`<ul>${items}</ul>` };
-  const last = [
-    { title: 'Accounting', content: sections.accounting(report), isOpen: report.run.ended !== null && !books.balanced },
-    { title: 'Plan', content: sections.plan(plan, report), isOpen: false },
-  ];
-  // A run that never started has no measurements, and a page of empty charts would look like a result.
-  if (verdict.kind === 'aborted') return [warnings, ...last];
-  const { run, timeline, endedPerSecond } = report;
+  const { run, books, timeline, endedPerSecond } = report;
   const story = storyOf(report);
   const measuredMs = timeline?.at(-1)?.toMs ?? endedPerSecond.length * 1_000;
   const endMs = Math.max(1_000, run.durationMs, measuredMs);
@@ -80,23 +79,22 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
     marks: storyMarks(story),
     stalls: report.stalls ?? [],
   };
-  return [
-    warnings,
-    { title: 'Thresholds', content: sections.thresholds(report, axis, rowsShown) },
-    { title: 'Metrics', content: sections.metrics(report, axis) },
-    { title: 'Loads', content: sections.loads(report, axis) },
-    { title: 'Steps', content: stepTable(report, 'steps', steps, axis) },
-    { title: 'Errors', content: shortTable(errorTable(report), rowsShown) },
-    { title: 'Failed assertions', content: shortTable(assertionTable(report), rowsShown) },
-    { title: 'Slowest requests', content: run.traceUrl ? shortTable(slowestTable(report), 2 * rowsShown) : null },
-    { title: 'Charts', content: sections.charts(report, axis) },
-    axis.marks.length > 0
-      ? { title: 'Story of the run', content: shortTable(storyTable(story), rowsShown) }
-      : { title: 'Story of the run', content: table(storyTable(story)), isOpen: false },
-    { title: 'Regions', content: sections.regions(report, axis) },
-    { title: 'Nodes', content: sections.nodes(report), isOpen: false },
-    ...last,
-  ];
+  const [events, slowest] = [storyTable(story), slowestTable(report)];
+  const isUnbalanced = run.ended !== null && !books.balanced;
+  return arrange('html', report, draw, {
+    thresholds: { title: 'Thresholds', content: sections.thresholds(report, axis, rowsShown) },
+    metrics: { title: 'Metrics', content: sections.metrics(report, axis) },
+    loads: { title: 'Loads', content: sections.loads(report, axis) },
+    steps: { title: 'Steps', content: stepTable(report, 'steps', steps, axis) },
+    errors: draw(errorTable(report)),
+    slowest: { title: slowest.title, content: run.traceUrl ? shortTable(slowest, 2 * rowsShown) : null },
+    charts: { title: 'Charts', content: sections.charts(report, axis) },
+    events: axis.marks.length > 0 ? draw(events) : { title: events.title, content: table(events), isOpen: false },
+    regions: { title: 'Regions', content: sections.regions(report, axis) },
+    nodes: { title: 'Nodes', content: sections.nodes(report), isOpen: false },
+    accounting: { title: 'Accounting', content: sections.accounting(report), isOpen: isUnbalanced },
+    plan: { title: 'Plan', content: sections.plan(plan, report), isOpen: false },
+  });
 }
 
 function figures(report: RunReport): Markup {

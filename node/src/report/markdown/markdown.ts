@@ -8,7 +8,7 @@ import { titleOf } from '../title.ts';
 import { phaseRowsOf } from '../content/phases.ts';
 import { featureTables } from '../kinds/kinds.ts';
 import { exampleTable, phaseTable, slowestTable } from '../tables/details.ts';
-import { assertionTable, outcomeTable, regionTable, requestTable, statusTable, withTotal } from '../tables/requests.ts';
+import { outcomeTable, regionTable, requestTable, statusTable, withTotal } from '../tables/requests.ts';
 import { accountingTable, errorTable, nodeTable, thresholdTable } from '../tables/run.ts';
 import { figure, type Table, tableOf } from '../tables/table.ts';
 import { usageTable } from '../tables/usage.ts';
@@ -16,6 +16,7 @@ import { loadTable } from '../tables/loads.ts';
 import { distanceBar, distanceLegend, distanceTable } from '../content/distance.ts';
 import { metricProblems, metricTable } from '../tables/metrics.ts';
 import { scenarioLabel } from '../tables/steps.ts';
+import { arrange, type Content } from '../sections.ts';
 
 /** Every Markdown report starts with this line, so a bot can use it to find its earlier comment. */
 export const markdownStart = '<!-- tutti.report/1 -->\n';
@@ -33,41 +34,40 @@ function head(report: RunReport, rows: number): readonly string[] {
     `Measurement ${sentence}.`,
     ...listOf(reasons.map(inLine), rows),
     facts.join(' · '),
-    ...section('Warnings', listOf((report.warnings ?? []).map(markdownText), rows)),
   ];
 }
 
 function body(report: RunReport, rows: number): readonly string[] {
   const accounting = markdownTable(accountingTable(report), (report.loads?.length ?? 0) > 1 ? rows : Infinity);
-  if (report.verdict.kind === 'aborted') return folded('Accounting', accounting);
   const blocks = (table: Table): readonly string[] =>
     table.rows.length === 0 ? [] : [...markdownTable(table, rows), ...(table.note === null ? [] : [table.note])];
-  const open = (table: Table): readonly string[] => section(table.title, blocks(table));
+  const open = (content: Content): readonly string[] =>
+    section(content.title, 'items' in content ? listOf(content.items.map(markdownText), rows) : blocks(content));
   const closed = (table: Table): readonly string[] => folded(table.title, blocks(table));
   const figures = keyFigures(report).map(({ label, value }) => figure(label, () => value));
   const story = storyOf(report).map(({ atMs, text }) => `${formatRunTime(atMs)}: ${inLine(text)}`);
-  return [
-    ...markdownTable(tableOf('Figures', [report], figures)),
-    ...timeNotes(report),
-    ...open(thresholdTable(report)),
-    ...open(loadTable(report)),
-    ...section('Steps', stepTable(report, rows)),
-    ...open(metricTable(report)),
-    ...listOf(metricProblems(report).map(inLine), rows),
-    ...[...featureTables(report), outcomeTable(report), errorTable(report), assertionTable(report)].flatMap(open),
-    ...open(distanceWithBars(report)),
-    ...closed(exampleTable(report)),
-    ...closed(phaseTable(phaseRowsOf(report, rows))),
-    ...closed({ ...slowestTable(report), note: null }),
-    ...closed(statusTable(report)),
-    ...closed(regionTable(report)),
-    ...folded('Story of the run', listOf(story, rows)),
-    ...folded('Nodes and accounting', [
-      ...blocks(nodeTable(report)),
-      ...markdownTable(usageTable(report), rows),
-      ...accounting,
-    ]),
-  ];
+  const nodes = [...blocks(nodeTable(report)), ...markdownTable(usageTable(report), rows)];
+  const isAborted = report.verdict.kind === 'aborted';
+  return arrange('markdown', report, open, {
+    figures: [...markdownTable(tableOf('Figures', [report], figures)), ...timeNotes(report)],
+    thresholds: open(thresholdTable(report)),
+    loads: open(loadTable(report)),
+    steps: section('Steps', stepTable(report, rows)),
+    metrics: [...open(metricTable(report)), ...listOf(metricProblems(report).map(inLine), rows)],
+    kinds: featureTables(report).flatMap(open),
+    outcomes: open(outcomeTable(report)),
+    errors: open(errorTable(report)),
+    distance: open(distanceWithBars(report)),
+    failures: closed(exampleTable(report)),
+    phases: closed(phaseTable(phaseRowsOf(report, rows))),
+    slowest: closed({ ...slowestTable(report), note: null }),
+    statuses: closed(statusTable(report)),
+    regions: closed(regionTable(report)),
+    events: folded('Story of the run', listOf(story, rows)),
+    accounting: isAborted
+      ? folded('Accounting', accounting)
+      : folded('Nodes and accounting', [...nodes, ...accounting]),
+  }).flat();
 }
 
 const barWidth = 20;

@@ -13,6 +13,12 @@ export interface Table<Item = unknown> {
   readonly note: string | null;
 }
 
+/** Sentences under a title. The sentences may contain what users wrote, unlike any title or the note of a table. */
+export interface List {
+  readonly title: string;
+  readonly items: readonly string[];
+}
+
 /** Names the columns that a renderer hides, or draws in its own way. */
 export type ColumnId =
   | TimeName

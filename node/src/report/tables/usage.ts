@@ -22,13 +22,13 @@ const note =
   'Processor is the share of one core that each generator used on average. Loop delay is how long due work waited for a generator.';
 
 /** Omits the nodes that do not report their usage. `isLive` adds the figures of the last second. */
-export function usageTable({ nodes }: RunReport, heading = 'Node', isLive = false): Table {
+export function usageTable({ nodes }: RunReport, isLive = false): Table {
   const { processor, loopDelay, mostOpen } = usageColumns;
   const whole = columnsOfPart(({ usage }: NodeReport) => usage, Object.values(usageColumns));
   const recent = columnsOfPart(({ recentUsage }: NodeReport) => recentUsage, [processor, loopDelay, mostOpen]);
   const figures = isLive ? [...inGroup('Last second', recent), ...inGroup('Whole run', whole)] : whole;
   const reporting = nodes.filter(({ usage }) => usage !== undefined);
-  return tableOf('Usage', reporting, [text(heading, ({ node }) => node), ...figures], note);
+  return tableOf('Usage', reporting, [text('Node', ({ node }) => node), ...figures], note);
 }
 
 export const connectionsText = ({ opened, mostOpen }: Connections): string =>

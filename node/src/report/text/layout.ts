@@ -118,6 +118,14 @@ export function headlineLines({ outcome, reason, tone, notes }: Headline, colors
 export const moreLine = (count: number, what = ''): TextLines =>
   count > 0 ? [`  and ${formatCount(count)} more${what} (see the JSON result)`] : [];
 
+const maxItemsShown = 30;
+
+/** Returns a heading and the first items of a list, or no lines if the list is empty. */
+export function listLines(heading: string, items: readonly string[], colors: Colors, width: number): TextLines {
+  const lines = items.slice(0, maxItemsShown).flatMap((item) => wrap(`  ${item}`, width, '    '));
+  return lines.length === 0 ? [] : [colors.bold(heading), ...lines, ...moreLine(items.length - maxItemsShown)];
+}
+
 /** Joins the sections that have lines, with an empty line between them. */
 export const joinSections = (sections: readonly TextLines[]): string =>
   sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n');

@@ -11,18 +11,20 @@ import {
 import { type Detail, fullDetail, levelsOfLong, levelsOfShort } from './detail.ts';
 import { failuresByStep, slowest, whatFailed } from './failure-sections.ts';
 import { allTotals, errors, mainTotals, metricSection, steps } from './measurement-sections.ts';
-import { events, iterationCounts, majorityGaps, nodes, timeline, usage } from './run-sections.ts';
+import { events, iterationCounts, majorityGaps, nodes, timeline } from './run-sections.ts';
 import { thresholdSection } from './threshold-section.ts';
-import { colorsFor, wrap, type TextLines, type Colors, headlineLines, joinSections } from './layout.ts';
+import { type Colors, colorsFor, headlineLines, joinSections, listLines, type TextLines, wrap } from './layout.ts';
 import { clip, widthOf } from './width.ts';
 import { featureTables } from '../kinds/kinds.ts';
 import { stream } from '../kinds/stream.ts';
 import type { Table } from '../tables/table.ts';
 import { phaseSection } from './phase-bars.ts';
-import { tableLines, withoutMinorColumns } from './table.ts';
+import { headingOf, tableLines, withoutMinorColumns, withTitle } from './table.ts';
 import { compactLoadTable } from './load-table.ts';
 import { profileText } from '../title.ts';
 import { regionSection } from './region-section.ts';
+import { arrange, type Content } from '../sections.ts';
+import { usageTable } from '../tables/usage.ts';
 
 export interface TextOptions {
   /** Whether to use ANSI colours. The caller checks NO_COLOR and whether it writes to a terminal. */
@@ -52,13 +54,10 @@ const oneScreen = { steps: 5, height: 24 };
 export function renderReport(given: RunReport, options: TextOptions): string {
   const report = mapTexts(given, visibleText);
   const { color, width, height = Infinity, verbose } = options;
-  // A run that never started has no measurements, and a page of empty tables would look like a result.
   if (report.verdict.kind === 'aborted')
-    return joinSections(
-      [title, iterationCounts, warnings, outcome].map((section) => section(report, colorsFor(color), width)),
-    );
+    return joinSections([title, ...allSections(report), outcome].map((each) => each(report, colorsFor(color), width)));
   const draw = (detail: Detail): Page => pageOf(report, options, detail);
-  if (verbose) return draw({ ...fullDetail, thresholds: Infinity, serverTimings: Infinity }).text;
+  if (verbose) return draw(fullDetail).text;
   const rows = Math.max(height, oneScreen.height) - rowsAfterSummary;
   const isShort = stepsOf(report).length <= oneScreen.steps && !isDoubtful(report.verdict);
   const fitting =
@@ -80,11 +79,9 @@ function pageOf(report: RunReport, options: TextOptions, detail: Detail): Page {
   const lines = (section: Section): TextLines => section(report, colors, width);
   const join = (sections: readonly TextLines[]): TextLines =>
     joinSections([...(detail.hasGaps ? sections : [sections.flat()]), lines(outcome)]).split('\n');
-  const findings = [
-    warnings(report, colors, width, verbose ? Infinity : maxBriefWarnings),
-    verbose ? [] : whatFailed(report, colors, width, detail),
-    thresholdSection(report, colors, width, detail.thresholds),
-  ];
+  const sections = verbose ? allSections(report) : summarySections(report, detail);
+  const explanations = sections.slice(0, sections.indexOf(placeOfSteps)).map(lines);
+  const findings = sections.slice(explanations.length + 1).map(lines);
   const totals = verbose ? [] : lines(mainTotals);
   const rowsAfterTable = join([totals, ...findings]).length;
   const { kind, notes } = report.verdict;
@@ -93,11 +90,8 @@ function pageOf(report: RunReport, options: TextOptions, detail: Detail): Page {
     splitsTotal: verbose || kind === 'generator-limited' || (notes !== undefined && detail.splitsTimes),
     room: height - rowsAfterTable - rowsAfterSummary,
   });
-  const start = verbose
-    ? [title, ...allSections(report)].map(lines)
-    : [titleWithHint(report, colors, width, detail !== fullDetail), ...explanations(report).map(lines)];
-  const metrics = metricSection(report, colors, width, detail.serverTimings);
-  const all = join([...start, metrics, [...table.lines, ...totals], ...findings]);
+  const head = verbose ? lines(title) : titleWithHint(report, colors, width, detail !== fullDetail);
+  const all = join([head, ...explanations, [...table.lines, ...totals], ...findings]);
   return { text: all.join('\n'), rows: all.length, rowsFromTotal: table.linesOfTotal + rowsAfterTable };
 }
 
@@ -109,42 +103,63 @@ const tableSection =
   (_report, colors, width) =>
     table.rows.length === 0 ? [] : tableLines(withoutMinorColumns(table, width), colors, width);
 
-const allSections = (report: RunReport): readonly Section[] => [
-  timeline,
-  tableSection(compactLoadTable(report)),
-  iterationCounts,
-  majorityGaps,
-  regionSection,
-  nodes,
-  usage,
-  events,
-  slowest,
-  (...given) => phaseSection(...given, maxPhaseRows.verbose),
-  failuresByStep,
-  errors,
-  ...featureTables(report).map(tableSection),
-  allTotals,
-];
+/** The table of steps is drawn last, because it depends on the room that the sections below it leave. */
+const placeOfSteps: Section = () => [];
+
+const contentSection =
+  (content: Content): Section =>
+  (report, colors, width) => {
+    if ('items' in content) return listLines(headingOf(content.title), content.items, colors, width);
+    const note = content.rows.length > 0 && content.note !== null ? wrap(content.note, width, '') : [];
+    return [...tableSection(withTitle(content))(report, colors, width), ...note.map(colors.dim)];
+  };
+
+const allSections = (report: RunReport): readonly Section[] =>
+  arrange<'verbose', Section | Section[]>('verbose', report, contentSection, {
+    charts: timeline,
+    loads: tableSection(compactLoadTable(report)),
+    accounting: iterationCounts,
+    majority: majorityGaps,
+    regions: regionSection,
+    nodes,
+    usage: contentSection(usageTable(report)),
+    events,
+    slowest,
+    phases: (...given) => phaseSection(...given, maxPhaseRows.verbose),
+    failures: failuresByStep,
+    errors,
+    kinds: featureTables(report).map(tableSection),
+    figures: allTotals,
+    metrics: (...given) => metricSection(...given, Infinity),
+    steps: placeOfSteps,
+    warnings,
+    thresholds: (...given) => thresholdSection(...given, Infinity),
+  }).flat();
 
 /** Chooses the sections that explain the verdict, or without which the table of steps would mislead. */
-function explanations(report: RunReport): readonly Section[] {
+function summarySections(report: RunReport, detail: Detail): readonly Section[] {
   const { verdict, missing, loadChanges, loads = [] } = report;
   const isLimited = verdict.kind === 'generator-limited';
   const isDegraded = verdict.kind === 'degraded';
   const lacksNodes = missing.length > 0 || report.nodes.some(({ lost }) => lost !== null);
-  const sections: readonly (Section | false)[] = [
-    isDoubtful(verdict) && iterationCounts,
-    isDegraded && majorityGaps,
-    (lacksNodes || (isDegraded && report.nodes.length > 1)) && nodes,
-    isLimited && verdict.limitedBy === undefined && usage,
-    (isDegraded || verdict.limitedBy === 'stall' || loadChanges.length > 0) && events,
-    verdict.limitedBy === 'inFlight' && !verdict.regions && ((...given) => phaseSection(...given, maxPhaseRows.brief)),
-    loads.length > 1 && tableSection(compactLoadTable(report)),
-    regionSection,
+  const isTargetSlow = verdict.limitedBy === 'inFlight' && !verdict.regions;
+  return arrange<'summary', Section | false>('summary', report, contentSection, {
+    accounting: isDoubtful(verdict) && iterationCounts,
+    majority: isDegraded && majorityGaps,
+    nodes: (lacksNodes || (isDegraded && report.nodes.length > 1)) && nodes,
+    usage: isLimited && verdict.limitedBy === undefined && contentSection(usageTable(report)),
+    events: (isDegraded || verdict.limitedBy === 'stall' || loadChanges.length > 0) && events,
+    phases: isTargetSlow && ((...given) => phaseSection(...given, maxPhaseRows.brief)),
+    loads: loads.length > 1 && tableSection(compactLoadTable(report)),
+    regions: regionSection,
     // A stream is judged by the time to its first event, which the table of steps lacks.
-    tableSection(stream.table!(stepsOf(report))),
-  ];
-  return sections.filter((section) => section !== false);
+    kinds: tableSection(stream.table!(stepsOf(report))),
+    metrics: (...given) => metricSection(...given, detail.serverTimings),
+    steps: placeOfSteps,
+    warnings: (...given) => warnings(...given, maxBriefWarnings),
+    errors: (...given) => whatFailed(...given, detail),
+    thresholds: (...given) => thresholdSection(...given, detail.thresholds),
+  }).filter((section) => section !== false);
 }
 
 function title({ run }: RunReport, colors: Colors, width: number): TextLines {

@@ -1,11 +1,10 @@
 import { sum } from '../../lib/sum.ts';
 import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import { eventsOf, type LoadReport, type NodeReport, type RunReport } from '../../load/results.ts';
-import { sparkline, wrap, type TextLines, type Colors, moreLine } from './layout.ts';
+import { type Colors, listLines, moreLine, sparkline, type TextLines, wrap } from './layout.ts';
 import { nodeColumns } from '../tables/run.ts';
 import { figure, tableOf } from '../tables/table.ts';
 import { shorten } from './width.ts';
-import { usageTable } from '../tables/usage.ts';
 import { tableLines } from './table.ts';
 import { impliedLoadEvents } from '../compat/events.ts';
 
@@ -141,24 +140,11 @@ export function nodes(report: RunReport, colors: Colors, width: number): TextLin
   return [head, ...lines, ...missing];
 }
 
-/** Shows whether the generators limited the load. */
-export function usage(report: RunReport, colors: Colors, width: number): TextLines {
-  const table = usageTable(report, 'Usage');
-  if (table.rows.length === 0) return [];
-  return [...tableLines(table, colors, width), ...wrap(table.note!, width, '').map(colors.dim)];
-}
-
-/** The JSON result lists them all. */
-const maxEventsShown = 30;
-
 /** Lists the events of the run. */
 export function events(report: RunReport, colors: Colors, width: number): TextLines {
   const all = [...eventsOf(report), ...impliedLoadEvents(report)];
-  if (all.length === 0) return [];
-  const lines = all
-    .slice(0, maxEventsShown)
-    .flatMap(({ atMs, text }) => wrap(`  at ${formatRunTime(atMs)}: ${text}`, width, '    '));
-  return [colors.bold('events'), ...lines, ...moreLine(all.length - maxEventsShown)];
+  const items = all.map(({ atMs, text }) => `at ${formatRunTime(atMs)}: ${text}`);
+  return listLines('events', items, colors, width);
 }
 
 function lostOf({ lost, lostRows = [] }: NodeReport, width: number): TextLines {

@@ -2,13 +2,22 @@ import type { ColumnId, Heading, Row, Table } from '../tables/table.ts';
 import { alignColumns, type Colors, type TextLines, toneColors } from './layout.ts';
 import { widthOf } from './width.ts';
 
+/** Headings in a terminal are in lower case, apart from names such as "TLS". */
+export const headingOf = (title: string): string => title.replace(/^[A-Z](?=[a-z]+\b)/, (first) => first.toLowerCase());
+
+/** Saves the line for the title of a table, by making the title its first heading. */
+export const withTitle = (table: Table): Table => ({
+  ...table,
+  columns: table.columns.with(0, { ...table.columns[0]!, title: table.title }),
+});
+
 /**
  * Lays out a table for a terminal: a line of headings in lower case, and a line for each row. If the table is too wide,
  * its first column of text is shortened.
  */
 export function alignTable({ columns, rows }: Table, width: number, indent = '  '): TextLines {
   const cells = [
-    columns.map(({ title }) => title.replace(/^[A-Z](?=[a-z]+\b)/, (letter) => letter.toLowerCase())),
+    columns.map(({ title }) => headingOf(title)),
     ...rows.map(({ cells: [name = '', ...rest] }) => [indent + name, ...rest]),
   ];
   const shown = [...columns.keys()].filter((at) => width >= (columns[at]!.minWidth ?? 0));

@@ -5,7 +5,7 @@ import { titleOf } from '../../report/title.ts';
 import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { Downloads } from '../run/downloads.ts';
-import { Measurements } from '../run/run-view.ts';
+import { Measurements } from '../run/sections.ts';
 import { Events } from '../run/summary.ts';
 import { pathOfRun, Pending, useFetched } from './use-fetched.ts';
 import { heading, muted } from '../parts.ts';

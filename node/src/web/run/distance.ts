@@ -3,6 +3,7 @@ import { formatMs } from '../../lib/text/format-number.ts';
 import type { RunReport } from '../../load/results.ts';
 import { distanceParts, type DistanceRow, distanceSegments, distanceTable } from '../../report/content/distance.ts';
 import { Key } from '../charts/chart.ts';
+import { card } from '../parts.ts';
 
 export interface DistanceProps {
   readonly report: RunReport;
@@ -14,10 +15,8 @@ export function Distance({ report }: DistanceProps): ComponentChild {
   if (rows.length === 0) return null;
   const keys = distanceParts.map(({ name, color }) => h(Key, { name, color, value: '' }));
   const bars = rows.map(({ item }) => bar(item));
-  return h(
-    'section',
-    { class: 'card', 'aria-label': title },
-    h('div', { class: 'title' }, h('h2', null, title)),
+  return card(
+    title,
     h('div', { class: 'distance' }, bars),
     h('div', { class: 'legend' }, keys),
     h('small', { class: 'footnote' }, note),

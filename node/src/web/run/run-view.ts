@@ -12,20 +12,18 @@ import {
   stageText,
 } from '../../load/results.ts';
 import { capitalized, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { Charts } from '../charts/charts.ts';
 import { clockTime, dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { LoadDialog, StopDialog } from '../controls/dialogs.ts';
 import { withFiles } from '../controls/plan-files.ts';
 import { useDroppedFiles } from '../controls/plan-form.ts';
-import { loadText, type ShownRun } from '../status.ts';
+import { loadText } from '../status.ts';
 import { Downloads } from './downloads.ts';
-import { Events, Figures, Verdict } from './summary.ts';
-import { Nodes, Tables } from './tables.ts';
+import { Events } from './summary.ts';
+import { Measurements, Nodes } from './sections.ts';
 import { httpVersionsText } from '../../report/kinds/request.ts';
 import { profileText, titleOf } from '../../report/title.ts';
-import { heading, muted, onDemand } from '../parts.ts';
-import type { ExplanationsProps } from './explanations.ts';
+import { heading, muted } from '../parts.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -34,17 +32,6 @@ interface RunViewProps {
   /** Whether the figures are no longer updated. */
   readonly isStale: boolean;
 }
-
-const Explanations = onDemand<ExplanationsProps>(
-  'The loads and metrics',
-  async () => (await import('./explanations.ts')).Explanations,
-);
-
-const ranges = [
-  ['Whole run', Infinity],
-  ['Last 10 minutes', 600_000],
-  ['Last minute', 60_000],
-] as const;
 
 /** A run in progress, or its result. */
 export function RunView(props: RunViewProps): ComponentChild {
@@ -58,27 +45,6 @@ export function RunView(props: RunViewProps): ComponentChild {
     report.run.ended === null && h(Progress, props),
     h(Measurements, { run, isStale }),
     h('div', { class: 'pair' }, h(Nodes, { view }), h(Events, { report })),
-  );
-}
-
-/** The verdict, figures, charts and tables of a run. */
-export function Measurements({ run, isStale }: { readonly run: ShownRun; readonly isStale: boolean }): ComponentChild {
-  const { report } = run;
-  const [lastMs, setLastMs] = useState(Infinity);
-  const hasFigures = report.verdict.kind !== 'aborted';
-  const offered = ranges.filter(([, ms]) => ms === Infinity || ms < report.run.durationMs);
-  const choices = offered.map(([name, ms]) =>
-    h('button', { 'aria-pressed': ms === lastMs, onClick: () => setLastMs(ms) }, name),
-  );
-  return h(
-    Fragment,
-    null,
-    h(Verdict, { report }),
-    hasFigures && h(Figures, { run, isStale }),
-    choices.length > 1 && h('div', { class: 'ranges', role: 'group', 'aria-label': 'Time in the charts' }, choices),
-    hasFigures && (report.loads ?? report.metrics ?? report.thresholds) && h(Explanations, { run, lastMs }),
-    hasFigures && h(Charts, { report, lastMs }),
-    h(Tables, { run, lastMs }),
   );
 }
 

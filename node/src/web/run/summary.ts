@@ -20,6 +20,7 @@ import { capitalized, formatCount, formatCounted, formatRate, formatShare } from
 import { clockTime, eventTone } from '../charts/plot-data.ts';
 import type { ShownRun } from '../status.ts';
 import { perSecond } from '../../report/series.ts';
+import { card } from '../parts.ts';
 
 /** The top of a run's page: its verdict and key figures, and also its list of events. */
 
@@ -176,10 +177,5 @@ export function Events({ report }: { readonly report: RunReport }): ComponentChi
   const items = events.map((event) =>
     h('li', null, h('span', { class: eventTone(event) }, clockTime(event.atMs)), h('span', null, event.text)),
   );
-  return h(
-    'section',
-    { class: 'card', 'aria-label': 'Events' },
-    h('div', { class: 'title' }, h('h2', null, 'Events')),
-    h('ol', { class: 'events', tabindex: 0 }, items),
-  );
+  return card('Events', h('ol', { class: 'events', tabindex: 0 }, items));
 }

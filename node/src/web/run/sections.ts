@@ -1,40 +1,64 @@
-import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
+import { type ComponentChild, type ComponentChildren, h } from 'preact';
+import { useState } from 'preact/hooks';
 import { sumBy } from '../../lib/sum.ts';
 import { errorsByCount, type LiveView, meaningsIn, type NodeReport, type RunReport } from '../../load/results.ts';
 import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
 import { originOf } from '../connection/follow.ts';
 import type { ShownRun } from '../status.ts';
-import { assertionTable } from '../../report/tables/requests.ts';
 import { type CauseCount, causeTable } from '../../report/tables/live.ts';
 import { figure, tableOf, text } from '../../report/tables/table.ts';
 import { connectionsText, usageTable } from '../../report/tables/usage.ts';
 import { StepTable } from './step-table.ts';
 import { TableCard } from './table.ts';
-import { onDemand } from '../parts.ts';
+import { card, onDemand } from '../parts.ts';
 import type { DistanceProps } from './distance.ts';
+import { arrange, type Content } from '../../report/sections.ts';
+import { Charts } from '../charts/charts.ts';
+import { Figures, Verdict } from './summary.ts';
+import type { ExplanationsProps } from './explanations.ts';
 
 const Distance = onDemand<DistanceProps>('The distances', async () => (await import('./distance.ts')).Distance);
 
-interface Props {
-  readonly run: ShownRun;
-}
+const Explanations = onDemand<ExplanationsProps>(
+  'The loads and metrics',
+  async () => (await import('./explanations.ts')).Explanations,
+);
 
-/** All tables of a run. Tables without rows are not drawn. */
-export function Tables({ run, lastMs }: Props & { readonly lastMs: number }): ComponentChild {
+const ranges = [
+  ['Whole run', Infinity],
+  ['Last 10 minutes', 600_000],
+  ['Last minute', 60_000],
+] as const;
+
+/** The verdict, figures, charts and tables of a run. */
+export function Measurements({ run, isStale }: { readonly run: ShownRun; readonly isStale: boolean }): ComponentChild {
   const { report } = run;
-  return h(
-    Fragment,
-    null,
-    report.verdict.kind !== 'aborted' && h(StepTable, { run, rowsOf: 'steps', lastMs }),
-    h(Errors, { run }),
-    h(TableCard, { table: assertionTable(report) }),
-    report.regions.length > 1 && h(StepTable, { run, rowsOf: 'regions', lastMs }),
-    report.regions.length > 1 && h(Distance, { report }),
-    h(Usage, { report }),
+  const [lastMs, setLastMs] = useState(Infinity);
+  const offered = ranges.filter(([, ms]) => ms === Infinity || ms < report.run.durationMs);
+  const choices = offered.map(([name, ms]) =>
+    h('button', { 'aria-pressed': ms === lastMs, onClick: () => setLastMs(ms) }, name),
   );
+  const range = h('div', { class: 'ranges', role: 'group', 'aria-label': 'Time in the charts' }, choices);
+  return arrange('live', report, draw, {
+    verdict: h(Verdict, { report }),
+    figures: [h(Figures, { run, isStale }), choices.length > 1 && range],
+    metrics: (report.loads ?? report.metrics ?? report.thresholds) && h(Explanations, { run, lastMs }),
+    charts: h(Charts, { report, lastMs }),
+    steps: h(StepTable, { run, rowsOf: 'steps', lastMs }),
+    errors: h(Errors, { run }),
+    regions: report.regions.length > 1 && h(StepTable, { run, rowsOf: 'regions', lastMs }),
+    distance: report.regions.length > 1 && h(Distance, { report }),
+    usage: h(Usage, { report }),
+  });
 }
 
-function Errors({ run: { report, progress } }: Props): ComponentChild {
+function draw(content: Content): ComponentChild {
+  if ('rows' in content) return h(TableCard, { table: content });
+  const items = content.items.map((item) => h('li', null, item));
+  return items.length > 0 && card(content.title, h('ul', { class: 'list', tabindex: 0 }, items));
+}
+
+function Errors({ run: { report, progress } }: { readonly run: ShownRun }): ComponentChild {
   const { errors, errorReasons = {} } = report.totals;
   const causes = errorsByCount(errors).map(([cause, all]) => ({
     cause,
@@ -54,7 +78,7 @@ function Errors({ run: { report, progress } }: Props): ComponentChild {
 function Usage({ report }: { readonly report: RunReport }): ComponentChild {
   const { connections } = report.totals;
   if (connections === undefined) return null;
-  const table = usageTable(report, 'Node', report.run.ended === null);
+  const table = usageTable(report, report.run.ended === null);
   return h(
     'details',
     { open: report.verdict.kind === 'generator-limited' },
