@@ -12,7 +12,8 @@ import { withoutSettings } from '../../scripts/lib/processes.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { accessibilityProblems, browserTimeoutMs } from '../support/browser.ts';
 import { endWithUs } from '../support/end-with-us.ts';
-import { journeyReport } from '../unit/report/reports.ts';
+import { problems, withProblems } from '../unit/report/problems.ts';
+import { journeyReport, reports } from '../unit/report/reports.ts';
 import {
   alert,
   button,
@@ -173,6 +174,25 @@ it('the page folds and sorts the steps, and opens a step to its chart', { timeou
   expect(faults).toEqual([]);
 });
 
+it('the page names the problems and the profile of a run, also in the history', { timeout }, async (context) => {
+  const { page, faults } = await openTab(context);
+  const address = await runWithPage(context, shortPlan((await startTarget(context)).url));
+  await page.goto(address);
+  await button(page, 'New run').waitFor();
+  const view = (await (await fetch(new URL('/live', address))).json()) as LiveView;
+  const degraded = withProblems(reports.degraded());
+  const report = { ...degraded, run: { ...degraded.run, profile: 'smoke' } };
+  await page.route('**/live', (route) => route.fulfill({ json: { ...view, run: { ...view.run, report } } }));
+  for (const text of ['profile smoke', ...problems]) await page.getByText(text).waitFor();
+  expect(await accessibilityProblems(page)).toEqual([]);
+
+  await page.route('**/runs/kept', (route) => route.fulfill({ json: report }));
+  await page.goto(new URL('/?view=run&run=kept', address).href);
+  for (const text of ['profile smoke', ...problems]) await page.getByText(text).waitFor();
+  expect(await button(page, 'New run').count()).toBe(0);
+  expect(faults).toEqual([]);
+});
+
 const hangingPlan = (url: string): string => `version: '1.0'
 config: { baseUrl: '${url}', duration: 30m, timeout: 5m, workers: 5000 }
 load: { model: rps, target: 5 }
@@ -197,8 +217,8 @@ it('the page warns of a plan, a hanging step, a past duration and old figures', 
   const warning = page.getByText(/^Warning: .*Content-Type/i);
   await warning.waitFor();
   await press(button(page, 'Start'));
-  await region(page, 'Verdict').waitFor();
-  await warning.waitFor();
+  await region(page, 'Warnings').getByText('Content-Type').waitFor();
+  expect(await warning.count()).toBe(0);
 
   await alert(page, 'A step gets no response').waitFor();
   await page.getByRole('row', { name: /^detail .*no response/ }).waitFor();

@@ -1,5 +1,5 @@
 import type { RunReport } from '../load/results.ts';
-import { warningList } from './content/problems.ts';
+import { lossList, lostRowList, warningList } from './content/problems.ts';
 import { assertionTable } from './tables/requests.ts';
 import type { List, Table } from './tables/table.ts';
 
@@ -25,7 +25,7 @@ type Section = readonly [Place, Place, Place, Place, Place, Place, content?: (re
 const sections = {
   //           html       markdown      summary    verbose     terminal   live       content
   verdict:    ['fixed',   'fixed',      'fixed',   'fixed',    200,       10],
-  warnings:   [10,        10,           120,       170,        null,      null,      warningList],
+  warnings:   [10,        10,           120,       170,        110,       20,        warningList],
   figures:    ['fixed',   20,           'steps',   140,        'fixed',   30],
   thresholds: [20,        30,           140,       180,        'verdict', 'verdict'],
   metrics:    [30,        60,           100,       150,        'kinds',   40],
@@ -37,6 +37,7 @@ const sections = {
   statuses:   ['steps',   150,          'errors',  'failures', null,      'steps'],
   failures:   ['steps',   120,          'errors',  110,        40,        'steps'],
   errors:     [60,        90,           130,       120,        50,        70],
+  losses:     ['errors',  'errors',     'errors',  'errors',   60,        80,        lossList],
   assertions: [70,        100,          'errors',  'failures', null,      90,        assertionTable],
   slowest:    [80,        140,          null,      90,         null,      'steps'],
   charts:     [90,        null,         null,      10,         'fixed',   50],
@@ -45,6 +46,7 @@ const sections = {
   regions:    [110,       160,          80,        50,         20,        100],
   distance:   ['regions', 110,          'regions', 'regions',  'regions', 110],
   nodes:      [120,       'accounting', 30,        60,         80,        'fixed'],
+  lostRows:   ['nodes',   105,          'nodes',   'nodes',    100,       120,       lostRowList],
   usage:      ['nodes',   'accounting', 40,        70,         90,        130],
   accounting: [130,       180,          10,        30,         null,      null],
   plan:       [140,       null,         null,      null,       null,      null],

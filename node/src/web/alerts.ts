@@ -35,12 +35,14 @@ export function Notices({ arrival, view, notes, onDismissNotes }: NoticesProps):
     null,
     visibleText(`Node ${from} stopped responding, so this page moved to node ${view.nodeId}.${left}`),
   );
-  const paragraphs = notes.map((note) => h('p', null, note));
+  // The run lists its warnings itself, unless its cluster still has nodes that are too old to store them.
+  const isListed = (note: string): boolean => view.run?.report.warnings?.some((each) => note.endsWith(each)) ?? false;
+  const paragraphs = notes.filter((note) => !isListed(note)).map((note) => h('p', null, note));
   return h(
     'div',
     { class: 'notices', role: 'status' },
     from !== null && !isDismissed && h('p', { class: 'notice' }, moved, quietButton('Dismiss', dismiss)),
-    notes.length > 0 &&
+    paragraphs.length > 0 &&
       h('div', { class: 'notice warning' }, h('div', null, paragraphs), quietButton('Dismiss', onDismissNotes)),
     view.problems.map((problem) => h('p', { class: 'notice warning' }, problem)),
   );

@@ -30,7 +30,7 @@ import { alignTable, colorOf, headingOf, withoutMinorColumns, withTitle } from '
 import { thresholdLines } from '../../report/text/threshold-section.ts';
 import { compactLoadTable } from '../../report/text/load-table.ts';
 import { compactRegionTable } from '../../report/text/region-section.ts';
-import { metricTable } from '../../report/tables/metrics.ts';
+import { metricProblems, metricTable } from '../../report/tables/metrics.ts';
 import { arrange, type Content } from '../../report/sections.ts';
 
 /** A part of the view below the charts. The view shows its full form if there is room, and otherwise its brief form. */
@@ -277,7 +277,8 @@ function features(report: RunReport, width: number): Section {
   const tables = [...featureTables(report), ...(report.metrics?.length ? [metricTable(report)] : [])].flatMap((each) =>
     rowsOf(withoutMinorColumns(each, width), width, () => undefined),
   );
-  return { brief: [], full: [...facts, ...tables] };
+  const problems = metricProblems(report).map((problem) => [span(`  ${problem}`, 'yellow')]);
+  return { brief: [], full: [...facts, ...tables, ...problems] };
 }
 
 const maxEventsShown = 4;

@@ -1,7 +1,7 @@
 import { type Markup, markup, markupLines } from '../../lib/escape/markup.ts';
 import type { ShownPlan } from '../formats.ts';
 import { missingDetailsNote, type RunReport } from '../../load/results.ts';
-import { formatBytes, formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import { formatBytes, formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
 import { note, shortTable, table } from './table.ts';
 import { errorChart, lineChart, metricChart, requestChart, responseChart, type TimeAxis } from './time-charts.ts';
@@ -19,6 +19,7 @@ import { limitsOn } from '../limits.ts';
 import { type MetricChart, metricCharts, thresholdCharts } from '../metric-charts.ts';
 import { metricProblems, metricTable } from '../tables/metrics.ts';
 import { chartWithoutTimeline } from '../compat/figures.ts';
+import { lostRowList } from '../content/problems.ts';
 
 /** The sections of the HTML report. Each returns null if it has nothing to show. */
 
@@ -125,13 +126,7 @@ function distance(report: RunReport): Markup | null {
 
 export function nodes(report: RunReport): Markup | null {
   if (report.nodes.length === 0) return null;
-  const lostRows = report.nodes.flatMap(({ node, lostRows: files = [] }) =>
-    files.map(({ file, atMost }) =>
-      note(
-        `Node ${node} was lost with ${atMost === null ? 'its rows' : `up to ${formatCounted(atMost, 'row')}`} of ${file}. No other node uses them.`,
-      ),
-    ),
-  );
+  const lostRows = lostRowList(report).items.map(note);
   const usage = table(usageTable(report));
   return markup`${table(nodeTable(report))}${lostRows}${usage && markup`<h3>Usage</h3>${usage}`}`;
 }

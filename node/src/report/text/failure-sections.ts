@@ -13,7 +13,7 @@ import {
 import { bodiesNote, exampleText, slowestRequests } from '../content/examples.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import type { Detail } from './detail.ts';
-import { losses } from './measurement-sections.ts';
+import { losses } from '../content/problems.ts';
 import { clip } from './width.ts';
 import { type Colors, wrap, type TextLines } from './layout.ts';
 

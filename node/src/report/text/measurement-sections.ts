@@ -1,10 +1,8 @@
-import { sumBy } from '../../lib/sum.ts';
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import {
   errorText,
   explainErrors,
   hookFacts,
-  lossCounters,
   type RunReport,
   shortRate,
   splitNotBuilt,
@@ -18,6 +16,7 @@ import { connectionsText } from '../tables/usage.ts';
 import { tableLines, withoutMinorColumns } from './table.ts';
 import { isServerTiming } from '../../load/plans.ts';
 import { largestTimings, metricProblems, metricTable } from '../tables/metrics.ts';
+import { losses } from '../content/problems.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
@@ -133,22 +132,4 @@ export function errors(report: RunReport, colors: Colors, width: number): TextLi
     wrap(`${row}  ${found[at]!.meaning}`, width, '    '),
   );
   return [colors.bold('errors'), ...lines];
-}
-
-/** A plan may have hundreds of steps. The JSON result lists them all. */
-const maxStepsNamed = 3;
-
-/**
- * Lists problems that are not failed requests but often explain them. For example, a value that was not extracted
- * causes template errors, and a user whose cookie was dropped is not logged in.
- */
-export function losses({ scenarios }: RunReport): { what: string; count: number; meaning: string }[] {
-  const steps = scenarios.flatMap((scenario) => scenario.steps);
-  return lossCounters.flatMap(({ name: lost, what, meaning }) => {
-    const concerned = steps.filter((step) => step[lost] > 0);
-    if (concerned.length === 0) return [];
-    const named = concerned.slice(0, maxStepsNamed).map((step) => `${step.name}: ${formatCount(step[lost])}`);
-    const where = [...named, ...(concerned.length > maxStepsNamed ? ['…'] : [])].join(', ');
-    return [{ what, count: sumBy(concerned, (step) => step[lost]), meaning: `${meaning} (${where})` }];
-  });
 }

@@ -1,14 +1,12 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import type { RunReport } from '../../load/results.ts';
-import { formatRunTime } from '../../lib/text/format-number.ts';
 import { titleOf } from '../../report/title.ts';
-import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { Downloads } from '../run/downloads.ts';
 import { Measurements } from '../run/sections.ts';
-import { Events } from '../run/summary.ts';
+import { Events, runFacts } from '../run/summary.ts';
 import { pathOfRun, Pending, useFetched } from './use-fetched.ts';
-import { heading, muted } from '../parts.ts';
+import { heading } from '../parts.ts';
 import { ComparisonView } from './comparison-view.ts';
 import { HistoryView } from './history-view.ts';
 import type { Place } from './place.ts';
@@ -32,22 +30,11 @@ function KeptRunView({ name, controls }: { readonly name: string; readonly contr
   const loaded = useFetched<RunReport>(path, controls);
   const report = loaded.body;
   if (report === null) return h(Pending, loaded);
-  const { run } = report;
-  const facts = [
-    run.load,
-    run.target !== undefined && `target ${run.target}`,
-    formatRunTime(run.durationMs),
-    run.startedAt !== null && `started ${dateText(run.startedAt)}`,
-    run.tenant !== null && `tenant ${run.tenant}`,
-    run.id,
-  ];
   const pathOf = (extension: string): string => (extension === 'json' ? path : `${path}/result.${extension}`);
-  const state = h('span', { class: `state ${run.state}` }, run.ended === 'stopped' ? 'stopped' : run.state);
-  const details = [state, muted(facts.filter(Boolean).join(' · '))];
   return h(
     Fragment,
     null,
-    heading(titleOf(report), details, h(Downloads, { runId: run.id, pathOf })),
+    heading(titleOf(report), runFacts(report), h(Downloads, { runId: report.run.id, pathOf })),
     h(Measurements, { run: { report, progress: {}, recentSteps: [], recentRegions: [] }, isStale: false }),
     h(Events, { report }),
   );

@@ -11,19 +11,17 @@ import {
   type RunProgress,
   stageText,
 } from '../../load/results.ts';
-import { capitalized, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
-import { clockTime, dateText } from '../charts/plot-data.ts';
+import { capitalized, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { LoadDialog, StopDialog } from '../controls/dialogs.ts';
 import { withFiles } from '../controls/plan-files.ts';
 import { useDroppedFiles } from '../controls/plan-form.ts';
-import { loadText } from '../status.ts';
 import { Downloads } from './downloads.ts';
-import { Events } from './summary.ts';
+import { Events, runFacts } from './summary.ts';
 import { Measurements, Nodes } from './sections.ts';
-import { httpVersionsText } from '../../report/kinds/request.ts';
-import { profileText, titleOf } from '../../report/title.ts';
-import { heading, muted } from '../parts.ts';
+import { titleOf } from '../../report/title.ts';
+import { heading } from '../parts.ts';
 
 interface RunViewProps {
   readonly view: LiveView;
@@ -80,25 +78,9 @@ function Heading(props: RunViewProps): ComponentChild {
     // Otherwise the dialog would still be open when the next run starts.
     if (hasEnded && controls.draft.form === 'load') closeLoad();
   }, [hasEnded]);
-  const facts = [
-    profileText(report.run),
-    loadText(run),
-    report.run.target !== undefined && `target ${report.run.target}`,
-    report.totals.httpVersions && httpVersionsText(report.totals.httpVersions),
-    hasEnded && formatRunTime(report.run.durationMs),
-    progress.standbyPerSecond !== undefined && `standby load of ${formatRate(progress.standbyPerSecond)}/s`,
-    report.run.startedAt !== null && `started ${dateText(report.run.startedAt)}`,
-    progress.tenant !== null && `tenant ${progress.tenant}`,
-    progress.runId,
-  ];
   const pathOf = (extension: string): string =>
     `/result${extension === 'json' ? '' : `.${extension}`}?run_id=${encodeURIComponent(progress.runId)}`;
-  const state = report.run.ended === 'stopped' ? 'stopped' : progress.state;
-  const details = [
-    h('span', { class: `state ${state}`, role: 'status' }, state),
-    muted(facts.filter(Boolean).join(' · ')),
-  ];
-  return heading(titleOf(report), details, [
+  return heading(titleOf(report), runFacts(report, run), [
     h(
       'div',
       { class: 'actions' },

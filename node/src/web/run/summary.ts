@@ -9,6 +9,7 @@ import {
   type Headline,
   headlineOf,
   headlineText,
+  type LiveRun,
   outcomeOf,
   type RecentFigures,
   type RunReport,
@@ -16,13 +17,40 @@ import {
   timeNotes,
   verdictText,
 } from '../../load/results.ts';
-import { capitalized, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { clockTime, eventTone } from '../charts/plot-data.ts';
-import type { ShownRun } from '../status.ts';
+import {
+  capitalized,
+  formatCount,
+  formatCounted,
+  formatRate,
+  formatRunTime,
+  formatShare,
+} from '../../lib/text/format-number.ts';
+import { clockTime, dateText, eventTone } from '../charts/plot-data.ts';
+import { loadText, type ShownRun } from '../status.ts';
 import { perSecond } from '../../report/series.ts';
-import { card } from '../parts.ts';
+import { card, muted } from '../parts.ts';
+import { profileText } from '../../report/title.ts';
+import { httpVersionsText } from '../../report/kinds/request.ts';
 
 /** The top of a run's page: its verdict and key figures, and also its list of events. */
+
+/** Draws the state of a run and the facts beside its title. A run from the history has no `live`. */
+export function runFacts({ run, totals }: RunReport, live?: LiveRun): ComponentChildren {
+  const standby = live?.progress.standbyPerSecond;
+  const facts = [
+    profileText(run),
+    live ? loadText(live) : run.load,
+    run.target !== undefined && `target ${run.target}`,
+    totals.httpVersions && httpVersionsText(totals.httpVersions),
+    run.ended !== null && formatRunTime(run.durationMs),
+    standby !== undefined && `standby load of ${formatRate(standby)}/s`,
+    run.startedAt !== null && `started ${dateText(run.startedAt)}`,
+    run.tenant !== null && `tenant ${run.tenant}`,
+    run.id,
+  ];
+  const state = run.ended === 'stopped' ? 'stopped' : (live?.progress ?? run).state;
+  return [h('span', { class: `state ${state}`, role: 'status' }, state), muted(facts.filter(Boolean).join(' · '))];
+}
 
 function toneOf({ passed, withoutFailed }: ThresholdReport): string {
   if (withoutFailed !== undefined) return 'warning';
