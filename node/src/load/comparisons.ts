@@ -3,7 +3,7 @@
  * browser.
  */
 
-// Two runs
+// `compareRuns` says which figures changed by more than noise, and `doubtAbout` why a run is unfit for a comparison.
 export { compareRuns } from './judge/compare/compare.ts';
 export {
   type Both,
@@ -17,7 +17,7 @@ export {
 export { distributionsOf, type SharedBin } from './judge/compare/distributions.ts';
 export { doubtAbout, sides } from './judge/compare/obstacles.ts';
 
-// Many runs
+// The history lists runs by their summaries. Runs of the same test form a trend.
 export {
   findRun,
   type KeptRun,
@@ -28,6 +28,8 @@ export {
   type Trend,
   trendsOf,
 } from './history/kept-run.ts';
+
+// A search for the capacity asks `nextOf` for a rate, runs it and calls `judgeRun`, until `nextOf` has a conclusion.
 export type { Capacity, Conclusion, PlannedRun, SearchLimits, SearchRun } from './judge/capacity/capacity.ts';
 export { evidentOverload, judgeRun } from './judge/capacity/judge-run.ts';
 export { concluded, decisiveRuns, nextOf } from './judge/capacity/search.ts';

@@ -1,13 +1,10 @@
 /**
- * Reading a result: its types, its figures, and the findings in words. The live page loads this in the browser, so
- * it imports no package and no module of Node.js.
+ * Reads the result of a run: what was measured, and what it means. How that is shown is up to report/. The live page
+ * loads this in the browser, so it imports no package and no module of Node.js.
  */
 
-// The form of a result
-export { newestRules, rulesOf, type RulesVersion } from './result/compat/counting-rules.ts';
-export { clusterRatesProblem, missingDetailsNote } from './result/compat/notes.ts';
+// A result is a `RunReport`. While the run is in progress, a `LiveRun` adds its progress and its last seconds.
 export { isStoppable, type LiveRun, type LiveView, type RecentFigures, type RunProgress } from './result/progress.ts';
-export { perSecondOf, requestRateOf, timeOfScenario } from './result/rates.ts';
 export {
   type Bins,
   binStartMs,
@@ -39,53 +36,30 @@ export {
   type UsageReport,
 } from './result/schema/report.ts';
 
-// Its figures
-export {
-  attemptNoun,
-  groupsOf,
-  measuredSteps,
-  type NamedStep,
-  notableSteps,
-  statusesText,
-  stepsOf,
-} from './judge/figures/steps.ts';
+// Earlier releases counted by other rules. `rulesOf` says what the result of such a run can be trusted to hold.
+export { newestRules, rulesOf, type RulesVersion } from './result/compat/counting-rules.ts';
+export { clusterRatesProblem, missingDetailsNote } from './result/compat/notes.ts';
+
+// These list the steps, and compute rates and shares, so that reports and thresholds agree on every figure.
+export { perSecondOf, requestRateOf, timeOfScenario } from './result/rates.ts';
+export { attemptNoun, groupsOf, measuredSteps, type NamedStep, stepsOf } from './judge/figures/steps.ts';
 export {
   attemptsOf,
-  compactTime,
-  differingOutcomes,
   failedShare,
   formatBound,
-  formatTime,
-  hasAnswers,
   isLowerBound,
   splitNotBuilt,
   type TimeName,
   timeNotes,
   type Times,
-  timesText,
 } from './judge/figures/times.ts';
 export { middleOf } from './measure/histogram/histogram.ts';
-export type { StepWords } from './measure/kinds/kind.ts';
-export { reportedKind, wordsOf, wordsOfKind } from './measure/kinds/kinds.ts';
-export { lossCounters } from './measure/step-counters.ts';
 
-// What it means
+// The headline and the exit code say how the run went. The verdict says whether its measurement can be trusted.
 export { exitCodeOf } from './judge/exit-code.ts';
-export { type Cause, causesOf } from './judge/findings/causes.ts';
-export {
-  errorsByCount,
-  errorText,
-  explainErrors,
-  meaningFor,
-  meaningsIn,
-  withStatuses,
-} from './judge/findings/errors.ts';
 export { totalFailure } from './judge/findings/failed-requests.ts';
 export { type Headline, headlineOf, headlineText } from './judge/findings/headline.ts';
 export { ratesText, shortRate } from './judge/findings/held-text.ts';
-export { outageAdvice, outageMs, outageTitle, servedText } from './judge/findings/outages.ts';
-export { hookFacts, iterationsText, stageText, teardownFailure } from './judge/findings/setup-teardown.ts';
-export { eventsOf, stalledMs, type TimelineEvent } from './judge/findings/stalls.ts';
 export {
   caveatOf,
   describeActual,
@@ -98,8 +72,19 @@ export {
 export { isDoubtful, isUnlimited, runTimeText, verdictText } from './judge/findings/verdict-text.ts';
 export { isTotalFailure } from './judge/total-failure.ts';
 
-// The units and limits that reports share with plans
+// These explain why requests failed, in the words of each kind of step.
+export type { StepWords } from './measure/kinds/kind.ts';
+export { reportedKind, wordsOf, wordsOfKind } from './measure/kinds/kinds.ts';
+export { lossCounters } from './measure/step-counters.ts';
+export { type Cause, causesOf } from './judge/findings/causes.ts';
+export { errorsByCount, explainErrors, meaningFor, meaningsIn, withStatuses } from './judge/findings/errors.ts';
 export { errorCategories } from './plan/error-categories.ts';
+
+// These say what happened during the run: stalls of the target, outages of a region, the setup and the teardown.
+export { outageAlert } from './judge/findings/outages.ts';
+export { iterationsText, stageText, teardownFailure } from './judge/findings/setup-teardown.ts';
+export { eventsOf, stalledMs, type TimelineEvent } from './judge/findings/stalls.ts';
+
+// The live page takes these from here, because plans.ts would make its first view much larger.
 export { defaultGracefulStopMs } from './plan/graceful-stop.ts';
-export { planLimits } from './plan/limits.ts';
-export { shortName } from './plan/limits.ts';
+export { planLimits, shortName } from './plan/limits.ts';

@@ -9,7 +9,6 @@ import {
   headlineOf,
   measuredSteps,
   type MetricReport,
-  outageMs,
   type Percentiles,
   type Period,
   requestRateOf,
@@ -217,3 +216,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
 }
 
 const rounded = (value: number | null | undefined): number | null => (value == null ? null : Number(value.toFixed(3)));
+
+/** Returns for how long a region has failed while others were served. */
+const outageMs = ({ outages = [] }: RunReport, region: string): number =>
+  sumBy(outages, (each) => (each.region === region ? each.toMs - each.fromMs : 0));

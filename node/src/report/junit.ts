@@ -5,19 +5,16 @@ import {
   attemptsOf,
   caveatOf,
   describeActual,
-  differingOutcomes,
   exitCodeOf,
   type GroupReport,
   headlineOf,
   headlineText,
-  hookFacts,
   isTotalFailure,
   type RunReport,
   type StepReport,
   teardownFailure,
   type ThresholdReport,
   timeNotes,
-  timesText,
   totalFailure,
   verdictText,
   wordsOf,
@@ -26,12 +23,13 @@ import { phases } from '../load/plans.ts';
 import { formatCount, formatCounted } from '../lib/text/format-number.ts';
 import { bodiesNote, exampleTime, traceLink } from './content/examples.ts';
 import { assertionLines, exampleLines } from './text/failure-sections.ts';
-import { planNameOf } from './content/summary.ts';
+import { hookFacts, planNameOf } from './content/summary.ts';
 import { phaseText } from './content/phases.ts';
 import { kindsIn } from './kinds/kinds.ts';
 import { problemsOf } from './tables/run.ts';
 import { distanceLines } from './content/distance.ts';
 import { metricLines } from './tables/metrics.ts';
+import { differingOutcomes, timesText } from './content/figures.ts';
 
 /** Every JUnit report starts with this text. */
 export const junitStart = '<?xml version="1.0" encoding="UTF-8"?>\n<!-- tutti.report/1 -->\n';

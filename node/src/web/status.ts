@@ -1,4 +1,4 @@
-import { type LiveRun, type LiveView, outageAdvice, outageTitle, servedText } from '../load/results.ts';
+import { type LiveRun, type LiveView, outageAlert } from '../load/results.ts';
 import { capitalized, formatCounted, shortTime } from '../lib/text/format-number.ts';
 import { awaitedBy, silentSteps } from '../report/content/silent-steps.ts';
 
@@ -53,16 +53,14 @@ export function alertOf({ view, lost }: Connection): Alert | null {
     const detail = `Until a majority of the nodes elects a leader, no new load is sent, and the figures of node ${view.nodeId} are not updated.`;
     return { title: 'The cluster has no leader', detail };
   }
-  return view.run === null ? null : (outageAlert(view.run) ?? silenceAlert(view.run));
+  return view.run === null ? null : (regionAlert(view.run) ?? silenceAlert(view.run));
 }
 
 /** The verdict and the table of nodes already show a region that is out of contact. */
-function outageAlert({ report: { outages = [], run }, progress: { recent } }: LiveRun): Alert | null {
+function regionAlert({ report: { outages = [], run }, progress: { recent } }: LiveRun): Alert | null {
   if (recent === undefined) return null;
   const outage = outages.find(({ kind, toMs }) => kind !== 'lost' && toMs >= Math.min(recent.toMs, run.durationMs));
-  if (outage === undefined) return null;
-  const title = `${capitalized(outageTitle(outage))} for ${seconds(outage.toMs - outage.fromMs)}`;
-  return { title, detail: `Meanwhile, ${servedText(outage)}. ${capitalized(outageAdvice(outage))}.` };
+  return outage ? outageAlert(outage, seconds(outage.toMs - outage.fromMs)) : null;
 }
 
 function silenceAlert(run: LiveRun): Alert | null {

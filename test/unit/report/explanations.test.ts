@@ -6,8 +6,8 @@ import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { phaseBar } from '../../../node/src/report/text/phase-bars.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
-import { differingOutcomes } from '../../../node/src/load/judge/figures/times.ts';
 import { explainedReport } from './reports.ts';
+import { differingOutcomes } from '../../../node/src/report/content/figures.ts';
 
 const textOf = (source: string): string => DomUtils.textContent(parseDocument(source.replaceAll('<', ' <')));
 

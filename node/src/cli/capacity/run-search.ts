@@ -13,11 +13,12 @@ import {
   type SearchRun,
 } from '../../load/comparisons.ts';
 import { resultText } from '../../report/capacity/words.ts';
-import { formatTime, type Overload, shortRate } from '../../load/results.ts';
+import { type Overload, shortRate } from '../../load/results.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
 import type { Runner } from './runners.ts';
 import { shortTime } from '../../lib/text/format-number.ts';
+import { formatTime } from '../../report/content/figures.ts';
 
 export interface SearchEffects {
   readonly run: Runner;

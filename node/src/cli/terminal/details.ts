@@ -8,7 +8,6 @@ import {
   type LiveRun,
   meaningsIn,
   type NodeReport,
-  notableSteps,
   type RunProgress,
   type RunReport,
   stepsOf,
@@ -32,6 +31,7 @@ import { compactLoadTable } from '../../report/text/load-table.ts';
 import { compactRegionTable } from '../../report/text/region-section.ts';
 import { metricProblems, metricTable } from '../../report/tables/metrics.ts';
 import { arrange, type Content } from '../../report/sections.ts';
+import { notableSteps } from '../../report/content/figures.ts';
 
 /** A part of the view below the charts. The view shows its full form if there is room, and otherwise its brief form. */
 interface Section {

@@ -3,7 +3,6 @@ import {
   errorsByCount,
   failedThresholdCount,
   formatBound,
-  formatTime,
   isDoubtful,
   isUnlimited,
   iterationsText,
@@ -17,6 +16,7 @@ import {
 import { formatCount, formatCounted, formatRate, formatRunTime, shortTime } from '../../lib/text/format-number.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
 import { perSecond } from '../../report/series.ts';
+import { formatTime } from '../../report/content/figures.ts';
 
 /** Describes the progress of a run, for both the plain progress line and the terminal view. */
 

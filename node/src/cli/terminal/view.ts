@@ -1,12 +1,5 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import {
-  attemptsOf,
-  compactTime,
-  type LiveRun,
-  type RunProgress,
-  stageText,
-  type TimeName,
-} from '../../load/results.ts';
+import { attemptsOf, type LiveRun, type RunProgress, stageText, type TimeName } from '../../load/results.ts';
 import { formatCount, formatCounted, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { colorsFor } from '../../report/text/layout.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
@@ -18,6 +11,7 @@ import { paint, type Row, rowWidth, sideBySide, span, type Span } from './rows.t
 import type { Size } from './screen.ts';
 import { perSecond } from '../../report/series.ts';
 import { profileText } from '../../report/title.ts';
+import { compactTime } from '../../report/content/figures.ts';
 
 export interface ViewInput {
   readonly progress: RunProgress;

@@ -6,7 +6,7 @@ import { documentOf } from '../html/document.ts';
 import { note, table } from '../html/table.ts';
 import { seriesColors } from '../series-colors.ts';
 import { capitalized, formatCount } from '../../lib/text/format-number.ts';
-import { shortRate, timesText } from '../../load/results.ts';
+import { shortRate } from '../../load/results.ts';
 import { colorsFor, wrap, headlineLines, joinSections } from '../text/layout.ts';
 import type { TextOptions } from '../text/render-report.ts';
 import { clip } from '../text/width.ts';
@@ -14,6 +14,7 @@ import type { Capacity, SearchRun } from '../../load/comparisons.ts';
 import { chartLines, type Plot, plotOf } from './chart.ts';
 import { headlineOfCapacity, rateTable, resultText, ruleNote, titleOf } from './words.ts';
 import { alignTable } from '../text/table.ts';
+import { timesText } from '../content/figures.ts';
 
 /** Every HTML or Markdown report of a capacity search starts with one of these texts. */
 export const capacityHtmlStart = '<!doctype html>\n<!-- tutti.capacity/1 -->\n';

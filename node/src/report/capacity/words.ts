@@ -1,7 +1,8 @@
-import { formatTime, type Headline, ratesText, shortName, shortRate } from '../../load/results.ts';
+import { type Headline, ratesText, shortName, shortRate } from '../../load/results.ts';
 import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
 import { type Capacity, decisiveRuns, type SearchRun } from '../../load/comparisons.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
+import { formatTime } from '../content/figures.ts';
 
 /** The texts about a capacity search that the terminal, HTML and Markdown share. The caller must escape them. */
 

@@ -1,8 +1,9 @@
 import { formatMs } from '../../lib/text/format-number.ts';
-import { formatTime, type RunReport, timesText } from '../../load/results.ts';
+import type { RunReport } from '../../load/results.ts';
 import type { Color } from '../series-colors.ts';
 import { requestsOfRegion, type RequestRow, roundTripColumns } from '../tables/requests.ts';
 import { figure, type Table, tableOf, titleColumn } from '../tables/table.ts';
+import { formatTime, timesText } from './figures.ts';
 
 /** Tells distance from slowness. Every medium draws the regions side by side, as bars on one scale. */
 

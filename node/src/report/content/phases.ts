@@ -2,7 +2,6 @@ import { sumBy } from '../../lib/sum.ts';
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import {
   type Breakdown,
-  formatTime,
   type NamedStep,
   type PhaseReport,
   type RunReport,
@@ -10,6 +9,7 @@ import {
   wordsOf,
 } from '../../load/results.ts';
 import { type Phase, phases } from '../../load/plans.ts';
+import { formatTime } from './figures.ts';
 
 /** Where the time of requests went. Every medium draws these rows as stacked bars. */
 

@@ -1,4 +1,4 @@
-import { hasAnswers, type LiveRun, type Period, type StepReport, type StepWords, wordsOf } from '../../load/results.ts';
+import { type LiveRun, type Period, type StepReport, type StepWords, wordsOf } from '../../load/results.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import { liveSteps } from '../tables/live.ts';
 
@@ -46,6 +46,8 @@ export function awaitedBy(steps: readonly SilentStep[]): SilentStep['awaited'] {
 /** Returns the words that precede the names of silent steps, such as "no response to" or "no message in". */
 export const silenceOf = (steps: readonly SilentStep[]): string =>
   awaitedBy(steps) === 'response' ? 'no response to' : `no ${awaitedBy(steps)} in`;
+
+const hasAnswers = ({ count, unanswered = 0 }: Period['response']): boolean => count > unanswered;
 
 /**
  * A step shows that it is alive by a response, by an event of its stream, or by a success that has no response time.

@@ -1,8 +1,9 @@
-import { attemptsOf, formatTime, hookFacts, type RunReport, runTimeText, shortName } from '../../load/results.ts';
+import { attemptsOf, type RunReport, runTimeText, shortName } from '../../load/results.ts';
 import { capitalized, formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import type { Fact } from '../kinds/kind.ts';
 import { kindFacts } from '../kinds/kinds.ts';
 import { connectionsText } from '../tables/usage.ts';
+import { formatTime } from './figures.ts';
 
 export const planNameOf = ({ run }: RunReport): string => shortName(run.planName) ?? 'Unnamed plan';
 
@@ -27,6 +28,19 @@ export function factsOf(report: RunReport): readonly Fact[] {
       [...hookFacts(report), ...kindFacts(report)].map(([label, text]) => [capitalized(label), text]),
     ),
   }).filter((fact): fact is [string, string] => fact[1] !== null);
+}
+
+/** Says how the setup and the teardown went, if the plan has them. */
+export function hookFacts(report: RunReport): readonly Fact[] {
+  return (['setup', 'teardown'] as const).flatMap((name) => {
+    const hook = report[name];
+    return hook === undefined ? [] : [[name, describeHook(hook)] as const];
+  });
+}
+
+function describeHook({ state, node, durationMs, reason }: NonNullable<RunReport['setup']>): string {
+  const time = durationMs === undefined ? '' : ` after ${formatMs(durationMs)}`;
+  return `${state}${time}${node === undefined ? '' : ` on node ${node}`}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
 export interface KeyFigure {

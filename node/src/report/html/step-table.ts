@@ -1,6 +1,6 @@
 import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
-import { notableSteps, type RunReport, stepsOf } from '../../load/results.ts';
+import { type RunReport, stepsOf } from '../../load/results.ts';
 import { phaseNames, type PhaseRow, phaseRows, phaseSegments, phasesIn } from '../content/phases.ts';
 import { briefOf } from '../kinds/kinds.ts';
 import { hasResponses, varies } from '../series-choice.ts';
@@ -25,6 +25,7 @@ import { bodyCells, frame, headCells, note, table } from './table.ts';
 import { metricChart, requestChart, responseChart, responseSparkline, type TimeAxis } from './time-charts.ts';
 import { limitsOn } from '../limits.ts';
 import { timingCharts } from '../metric-charts.ts';
+import { notableSteps } from '../content/figures.ts';
 
 /**
  * The table of steps, or of regions. Each row has a `details` element around its name, and the style sheet shows what

@@ -1,8 +1,9 @@
 import { formatCount, formatCounted, formatRate } from '../../lib/text/format-number.ts';
-import { formatTime, type NamedStep, perSecondOf, type Times, timesText } from '../../load/results.ts';
+import { type NamedStep, perSecondOf, type Times } from '../../load/results.ts';
 import { counted } from '../series.ts';
 import { figure, tableOf, timeColumns, titleColumn } from '../tables/table.ts';
 import type { KindReport } from './kind.ts';
+import { formatTime, timesText } from '../content/figures.ts';
 
 type StreamRow = Times & { readonly title: string; readonly events: number; readonly rate: string };
 

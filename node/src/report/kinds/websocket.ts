@@ -1,8 +1,9 @@
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
-import { type Features, statusesText } from '../../load/results.ts';
+import type { Features } from '../../load/results.ts';
 import { level } from '../series.ts';
 import { figure, tableOf, text, titleColumn } from '../tables/table.ts';
 import type { KindReport } from './kind.ts';
+import { statusesText } from '../content/figures.ts';
 
 function messagesText({ messagesSent, messagesReceived, messagesDropped }: NonNullable<Features['webSocket']>): string {
   const dropped = messagesDropped > 0 ? `, ${formatCount(messagesDropped)} of them dropped unread` : '';

@@ -1,4 +1,4 @@
-import { headlineOf, notableSteps, type RunReport, stepsOf, timeNotes, verdictText } from '../../load/results.ts';
+import { headlineOf, type RunReport, stepsOf, timeNotes, verdictText } from '../../load/results.ts';
 import { markdownText } from '../../lib/escape/markdown.ts';
 import { formatCount, formatRunTime } from '../../lib/text/format-number.ts';
 import { commentOf, folded, headlineBlocks, inLine, listOf, markdownTable, section } from './markdown-blocks.ts';
@@ -17,6 +17,7 @@ import { distanceBar, distanceLegend, distanceTable } from '../content/distance.
 import { metricProblems, metricTable } from '../tables/metrics.ts';
 import { scenarioLabel } from '../tables/steps.ts';
 import { arrange, type Content } from '../sections.ts';
+import { notableSteps } from '../content/figures.ts';
 
 /** Every Markdown report starts with this line, so a bot can use it to find its earlier comment. */
 export const markdownStart = '<!-- tutti.report/1 -->\n';

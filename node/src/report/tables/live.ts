@@ -1,14 +1,6 @@
 import { formatCount, formatRate } from '../../lib/text/format-number.ts';
 import type { ErrorCategory } from '../../load/accounting.ts';
-import {
-  compactTime,
-  formatTime,
-  type LiveRun,
-  type NamedStep,
-  type Period,
-  type TimeName,
-  type Times,
-} from '../../load/results.ts';
+import type { LiveRun, NamedStep, Period, TimeName, Times } from '../../load/results.ts';
 import { perSecond } from '../series.ts';
 import { type Counts, failedColumn, failedShareColumn, requestsColumn, roundTripColumns } from './requests.ts';
 import {
@@ -22,6 +14,7 @@ import {
   timeValue,
   titleColumn,
 } from './table.ts';
+import { compactTime, formatTime } from '../content/figures.ts';
 
 /** The tables that put the last seconds beside the whole run, for the live page and the terminal view. */
 

@@ -2,7 +2,6 @@ import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import {
   type Breakdown,
-  differingOutcomes,
   failedShare,
   groupsOf,
   type NamedStep,
@@ -11,7 +10,6 @@ import {
   type RegionReport,
   requestRateOf,
   type RunReport,
-  statusesText,
   stepsOf,
 } from '../../load/results.ts';
 import {
@@ -25,6 +23,7 @@ import {
   titleColumn,
   stepColumn,
 } from './table.ts';
+import { differingOutcomes, statusesText } from '../content/figures.ts';
 
 /** The tables that count requests and show their times, by step, group or region. */
 

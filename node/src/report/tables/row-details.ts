@@ -1,5 +1,5 @@
 import { capitalized, formatCount } from '../../lib/text/format-number.ts';
-import { differingOutcomes, type NamedStep, type RunReport, statusesText, type Times } from '../../load/results.ts';
+import type { NamedStep, RunReport, Times } from '../../load/results.ts';
 import { type PhaseRow, phaseRows } from '../content/phases.ts';
 import { kindsIn } from '../kinds/kinds.ts';
 import { assertionTable } from './requests.ts';
@@ -8,6 +8,7 @@ import { errorTable, scenarioTable } from './run.ts';
 import type { StepRow } from './steps.ts';
 import { figure, type Table, tableOf, text, timeColumns, withoutColumn } from './table.ts';
 import { metricTable } from './metrics.ts';
+import { differingOutcomes, statusesText } from '../content/figures.ts';
 
 /** What a row of the table of steps shows when it is opened, apart from its charts. */
 export interface RowDetails {

@@ -2,7 +2,6 @@ import { formatCount, formatMs, formatRunTime } from '../../lib/text/format-numb
 import {
   caveatOf,
   describeActual,
-  errorText,
   explainErrors,
   lossCounters,
   type NodeReport,
@@ -62,7 +61,7 @@ type Problem = Readonly<{ cause: string; count: number; meaning: string }>;
 
 /** Lists the errors of a step, and its losses, such as a missing value, which often explain errors in later steps. */
 export function problemsOf(step: StepReport): readonly Problem[] {
-  const errors = explainErrors([step]).map((error) => ({ ...error, meaning: errorText(error) }));
+  const errors = explainErrors([step]).map((error) => ({ ...error, meaning: error.text }));
   const losses = lossCounters.map(({ name, what, meaning, brief = meaning }) => ({
     cause: what,
     count: step[name],

@@ -1,15 +1,9 @@
 import { formatCount, formatRate } from '../../lib/text/format-number.ts';
-import {
-  compactTime,
-  differingOutcomes,
-  failedShare,
-  perSecondOf,
-  type RunReport,
-  type Times,
-} from '../../load/results.ts';
+import { failedShare, perSecondOf, type RunReport, type Times } from '../../load/results.ts';
 import { type Counts, type Requests, requestsOfRun } from './requests.ts';
 import { badIfFailed, figure, type Table, tableOf, titleColumn } from './table.ts';
 import { scenarioLabel } from './steps.ts';
+import { compactTime, differingOutcomes } from '../content/figures.ts';
 
 /** A row of the summary's table. Cells whose field is missing stay empty. */
 interface SummaryRow {

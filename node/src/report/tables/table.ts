@@ -1,5 +1,6 @@
 import { capitalized } from '../../lib/text/format-number.ts';
-import { formatTime, type TimeName, type Times } from '../../load/results.ts';
+import type { TimeName, Times } from '../../load/results.ts';
+import { formatTime } from '../content/figures.ts';
 
 /**
  * A table of plain text. This folder defines the tables, and each medium has one renderer for them: text/table.ts,

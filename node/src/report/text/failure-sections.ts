@@ -3,9 +3,7 @@ import {
   type Cause,
   causesOf,
   meaningFor,
-  notableSteps,
   type RunReport,
-  statusesText,
   type StepReport,
   stepsOf,
   wordsOf,
@@ -16,6 +14,7 @@ import type { Detail } from './detail.ts';
 import { losses } from '../content/problems.ts';
 import { clip } from './width.ts';
 import { type Colors, wrap, type TextLines } from './layout.ts';
+import { notableSteps, statusesText } from '../content/figures.ts';
 
 /** The sections of the text report that say what went wrong in each step, and which requests were the slowest. */
 

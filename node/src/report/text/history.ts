@@ -2,9 +2,9 @@ import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { colorsFor, toneColors } from './layout.ts';
 import type { TextOptions } from './render-report.ts';
-import { formatTime } from '../../load/results.ts';
 import { paddingOf, shortenAll, widthOf } from './width.ts';
 import { type KeptRun, nameOf, type Trend, trendsOf } from '../../load/comparisons.ts';
+import { formatTime } from '../content/figures.ts';
 
 const headings = ['run', 'started (UTC)', 'plan', 'outcome', 'per s', 'p95', 'failed'];
 const planColumn = 2;

@@ -1,13 +1,5 @@
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import {
-  errorText,
-  explainErrors,
-  hookFacts,
-  type RunReport,
-  shortRate,
-  splitNotBuilt,
-  timeNotes,
-} from '../../load/results.ts';
+import { explainErrors, type RunReport, shortRate, splitNotBuilt, timeNotes } from '../../load/results.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 import type { Fact } from '../kinds/kind.ts';
 import { kindFacts } from '../kinds/kinds.ts';
@@ -17,6 +9,7 @@ import { tableLines, withoutMinorColumns } from './table.ts';
 import { isServerTiming } from '../../load/plans.ts';
 import { largestTimings, metricProblems, metricTable } from '../tables/metrics.ts';
 import { losses } from '../content/problems.ts';
+import { hookFacts } from '../content/summary.ts';
 
 /** The sections of the text report that show the measurements: totals, steps and errors. */
 
@@ -123,7 +116,7 @@ export function errors(report: RunReport, colors: Colors, width: number): TextLi
   const causes = explainErrors(report.scenarios.flatMap((scenario) => scenario.steps)).map((error) => ({
     what: error.cause,
     count: error.count,
-    meaning: errorText(error),
+    meaning: error.text,
   }));
   const found = [...causes, ...losses(report)];
   if (found.length === 0) return [];

@@ -1,14 +1,7 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import {
-  formatBound,
-  formatTime,
-  type Period,
-  type RunPeriod,
-  type Stall,
-  type TimelineEvent,
-} from '../../load/results.ts';
+import { formatBound, type Period, type RunPeriod, type Stall, type TimelineEvent } from '../../load/results.ts';
 import { formatCounted, formatCount, formatRate } from '../../lib/text/format-number.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';
 import { axes, binAxis, color, drawEvents, drawHeatMap, drawLimits, drawStalls, labelled } from './drawing.ts';
@@ -16,6 +9,7 @@ import { binOf, binRange, type ChartedPeriod, clockTime, edgesOf, pointsOf, shor
 import { isSparse } from '../../report/series-choice.ts';
 import { isSigned, type Series, signedText, valueIn } from '../../report/series.ts';
 import type { Limit } from '../../report/limits.ts';
+import { formatTime } from '../../report/content/figures.ts';
 
 /** The part of the run that the charts show. */
 export interface Span<Part = RunPeriod> {

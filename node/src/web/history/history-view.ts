@@ -2,7 +2,6 @@ import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact
 import { useMemo, useState } from 'preact/hooks';
 import { type KeptRun, type RunList, trendsOf } from '../../load/comparisons.ts';
 import { formatCounted, formatRate, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
-import { formatTime } from '../../load/results.ts';
 import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { TableCard } from '../run/table.ts';
@@ -11,6 +10,7 @@ import { TrendChart } from './trend-chart.ts';
 import { Pending, useFetched } from './use-fetched.ts';
 import { badIfFailed, figure, tableOf, text } from '../../report/tables/table.ts';
 import { heading, muted } from '../parts.ts';
+import { formatTime } from '../../report/content/figures.ts';
 
 const refreshMs = 3_000;
 /** More charts would push the list off the screen. If the user chooses a plan, all its trends are shown. */

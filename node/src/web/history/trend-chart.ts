@@ -4,11 +4,11 @@ import type uPlot from 'uplot';
 import type { Trend } from '../../load/comparisons.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { formatShare } from '../../lib/text/format-number.ts';
-import { formatTime } from '../../load/results.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
 import { axes, color, labelled } from '../charts/drawing.ts';
 import { dateText } from '../charts/plot-data.ts';
 import { shortMs } from '../../report/series.ts';
+import { formatTime } from '../../report/content/figures.ts';
 
 const percentiles = ['p50', 'p95', 'p99'] as const;
 const runSteps = [1, 2, 5, 10, 20, 50, 100, 200, 500];

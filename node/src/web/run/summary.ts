@@ -5,7 +5,6 @@ import {
   describeActual,
   eventsOf,
   failedShare,
-  formatTime,
   type Headline,
   headlineOf,
   headlineText,
@@ -31,6 +30,7 @@ import { perSecond } from '../../report/series.ts';
 import { card, muted } from '../parts.ts';
 import { profileText } from '../../report/title.ts';
 import { httpVersionsText } from '../../report/kinds/request.ts';
+import { formatTime } from '../../report/content/figures.ts';
 
 /** The top of a run's page: its verdict and key figures, and also its list of events. */
 

@@ -1,5 +1,5 @@
 import type { GroupReport, RunReport, ScenarioReport, StepReport } from '../../result/schema/report.ts';
-import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
+import { formatCounted } from '../../../lib/text/format-number.ts';
 import type { StepWords } from '../../measure/kinds/kind.ts';
 import { wordsOf } from '../../measure/kinds/kinds.ts';
 
@@ -35,19 +35,6 @@ function partsOf<Part extends { readonly name: string }>(
     })),
   );
 }
-
-/** Chooses the steps that failed most often, then the slowest ones. They stay in the order of the plan. */
-export function notableSteps(steps: readonly NamedStep[], count: number): readonly NamedStep[] {
-  const worstFirst = steps.toSorted((a, b) => b.failed - a.failed || b.response.p95 - a.response.p95);
-  const chosen = new Set(worstFirst.slice(0, count));
-  return steps.filter((step) => chosen.has(step));
-}
-
-/** Returns, for example, "200 × 1,204, 503 × 12". */
-export const statusesText = (statuses: StepReport['statuses']): string =>
-  Object.entries(statuses)
-    .map(([status, count]) => `${status} × ${formatCount(count)}`)
-    .join(', ');
 
 /** Returns the noun that covers everything a run counts as requests: "step" if some of them are messages. */
 export const attemptNoun = ({ scenarios }: Scenarios): 'request' | 'step' =>

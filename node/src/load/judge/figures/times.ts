@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/sum.ts';
-import type { Breakdown, Percentiles, Rank, RunReport, StepReport, Features } from '../../result/schema/report.ts';
+import type { Percentiles, Rank, RunReport, StepReport, Features } from '../../result/schema/report.ts';
 import { countsByKind, measuredSteps } from './steps.ts';
 import { formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
@@ -17,19 +17,6 @@ export const isLowerBound = ({ unanswered = 0, atLeast = [] }: Times, name: Time
 
 /** Formats a time, or a lower bound as "≥ 2.00 s". */
 export const formatBound = (ms: number, isAtLeast = false): string => `${isAtLeast ? '≥ ' : ''}${formatMs(ms)}`;
-
-/** Formats a percentile, or returns "-" if there were no requests. */
-export const formatTime = (times: Times | null | undefined, name: TimeName): string =>
-  times == null || times.count === 0 ? '-' : formatBound(times[name], isLowerBound(times, name));
-
-export const timesText = (times: Times): string =>
-  (['p50', 'p95', 'p99', 'max'] as const).map((each) => `${each} ${formatTime(times, each)}`).join(', ');
-
-/** Like `formatTime`, for a narrow column: 12.3ms. */
-export const compactTime = (times: Times | undefined, name: TimeName): string =>
-  formatTime(times, name).replaceAll(' ', '');
-
-export const hasAnswers = ({ count, unanswered = 0 }: Times): boolean => count > unanswered;
 
 interface Attempts {
   readonly requests: number;
@@ -66,32 +53,6 @@ export function splitNotBuilt(
 
 export const failedShare = (counts: Attempts & { readonly failed: number }): string =>
   formatShare(counts.failed, attemptsOf(counts));
-
-/** Smaller differences are just sampling noise. */
-const minRatio = 1.25;
-const minDifferenceMs = 1;
-
-/** Returns the times of successful and of failed requests if they differ, and otherwise nothing. */
-export function differingOutcomes({
-  outcomes,
-  failed: failures,
-  notBuilt = 0,
-}: Breakdown & { readonly failed: number }): readonly (readonly [outcome: string, times: Times])[] {
-  if (outcomes === undefined || outcomes.succeeded.count === 0 || outcomes.failed.count === 0) return [];
-  const { succeeded, failed } = outcomes;
-  const differs = (name: 'p50' | 'p95'): boolean => {
-    const [low, high] = [Math.min(succeeded[name], failed[name]), Math.max(succeeded[name], failed[name])];
-    return high > low * minRatio && high - low > minDifferenceMs;
-  };
-  if (!differs('p50') && !differs('p95')) return [];
-  // Some failed requests have no time, for example after a refused connection, and requests that were still open at the
-  // end have a time but have not failed. The label says so if this row counts fewer or more requests than have failed.
-  const surplus = failed.count - (failures - notBuilt);
-  return [
-    ['succeeded', succeeded],
-    [surplus < 0 ? 'failed, with a time' : surplus > 0 ? 'failed or open' : 'failed', failed],
-  ];
-}
 
 /** Returns the notes to show next to the percentiles: which times are lower bounds, and which requests are left out. */
 export function timeNotes(report: RunReport): readonly string[] {

@@ -17,8 +17,8 @@ export interface ExplainedError {
   readonly count: number;
   /** Empty for a cause that only a later release knows. */
   readonly meaning: string;
-  /** One example of the reason, or else the statuses behind the failures. May be empty. */
-  readonly detail: string;
+  /** The meaning, followed by one example of the reason, or else by the statuses behind the failures. */
+  readonly text: string;
 }
 
 /** Explains the failures of some steps in the words of their kinds, the most frequent first. */
@@ -39,19 +39,11 @@ export function explainErrors(steps: readonly StepReport[]): readonly ExplainedE
       const specific = withStatuses(meaning, [...statuses.keys()]);
       const counted = [...statuses].map(([status, times]) => `${status} (${formatCounted(times, 'time')})`);
       const isSaid = statuses.size === 1 && specific !== meaning;
-      return {
-        cause,
-        count,
-        meaning: specific,
-        detail: reasonOf(cause, failing) ?? (isSaid ? '' : counted.join(', ')),
-      };
+      const detail = reasonOf(cause, failing) ?? (isSaid ? '' : counted.join(', '));
+      return { cause, count, meaning: specific, text: [specific, detail].filter((part) => part !== '').join(': ') };
     })
     .sort((one, other) => other.count - one.count);
 }
-
-/** Returns the meaning and the detail of an error as one text. */
-export const errorText = ({ meaning, detail }: ExplainedError): string =>
-  [meaning, detail].filter((part) => part !== '').join(': ');
 
 /** Returns the meanings that a cause has in a run, the most frequent first. There is always at least one. */
 export function meaningsIn({ scenarios }: RunReport, cause: ErrorCategory): readonly string[] {

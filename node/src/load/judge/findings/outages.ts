@@ -1,6 +1,5 @@
-import { sumBy } from '../../../lib/sum.ts';
 import { clip } from '../../../lib/text/clip.ts';
-import { formatCount, formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
+import { capitalized, formatCount, formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
 import type { Outage, RunReport } from '../../result/schema/report.ts';
 
 /** The JSON result lists them all. */
@@ -17,19 +16,19 @@ function namesOf(regions: readonly string[]): string {
 export const unansweredText = (regions: readonly string[]): string =>
   `${regions.length === 1 ? 'region' : 'regions'} ${namesOf(regions)} got no responses`;
 
-export function outageTitle({ region, kind }: Outage): string {
+function outageTitle({ region, kind }: Outage): string {
   if (kind === 'unanswered') return unansweredText([region]);
   return kind === 'lost'
     ? `region ${clip(region)} was out of contact`
     : `the requests of region ${clip(region)} failed`;
 }
 
-export const servedText = ({ served }: Outage): string => `the target served ${namesOf(served)}`;
+const servedText = ({ served }: Outage): string => `the target served ${namesOf(served)}`;
 
 export const outageText = (outage: Outage): string =>
   `${outageTitle(outage)} from ${formatRunTime(outage.fromMs)} to ${formatRunTime(outage.toMs)}, while ${servedText(outage)}`;
 
-export const outageAdvice = ({ kind }: Outage): string =>
+const outageAdvice = ({ kind }: Outage): string =>
   kind === 'lost'
     ? 'check the network and the machines of that region'
     : `check ${kind === 'unanswered' ? 'the network of that region, and ' : ''}whether the target blocks its addresses`;
@@ -47,6 +46,8 @@ export function outageTexts({ outages = [] }: RunReport): readonly string[] {
   return more > 0 ? [...texts, `${formatCounted(more, 'more region')} had outages`] : texts;
 }
 
-/** Returns for how long a region has failed while others were served. */
-export const outageMs = ({ outages = [] }: RunReport, region: string): number =>
-  sumBy(outages, (each) => (each.region === region ? each.toMs - each.fromMs : 0));
+/** Describes an outage that has lasted until now, as the title and the text of an alert. */
+export const outageAlert = (outage: Outage, duration: string): Readonly<Record<'title' | 'detail', string>> => ({
+  title: `${capitalized(outageTitle(outage))} for ${duration}`,
+  detail: `Meanwhile, ${servedText(outage)}. ${capitalized(outageAdvice(outage))}.`,
+});

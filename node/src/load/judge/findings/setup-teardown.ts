@@ -1,22 +1,9 @@
 import { clip } from '../../../lib/text/clip.ts';
 import type { RunProgress } from '../../result/progress.ts';
-import type { HookReport, RunReport } from '../../result/schema/report.ts';
-import { formatCount, formatCounted, formatMs } from '../../../lib/text/format-number.ts';
+import type { RunReport } from '../../result/schema/report.ts';
+import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 
 // Describes the setup, the teardown and a fixed number of iterations in words.
-
-/** Says how the setup and the teardown went, if the plan has them. */
-export function hookFacts(report: RunReport): readonly (readonly [label: string, text: string])[] {
-  return (['setup', 'teardown'] as const).flatMap((name) => {
-    const hook = report[name];
-    return hook === undefined ? [] : [[name, describeHook(hook)] as const];
-  });
-}
-
-function describeHook({ state, node, durationMs, reason }: HookReport): string {
-  const time = durationMs === undefined ? '' : ` after ${formatMs(durationMs)}`;
-  return `${state}${time}${node === undefined ? '' : ` on node ${node}`}${reason === undefined ? '' : `: ${reason}`}`;
-}
 
 /** Returns why the target may not have been cleaned up, or null. */
 export function teardownFailure({ teardown }: RunReport): string | null {
