@@ -8,7 +8,7 @@ import type { PeerTransportOptions } from '../options.ts';
 import { remoteHost } from '../stream/remote-address.ts';
 import type { Wire } from '../stream/wire.ts';
 import type { PeerIdentity } from '../transport.ts';
-import { ProblemReporter } from './problem-reporter.ts';
+import { ProblemReporter } from './peer-problems.ts';
 
 export interface PreJoinListenerOptions extends Pick<
   PeerTransportOptions,

@@ -4,7 +4,7 @@ import { decodeFrame, encodeFrame } from '../../../../../node/src/consensus/tran
 import type { WireFrame } from '../../../../../node/src/consensus/transport/codec/frames.ts';
 import { createTcpTransport } from '../../../../../node/src/consensus/transport/create-transport.ts';
 import { PreJoinListener } from '../../../../../node/src/consensus/transport/peers/pre-join-listener.ts';
-import { maxReportsPerHost } from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
+import { maxReportsPerHost } from '../../../../../node/src/consensus/transport/peers/peer-problems.ts';
 import { maxFrameBytes } from '../../../../../node/src/consensus/transport/stream/wire.ts';
 import { FrameReader, lengthOf, preambleBytes } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
 import { systemClock } from '../../../../../node/src/lib/clock.ts';

@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { ProblemReporter } from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
-import { maxReports, maxReportsPerHost } from '../../../../../node/src/consensus/transport/peers/problem-reporter.ts';
+import {
+  maxReports,
+  maxReportsPerHost,
+  ProblemReporter,
+} from '../../../../../node/src/consensus/transport/peers/peer-problems.ts';
 import type { PeerProblem } from '../../../../../node/src/consensus/transport/transport.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 
