@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { findProcess } from '../../node/src/api-server/hosts/process/host-process.ts';
 import { readHosts, type StoredHost } from '../../node/src/api-server/hosts/process/stored-hosts.ts';
 import type { Host } from '../../node/src/api-server/hosts/host-provider.ts';
-import { ApiServerClient } from '../../node/src/cli/cluster/api-server-client.ts';
+import { type ApiServerConnection, connectApiServer } from '../../node/src/cli/cluster/connect-api-server.ts';
 import { ClusterClient } from '../../node/src/cli/cluster/client.ts';
 import { reachDesiredState } from '../../node/src/cli/cluster/reach-desired-state.ts';
 import { systemClock } from '../../node/src/lib/clock.ts';
@@ -19,16 +19,18 @@ const askPatienceMs = 60_000;
 
 /** A `tutti api-server` on this machine, which runs the nodes of a cluster. */
 export class HealingCluster {
-  readonly client: ApiServerClient;
+  readonly client: ApiServerConnection['client'];
   /** Further processes may join, such as a target. `stop` ends them too. */
   readonly processes: Processes;
   readonly #directory = mkdtempSync(join(tmpdir(), 'tutti-heal-'));
   readonly #address: string;
+  readonly #apiServer: ApiServerConnection;
 
   constructor(address: string) {
     this.#address = address;
     this.processes = new Processes(this.#directory);
-    this.client = new ApiServerClient({ apiServer: `http://${address}` });
+    this.#apiServer = connectApiServer({ apiServer: `http://${address}` });
+    this.client = this.#apiServer.client;
   }
 
   /** Starts the api-server, which `ready` waits for. The settings are its own and those of its nodes. */
@@ -57,7 +59,7 @@ export class HealingCluster {
 
   /** Waits until the cluster is as desired. Calls `say` whenever something else is missing. */
   healed(say: (missing: string) => void = () => undefined): Promise<readonly Host[]> {
-    return reachDesiredState(this.client, { patienceMs, say });
+    return reachDesiredState(this.#apiServer, { patienceMs, say });
   }
 
   /** Returns a client for the nodes that there are now, which repeats a request for up to `withinMs`. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { expect, it } from 'vitest';
-import { ApiServerClient } from '../../node/src/cli/cluster/api-server-client.ts';
+import { connectApiServer } from '../../node/src/cli/cluster/connect-api-server.ts';
 import { reachDesiredState, whatIsMissing } from '../../node/src/cli/cluster/reach-desired-state.ts';
 import { exitCodes } from '../../node/src/lib/exit-codes.ts';
 import { Processes } from '../../scripts/lib/processes.ts';
@@ -30,7 +30,7 @@ it.for(byDepth({ all: ['postgres'], soak: ['postgres', 'wal'] }))(
     }, 60_000);
     const port = await freePortRange(9);
     const url = database === null ? {} : { CLUSTER_POSTGRES_URL: database.url };
-    const client = new ApiServerClient({ apiServer: `http://127.0.0.1:${port}` });
+    const { client, healthOf } = connectApiServer({ apiServer: `http://127.0.0.1:${port}` });
     const start = async (): Promise<void> => {
       const child = processes.start('api-server', ['node/bin/tutti', 'api-server'], {
         ...url,
@@ -46,11 +46,11 @@ it.for(byDepth({ all: ['postgres'], soak: ['postgres', 'wal'] }))(
     const stop = (): Promise<unknown> => processes.kill('api-server', 'SIGTERM');
     const view = async () => {
       const hosts = await client.hosts();
-      const health = await Promise.all(hosts.map((host) => client.health(host)));
+      const health = await Promise.all(hosts.map(healthOf));
       return { desired: { numberReplicas: 3, runningSince: null }, hosts, health };
     };
     const formed = async (): Promise<string | null | undefined> => {
-      await reachDesiredState(client, { patienceMs, say: () => undefined });
+      await reachDesiredState({ client, healthOf }, { patienceMs, say: () => undefined });
       return (await view()).health[0]?.cluster_id;
     };
     const dataOf = (id: string): string => join(directory, 'hosts', id, 'data');

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { fetchReport } from '../../../infra/src/cloud/tunnel/cluster-report.ts';
 import type { Host } from '../../../node/src/api-server/hosts/host-provider.ts';
-import { ApiServerClient } from '../../../node/src/cli/cluster/api-server-client.ts';
+import { connectApiServer } from '../../../node/src/cli/cluster/connect-api-server.ts';
 import { ClusterClient } from '../../../node/src/cli/cluster/client.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
@@ -70,7 +70,7 @@ describe('a cluster with HEALTH_AUTH_ENABLED', { timeout }, () => {
     const tokenFile = join(nodes.directory, 'token');
     writeFileSync(tokenFile, token);
     const host = { apiUrl: urlOf('a') } as Host;
-    expect(await new ApiServerClient({ tokenFile }).health(host)).toMatchObject({ node_id: 'a' });
+    expect(await connectApiServer({ tokenFile }).healthOf(host)).toMatchObject({ node_id: 'a' });
     vi.stubEnv('API_AUTH_TOKEN_FILE', tokenFile);
     context.onTestFinished(() => void vi.unstubAllEnvs());
     expect(await fetchReport(urlOf('b'))).toMatchObject({ health: { node_id: 'b' } });

@@ -7,7 +7,7 @@ import { nodeHttp } from '../../lib/net/node-http.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 
 export interface NodeRequest {
-  readonly method: 'GET' | 'POST' | 'PUT';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | Buffer | null;
@@ -26,7 +26,6 @@ const expectedField: Readonly<Record<string, string>> = {
   '/config': 'run_id',
   '/reload': 'run_id',
   '/stop': 'run_id',
-  '/desired_state': 'numberReplicas',
   '/admin/leader': 'leader_id',
   '/admin/nodes': 'nodes',
 };

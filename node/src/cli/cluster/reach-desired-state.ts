@@ -4,7 +4,7 @@ import type { Host } from '../../api-server/hosts/host-provider.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { LastMessage } from '../../lib/log-throttle.ts';
 import type { ClusterHealth } from '../../server/api/health.ts';
-import type { ApiServerClient } from './api-server-client.ts';
+import type { ApiServerConnection } from './connect-api-server.ts';
 
 const pollIntervalMs = 500;
 
@@ -39,14 +39,14 @@ export function whatIsMissing({ desired, hosts, health }: ClusterView): string |
  * `say` whenever the reason for waiting changes. Rejects with TIMEOUT.
  */
 export async function reachDesiredState(
-  client: ApiServerClient,
+  { client, healthOf }: ApiServerConnection,
   { patienceMs, say }: { readonly patienceMs: number; readonly say: (line: string) => void },
 ): Promise<readonly Host[]> {
   const givingUpAt = performance.now() + patienceMs;
   const told = new LastMessage();
   for (;;) {
     const [desired, hosts] = await Promise.all([client.desiredState(), client.hosts()]);
-    const health = await Promise.all(hosts.map((host) => client.health(host)));
+    const health = await Promise.all(hosts.map(healthOf));
     const missing = whatIsMissing({ desired, hosts, health });
     if (missing === null) return hosts;
     if (told.changesTo(missing)) say(missing);

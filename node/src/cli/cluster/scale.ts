@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { DesiredChange, DesiredState } from '../../api-server/desired-state/desired-state.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { ApiServerClient, type ApiServerOptions, defaultApiServer } from './api-server-client.ts';
+import { type ApiServerOptions, connectApiServer, defaultApiServer } from './connect-api-server.ts';
 import { printJson, printLine, printNote } from '../output.ts';
 import { reachDesiredState } from './reach-desired-state.ts';
 import { addCredentialOptions, patienceMsOf } from './connect.ts';
@@ -51,11 +51,11 @@ async function change(
   { wait, patience, json, ...options }: ChangeOptions,
 ): Promise<void> {
   const patienceMs = patienceMsOf(patience);
-  const client = new ApiServerClient(options);
-  const state = await client.change(wanted);
+  const apiServer = connectApiServer(options);
+  const state = await apiServer.client.change(wanted);
   if (json !== true) printLine(describe(state));
   if (wait !== true) return json === true ? printJson(state) : undefined;
-  const hosts = await reachDesiredState(client, { patienceMs, say: printNote });
+  const hosts = await reachDesiredState(apiServer, { patienceMs, say: printNote });
   if (json === true) return printJson({ ...state, hosts });
   printLine(`it has: ${hosts.map(({ apiUrl }) => apiUrl).join(',')}`);
 }
