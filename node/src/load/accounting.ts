@@ -20,15 +20,25 @@ export { awaitsVisits, noVisits, type Visits, withVisits } from './schedule/visi
 
 // Merging and encoding measurements
 export { kindOf } from './measure/answer-times.ts';
-export { decodeMeasurements, encodeMeasurements, intervalToJson } from './measure/encoding/encoding.ts';
-export { list, record } from './measure/encoding/unchecked.ts';
-export { type ExtraCounter, type ExtraTime, metricsOf } from './measure/extras.ts';
+export {
+  decodeMeasurements,
+  encodeMeasurements,
+  encodeScenario,
+  encodeStep,
+  intervalToJson,
+} from './measure/encoding/encoding.ts';
+export {
+  countedUnder,
+  formatOfMeasurements,
+  sendableUnder,
+  withoutNewerFields,
+} from './measure/encoding/newer-fields.ts';
+export { metricsOf } from './measure/extras.ts';
 export { Histogram, together } from './measure/histogram/histogram.ts';
 export { SparseHistogram } from './measure/histogram/sparse-histogram.ts';
 export {
   type EncodedInterval,
   type EncodedMeasurements,
-  type EncodedStep,
   errorCategories,
   type ErrorCategory,
   type Interval,

@@ -75,7 +75,7 @@ export { isTotalFailure } from './judge/total-failure.ts';
 // These explain why requests failed, in the words of each kind of step.
 export type { StepWords } from './measure/kinds/kind.ts';
 export { reportedKind, wordsOf, wordsOfKind } from './measure/kinds/kinds.ts';
-export { lossCounters } from './measure/step-counters.ts';
+export { lossCounters } from './measure/counters.ts';
 export { type Cause, causesOf } from './judge/findings/causes.ts';
 export { errorsByCount, explainErrors, meaningFor, meaningsIn, withStatuses } from './judge/findings/errors.ts';
 export { errorCategories } from './plan/error-categories.ts';

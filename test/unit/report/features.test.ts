@@ -9,7 +9,7 @@ import {
   formatOfMeasurements,
   sendableUnder,
   withoutNewerFields,
-} from '../../../node/src/cluster/state/compat/newer-fields.ts';
+} from '../../../node/src/load/measure/encoding/newer-fields.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
@@ -36,7 +36,7 @@ describe('the measurements of groups, retries, streams and WebSockets', () => {
     expect(formatOfMeasurements(encoded)).toBe(23);
     expect(formatOfMeasurements(sendableUnder(2, encoded))).toBe(22);
     expect(formatOfMeasurements([{ ...encoded[0]!, steps: [] }])).toBe(20);
-    expect(formatOfMeasurements(withoutNewerFields(encoded))).toBe(0);
+    expect(formatOfMeasurements(withoutNewerFields(encoded, 6))).toBe(0);
     expect(JSON.stringify(encodeMeasurements(measured(1)))).not.toContain('extras');
   });
 

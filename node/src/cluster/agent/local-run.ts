@@ -1,3 +1,4 @@
+import { sendableUnder } from '../../load/accounting.ts';
 import type { Generators, GeneratorsListener, SharedValues } from '../../load/running.ts';
 import { brakeLeadMs, gracefulStopMsOf } from '../../load/plans.ts';
 import { byAgent } from '../state/by-agent.ts';
@@ -14,7 +15,6 @@ import { RunTimeSync } from './run-time-sync.ts';
 import { HookRunner } from './setup-teardown.ts';
 import { UnsentIntervalSaver } from './unsent-interval-saver.ts';
 import { VisitReporter } from './visit-reporter.ts';
-import { sendableUnder } from '../state/compat/newer-fields.ts';
 
 /**
  * The longest time for which a node keeps sending load once it begins to shut down. The leader commits the hand-over

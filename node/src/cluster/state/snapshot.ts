@@ -3,11 +3,9 @@ import {
   decodeMeasurements,
   decodeSample,
   emptyTimeline,
-  type EncodedStep,
-  encodeMeasurements,
   encodeSample,
-  Histogram,
-  type StepMeasurements,
+  encodeScenario,
+  encodeStep,
 } from '../../load/accounting.ts';
 import type { EncodedRegion } from './commands.ts';
 import { checkReadable, firstFormat } from './compat/formats.ts';
@@ -23,8 +21,6 @@ type EncodedRun = Omit<Run, 'plan' | 'regions' | 'secondsPerStep' | 'timeline' |
     readonly plan: StoredPlan;
     readonly regions: readonly EncodedRegion[];
   };
-
-const noDurations = new Histogram();
 
 interface Snapshot {
   /** The format of the state (formats.ts). Older versions can read the snapshot until a newer format has been used. */
@@ -71,19 +67,12 @@ function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run
     regions: regions.map(({ region, measurements, windows }) => ({
       region,
       measurements: measurements.scenarios.map((scenario) => () => ({
-        ...encodeMeasurements({ scenarios: [{ ...scenario, steps: [] }] })[0],
+        ...encodeScenario({ ...scenario, steps: [] }),
         steps: scenario.steps.map((step) => () => encodeStep(step)),
       })),
       ...(windows && { windows: windows.map((sample) => () => encodeSample(sample)) }),
     })),
   };
-}
-
-function encodeStep(step: StepMeasurements): EncodedStep {
-  const [scenario] = encodeMeasurements({
-    scenarios: [{ succeeded: 0, failed: 0, cutShort: 0, durationUs: noDurations, steps: [step] }],
-  });
-  return scenario!.steps[0]!;
 }
 
 /**

@@ -26,7 +26,7 @@ import type {
 } from '../result/schema/report.ts';
 import { maskFailure } from '../secrets/mask-assertion.ts';
 import { statusName } from '../measure/statuses.ts';
-import { stepCounts } from '../measure/step-counters.ts';
+import { byCounter, scenarioCounters, stepCounters } from '../measure/counters.ts';
 import { binsOf, coarsen } from '../measure/histogram/log-histogram.ts';
 import { duringLoadOf } from './build-rates.ts';
 import type { ReportedStep, ReportInput } from './report-input.ts';
@@ -83,6 +83,11 @@ export const subtotalsOf = (steps: StepMeasurements): Subtotals => ({
   lateness: percentiles(steps.latenessUs),
 });
 
+/** `books` shows `cutShort`. This fails to compile until the schema of the result has every other counter. */
+const shownCounters = scenarioCounters.flatMap(({ name }) =>
+  name === 'cutShort' ? [] : [name satisfies keyof ScenarioReport],
+);
+
 export function scenarioOf(
   planned: ReportInput['plan']['scenarios'][number],
   scenario: ScenarioMeasurements,
@@ -94,7 +99,7 @@ export function scenarioOf(
     ...(measured === false && { measured }),
     succeeded: scenario.succeeded,
     failed: scenario.failed,
-    ...(scenario.unfinishedStops !== undefined && { unfinishedStops: scenario.unfinishedStops }),
+    ...countsOf(shownCounters, (counter) => scenario[counter]),
     duration: percentiles(scenario.durationUs),
     ...duringLoadOf(scenario),
     steps: scenario.steps.map((step, position) => stepOf(steps[position]!, step)),
@@ -144,7 +149,7 @@ function stepOf({ name, kind, stream, assertions = [] }: ReportedStep, step: Ste
       failed: step.assertionsFailed,
       ...(failures.length > 0 ? { failures: failures.map((each) => failureOf(assertions, each)) } : {}),
     },
-    ...stepCounts((counter) => step[counter.name]),
+    ...byCounter(stepCounters, (counter) => step[counter.name satisfies keyof StepReport]),
     response: percentilesOfStep(step, 'responseUs'),
     service: percentilesOfStep(step, 'serviceUs'),
     lateness: percentiles(step.latenessUs),

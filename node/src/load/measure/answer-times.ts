@@ -8,9 +8,10 @@ export interface Times {
 
 export const createTimes = (): Times => ({ responseUs: new Histogram(), serviceUs: new Histogram() });
 
-export function addTimes(into: Times, from: Times): void {
+export function addTimes(into: Times, from: Times): Times {
   into.responseUs.add(from.responseUs);
   into.serviceUs.add(from.serviceUs);
+  return into;
 }
 
 const failedKinds = 1_000;

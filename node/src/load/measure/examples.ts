@@ -5,7 +5,7 @@ import type { RequestExample } from '../result/schema/report.ts';
 export const maxExamples = 3;
 export const maxBodyLength = 200;
 
-type Examples = readonly RequestExample[];
+export type Examples = readonly RequestExample[];
 
 export const noExamples: Examples = [];
 

@@ -1,12 +1,10 @@
 import type { ErrorCategory } from '../plan/error-categories.ts';
-import type { AnswerTimes, Times } from './answer-times.ts';
+import type { AnswerTimes } from './answer-times.ts';
 import type { EncodedTallies, HasTallies } from './during-load.ts';
 import type { EncodedExtras, HasExtras } from './extras.ts';
 import type { Histogram } from './histogram/histogram.ts';
-import type { Phase } from './phases.ts';
-import type { RequestExample } from '../result/schema/report.ts';
-import type { SparseHistogram } from './histogram/sparse-histogram.ts';
-import type { StepCounts } from './step-counters.ts';
+import type { ScenarioCounts, StepCounts } from './counters.ts';
+import type { StepDetails } from './step-details.ts';
 import type { Usage } from './usage.ts';
 
 export { errorCategories, type ErrorCategory } from '../plan/error-categories.ts';
@@ -19,14 +17,10 @@ export interface Measurements {
   readonly scenarios: readonly ScenarioMeasurements[];
 }
 
-export interface ScenarioMeasurements extends HasExtras, HasTallies {
+export interface ScenarioMeasurements extends ScenarioCounts, HasExtras, HasTallies {
   /** The number of iterations in which every step succeeded. */
   succeeded: number;
   failed: number;
-  /** Iterations that the end of the run cut short through no fault of the target. Counted if `run.rules` is 3. */
-  cutShort: number;
-  /** Users whose `onStop` had not begun or not ended when the run ended. */
-  unfinishedStops?: number;
   /** The durations of finished iterations, including think time. */
   readonly durationUs: Histogram;
   readonly steps: readonly StepMeasurements[];
@@ -35,44 +29,7 @@ export interface ScenarioMeasurements extends HasExtras, HasTallies {
 /** A number of up to five digits, or a name of up to 32 letters, digits and `_` that begins with a letter. */
 export type Status = number | string;
 
-/** The measurements that version 2 of the counting rules added (`RunReport.run.rules`). */
-export interface StepDetails {
-  /** Steps that could not be built. `failed` and `errors` include them, and `requests` does not. */
-  notBuilt: number;
-  /** Splits `responseUs` and `serviceUs` by status and outcome. */
-  readonly answers: AnswerTimes;
-  /** Wait times of the requests that timed out, or were still open at the end of the run. Null if there are none. */
-  unanswered: Times | null;
-  /** Wait times of the requests that failed without a response, except timeouts and immediate failures. */
-  broken: Times | null;
-  /**
-   * For each request that was abandoned when the graceful stop ran out, how long its iteration had taken. `requests`,
-   * `failed` and `errors` count these requests as timeouts, but their iterations have not ended.
-   */
-  givenUpUs: Histogram | null;
-  /** The durations of the iterations that failed at this step. They are part of the scenario's `durationUs`. */
-  failedIterationsUs: Histogram | null;
-  /** How many requests were seen waiting longer than a threshold's limit. The key is that limit in microseconds. */
-  overdue: Map<number, number> | null;
-  /**
-   * A second record of the requests that began in a threshold's time window and were still open when it ended. The key
-   * is the last `from` or `to` of any threshold before the request began, in seconds. Only thresholds need this.
-   */
-  stragglers: Map<number, StepMeasurements> | null;
-  /** Wait times of the requests that have been open for more than a second. Only the timeline needs them. */
-  longWaitsUs: SparseHistogram | null;
-  /**
-   * The times of each phase, in the order of `phases`. This list is for successful requests, and the next list is for
-   * failed requests that have a time.
-   */
-  readonly phasesUs: (SparseHistogram | undefined)[];
-  readonly failedPhasesUs: (SparseHistogram | undefined)[];
-  /** The phase in which each request in `broken` broke off. Its completed phases are in `failedPhasesUs`. */
-  readonly brokenPhasesUs: (SparseHistogram | undefined)[];
-  examples: readonly RequestExample[];
-  slowest: readonly RequestExample[];
-}
-
+/** The fields that are listed here each have an encoding of their own. Add others to counters.ts or step-details.ts. */
 export interface StepMeasurements extends StepCounts, StepDetails, HasExtras, HasTallies {
   /** Requests that ended, either with a complete response or with an error. */
   requests: number;
@@ -97,6 +54,15 @@ export interface StepMeasurements extends StepCounts, StepDetails, HasExtras, Ha
   readonly serviceUs: Histogram;
   /** From the planned start to sending the request. For all requests sent. */
   readonly latenessUs: Histogram;
+  /** Steps that could not be built. `failed` and `errors` include them, and `requests` does not. */
+  notBuilt: number;
+  /** Splits `responseUs` and `serviceUs` by status and outcome. */
+  readonly answers: AnswerTimes;
+  /**
+   * A second record of the requests that began in a threshold's time window and were still open when it ended. The key
+   * is the last `from` or `to` of any threshold before the request began, in seconds. Only thresholds need this.
+   */
+  stragglers: Map<number, StepMeasurements> | null;
 }
 
 export interface FailedAssertion {
@@ -169,39 +135,16 @@ export interface Interval {
 
 /** The JSON form of `Measurements`, with histograms as text (see `encodeHistogram`). */
 export type EncodedMeasurements = readonly EncodedScenario[];
-export interface EncodedScenario extends EncodedTallies {
+export interface EncodedScenario extends Readonly<Partial<ScenarioCounts>>, EncodedTallies {
   readonly ok: number;
   readonly failed: number;
-  readonly cutShort?: number;
-  readonly unfinishedStops?: number;
   readonly duration: string;
   readonly steps: readonly EncodedStep[];
   /** Omitted if empty. */
   readonly extras?: EncodedExtras;
 }
-/** The JSON form of `StepDetails`. Each field is omitted if it is empty. */
-export interface EncodedDetails {
-  readonly notBuilt?: number;
-  /** The lowest kind of `AnswerTimes`. If there are other kinds, its extremes and their times follow. */
-  readonly answers?: readonly [
-    kind: number,
-    extremes?: readonly number[],
-    others?: Readonly<Record<string, readonly string[]>>,
-  ];
-  readonly unanswered?: readonly string[];
-  readonly broken?: readonly string[];
-  readonly givenUp?: string;
-  readonly failedIterations?: string;
-  readonly overdue?: Readonly<Record<string, number>>;
-  readonly stragglers?: Readonly<Record<string, EncodedStep>>;
-  readonly failedPhases?: EncodedDetails['phases'];
-  readonly brokenPhases?: EncodedDetails['phases'];
-  readonly longWaits?: readonly number[];
-  readonly phases?: Readonly<Partial<Record<Phase, readonly number[]>>>;
-  readonly examples?: readonly RequestExample[];
-  readonly slowest?: readonly RequestExample[];
-}
-export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetails, EncodedTallies {
+/** It also has the fields of `stepDetails`. An optional field is omitted if it is empty. */
+export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedTallies {
   /** Includes `notBuilt`, as older versions expect. Like `failed` and `errors`, it leaves out `givenUp`. */
   readonly n: number;
   readonly failed: number;
@@ -209,7 +152,6 @@ export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetai
   readonly waiting?: number;
   readonly statuses: Readonly<Record<string, number>>;
   readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;
-  /** Omitted if empty. */
   readonly errorReasons?: Readonly<Partial<Record<ErrorCategory, string>>>;
   readonly assertions: readonly [passed: number, failed: number];
   /** By the position of the assertion in the plan. Omitted if none failed. */
@@ -218,7 +160,10 @@ export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedDetai
   readonly response: string;
   readonly service: string;
   readonly lateness: string;
-  /** Omitted if empty. */
+  readonly notBuilt?: number;
+  /** The lowest kind of `AnswerTimes`. If there are other kinds, its extremes and their times follow. */
+  readonly answers?: readonly [kind: number, extremes?: readonly number[], others?: Readonly<Record<string, unknown>>];
+  readonly stragglers?: Readonly<Record<string, EncodedStep>>;
   readonly extras?: EncodedExtras;
 }
 export interface EncodedInterval extends Omit<Interval, 'books' | 'measurements'> {

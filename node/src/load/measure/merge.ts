@@ -1,10 +1,10 @@
 import { invariant } from '../../lib/invariant.ts';
-import { addTimes, AnswerTimes, createTimes } from './answer-times.ts';
+import { AnswerTimes } from './answer-times.ts';
 import { addTallies } from './during-load.ts';
-import { failuresOf, noExamples, slowestOf } from './examples.ts';
+import { noExamples } from './examples.ts';
 import { addExtras, clearExtras } from './extras.ts';
+import { addByKey, timesByPhase } from './field-types.ts';
 import { Histogram } from './histogram/histogram.ts';
-import { SparseHistogram } from './histogram/sparse-histogram.ts';
 import {
   zeroCounts,
   type EncodedInterval,
@@ -14,29 +14,27 @@ import {
   type ScenarioMeasurements,
   type StepMeasurements,
 } from './measurements.ts';
-import { stepCounters, stepCounts } from './step-counters.ts';
+import { byCounter, scenarioCounters, stepCounters } from './counters.ts';
 import { limitTimings, timingLimitOf } from './metrics/series.ts';
+import { type AnyDetails, stepDetails } from './step-details.ts';
 
 /** The part of a plan that determines the shape of its measurements. A `Plan` has this shape. */
 export interface MeasuredPlan {
   readonly scenarios: readonly { readonly steps: readonly unknown[] }[];
 }
 
-const noCounts = stepCounts(() => 0);
+const noCounts = byCounter(stepCounters, () => 0);
 const ownCounts = ['requests', 'failed', 'assertionsPassed', 'assertionsFailed', 'bytesSent', 'bytesReceived'] as const;
 const clearedCounts = [...ownCounts, 'notBuilt' as const, ...stepCounters.map(({ name }) => name)];
+const scenarioCounts = ['succeeded', 'failed', ...scenarioCounters.map(({ name }) => name)] as const;
 
 /** Creates empty measurements in the shape of the plan. */
 export function createMeasurements(plan: MeasuredPlan): Measurements {
-  return {
-    scenarios: plan.scenarios.map((scenario) => ({
-      succeeded: 0,
-      failed: 0,
-      cutShort: 0,
-      durationUs: new Histogram(),
-      steps: scenario.steps.map(createStep),
-    })),
-  };
+  return { scenarios: plan.scenarios.map(({ steps }) => createScenario(steps.map(createStep))) };
+}
+
+export function createScenario(steps: readonly StepMeasurements[]): ScenarioMeasurements {
+  return { succeeded: 0, failed: 0, durationUs: new Histogram(), steps, ...byCounter(scenarioCounters, () => 0) };
 }
 
 export function createStep(): StepMeasurements {
@@ -79,8 +77,7 @@ export function createStep(): StepMeasurements {
 /** Clears the measurements for the next interval. Keeps `waiting`, because those requests are still open. */
 export function clearMeasurements({ scenarios }: Measurements): void {
   for (const scenario of scenarios) {
-    scenario.succeeded = scenario.failed = scenario.cutShort = 0;
-    delete scenario.unfinishedStops;
+    for (const name of scenarioCounts) scenario[name] = 0;
     scenario.durationUs.reset();
     clearExtras(scenario);
     scenario.duringLoad?.clear();
@@ -89,10 +86,8 @@ export function clearMeasurements({ scenarios }: Measurements): void {
       for (const map of [step.statuses, step.errors, step.errorReasons, step.failedAssertions]) map.clear();
       for (const histogram of [step.responseUs, step.serviceUs, step.latenessUs]) histogram.reset();
       step.answers.reset();
-      step.phasesUs.length = step.failedPhasesUs.length = step.brokenPhasesUs.length = 0;
-      step.unanswered = step.broken = step.longWaitsUs = null;
-      step.givenUpUs = step.failedIterationsUs = step.overdue = step.stragglers = null;
-      step.examples = step.slowest = noExamples;
+      for (const { name, type } of stepDetails) (step as AnyDetails)[name] = type.create();
+      step.stragglers = null;
       clearExtras(step);
       step.duringLoad?.clear();
     }
@@ -116,10 +111,7 @@ export function addMeasurements(into: Measurements, from: Measurements): void {
 }
 
 function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): void {
-  into.succeeded += from.succeeded;
-  into.failed += from.failed;
-  into.cutShort += from.cutShort;
-  if (from.unfinishedStops) into.unfinishedStops = (into.unfinishedStops ?? 0) + from.unfinishedStops;
+  for (const name of scenarioCounts) into[name] += from[name];
   into.durationUs.add(from.durationUs);
   addExtras(into, from);
   addTallies(into, from);
@@ -129,8 +121,8 @@ function addScenario(into: ScenarioMeasurements, from: ScenarioMeasurements): vo
 export function addStep(into: StepMeasurements, from: StepMeasurements): void {
   for (const name of clearedCounts) into[name] += from[name];
   into.waiting += from.waiting;
-  for (const [status, count] of from.statuses) into.statuses.set(status, (into.statuses.get(status) ?? 0) + count);
-  for (const [error, count] of from.errors) into.errors.set(error, (into.errors.get(error) ?? 0) + count);
+  addByKey(into.statuses, from.statuses);
+  addByKey(into.errors, from.errors);
   for (const [error, reason] of from.errorReasons) {
     const known = into.errorReasons.get(error);
     // Keep the reason that sorts first, so that the order of merging does not matter.
@@ -146,33 +138,15 @@ export function addStep(into: StepMeasurements, from: StepMeasurements): void {
   }
   into.answers.add(into, from.answers, from);
   into.latenessUs.add(from.latenessUs);
-  if (from.unanswered !== null) addTimes((into.unanswered ??= createTimes()), from.unanswered);
-  if (from.longWaitsUs !== null) (into.longWaitsUs ??= new SparseHistogram()).add(from.longWaitsUs);
-  if (from.broken !== null) addTimes((into.broken ??= createTimes()), from.broken);
-  if (from.givenUpUs !== null) (into.givenUpUs ??= new Histogram()).add(from.givenUpUs);
-  if (from.failedIterationsUs !== null) (into.failedIterationsUs ??= new Histogram()).add(from.failedIterationsUs);
-  from.overdue?.forEach((count, limitUs) => addOverdue(into, limitUs, count));
+  for (const { name, type } of stepDetails) (into as AnyDetails)[name] = type.add(into[name], from[name]);
   from.stragglers?.forEach((step, second) => addStep(stragglersOf(into, second), step));
-  addPhases(into.phasesUs, from.phasesUs);
-  addPhases(into.failedPhasesUs, from.failedPhasesUs);
-  addPhases(into.brokenPhasesUs, from.brokenPhasesUs);
-  into.examples = failuresOf(into.examples, from.examples);
-  into.slowest = slowestOf(into.slowest, from.slowest);
   addExtras(into, from);
   addTallies(into, from);
 }
 
-function addPhases(into: StepMeasurements['phasesUs'], from: StepMeasurements['phasesUs']): void {
-  from.forEach((us, phase) => us && (into[phase] ??= new SparseHistogram()).add(us));
-}
-
 /** Merges the phases of successful and failed requests. Leaves out `brokenPhasesUs`. */
 export function allPhasesOf({ phasesUs, failedPhasesUs }: StepMeasurements): Readonly<StepMeasurements['phasesUs']> {
-  if (failedPhasesUs.length === 0) return phasesUs;
-  const all: StepMeasurements['phasesUs'] = [];
-  addPhases(all, phasesUs);
-  addPhases(all, failedPhasesUs);
-  return all;
+  return failedPhasesUs.length === 0 ? phasesUs : timesByPhase.add(timesByPhase.add([], phasesUs), failedPhasesUs);
 }
 
 export function addOverdue(into: StepMeasurements, limitUs: number, count: number): void {

@@ -5,7 +5,7 @@ import { sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { runAgainst, type SimulatedRun, type Site } from './simulated-site.ts';
-import { countedUnder } from '../../../../node/src/cluster/state/compat/newer-fields.ts';
+import { countedUnder } from '../../../../node/src/load/measure/encoding/newer-fields.ts';
 
 const hang = 1e9;
 const get = (path: string, more = ''): string => `{ request: { method: GET, path: "${path}" }, ${more} }`;

@@ -1,6 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { addCounts, addMeasurements, createMeasurements, createStep } from '../../../../node/src/load/measure/merge.ts';
+import {
+  addCounts,
+  addMeasurements,
+  clearMeasurements,
+  createMeasurements,
+  createStep,
+} from '../../../../node/src/load/measure/merge.ts';
 import {
   intervalFromJson,
   decodeMeasurements,
@@ -13,10 +19,12 @@ import { zeroCounts, errorCategories, type Measurements } from '../../../../node
 import { createTimes, kindOf } from '../../../../node/src/load/measure/answer-times.ts';
 import { failuresOf, slowestOf } from '../../../../node/src/load/measure/examples.ts';
 import { SparseHistogram } from '../../../../node/src/load/measure/histogram/sparse-histogram.ts';
-import { stepCounters, type StepCounts } from '../../../../node/src/load/measure/step-counters.ts';
+import { type Counter, scenarioCounters, stepCounters } from '../../../../node/src/load/measure/counters.ts';
 
 const plan = { scenarios: [{ steps: [1, 2] }, { steps: [1] }] };
 const amount = fc.integer({ min: 0, max: 2 ** 40 });
+const amountsOf = <Name extends string>(counters: readonly Counter<Name>[]) =>
+  Object.fromEntries(counters.map(({ name }) => [name, amount])) as Record<Name, typeof amount>;
 const values = fc.array(fc.tuple(fc.integer({ min: 0, max: 2 ** 36 }), fc.integer({ min: 1, max: 2 ** 10 })), {
   maxLength: 40,
 });
@@ -74,7 +82,7 @@ const counts = fc.record({
     .array(fc.tuple(fc.nat(99), fc.record({ count: amount, example: fc.string() })), { maxLength: 4 })
     .map((each) => new Map(each)),
   waiting: amount,
-  ...(Object.fromEntries(stepCounters.map(({ name }) => [name, amount])) as Record<keyof StepCounts, typeof amount>),
+  ...amountsOf(stepCounters),
   bytesSent: amount,
   bytesReceived: amount,
   latenessUs: histogram,
@@ -84,7 +92,7 @@ const scenarioOf = (steps: number): fc.Arbitrary<Measurements['scenarios'][numbe
   fc.record({
     succeeded: amount,
     failed: amount,
-    cutShort: amount,
+    ...amountsOf(scenarioCounters),
     durationUs: histogram,
     steps: fc.array(step, { minLength: steps, maxLength: steps }),
   });
@@ -111,6 +119,7 @@ describe('encoded measurements', () => {
           ...counted
         } = given.scenarios[0]!.steps[0]!;
         expect(back.scenarios[0]!.steps[0]).toMatchObject(counted);
+        for (const { name } of scenarioCounters) expect(back.scenarios[0]![name]).toBe(given.scenarios[0]![name]);
         const [ours, theirs] = [back.scenarios[0]!.durationUs, given.scenarios[0]!.durationUs];
         const [ourBuckets, theirBuckets] = [ours, theirs].map((histogram) => {
           const buckets: [bucket: number, count: number][] = [];
@@ -140,6 +149,17 @@ describe('encoded measurements', () => {
         expect([a, b, c].map(text)).toEqual(before);
       }),
       { numRuns: 50 },
+    );
+  });
+
+  it('are empty once they are cleared, apart from the requests that are still waiting', () => {
+    fc.assert(
+      fc.property(measurements, (given) => {
+        const cleared = sum(given);
+        clearMeasurements(cleared);
+        expect(text(cleared).replaceAll(/"waiting":\d+,/g, '')).toBe(text(createMeasurements(plan)));
+      }),
+      { numRuns: 5 },
     );
   });
 

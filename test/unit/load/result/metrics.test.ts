@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formatOfMeasurements } from '../../../../node/src/cluster/state/compat/newer-fields.ts';
+import { formatOfMeasurements } from '../../../../node/src/load/measure/encoding/newer-fields.ts';
 import { compareRuns } from '../../../../node/src/load/judge/compare/compare.ts';
 import { baselineValue, limitFrom } from '../../../../node/src/load/judge/thresholds/baseline.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';

@@ -6,6 +6,7 @@ import { TuttiError } from '../../../lib/errors.ts';
 import {
   addMeasurements,
   addToWindows,
+  countedUnder,
   createMeasurements,
   createWindows,
   decodeMeasurements,
@@ -18,7 +19,6 @@ import {
 } from '../../../load/accounting.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval } from './interval-collector.ts';
-import { countedUnder } from '../../state/compat/newer-fields.ts';
 
 type CountIntervals = Extract<CommandBody, { kind: 'countIntervals' }>;
 

@@ -1,7 +1,7 @@
 import { TuttiError } from '../../../lib/errors.ts';
+import { formatOfMeasurements } from '../../../load/accounting.ts';
 import { hasTemplatesInLenientFields } from '../../../load/stored-plans.ts';
 import { secretsIn, templateExpressions, variablesIn } from '../../../load/plans.ts';
-import { formatOfMeasurements } from './newer-fields.ts';
 import type { CommandBody } from '../commands.ts';
 import { formatOfPlan, hasNewerExpressions } from './plan-formats.ts';
 
@@ -12,7 +12,7 @@ export interface LogFormat {
   readonly feature: string;
   /**
    * Returns whether a command needs this format for another reason than a key of a plan (plan-formats.ts) or a field
-   * of the measurements (newer-fields.ts). This is called for every proposed command, so it must be quick.
+   * of the measurements (load/measure). This is called for every proposed command, so it must be quick.
    */
   readonly isUsedBy?: (command: CommandBody) => boolean;
 }

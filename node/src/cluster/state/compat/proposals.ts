@@ -1,11 +1,11 @@
 import { TuttiError } from '../../../lib/errors.ts';
+import { withoutNewerFields } from '../../../load/accounting.ts';
 import { type Plan, withFileName } from '../../../load/plans.ts';
 import { toLiteralFields } from '../../../load/stored-plans.ts';
 import type { CommandBody, CommandResult } from '../commands.ts';
 import { formatOf } from './formats.ts';
 import { templatesFormat } from './literal-fields.ts';
 import { lossBy } from './format-readers.ts';
-import { withoutNewerFields } from './newer-fields.ts';
 import { newestRules } from '../../../load/results.ts';
 import type { Log } from '../../../lib/log.ts';
 
@@ -57,18 +57,21 @@ export function proposeRun(
   });
 }
 
-/** Proposes a batch of intervals. If a member cannot read its newer fields, drops them rather than delay the rest. */
+/**
+ * Proposes a batch of intervals. If a member cannot read its newer fields, drops them rather than delay the rest. Every
+ * member reads the format that the log already has.
+ */
 export async function proposeIntervals(
-  { propose }: Proposer,
+  { propose, state }: Proposer & { readonly state: () => { readonly format: number } },
   command: Extract<CommandBody, { kind: 'countIntervals' }>,
 ): Promise<CommandResult> {
   try {
     return await propose(command);
   } catch (thrown) {
     if (!needsUpgrade(thrown)) throw thrown;
-    const regions = command.regions.map(({ region, measurements }) => ({
-      region,
-      measurements: withoutNewerFields(measurements),
+    const regions = command.regions.map((region) => ({
+      ...region,
+      measurements: withoutNewerFields(region.measurements, state().format),
     }));
     return propose({ ...command, regions });
   }

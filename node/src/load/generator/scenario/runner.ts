@@ -159,8 +159,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
       if (!finished.has(iteration) && !iteration.progress.isUnanswered && !iteration.isStopping)
         iteration.scenario.measured.cutShort++;
     const notBegun = this.#users.removeAll().map((state) => this.#scenariosToStop(state));
-    for (const { measured } of [...this.#stopping, ...notBegun].flat())
-      measured.unfinishedStops = (measured.unfinishedStops ?? 0) + 1;
+    for (const { measured } of [...this.#stopping, ...notBegun].flat()) measured.unfinishedStops++;
     this.#stopping.clear();
   }
 

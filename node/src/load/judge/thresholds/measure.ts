@@ -7,7 +7,7 @@ import { talliedIn } from '../../measure/during-load.ts';
 import { extraTimes, extraCount } from '../../measure/extras.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
 import type { Measurements, ScenarioMeasurements, StepMeasurements } from '../../measure/measurements.ts';
-import { addStep, createStep } from '../../measure/merge.ts';
+import { addStep, createScenario, createStep } from '../../measure/merge.ts';
 import { phases } from '../../measure/phases.ts';
 import { statusCode } from '../../measure/statuses.ts';
 import type { JudgedPlan, Sample } from './sample.ts';
@@ -53,7 +53,7 @@ export function measureStragglers(
       if (sum.failedIterationsUs !== null) durationUs.add(sum.failedIterationsUs);
       return sum;
     });
-    return { succeeded: 0, failed: durationUs.count, cutShort: 0, durationUs, steps };
+    return { ...createScenario(steps), failed: durationUs.count, durationUs };
   });
   measure(into, threshold, plan, { scenarios });
 }

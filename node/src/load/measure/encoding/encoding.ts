@@ -1,44 +1,49 @@
+import { AnswerTimes, type Times } from '../answer-times.ts';
 import { decodeTallies, encodeTallies } from '../during-load.ts';
 import { decodeExtras, encodeExtras } from '../extras.ts';
+import { times } from '../field-types.ts';
 import {
-  errorCategories,
-  zeroCounts,
   type EncodedInterval,
   type EncodedMeasurements,
   type EncodedScenario,
   type EncodedStep,
+  errorCategories,
   type ErrorCategory,
   type Interval,
   type IterationCounts,
   type LoadCounts,
   type Measurements,
+  type ScenarioMeasurements,
   type Status,
   type StepMeasurements,
+  zeroCounts,
 } from '../measurements.ts';
 import { countNames } from '../merge.ts';
 import { optionalFields, usageFields } from '../node-usage.ts';
-import { stepCounters, stepCounts } from '../step-counters.ts';
+import { byCounter, type Counter, scenarioCounters, stepCounters } from '../counters.ts';
+import { type AnyDetails, type StepDetails, stepDetails } from '../step-details.ts';
 import { noUsage, type Usage } from '../usage.ts';
-import { decodeByNumber, decodeDetails, encodeDetails } from './encode-details.ts';
 import { encodeHistogram } from './encode-histogram.ts';
-import { count, histogram, list, record, unreadable, type Unchecked } from './unchecked.ts';
+import { byNumber, count, histogram, list, record, type Unchecked, unreadable } from './unchecked.ts';
 
 /** Encodes measurements with their keys in a fixed order, so that equal measurements have equal JSON text. */
 export function encodeMeasurements(measurements: Measurements): EncodedMeasurements {
-  return measurements.scenarios.map((scenario) => ({
+  return measurements.scenarios.map(encodeScenario);
+}
+
+export function encodeScenario(scenario: ScenarioMeasurements): EncodedScenario {
+  return {
     ok: scenario.succeeded,
     failed: scenario.failed,
-    ...(scenario.cutShort > 0 && { cutShort: scenario.cutShort }),
-    ...(scenario.unfinishedStops !== undefined && { unfinishedStops: scenario.unfinishedStops }),
+    ...encodeCounters(scenarioCounters, scenario),
     duration: encodeHistogram(scenario.durationUs),
     steps: scenario.steps.map(encodeStep),
     ...encodeExtras(scenario),
     ...encodeTallies(scenario),
-  }));
+  };
 }
 
-function encodeStep(step: StepMeasurements): EncodedStep {
-  const counters = stepCounters.filter(({ name, isAlwaysEncoded }) => isAlwaysEncoded ?? step[name] > 0);
+export function encodeStep(step: StepMeasurements): EncodedStep {
   const givenUp = step.givenUpUs?.count ?? 0;
   return {
     n: step.requests + step.notBuilt - givenUp,
@@ -49,11 +54,13 @@ function encodeStep(step: StepMeasurements): EncodedStep {
     ...(step.errorReasons.size > 0 ? { errorReasons: inOrder(step.errorReasons) } : {}),
     assertions: [step.assertionsPassed, step.assertionsFailed],
     ...(step.failedAssertions.size > 0 ? { failedAssertions: encodeFailed(step.failedAssertions) } : {}),
-    ...Object.fromEntries(counters.map(({ name }) => [name, step[name]])),
+    ...encodeCounters(stepCounters, step),
     bytes: [step.bytesSent, step.bytesReceived],
     response: encodeHistogram(step.responseUs),
     service: encodeHistogram(step.serviceUs),
     lateness: encodeHistogram(step.latenessUs),
+    ...(step.notBuilt > 0 && { notBuilt: step.notBuilt }),
+    ...(step.answers.lowestKind < Infinity && { answers: encodeAnswers(step.answers) }),
     ...encodeDetails(step),
     ...encodeExtras(step),
     ...encodeTallies(step),
@@ -61,6 +68,26 @@ function encodeStep(step: StepMeasurements): EncodedStep {
       stragglers: Object.fromEntries([...step.stragglers].map(([second, each]) => [second, encodeStep(each)])),
     }),
   };
+}
+
+function encodeCounters<Name extends string>(all: readonly Counter<Name>[], counts: Record<Name, number>): object {
+  const stored = all.filter(({ name, isAlwaysEncoded }) => isAlwaysEncoded ?? counts[name] > 0);
+  return byCounter(stored, ({ name }) => counts[name]);
+}
+
+function encodeDetails(step: StepDetails): object {
+  const stored: Record<string, unknown> = {};
+  for (const { name, storedAs, type } of stepDetails) {
+    const encoded = type.encode(step[name]);
+    if (encoded !== undefined) stored[storedAs] = encoded;
+  }
+  return stored;
+}
+
+function encodeAnswers({ lowestKind, extremes, others }: AnswerTimes): NonNullable<EncodedStep['answers']> {
+  if (others.size === 0) return [lowestKind];
+  // JavaScript orders integer keys ascending, so the order of insertion does not matter.
+  return [lowestKind, [...extremes], Object.fromEntries([...others].map(([kind, each]) => [kind, times.encode(each)]))];
 }
 
 function withTimeouts(errors: StepMeasurements['errors'], more: number): StepMeasurements['errors'] {
@@ -93,10 +120,9 @@ export function decodeMeasurements(encoded: unknown): Measurements {
       return {
         succeeded: count(scenario.ok, at),
         failed: count(scenario.failed, at),
-        cutShort: count(scenario.cutShort ?? 0, at),
-        ...(scenario.unfinishedStops !== undefined && { unfinishedStops: count(scenario.unfinishedStops, at) }),
         durationUs: histogram(scenario.duration, at),
         steps: list(scenario.steps, at).map((step, position) => decodeStep(step, `${at}, step ${position}`)),
+        ...decodeCounters(scenarioCounters, scenario, at),
         ...(scenario.extras !== undefined && { extras: decodeExtras(scenario.extras, at) }),
         duringLoad: decodeTallies(scenario.duringLoad, at),
       };
@@ -112,14 +138,15 @@ function decodeStep(encoded: unknown, at: string): StepMeasurements {
   const errors = record(step.errors, at);
   const known = errorCategories.filter((error) => error in errors);
   if (known.length !== Object.keys(errors).length) throw unreadable(at, 'unknown error category');
-  const times = { responseUs: histogram(step.response, at), serviceUs: histogram(step.service, at) };
-  const details = decodeDetails(step, times, at);
+  const all = { responseUs: histogram(step.response, at), serviceUs: histogram(step.service, at) };
+  const details = decodeDetails(step, at);
+  const notBuilt = count(step.notBuilt ?? 0, at);
   const givenUp = details.givenUpUs?.count ?? 0;
   return {
-    requests: count(count(step.n, at) - details.notBuilt, at) + givenUp,
+    requests: count(count(step.n, at) - notBuilt, at) + givenUp,
     failed: count(step.failed, at) + givenUp,
     waiting: count(step.waiting ?? 0, at),
-    statuses: new Map(statuses.map(([status, times]) => [decodeStatus(status, at), count(times, at)])),
+    statuses: new Map(statuses.map(([status, each]) => [decodeStatus(status, at), count(each, at)])),
     errors: withTimeouts(new Map(known.map((error) => [error, count(errors[error], at)])), givenUp),
     errorReasons: decodeReasons(step.errorReasons ?? {}, at),
     assertionsPassed: count(passed, at),
@@ -127,27 +154,51 @@ function decodeStep(encoded: unknown, at: string): StepMeasurements {
     failedAssertions: decodeFailed(step.failedAssertions ?? {}, at),
     bytesSent: count(sent, at),
     bytesReceived: count(received, at),
-    responseUs: times.responseUs,
-    serviceUs: times.serviceUs,
+    responseUs: all.responseUs,
+    serviceUs: all.serviceUs,
     latenessUs: histogram(step.lateness, at),
-    answers: details.answers,
-    phasesUs: details.phasesUs,
-    failedPhasesUs: details.failedPhasesUs,
-    brokenPhasesUs: details.brokenPhasesUs,
-    notBuilt: details.notBuilt,
-    unanswered: details.unanswered,
-    broken: details.broken,
-    givenUpUs: details.givenUpUs,
-    failedIterationsUs: details.failedIterationsUs,
-    overdue: details.overdue,
-    stragglers: decodeByNumber(step.stragglers, at, (each) => decodeStep(each, at)),
-    longWaitsUs: details.longWaitsUs,
-    examples: details.examples,
-    slowest: details.slowest,
-    ...stepCounts(({ name, isAlwaysEncoded }) => count(isAlwaysEncoded ? step[name] : (step[name] ?? 0), at)),
+    answers: step.answers === undefined ? new AnswerTimes() : decodeAnswers(step.answers, all, at),
+    notBuilt,
+    stragglers: step.stragglers === undefined ? null : byNumber(step.stragglers, at, decodeStep),
     extras: decodeExtras(step.extras, at),
     duringLoad: decodeTallies(step.duringLoad, at),
+    ...details,
+    ...decodeCounters(stepCounters, step, at),
   };
+}
+
+type Stored = Readonly<Record<string, unknown>>;
+
+const decodeCounters = <Name extends string>(
+  all: readonly Counter<Name>[],
+  stored: Stored,
+  at: string,
+): Record<Name, number> =>
+  byCounter(all, ({ name, isAlwaysEncoded }) => count(isAlwaysEncoded ? stored[name] : (stored[name] ?? 0), at));
+
+function decodeDetails(stored: Stored, at: string): StepDetails {
+  const details: Partial<AnyDetails> = {};
+  for (const { name, storedAs, type } of stepDetails)
+    details[name] = stored[storedAs] === undefined ? type.create() : type.decode(stored[storedAs], at);
+  return details as StepDetails;
+}
+
+function decodeAnswers(encoded: unknown, { responseUs, serviceUs }: Times, at: string): AnswerTimes {
+  const [kind, extremes, others] = list(encoded, at);
+  const answers = new AnswerTimes();
+  answers.lowestKind = count(kind, at);
+  answers.extremes = [responseUs.min, responseUs.max, serviceUs.min, serviceUs.max];
+  let left = responseUs.count;
+  if (others !== undefined) {
+    for (const position of [0, 1, 2, 3] as const) answers.extremes[position] = count(list(extremes, at)[position], at);
+    for (const [other, each] of Object.entries(record(others, at))) {
+      const ofKind = times.decode(each, at);
+      answers.others.set(count(Number(other), at), ofKind);
+      left -= ofKind.responseUs.count;
+    }
+  }
+  if (left <= 0) throw unreadable(at, 'the times by status are not part of the times of the step');
+  return answers;
 }
 
 function decodeStatus(status: string, at: string): Status {
@@ -167,12 +218,11 @@ function decodeReasons(encoded: unknown, at: string): StepMeasurements['errorRea
 }
 
 function decodeFailed(encoded: unknown, at: string): StepMeasurements['failedAssertions'] {
-  const entries = Object.entries(record(encoded, at)).map(([index, entry]) => {
-    const [times, example] = list(entry, at);
+  return byNumber(encoded, at, (entry) => {
+    const [amount, example] = list(entry, at);
     if (typeof example !== 'string') throw unreadable(at, 'the example of a failed assertion is missing');
-    return [count(Number(index), at), { count: count(times, at), example }] as const;
+    return { count: count(amount, at), example };
   });
-  return new Map(entries);
 }
 
 export function intervalToJson(interval: Interval): EncodedInterval {
@@ -222,7 +272,7 @@ function decodeUsage(encoded: unknown): Usage {
 }
 
 /** Throws INTERNAL if a count is missing or invalid. */
-export function decodeCounts(encoded: unknown): IterationCounts {
+function decodeCounts(encoded: unknown): IterationCounts {
   const counts: Unchecked<IterationCounts> = record(encoded, 'books');
   const read = zeroCounts();
   for (const name of countNames) read[name] = count(counts[name], `books.${name}`);

@@ -28,6 +28,15 @@ export function histogram(value: unknown, at: string): Histogram {
   throw unreadable(at, 'a histogram is missing');
 }
 
+/** Reads an object whose keys are whole numbers. */
+export function byNumber<Value>(
+  value: unknown,
+  at: string,
+  read: (each: unknown, at: string) => Value,
+): Map<number, Value> {
+  return new Map(Object.entries(record(value, at)).map(([key, each]) => [count(Number(key), at), read(each, at)]));
+}
+
 export function unreadable(at: string, why: string): TuttiError {
   return new TuttiError('INTERNAL', `cannot read encoded measurements (${at}): ${why}`);
 }

@@ -5,16 +5,16 @@ import { requestWords } from './request.ts';
 /**
  * These counters belong to the step that opened a conversation: a socket, or a stream or a gRPC call with inner steps.
  */
-const inTimeline = [
+const counters = {
   // The target ended the conversation while the user was still meant to stay, whether or not that is a failure.
-  'endedEarly',
+  endedEarly: { format: 23 },
   // The part of `notBuilt` in which such an early end failed the opening step after its inner steps.
-  'failedByClose',
-] as const;
-// `failedByMessage` is the part of `failedByClose` that `onMessage` closed.
-const counters = [...inTimeline, 'failedByMessage'] as const;
+  failedByClose: { format: 23 },
+  // The part of `failedByClose` that `onMessage` closed.
+  failedByMessage: { format: 24 },
+};
 
-function features({ count }: ExtrasReader<(typeof counters)[number]>): Features {
+function features({ count }: ExtrasReader<keyof typeof counters>): Features {
   const failedByMessage = count('failedByMessage');
   const conversations = {
     endedEarly: count('endedEarly'),
@@ -24,7 +24,7 @@ function features({ count }: ExtrasReader<(typeof counters)[number]>): Features 
   return conversations.endedEarly + conversations.failedByClose === 0 ? {} : { conversations };
 }
 
-export const conversation = { counters, inTimeline, features };
+export const conversation = { counters, inTimeline: ['endedEarly', 'failedByClose'] as const, features };
 
 /** A `send` step has a time only if it gave up waiting for a target that does not read. */
 export const sendWords: StepWords = {

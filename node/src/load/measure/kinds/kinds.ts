@@ -12,15 +12,16 @@ import { guessedKind } from '../../result/compat/missing-fields.ts';
 /** The kinds of step that have measurements of their own. Their order is the order of the fields in JSON. */
 const kinds = [request, stream, webSocket, conversation, code] as const;
 
-/** The names that any kind lists under this key. */
-type Names<Key extends string> = Extract<(typeof kinds)[number], Record<Key, readonly string[]>>[Key][number];
-export type KindCounter = Names<'counters'>;
-export type KindTime = Names<'times'>;
-export type TimelineCounter = Names<'inTimeline'> | Names<'gauges'>;
+/** What any kind has under this key. */
+type Under<Key extends string> = Extract<(typeof kinds)[number], Record<Key, object>>[Key];
+type KeyOfAny<Tables> = Tables extends object ? keyof Tables : never;
+export type KindCounter = KeyOfAny<Under<'counters'>>;
+export type KindTime = KeyOfAny<Under<'times'>>;
+export type TimelineCounter = (Under<'inTimeline'> | Under<'gauges'>)[number];
 
 const all: readonly MeasuredKind<KindCounter, KindTime>[] = kinds;
-export const kindCounters = all.flatMap(({ counters }) => counters);
-export const kindTimes = all.flatMap(({ times = [] }) => times);
+export const kindCounters = Object.fromEntries(all.flatMap(({ counters }) => Object.entries(counters)));
+export const kindTimes = Object.fromEntries(all.flatMap(({ times = {} }) => Object.entries(times)));
 export const gauges = kinds.flatMap((kind) => ('gauges' in kind ? kind.gauges : []));
 export const timelineCounters = kinds.flatMap((kind) => ('inTimeline' in kind ? kind.inTimeline : []));
 

@@ -1,16 +1,16 @@
 import type { Features } from '../../result/schema/report.ts';
 import type { ExtrasReader, StepWords } from './kind.ts';
 
-const counters = [
+const counters = {
   // Requests that repeated a failed attempt.
-  'retries',
+  retries: { format: 20 },
   // How often the step needed at least one retry.
-  'retriedSteps',
+  retriedSteps: { format: 20 },
   // Responses, with the major version of HTTP as the key. Counted only for plans with `httpVersion`.
-  'httpVersions',
-] as const;
+  httpVersions: { format: 22 },
+};
 
-function features({ count, countsByKey }: ExtrasReader<(typeof counters)[number]>): Features {
+function features({ count, countsByKey }: ExtrasReader<keyof typeof counters>): Features {
   const retries = { requests: count('retries'), steps: count('retriedSteps') };
   const versions = countsByKey('httpVersions').map(([major, each]) => [major === 1 ? '1.1' : major, each] as const);
   return {

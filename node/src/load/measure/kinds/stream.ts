@@ -3,21 +3,21 @@ import { percentiles } from '../histogram/percentiles.ts';
 import type { ExtrasReader, StepWords } from './kind.ts';
 import { requestWords } from './request.ts';
 
-const counters = [
+const counters = {
   // The events, lines or messages of streamed responses.
-  'events',
+  events: { format: 22 },
   // The events that no inner step read before newer events replaced them.
-  'eventsDropped',
-] as const;
-const times = [
+  eventsDropped: { format: 23 },
+};
+const times = {
   // From the planned start of the request to the first event of its stream.
-  'firstEvent',
+  firstEvent: { format: 22 },
   // The wait times of streams that timed out, or were cut off by the end of the run, before their first event.
-  'noFirstEvent',
-  'eventGap',
-] as const;
+  noFirstEvent: { format: 22 },
+  eventGap: { format: 22 },
+};
 
-function features({ count, timesUs }: ExtrasReader<(typeof counters)[number], (typeof times)[number]>): Features {
+function features({ count, timesUs }: ExtrasReader<keyof typeof counters, keyof typeof times>): Features {
   const events = count('events');
   const firstEvent = percentiles(timesUs('firstEvent'), timesUs('noFirstEvent'));
   if (events + firstEvent.count === 0) return {};

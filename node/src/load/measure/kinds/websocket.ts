@@ -2,11 +2,16 @@ import type { Features } from '../../result/schema/report.ts';
 import type { ExtrasReader, StepWords } from './kind.ts';
 import { requestWords } from './request.ts';
 
-const gauges = ['openWebSockets'] as const;
 /** `closeCodes` counts the closed WebSockets, with the close code as the key. */
-const counters = ['messagesSent', 'messagesReceived', 'messagesDropped', 'closeCodes', ...gauges] as const;
+const counters = {
+  messagesSent: { format: 22 },
+  messagesReceived: { format: 22 },
+  messagesDropped: { format: 22 },
+  closeCodes: { format: 22 },
+  openWebSockets: { format: 22 },
+};
 
-function features({ count, countsByKey }: ExtrasReader<(typeof counters)[number]>): Features {
+function features({ count, countsByKey }: ExtrasReader<keyof typeof counters>): Features {
   const messages = { messagesSent: count('messagesSent'), messagesReceived: count('messagesReceived') };
   const closed = countsByKey('closeCodes');
   if (messages.messagesSent + messages.messagesReceived + closed.length + count('openWebSockets') === 0) return {};
@@ -14,7 +19,7 @@ function features({ count, countsByKey }: ExtrasReader<(typeof counters)[number]
   return { webSocket: { ...messages, messagesDropped: count('messagesDropped'), closeCodes } };
 }
 
-export const webSocket = { counters, gauges, features };
+export const webSocket = { counters, gauges: ['openWebSockets'] as const, features };
 
 export const webSocketWords: StepWords = {
   ...requestWords,

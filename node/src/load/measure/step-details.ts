@@ -1,0 +1,55 @@
+import { errorCategories } from '../plan/error-categories.ts';
+import { failuresOf, maxExamples, slowestOf } from './examples.ts';
+import {
+  countsByNumber,
+  exampleList,
+  type FieldType,
+  fineHistogram,
+  optional,
+  sparseHistogram,
+  times,
+  timesByPhase,
+} from './field-types.ts';
+
+interface Declaration {
+  readonly storedAs: string;
+  /** The log format that added the field (cluster/state/compat/formats.ts). */
+  readonly format: number;
+  readonly type: FieldType<unknown>;
+}
+
+/** The histograms and lists of a step that are stored only if they have values, in the order in which they are stored. */
+const details = {
+  /** Wait times of the requests that timed out, or were still open at the end of the run. */
+  unanswered: { storedAs: 'unanswered', format: 18, type: optional(times) },
+  /** Wait times of the requests that have been open for more than a second. Only the timeline needs them. */
+  longWaitsUs: { storedAs: 'longWaits', format: 18, type: optional(sparseHistogram) },
+  /** Wait times of the requests that failed without a response, except timeouts and immediate failures. */
+  broken: { storedAs: 'broken', format: 18, type: optional(times) },
+  /**
+   * For each request that was abandoned when the graceful stop ran out, how long its iteration had taken. `requests`,
+   * `failed` and `errors` count these requests as timeouts, but their iterations have not ended.
+   */
+  givenUpUs: { storedAs: 'givenUp', format: 18, type: optional(fineHistogram) },
+  /** The durations of the iterations that failed at this step. They are part of the scenario's `durationUs`. */
+  failedIterationsUs: { storedAs: 'failedIterations', format: 18, type: optional(fineHistogram) },
+  /** How many requests were seen waiting longer than a threshold's limit. The key is that limit in microseconds. */
+  overdue: { storedAs: 'overdue', format: 18, type: optional(countsByNumber) },
+  /** The phases of successful requests. */
+  phasesUs: { storedAs: 'phases', format: 18, type: timesByPhase },
+  /** The phases of the failed requests that have a time. */
+  failedPhasesUs: { storedAs: 'failedPhases', format: 18, type: timesByPhase },
+  /** The phase in which each request in `broken` broke off. Its completed phases are in `failedPhasesUs`. */
+  brokenPhasesUs: { storedAs: 'brokenPhases', format: 18, type: timesByPhase },
+  examples: { storedAs: 'examples', format: 18, type: exampleList(failuresOf, maxExamples * errorCategories.length) },
+  slowest: { storedAs: 'slowest', format: 18, type: exampleList(slowestOf, maxExamples) },
+} satisfies Record<string, Declaration>;
+
+export type StepDetails = { [Name in keyof typeof details]: ReturnType<(typeof details)[Name]['type']['create']> };
+/** A step as a loop over `stepDetails` sees it. */
+export type AnyDetails = Record<keyof StepDetails, unknown>;
+
+export const stepDetails = Object.entries<Declaration>(details).map(([name, declared]) => ({
+  name: name as keyof StepDetails,
+  ...declared,
+}));
