@@ -148,10 +148,9 @@ export default defineConfig({
       files: [
         'node/src/consensus/raft/**',
         'node/src/cluster/state/**',
-        'node/src/load/{schedule,measure,judge,secrets}/**',
-        'node/src/load/{plan,result}/*.ts',
+        'node/src/load/{schedule,result,measure,judge,secrets,aggregate}/**',
+        'node/src/load/plan/*.ts',
         'node/src/load/plan/{build,files,grpc,kinds,rules,schema,template,values,yaml}/**',
-        'node/src/load/result/{build,schema}/**',
         'node/src/report/*.ts',
         'node/src/report/{capacity,compare,content,html,kinds,markdown,metrics,tables,text}/**',
         'infra/src/config/**',
