@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { IntervalMerger, StripeAccounting } from '../load/running.ts';
+import { sampleIntervals } from '../load/running.ts';
 import { Outbox } from './agent/outbox.ts';
 import { decodeInterval, encodeInterval } from './state/agent-messages.ts';
 import type { CommandBody } from './state/commands.ts';
@@ -10,15 +10,6 @@ import { mergeBatch } from './coordinator/controllers/merge-batch.ts';
 import type { Clock } from '../lib/clock.ts';
 import { invariant } from '../lib/invariant.ts';
 import { type Plan, withoutData } from '../load/plans.ts';
-import {
-  createMeasurements,
-  type EncodedInterval,
-  intervalToJson,
-  kindOf,
-  noUsage,
-  SparseHistogram,
-  zeroCounts,
-} from '../load/accounting.ts';
 import { createReplicatedState } from './replicated-state.ts';
 import { newestRules } from '../load/results.ts';
 
@@ -30,7 +21,6 @@ const intervals = 10;
 const maxMs = 300;
 /** The same code handles every step, so a few are enough. Hundreds would block the main thread for 90 ms at a time. */
 const maxSteps = 10;
-const samples = 200;
 const ownLoad = { load: { model: 'rps', ratePerSecond: 1 }, durationMs: intervals * 1_000 } as const;
 const oneEachTurn = { run: <Result>(work: () => Result): Promise<Result> => nextTurn().then(work) };
 
@@ -53,11 +43,11 @@ export async function warmUpIntervals(given: Plan, clock: Clock): Promise<number
   const replica = createReplica();
   const endMs = clock.nowMs() + maxMs;
   for (const command of untilStarted(plan)) await replica.commit(command);
-  const merger = new IntervalMerger(plan, new StripeAccounting({ plan, slot: agentKey(agent), generators: 1 }), 1);
+  const intervalsOf = sampleIntervals(plan, agentKey(agent));
   const collector = new IntervalCollector();
   for (let number = 0; number < intervals && clock.nowMs() < endMs; number++) {
     const outbox = new Outbox();
-    for (const interval of merger.add(0, sampleInterval(plan, number))) outbox.add(interval);
+    for (const interval of intervalsOf(number)) outbox.add(interval);
     const { texts } = outbox.head()!;
     const message = encodeInterval({ runId: name, agent, start: null, generators: 1, isEnding: false }, texts);
     await nextTurn();
@@ -98,20 +88,4 @@ function untilStarted(plan: Plan): readonly CommandBody[] {
     { kind: 'markRunning', runId },
     { kind: 'extendHorizon', runId, horizonMs: 3_000, runMs: 1_000 },
   ];
-}
-
-function sampleInterval(plan: Plan, number: number): EncodedInterval {
-  const measurements = createMeasurements(plan);
-  for (const { durationUs, steps } of measurements.scenarios) {
-    for (let sample = 1; sample <= samples; sample++) {
-      const us = sample ** 2;
-      durationUs.record(us);
-      for (const step of steps) {
-        step.answers.record(step, kindOf(200, false), us, us);
-        step.latenessUs.record(us);
-        (step.phasesUs[0] ??= new SparseHistogram()).record(us);
-      }
-    }
-  }
-  return intervalToJson({ number, final: false, books: zeroCounts(), inFlight: 0, measurements, usage: noUsage });
 }

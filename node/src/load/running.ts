@@ -1,10 +1,12 @@
 /** Sending load: a whole run on one machine, or the generators that a node drives. */
 
-// Generators
-export { connectionNeeds, type ShareOf } from './generator/connection-needs.ts';
+// `tutti run` takes a plan from its preparation to its result on this machine alone.
+export { standaloneNode } from './run/standalone-result.ts';
+export { type RunControls, runStandalone } from './run/standalone.ts';
+export { planHash } from './validate/plan-hash.ts';
+
+// A node drives a pool of generator processes. It passes them stripes, blocks and visits, and gets their intervals.
 export type { RunInputs, SharedValues } from './generator/run-context.ts';
-export { type SampleBatch, samplesHeader } from './generator/sample-recorder.ts';
-export { retryAfterMs } from './generator/scenario/flow/retry.ts';
 export type { Dispenser } from './run/generators/dispenser.ts';
 export { generatorCommand } from './run/generators/generator-command.ts';
 export { createGeneratorPool } from './run/generators/generator-pool.ts';
@@ -16,15 +18,16 @@ export {
   readingTimeMs,
   seedOf,
 } from './run/generators/generators.ts';
-export { IntervalMerger } from './run/generators/interval-merger.ts';
 export type { Relay } from './run/generators/relay.ts';
-export { StripeAccounting } from './run/generators/stripe-accounting.ts';
+export { idleInterval, sampleIntervals } from './run/generators/synthetic-intervals.ts';
 
-// A run, its secrets and its outputs
-export { generatorsFor, memoryProblem, neededMemoryBytes } from './run/container-fit.ts';
+// A plan needs connections, memory and allowed token audiences, which callers check before they run it.
+export { connectionNeeds, type ShareOf } from './generator/connection-needs.ts';
+export { memoryProblem, neededMemoryBytes } from './run/container-fit.ts';
 export { audienceEntry, refusalOf } from './run/google-token.ts';
+
+// Each machine reads the plan's secrets and fetches its tokens, and names the target without revealing them.
 export { NodeTokens } from './run/node-tokens.ts';
-export { type ObservedRun, openOutputs, type Output, type RunOutput } from './run/output.ts';
 export {
   type CheckSubmission,
   type ReadSecrets,
@@ -33,6 +36,7 @@ export {
   withSecretCheck,
 } from './run/read-secrets.ts';
 export { withShownTarget } from './run/shown-target.ts';
-export { standaloneNode } from './run/standalone-result.ts';
-export { type RunControls, runStandalone } from './run/standalone.ts';
-export { planHash } from './validate/plan-hash.ts';
+
+// Outputs pass measurements and samples of requests to other tools during the run.
+export { type SampleBatch, samplesHeader } from './generator/sample-recorder.ts';
+export { type ObservedRun, openOutputs, type Output, type RunOutput } from './run/output.ts';

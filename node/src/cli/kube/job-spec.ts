@@ -4,6 +4,7 @@ import { homedir, hostname } from 'node:os';
 import type { PlanPayload } from '../../integrations/google/secrets/plan-payload.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
+import { generatorsFor } from '../../lib/process/container.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import {
   isOutside,
@@ -14,7 +15,7 @@ import {
   secretsIn,
   withBaseUrl,
 } from '../../load/plans.ts';
-import { generatorsFor, neededMemoryBytes } from '../../load/running.ts';
+import { neededMemoryBytes } from '../../load/running.ts';
 import { readOtlpSettings } from '../../settings/outputs.ts';
 import { readSettings } from '../../settings/read.ts';
 import { nodeImageName } from '../temporary-cluster/node-image.ts';

@@ -1,15 +1,6 @@
-import {
-  accountedIn,
-  createMeasurements,
-  type EncodedInterval,
-  encodeMeasurements,
-  type LoadCounts,
-  loadsAfter,
-  loadsOf,
-  sumOfLoads,
-  zeroCounts,
-} from '../../load/accounting.ts';
-import { countsByLoad, schedulesOf } from '../../load/plans.ts';
+import { accountedIn, type EncodedInterval, type LoadCounts, loadsAfter, loadsOf } from '../../load/accounting.ts';
+import { schedulesOf } from '../../load/plans.ts';
+import { idleInterval } from '../../load/running.ts';
 import { brakeFormat } from '../state/compat/formats.ts';
 import { heldStripes } from '../state/reducer/held-stripes.ts';
 import { plannedEndMs } from '../state/reducer/settle.ts';
@@ -68,21 +59,6 @@ export class BrakedIntervals {
   }
 
   #idleInterval({ plan }: Run, number: number, notFired: readonly number[]): AgentInterval {
-    const loads = this.#totals!.map(({ inFlight }, at) => ({
-      ...sumOfLoads([]),
-      books: { ...zeroCounts(), notFired: notFired[at] ?? 0 },
-      inFlight,
-    }));
-    const { books, inFlight } = sumOfLoads(loads);
-    const measurements = encodeMeasurements(createMeasurements(plan));
-    return {
-      number,
-      final: false,
-      books,
-      inFlight,
-      ...(countsByLoad(plan) && { loads }),
-      measurements,
-      brakedAtMs: this.brakedAtMs!,
-    };
+    return { ...idleInterval(plan, number, this.#totals!, notFired), brakedAtMs: this.brakedAtMs! };
   }
 }

@@ -3,7 +3,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import {
   byUsageField,
   countNames,
-  type Interval,
+  type IntervalCounts,
   type IterationCounts,
   type NodeUsage,
   optionalFields,
@@ -93,7 +93,7 @@ export interface IntervalMessage {
  * An interval whose measurements are still encoded and unchecked. Once decoded, the measurements of one busy node take
  * hundreds of kilobytes a second.
  */
-export type ReceivedInterval = Omit<Interval, 'measurements' | 'usage'> & {
+export type ReceivedInterval = Omit<IntervalCounts, 'usage'> & {
   readonly measurements: unknown;
   readonly usage?: NodeUsage;
   readonly brakedAtMs?: number;

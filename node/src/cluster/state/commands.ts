@@ -1,10 +1,8 @@
 import type {
   BlockRequest,
-  EncodedMeasurements,
-  EncodedSample,
+  EncodedRegion,
   Hook,
-  IterationCounts,
-  LoadCounts,
+  IntervalCounts,
   LoadTerms,
   NodeUsage,
   Visits,
@@ -117,7 +115,7 @@ export type CommandBody =
       readonly kind: 'countIntervals';
       readonly runId: string;
       readonly intervals: readonly CountedInterval[];
-      /** The measurements of these intervals, merged by second and region (reducer/count-seconds.ts). */
+      /** The measurements of these intervals, merged by second and region (reducer/count-intervals.ts). */
       readonly regions: readonly EncodedRegion[];
     }
   /** Begin and end a hook (the setup or the teardown). For each hook, only the first command of each kind counts. */
@@ -157,24 +155,12 @@ export type CommandBody =
   /** Makes each step of the run's time series cover this many seconds, twice as many as before. */
   | { readonly kind: 'widenSteps'; readonly runId: string; readonly secondsPerStep: number };
 
-export interface EncodedRegion {
-  readonly region: string;
-  readonly measurements: EncodedMeasurements;
-  /** The samples of the thresholds with a time window (`MeasuredRegion`). Omitted if there are none. */
-  readonly windows?: readonly EncodedSample[];
-}
-
 /**
  * An interval's identity and iteration counts. Each interval, identified by run, node, session and number, is counted
  * at most once.
  */
-export interface CountedInterval {
+export interface CountedInterval extends IntervalCounts {
   readonly agent: AgentRef;
-  readonly number: number;
-  readonly final: boolean;
-  readonly books: Readonly<IterationCounts>;
-  readonly inFlight: number;
-  readonly loads?: readonly LoadCounts[];
   readonly start: StartQuality | null;
   /** Absent if the agent or the leader is older. It needs no format (usage-in-log.ts). */
   readonly usage?: NodeUsage;

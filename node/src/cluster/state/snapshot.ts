@@ -1,13 +1,12 @@
 import { invariant } from '../../lib/invariant.ts';
 import {
-  decodeMeasurements,
-  decodeSample,
-  emptyTimeline,
+  decodeRegion,
+  emptySeries,
+  type EncodedRegion,
   encodeSample,
   encodeScenario,
   encodeStep,
 } from '../../load/accounting.ts';
-import type { EncodedRegion } from './commands.ts';
 import { checkReadable, firstFormat } from './compat/formats.ts';
 import { jsonPieces } from './json-pieces.ts';
 import { readPlan, writePlan } from './compat/literal-fields.ts';
@@ -87,20 +86,14 @@ export function decodeSnapshot(bytes: Uint8Array): ClusterState {
   invariant(format >= firstFormat, `a snapshot of version ${format} is older than any release`);
   const common = { format, submissions, sources, sourceProblem, hosts, ...(journal && { journal }) };
   if (run === null) return { ...common, run };
-  const regions = run.regions.map(({ region, measurements, windows }) => ({
-    region,
-    measurements: decodeMeasurements(measurements),
-    ...(windows && { windows: windows.map(decodeSample) }),
-  }));
   return {
     ...common,
     run: {
-      secondsPerStep: 1,
-      timeline: emptyTimeline,
+      ...emptySeries,
       elections: [],
       ...run,
       ...readPlan(fromStoredPlan(run.plan), format),
-      regions,
+      regions: run.regions.map(decodeRegion),
     },
   };
 }

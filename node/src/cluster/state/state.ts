@@ -1,13 +1,4 @@
-import type {
-  Block,
-  IterationCounts,
-  LoadCounts,
-  MeasuredRegion,
-  StripeTable,
-  Timeline,
-  UsageSoFar,
-  Visits,
-} from '../../load/accounting.ts';
+import type { Block, MeasuredRegion, NodeCounts, StripeTable, TimeSeries, Visits } from '../../load/accounting.ts';
 import type { Plan } from '../../load/plans.ts';
 import type { Journal } from './journal.ts';
 
@@ -93,7 +84,7 @@ export interface ClusterState {
   readonly journal?: Journal;
 }
 
-export interface Run {
+export interface Run extends TimeSeries {
   readonly id: string;
   readonly submissionId: string;
   readonly planText: string;
@@ -135,18 +126,10 @@ export interface Run {
   /** The measurements of all nodes, merged by region. */
   readonly regions: readonly MeasuredRegion[];
   /**
-   * How many seconds of the run each element of the two lists below covers. This is 1 at first, and doubles whenever
-   * the lists reach `maxSteps`, the first time after two days.
-   */
-  readonly secondsPerStep: number;
-  /** How many iterations started and ended in each step of the run, on all nodes together. */
-  readonly firedPerSecond: readonly number[];
-  readonly endedPerSecond: readonly number[];
-  /**
    * The measurements over time. Like `elections`, each replica derives it from commands that every version can read, so
    * it needs no format. A replica of version 0.1.0 does not keep it, and its snapshots leave a gap.
    */
-  readonly timeline: Timeline;
+  readonly timeline: TimeSeries['timeline'];
   /** The leaders after the one that started the run, with the run time at which each first acted. */
   readonly elections: readonly { readonly term: number; readonly atMs: number }[];
   /** Present once an agent has reported its usage. Replicas of older versions keep neither the usage nor this field. */
@@ -276,19 +259,10 @@ export interface Acknowledgement {
 }
 
 /** Which of an agent's intervals have been counted. The agent may drop its copies of them. */
-export interface AgentProgress {
+export interface AgentProgress extends NodeCounts {
   readonly agent: AgentRef;
-  /** The number of the last interval that was counted, or -1. Intervals are counted without gaps. */
-  readonly lastInterval: number;
-  /** How many intervals were counted. An agent that joined late begins with a number above 0. */
-  readonly intervals: number;
-  readonly final: boolean;
-  readonly books: Readonly<IterationCounts>;
-  readonly inFlight: number;
-  readonly loads?: readonly LoadCounts[];
   /** The quality of the agent's start, which it reported with its first interval. */
   readonly start: StartQuality | null;
-  readonly usage?: UsageSoFar;
   /** The run time at which a stop ended the load of this agent. Replicas of older versions do not keep it. */
   readonly brakedAtMs?: number;
 }

@@ -1,18 +1,18 @@
+import { sumOfKnown } from '../../lib/sum.ts';
 import {
   arrivalsBefore,
   buildLiveRun,
-  createMeasurements,
+  createRegion,
   hooks,
   mayEndEarly,
+  noIntervals,
   progressOf,
   type ReportInput,
   reportInputOf,
   type ReportNode,
   type RunTally,
-  sumOfKnown,
   sumOfLoads,
   termsOf,
-  zeroCounts,
 } from '../../load/accounting.ts';
 import { countsByLoad, type Schedule, schedulesOf } from '../../load/plans.ts';
 import type { LiveRun, RunProgress } from '../../load/results.ts';
@@ -25,7 +25,7 @@ import { loadEndMs } from './reducer/pools.ts';
 import { neverBegan, plannedArrivals } from './reducer/settle.ts';
 import { isOver } from './reducer/transitions.ts';
 import { standbyOf } from './standby.ts';
-import { agentKey, type AgentProgress, type AgentRef, type LostSpan, type Run } from './state.ts';
+import { agentKey, type AgentProgress, type LostSpan, type Run } from './state.ts';
 
 /** Returns whether the agent with this key is connected. */
 type IsConnected = (key: string) => boolean;
@@ -129,7 +129,7 @@ export function regionsFromStart({ expected, plan, regions }: Run): ReportInput[
   const measured = new Set(regions.map(({ region }) => region));
   const missing = new Set(expected.map(({ region }) => region).filter((region) => !measured.has(region)));
   if (missing.size === 0) return regions;
-  return [...regions, ...[...missing].map((region) => ({ region, measurements: createMeasurements(plan) }))];
+  return [...regions, ...[...missing].map((region) => createRegion(region, plan))];
 }
 
 function standstills({ plan, standstills: all }: Run): ReportInput['withoutMajority'] {
@@ -178,12 +178,8 @@ function reportNodes(run: Run): readonly ReportNode[] {
   const silent = [...lost.values()].filter((span) => !reported.has(agentKey(span.agent)));
   return [
     ...run.agents.map((progress) => reportNode(run, progress, lost.get(agentKey(progress.agent)) ?? null)),
-    ...silent.map((span) => reportNode(run, withoutIntervals(span.agent), span)),
+    ...silent.map((span) => reportNode(run, { ...noIntervals, agent: span.agent, start: null }, span)),
   ].sort((a, b) => (agentKey(a) < agentKey(b) ? -1 : 1));
-}
-
-function withoutIntervals(agent: AgentRef): AgentProgress {
-  return { agent, lastInterval: -1, intervals: 0, final: false, books: zeroCounts(), inFlight: 0, start: null };
 }
 
 function reportNode(run: Run, progress: AgentProgress, span: LostSpan | null): ReportNode {

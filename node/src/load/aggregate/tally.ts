@@ -1,7 +1,7 @@
-import { sumBy } from '../../lib/sum.ts';
+import { sumBy, sumOfKnown } from '../../lib/sum.ts';
 import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
 import { zeroCounts, type IterationCounts } from '../measure/measurements.ts';
-import { addCounts, sumOfKnown } from '../measure/merge.ts';
+import { addCounts } from '../measure/merge.ts';
 import type { Timeline } from '../measure/timeline/timeline.ts';
 import { describeLoad } from '../plan/describe-load.ts';
 import { shortName } from '../plan/limits.ts';

@@ -207,7 +207,3 @@ export const loadsOf = ({
 /** Counts the planned iterations whose fate is known. */
 export const accountedIn = ({ fired, dropped, notFired, lost }: Readonly<IterationCounts>): number =>
   fired + dropped + notFired + lost;
-
-/** Adds up the numbers that are known. Returns null if none is. */
-export const sumOfKnown = (numbers: readonly (number | null)[]): number | null =>
-  numbers.reduce((sum, each) => (each === null ? sum : (sum ?? 0) + each), null);

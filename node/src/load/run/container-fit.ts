@@ -4,8 +4,6 @@ import type { EncodedInterval } from '../measure/measurements.ts';
 import type { Plan } from '../plan/plan.ts';
 import { schedulesOf } from '../plan/schedules.ts';
 
-export { generatorsFor } from '../../lib/process/container.ts';
-
 /** A user with one plain HTTP connection. TLS and WebSockets take several times as much. */
 const leastBytesPerUser = 8 * 1024;
 

@@ -1,20 +1,12 @@
 import { TuttiError } from '../../lib/errors.ts';
+import { sumOfKnown } from '../../lib/sum.ts';
+import { countInterval, emptySeries, extendSeries, noIntervals } from '../aggregate/counting.ts';
+import { addToRegion, createRegion } from '../aggregate/regions.ts';
 import { thresholdToStopAt } from '../judge/thresholds/judge.ts';
-import { addToWindows, createWindows, type MeasuredRegion } from '../judge/thresholds/windows.ts';
+import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
 import { intervalFromJson } from '../measure/encoding/encoding.ts';
-import { zeroCounts, type EncodedInterval, type LoadCounts } from '../measure/measurements.ts';
-import {
-  accountedIn,
-  addCounts,
-  addMeasurements,
-  createMeasurements,
-  loadsAfter,
-  loadsOf,
-  sumOfKnown,
-  sumOfLoads,
-} from '../measure/merge.ts';
-import { withUsage, type UsageSoFar } from '../measure/node-usage.ts';
-import { emptyTimeline, withSecond } from '../measure/timeline/timeline.ts';
+import type { EncodedInterval, LoadCounts } from '../measure/measurements.ts';
+import { accountedIn, loadsOf, sumOfLoads } from '../measure/merge.ts';
 import type { Plan } from '../plan/plan.ts';
 import { countsByLoad, loadTimes, schedulesOf, type Schedule } from '../plan/schedules.ts';
 import type { ReportInput, ReportNode } from '../aggregate/build-report.ts';
@@ -56,21 +48,12 @@ export class StandaloneResult {
   /** The plan, including any changes to its duration and rate. */
   #plan: Plan;
   #tables: readonly StripeTable[];
-  #timeline = emptyTimeline;
   readonly #loadEvents: RunEvent[] = [];
   readonly #runInfo: { readonly id: string; readonly planHash: string };
-  readonly #measurements;
-  readonly #windows;
-  readonly #counts = zeroCounts();
-  readonly #firedPerSecond: number[] = [];
-  readonly #endedPerSecond: number[] = [];
+  readonly #region: MeasuredRegion;
+  #counts = noIntervals;
+  #series = emptySeries;
   #startedLateMs: number | null = null;
-  #usage: UsageSoFar | undefined;
-  #inFlight = 0;
-  #lastInterval = -1;
-  #intervals = 0;
-  #isFinal = false;
-  #loads: readonly LoadCounts[];
   readonly pools: StandalonePools;
 
   constructor(plan: Plan, runInfo: { readonly id: string; readonly planHash: string }) {
@@ -78,9 +61,7 @@ export class StandaloneResult {
     this.#tables = [{ fromMs: 0, slots: [standaloneNode] }];
     this.#runInfo = runInfo;
     this.pools = new StandalonePools(plan);
-    this.#loads = schedulesOf(plan).map(() => sumOfLoads([]));
-    this.#measurements = createMeasurements(plan);
-    this.#windows = createWindows(plan);
+    this.#region = createRegion('local', plan);
   }
 
   get tables(): readonly StripeTable[] {
@@ -118,41 +99,20 @@ export class StandaloneResult {
 
   add(encoded: EncodedInterval): void {
     const interval = intervalFromJson(encoded);
-    addMeasurements(this.#measurements, interval.measurements);
-    addToWindows(this.#windows, this.#plan, interval.number, interval.measurements);
-    addCounts(this.#counts, interval.books);
-    this.#loads = loadsAfter(this.#loads, loadsOf(interval));
-    const { books, inFlight, loads, measurements, number: second } = interval;
-    const iterations = { started: books.fired, dropped: books.dropped, inFlight };
-    this.#timeline = withSecond(this.#timeline, {
-      second,
-      region: 'local',
-      measurements,
-      iterations,
-      scenarios: this.#plan.scenarios,
-      ...(loads && { loads }),
-    });
-    this.#usage = withUsage(this.#usage, interval.usage);
-    this.#inFlight = interval.inFlight;
-    this.#lastInterval = interval.number;
-    this.#intervals++;
-    this.#isFinal ||= interval.final;
-    for (const series of [this.#firedPerSecond, this.#endedPerSecond]) {
-      while (series.length <= interval.number) series.push(0);
-    }
-    this.#firedPerSecond[interval.number]! += interval.books.fired;
-    this.#endedPerSecond[interval.number]! += interval.books.answered + interval.books.failed;
+    const { number, measurements } = interval;
+    this.#counts = countInterval(this.#counts, interval);
+    this.#series = extendSeries(this.#series, this.#plan, [{ region: 'local', measurements, intervals: [interval] }]);
+    addToRegion(this.#region, this.#plan, number, measurements);
   }
 
   /** Returns the position of a failed threshold that should stop the run, or null. */
   thresholdToStopAt(): number | null {
     const loads = loadTimes(this.#plan, (schedule) => this.pools.endMs(schedule));
-    return thresholdToStopAt(this.#plan, this.#regions(), (this.#lastInterval + 1) * 1_000, loads);
+    return thresholdToStopAt(this.#plan, [this.#region], (this.#counts.lastInterval + 1) * 1_000, loads);
   }
 
-  #regions(): readonly MeasuredRegion[] {
-    const windows = this.#windows;
-    return [{ region: 'local', measurements: this.#measurements, ...(windows && { windows }) }];
+  #countsOf({ index }: Schedule): LoadCounts {
+    return loadsOf(this.#counts)[index] ?? sumOfLoads([]);
   }
 
   #tally({ state, ended, endMs, stoppedBy }: RunStatus): RunTally {
@@ -167,9 +127,10 @@ export class StandaloneResult {
       tables: this.#tables.filter(({ fromMs }) => fromMs <= endMs),
       hooks: this.hooks,
       stoppedBy,
-      regions: this.#regions(),
-      timeline: this.#timeline,
-      reportedSeconds: this.#lastInterval + 1,
+      // This must be a new list each time, because summaries are cached by it and the region changes in place.
+      regions: [this.#region],
+      timeline: this.#series.timeline,
+      reportedSeconds: this.#counts.lastInterval + 1,
     };
   }
 
@@ -177,8 +138,8 @@ export class StandaloneResult {
     const { state, ended, endMs, stoppedBy } = status;
     const wasStopped = ended === 'stopped' && state !== 'aborted';
     const changes = this.#loadEvents.filter(({ atMs }) => atMs <= endMs);
-    const measuredMs = Math.min(endMs, this.#firedPerSecond.length * 1_000);
-    return reportInputOf(this.#tally(status), state === 'finished' && this.#isFinal ? endMs : measuredMs, {
+    const measuredMs = Math.min(endMs, this.#series.firedPerSecond.length * 1_000);
+    return reportInputOf(this.#tally(status), state === 'finished' && this.#counts.final ? endMs : measuredMs, {
       isStandalone: true,
       neverBegan: state === 'aborted',
       nodesFiring: null,
@@ -190,19 +151,19 @@ export class StandaloneResult {
       missing: [],
       withoutMajority: [],
       stripeChanges: changes.map(({ atMs, text }) => ({ fromMs: atMs, reason: text })),
-      firedPerSecond: this.#firedPerSecond,
-      endedPerSecond: this.#endedPerSecond,
+      firedPerSecond: this.#series.firedPerSecond,
+      endedPerSecond: this.#series.endedPerSecond,
       events: [...changes, ...(wasStopped ? [stopEvent(this.#plan, endMs, stoppedBy)] : [])],
     });
   }
 
   progress(status: RunStatus, elapsedMs: number): RunProgress {
     const { state, ended, endMs, deadlineMs = 0 } = status;
-    const [lastInterval, inStripes] = [this.#lastInterval, state === 'running'];
-    const progress = progressOf(this.#tally(status), [{ books: this.#counts, inFlight: this.#inFlight }], {
+    const [lastInterval, inStripes] = [this.#counts.lastInterval, state === 'running'];
+    const progress = progressOf(this.#tally(status), [this.#counts], {
       elapsedMs,
       durationMs: endMs,
-      iterationsPerSecond: this.#firedPerSecond[Math.min(lastInterval, Math.ceil(endMs / 1_000) - 1)] ?? 0,
+      iterationsPerSecond: this.#series.firedPerSecond[Math.min(lastInterval, Math.ceil(endMs / 1_000) - 1)] ?? 0,
       nodesFiring: inStripes ? 1 : 0,
       nodes: [{ node: standaloneNode, region: 'local', acknowledged: state !== 'preparing', lastInterval, inStripes }],
     });
@@ -218,7 +179,7 @@ export class StandaloneResult {
     const planned = plannedIterations(schedule, endMs, state === 'finished' ? this.pools.undealt(schedule) : 0);
     if (planned === null || schedule.isClosed || ended !== 'stopped') return planned;
     // A generator that reads the stop late has started a few more arrivals.
-    return Math.max(planned, accountedIn(this.#loads[schedule.index]!.books));
+    return Math.max(planned, accountedIn(this.#countsOf(schedule).books));
   }
 
   /**
@@ -227,10 +188,11 @@ export class StandaloneResult {
    */
   #node(status: RunStatus): ReportNode {
     const { state, endMs } = status;
-    const isLost = state === 'finished' && !this.#isFinal;
-    const fromMs = Math.min(endMs, (this.#lastInterval + 1) * 1_000);
+    const { intervals, lastInterval, final, books, usage, inFlight } = this.#counts;
+    const isLost = state === 'finished' && !final;
+    const fromMs = Math.min(endMs, (lastInterval + 1) * 1_000);
     const loads = schedulesOf(this.#plan).map((schedule) => {
-      const [counts, planned] = [this.#loads[schedule.index]!, this.#planned(schedule, status)];
+      const [counts, planned] = [this.#countsOf(schedule), this.#planned(schedule, status)];
       const arrivals = planned === null ? null : Math.max(0, planned - accountedIn(counts.books));
       const span = {
         fromMs: Math.max(fromMs, Math.min(endMs, schedule.startMs)),
@@ -244,15 +206,15 @@ export class StandaloneResult {
       node: standaloneNode,
       session: this.#runInfo.id,
       region: 'local',
-      intervals: this.#intervals,
-      lastInterval: this.#lastInterval,
-      state: this.#isFinal ? 'finished' : isLost ? 'lost' : state === 'aborted' ? 'aborted' : 'running',
+      intervals,
+      lastInterval,
+      state: final ? 'finished' : isLost ? 'lost' : state === 'aborted' ? 'aborted' : 'running',
       lost: isLost ? { fromMs, toMs: endMs, arrivals } : null,
       clockErrorMs: 0,
       startedLateMs: this.#startedLateMs,
-      books: { ...this.#counts },
-      ...(this.#usage && { usage: this.#usage }),
-      inFlight: this.#inFlight,
+      books,
+      ...(usage && { usage }),
+      inFlight,
       ...(countsByLoad(this.#plan) && { loads }),
     };
   }

@@ -6,7 +6,7 @@ import { type Credentials, defaultCredentials } from '../../integrations/google/
 import type { Clock } from '../../lib/clock.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
-import { retryAfterMs } from '../../load/running.ts';
+import { retryAfterMs } from '../../lib/net/retry-after.ts';
 import { hideCredentials } from '../../load/plans.ts';
 import type { OtlpSettings } from '../../settings/outputs.ts';
 import { encodings, partialSuccessOf } from './messages.ts';
@@ -112,7 +112,7 @@ function failureOf(
   secrets: readonly string[],
 ): PushFailure | null {
   const kind = transientStatuses.includes(status) ? 'transient' : 'rejected';
-  const waitMs = kind === 'transient' ? retryAfterMs({ headers: () => [headers['retry-after'] ?? ''] }, Date.now) : 0;
+  const waitMs = kind === 'transient' ? retryAfterMs(headers['retry-after'], Date.now) : 0;
   if (waitMs > 0)
     return {
       why: `status ${status}, with a Retry-After of ${Math.ceil(waitMs / 1_000)} s`,

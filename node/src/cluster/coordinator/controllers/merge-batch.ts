@@ -1,18 +1,16 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { agentKey, type Run } from '../../state/state.ts';
-import type { CommandBody, EncodedRegion } from '../../state/commands.ts';
-import { bySecondAndRegion } from '../../state/reducer/count-seconds.ts';
+import type { CommandBody } from '../../state/commands.ts';
+import { bySecondAndRegion } from '../../state/reducer/count-intervals.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import {
-  addMeasurements,
-  addToWindows,
+  addToRegion,
   countedUnder,
-  createMeasurements,
-  createWindows,
+  createRegion,
   decodeMeasurements,
-  type EncodedMeasurements,
-  encodeMeasurements,
+  type EncodedRegion,
   encodeSample,
+  encodeScenario,
   type MeasuredRegion,
   type Measurements,
   sameShape,
@@ -48,7 +46,7 @@ export async function mergeBatch(
   // In this order, the intervals of each agent follow each other, however the parts are split into commands.
   const inOrder = batch.toSorted((one, other) => one.interval.number - other.interval.number);
   for (const group of bySecondAndRegion(inOrder, ({ interval, agent }) => [interval.number, agent.region])) {
-    const merged = emptyRegion(group[0]!.agent.region, run.plan);
+    const merged = createRegion(group[0]!.agent.region, run.plan);
     const intervals: CollectedInterval[] = [];
     for (const each of group) {
       const key = agentKey(each.agent);
@@ -81,14 +79,8 @@ function add(merged: MeasuredRegion, { plan, rules }: Run, { interval }: Collect
     return TuttiError.from(thrown).message;
   }
   if (!sameShape(measurements, plan)) return 'the measurements do not match the plan';
-  addMeasurements(merged.measurements, measurements);
-  addToWindows(merged.windows, plan, interval.number, measurements);
+  addToRegion(merged, plan, interval.number, measurements);
   return null;
-}
-
-function emptyRegion(region: string, plan: Run['plan']): MeasuredRegion {
-  const windows = createWindows(plan);
-  return { region, measurements: createMeasurements(plan), ...(windows && { windows }) };
 }
 
 /** Encodes one scenario at a time, since a plan may have hundreds of steps. */
@@ -96,9 +88,8 @@ async function encodeRegion(
   { region, measurements, windows }: MeasuredRegion,
   slices: Pick<WorkSlices, 'run'>,
 ): Promise<EncodedRegion> {
-  const encoded: EncodedMeasurements[number][] = [];
-  for (const scenario of measurements.scenarios)
-    encoded.push(...(await slices.run(() => encodeMeasurements({ scenarios: [scenario] }))));
+  const encoded: EncodedRegion['measurements'][number][] = [];
+  for (const scenario of measurements.scenarios) encoded.push(await slices.run(() => encodeScenario(scenario)));
   return {
     region,
     measurements: encoded,

@@ -1,25 +1,18 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import {
-  addCounts,
-  addMeasurements,
-  addSample,
-  createWindows,
-  decodeMeasurements,
-  decodeSample,
-  loadsAfter,
-  type MeasuredRegion,
-  type Measurements,
-  sameShape,
-  type Sample,
-  withUsage,
-  zeroCounts,
+  countInterval,
+  decodeRegion,
+  extendSeries,
+  type MergedIntervals,
+  mergeRegions,
+  mismatchOf,
+  noIntervals,
 } from '../../../load/accounting.ts';
 import { schedulesOf } from '../../../load/plans.ts';
 import { byAgent, isReady } from '../by-agent.ts';
 import type { CountedInterval } from '../commands.ts';
-import { agentKey, type AgentProgress, type Run } from '../state.ts';
+import { agentKey, type AgentProgress, type OpenConnections, type Run } from '../state.ts';
 import type { CommandOf, RunOrRefusal } from './apply-result.ts';
-import { countConnections, countSeconds } from './count-seconds.ts';
 
 /**
  * Intervals are accepted up to one hour after the run should have finished. The limit keeps an interval with an absurd
@@ -43,17 +36,15 @@ export function countIntervals(run: Run, command: CountIntervals): RunOrRefusal 
   }
   const added = decodeRegions(run, command.regions);
   if (typeof added === 'string') return added;
-  // Update the timeline first, because merging changes the decoded measurements.
-  const timeline = countSeconds(run.timeline, command.intervals, added, run.plan.scenarios);
+  // Extend the series first, because merging changes the decoded measurements.
+  const series = extendSeries(run, run.plan, partsOf(command.intervals, added));
   const connections = countConnections(run.connections, command.intervals);
   return {
     ...run,
     agents: [...agents.values()],
-    regions: mergedRegions(run, added),
-    timeline,
+    regions: mergeRegions(run.regions, added),
+    ...series,
     ...(connections && { connections }),
-    firedPerSecond: withIntervals(run.firedPerSecond, run, command, (each) => each.books.fired),
-    endedPerSecond: withIntervals(run.endedPerSecond, run, command, (each) => each.books.answered + each.books.failed),
   };
 }
 
@@ -70,71 +61,73 @@ function refusal(run: Run, known: AgentProgress | undefined, interval: CountedIn
 }
 
 function advanced(known: AgentProgress | undefined, interval: CountedInterval): AgentProgress {
-  const counts = zeroCounts();
-  if (known !== undefined) addCounts(counts, known.books);
-  addCounts(counts, interval.books);
-  const usage = withUsage(known?.usage, interval.usage);
   const brakedAtMs = known?.brakedAtMs ?? interval.brakedAtMs;
   return {
     agent: known?.agent ?? interval.agent,
-    lastInterval: interval.number,
-    intervals: (known?.intervals ?? 0) + 1,
-    final: interval.final,
-    books: counts,
-    inFlight: interval.inFlight,
-    ...(interval.loads && { loads: loadsAfter(known?.loads, interval.loads) }),
+    ...countInterval(known ?? noIntervals, interval),
     start: known?.start ?? interval.start,
-    ...(usage && { usage }),
     ...(brakedAtMs !== undefined && { brakedAtMs }),
   };
 }
 
 function decodeRegions(run: Run, encoded: CountIntervals['regions']): Run['regions'] | string {
-  const windowCount = createWindows(run.plan)?.length ?? 0;
-  const decoded: MeasuredRegion[] = [];
-  for (const { region, measurements: encodedMeasurements, windows: encodedWindows = [] } of encoded) {
-    let measurements: Measurements;
-    let windows: readonly Sample[];
-    try {
-      measurements = decodeMeasurements(encodedMeasurements);
-      windows = encodedWindows.map(decodeSample);
-    } catch (thrown) {
-      // The batch is in the log, so every node must refuse it in the same way instead of failing.
-      return TuttiError.from(thrown).message;
-    }
-    if (!sameShape(measurements, run.plan)) return `the measurements of region ${region} do not have the plan's shape`;
-    if (windows.length !== windowCount) return `region ${region} does not have a sample for each time window`;
-    decoded.push({ region, measurements, ...(windowCount > 0 && { windows }) });
+  let regions: Run['regions'];
+  try {
+    regions = encoded.map(decodeRegion);
+  } catch (thrown) {
+    // The batch is in the log, so every node must refuse it in the same way instead of failing.
+    return TuttiError.from(thrown).message;
   }
-  return decoded;
+  return mismatchOf(regions, run.plan) ?? regions;
 }
 
-/** Merges into the new measurements, not into the old ones, which other code may still be reading. */
-function mergedRegions(run: Run, added: Run['regions']): Run['regions'] {
-  const regions = new Map(run.regions.map((each) => [each.region, each]));
-  for (const each of added) {
-    const before = regions.get(each.region);
-    if (before !== undefined) addMeasurements(each.measurements, before.measurements);
-    before?.windows?.forEach((sample, index) => addSample(each.windows![index]!, sample));
-    regions.set(each.region, each);
+/** Groups intervals by their second and region, in the order in which each pair first appears. */
+export function bySecondAndRegion<Each>(
+  all: readonly Each[],
+  keyOf: (each: Each) => readonly [second: number, region: string],
+): readonly (readonly Each[])[] {
+  const groups = new Map<string, Each[]>();
+  for (const each of all) {
+    const key = keyOf(each).join(' ');
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [each]);
+    else group.push(each);
   }
-  return [...regions.values()].sort((one, other) => (one.region < other.region ? -1 : 1));
+  return [...groups.values()];
 }
 
-/** Adds the intervals to one of the run's time series. */
-function withIntervals(
-  series: readonly number[],
-  { secondsPerStep }: Run,
-  { intervals }: CountIntervals,
-  amount: (interval: CountedInterval) => number,
-): readonly number[] {
-  const longer = [...series];
-  for (const interval of intervals) {
-    const step = Math.floor(interval.number / secondsPerStep);
-    while (longer.length <= step) longer.push(0);
-    longer[step]! += amount(interval);
-  }
-  return longer;
+/**
+ * Finds the intervals behind each element of `measured`. It has one element for each group of `bySecondAndRegion`, in
+ * the same order, so each element's second is known without a field that older nodes could not read. A leader of
+ * version 0.1.0 merges all seconds of a region instead.
+ */
+function partsOf(intervals: readonly CountedInterval[], measured: Run['regions']): readonly MergedIntervals[] {
+  const groups = bySecondAndRegion(intervals, ({ number, agent }) => [number, agent.region]);
+  const isBySecond =
+    groups.length === measured.length &&
+    groups.every(([first], index) => first!.agent.region === measured[index]!.region);
+  return measured.map((each, index) => ({
+    ...each,
+    intervals: isBySecond ? groups[index]! : intervals.filter(({ agent }) => agent.region === each.region),
+  }));
+}
+
+/** If an agent reports a second later than this, its connections are missing from the sum for that second. */
+const maxLagSeconds = 120;
+
+/** Adds up the open connections of each second over the agents, and keeps the highest sum. */
+function countConnections(
+  before: OpenConnections | undefined,
+  intervals: readonly CountedInterval[],
+): OpenConnections | undefined {
+  if (intervals.every(({ usage }) => usage === undefined)) return before;
+  const bySecond = { ...before?.bySecond };
+  for (const { number, usage } of intervals) bySecond[number] = (bySecond[number] ?? 0) + (usage?.mostConnections ?? 0);
+  return {
+    most: Math.max(before?.most ?? 0, ...Object.values(bySecond)),
+    // An object lists integer keys in ascending order, so this keeps the latest seconds.
+    bySecond: Object.fromEntries(Object.entries(bySecond).slice(-maxLagSeconds)),
+  };
 }
 
 /**

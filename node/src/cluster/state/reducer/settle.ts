@@ -1,4 +1,5 @@
-import { accountedIn, isOpenEnded, loadsOf, plannedIterations, sumOfKnown } from '../../../load/accounting.ts';
+import { sumOfKnown } from '../../../lib/sum.ts';
+import { accountedIn, isOpenEnded, loadsOf, plannedIterations } from '../../../load/accounting.ts';
 import { countsByLoad, type Schedule, schedulesOf } from '../../../load/plans.ts';
 import { agentOfKey, byAgent, everAssigned } from '../by-agent.ts';
 import { agentKey, type AgentRef, type LostSpan, type Run } from '../state.ts';

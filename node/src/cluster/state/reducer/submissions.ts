@@ -1,4 +1,4 @@
-import { emptyTimeline } from '../../../load/accounting.ts';
+import { emptySeries } from '../../../load/accounting.ts';
 import { refuse, type ApplyResult, type CommandOf } from './apply-result.ts';
 import type { CommandResult } from '../commands.ts';
 import { firstFormat } from '../compat/formats.ts';
@@ -112,10 +112,7 @@ function createRun(state: ClusterState, command: CommandOf<'submitRun'>): ApplyR
     standstills: [],
     agents: [],
     regions: [],
-    secondsPerStep: 1,
-    firedPerSecond: [],
-    endedPerSecond: [],
-    timeline: emptyTimeline,
+    ...emptySeries,
     elections: [],
   };
   const submissions = withSubmission(state.submissions, { submissionId, planHash, runId: id });

@@ -1,0 +1,98 @@
+import { sumBy } from '../../lib/sum.ts';
+import { type Interval, type IterationCounts, type LoadCounts, zeroCounts } from '../measure/measurements.ts';
+import { addCounts, loadsAfter, sumOfLoads } from '../measure/merge.ts';
+import { type UsageSoFar, withUsage } from '../measure/node-usage.ts';
+import { emptyTimeline, type MeasuredSecond, type Timeline, withSecond } from '../measure/timeline/timeline.ts';
+import type { Plan } from '../plan/plan.ts';
+
+// A run counts an interval for its node, in its time series, and in its region (regions.ts). These are separate steps,
+// because a cluster's leader merges the measurements of many intervals before the replicas count them.
+
+export type IntervalCounts = Omit<Interval, 'measurements'>;
+
+/** The sums over the intervals of one node. */
+export interface NodeCounts {
+  /** The number of the last interval that was counted, or -1. Intervals are counted without gaps. */
+  readonly lastInterval: number;
+  /** How many intervals were counted. A node that joined late begins with a number above 0. */
+  readonly intervals: number;
+  readonly final: boolean;
+  readonly books: Readonly<IterationCounts>;
+  readonly inFlight: number;
+  readonly loads?: readonly LoadCounts[];
+  readonly usage?: UsageSoFar;
+}
+
+export const noIntervals: NodeCounts = {
+  lastInterval: -1,
+  intervals: 0,
+  final: false,
+  books: zeroCounts(),
+  inFlight: 0,
+};
+
+/** Returns the counts of a node after its next interval. */
+export function countInterval(before: NodeCounts, interval: IntervalCounts): NodeCounts {
+  const books = zeroCounts();
+  addCounts(books, before.books);
+  addCounts(books, interval.books);
+  const usage = withUsage(before.usage, interval.usage);
+  return {
+    lastInterval: interval.number,
+    intervals: before.intervals + 1,
+    final: interval.final,
+    books,
+    inFlight: interval.inFlight,
+    ...(interval.loads && { loads: loadsAfter(before.loads, interval.loads) }),
+    ...(usage && { usage }),
+  };
+}
+
+/** The course of a run over time. */
+export interface TimeSeries {
+  /**
+   * How many seconds of the run each element of the two lists below covers. This is 1 at first, and a cluster
+   * doubles it whenever the lists reach `maxSteps`, the first time after two days.
+   */
+  readonly secondsPerStep: number;
+  /** How many iterations started and ended in each step of the run, on all nodes together. */
+  readonly firedPerSecond: readonly number[];
+  readonly endedPerSecond: readonly number[];
+  readonly timeline: Timeline;
+}
+
+export const emptySeries: TimeSeries = {
+  secondsPerStep: 1,
+  firedPerSecond: [],
+  endedPerSecond: [],
+  timeline: emptyTimeline,
+};
+
+/** Some intervals of one region, and their merged measurements. The timeline shows them in their last second. */
+export interface MergedIntervals extends Pick<MeasuredSecond, 'region' | 'measurements'> {
+  readonly intervals: readonly IntervalCounts[];
+}
+
+/** Returns new time series that include the intervals. Keeps no reference to their measurements. */
+export function extendSeries(before: TimeSeries, { scenarios }: Plan, parts: readonly MergedIntervals[]): TimeSeries {
+  const { secondsPerStep } = before;
+  const [fired, ended] = [[...before.firedPerSecond], [...before.endedPerSecond]];
+  for (const { number, books } of parts.flatMap(({ intervals }) => intervals)) {
+    const step = Math.floor(number / secondsPerStep);
+    for (const series of [fired, ended]) while (series.length <= step) series.push(0);
+    fired[step]! += books.fired;
+    ended[step]! += books.answered + books.failed;
+  }
+  const timeline = parts.reduce((sum, { region, measurements, intervals }) => {
+    if (intervals.length === 0) return sum;
+    const second = Math.max(...intervals.map(({ number }) => number));
+    const iterations = {
+      started: sumBy(intervals, ({ books }) => books.fired),
+      dropped: sumBy(intervals, ({ books }) => books.dropped),
+      inFlight: sumBy(intervals, ({ number, inFlight }) => (number === second ? inFlight : 0)),
+    };
+    const loads = intervals[0]!.loads?.map((_, at) => sumOfLoads(intervals.flatMap((each) => each.loads?.[at] ?? [])));
+    return withSecond(sum, { second, region, measurements, iterations, loads, scenarios });
+  }, before.timeline);
+  return { secondsPerStep, firedPerSecond: fired, endedPerSecond: ended, timeline };
+}
