@@ -33,6 +33,7 @@ describe('the interval controller', () => {
     collector = new IntervalCollector();
     context = {
       transfers: { isBacklogged: () => false, noticedAtMs: () => 0, logMovedAtMs: () => 0 },
+      state: () => script.state,
       propose: (body) => Promise.resolve(script.do(body)),
       clock: { nowMs: () => nowMs, at: () => () => undefined },
       log: { ...silentLog, warn: (fields) => void warnings.push(fields) },
