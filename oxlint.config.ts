@@ -150,7 +150,7 @@ export default defineConfig({
         'node/src/cluster/state/**',
         'node/src/load/{schedule,result,measure,judge,secrets,aggregate}/**',
         'node/src/load/plan/*.ts',
-        'node/src/load/plan/{build,files,grpc,kinds,rules,schema,template,values,yaml}/**',
+        'node/src/load/plan/{build,draft,files,grpc,kinds,rules,schema,template,values,yaml}/**',
         'node/src/report/*.ts',
         'node/src/report/{capacity,compare,content,html,kinds,markdown,metrics,tables,text}/**',
         'infra/src/config/**',

@@ -1,5 +1,5 @@
 import { isStackOverflow } from '../lib/work-limit.ts';
-import { getOrAdd, shortList } from './collections.ts';
+import { getOrAdd, shortList } from '../lib/collections.ts';
 
 /** A recording can have thousands of images. */
 const maxListed = 10;

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import { groupBy, shortList } from '../../import/collections.ts';
+import { groupBy, shortList } from '../../lib/collections.ts';
 import type { Imported, Importer } from '../../import/import-plan.ts';
 import { type DraftStep, stepsOf } from '../../import/plan/draft-plan.ts';
 import type { PlayResult } from '../../import/replay/attempt.ts';

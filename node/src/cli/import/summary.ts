@@ -1,4 +1,4 @@
-import { shortList } from '../../import/collections.ts';
+import { shortList } from '../../lib/collections.ts';
 import type { Imported } from '../../import/import-plan.ts';
 import type { DraftNode } from '../../import/plan/draft-plan.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';

@@ -1,5 +1,5 @@
 import { getPublicSuffix } from 'tough-cookie';
-import { mostFrequent } from '../collections.ts';
+import { mostFrequent } from '../../lib/collections.ts';
 import { parseBody, parseUrl } from '../http/parse-body.ts';
 import {
   type Body,

@@ -1,5 +1,5 @@
 import { planLimits } from '../../load/plans.ts';
-import { mostFrequent } from '../collections.ts';
+import { mostFrequent } from '../../lib/collections.ts';
 import { type Request } from '../http/request.ts';
 import { tooLarge } from '../omissions.ts';
 import { createStep, type DraftStep, type Findings } from '../plan/draft-plan.ts';

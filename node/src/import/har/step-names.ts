@@ -1,4 +1,4 @@
-import { mostFrequent } from '../collections.ts';
+import { mostFrequent } from '../../lib/collections.ts';
 import {
   changesSomething,
   graphqlOperations,

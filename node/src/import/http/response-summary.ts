@@ -1,5 +1,5 @@
 import type { HtmlElement } from '../../load/parsing.ts';
-import { getOrAdd } from '../collections.ts';
+import { getOrAdd } from '../../lib/collections.ts';
 import { jsonPathOf, recordOf, textOf } from '../text/json.ts';
 import { looksRandom } from '../text/names.ts';
 import { bodyOf, cookiesSetBy, withAncestors, locationOf, type Response, type SetCookie, textIn } from './response.ts';

@@ -1,4 +1,4 @@
-import { getOrAdd, groupBy } from '../collections.ts';
+import { getOrAdd, groupBy } from '../../lib/collections.ts';
 import { jsonPathOf, recordOf, textOf } from '../text/json.ts';
 import { singular, spaced, wordsOf } from '../text/names.ts';
 import { isIdName, withoutIdWord } from '../values/id-names.ts';

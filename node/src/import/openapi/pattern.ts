@@ -1,6 +1,6 @@
 import { createContext, Script } from 'node:vm';
 import { type AST, RegExpParser } from '@eslint-community/regexpp';
-import { getOrAdd } from '../collections.ts';
+import { getOrAdd } from '../../lib/collections.ts';
 
 /** The characters to try, in order of preference. The last ones are for patterns in non-Latin alphabets. */
 const alphabet = Array.from(

@@ -1,5 +1,5 @@
 import { planLimits } from '../../load/plans.ts';
-import { mostFrequent } from '../collections.ts';
+import { mostFrequent } from '../../lib/collections.ts';
 import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
 import type { Reader, ReaderParts } from '../reader.ts';
 import { listOf, recordOf, textOf } from '../text/json.ts';

@@ -1,4 +1,4 @@
-import { getOrAdd } from '../collections.ts';
+import { getOrAdd } from '../../lib/collections.ts';
 import { textOf } from '../text/json.ts';
 import { spaced, wordsOf } from '../text/names.ts';
 import { placeholder } from '../text/templates.ts';

@@ -1,4 +1,4 @@
-import { groupBy, mostFrequent } from '../collections.ts';
+import { groupBy, mostFrequent } from '../../lib/collections.ts';
 import type { Field } from '../http/request.ts';
 import { placeholder } from '../text/templates.ts';
 import { basicHeader } from '../values/secrets.ts';

@@ -1,5 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { getOrAdd } from '../collections.ts';
+import { getOrAdd } from '../../lib/collections.ts';
 import { nameOf } from '../http/request.ts';
 import { createStep, type DraftNode, type DraftStep, stepsOf } from '../plan/draft-plan.ts';
 import type { Reader, ReaderParts } from '../reader.ts';

@@ -1,5 +1,5 @@
 import { builtinVariables } from '../../load/plans.ts';
-import { getOrAdd } from '../collections.ts';
+import { getOrAdd } from '../../lib/collections.ts';
 
 /** Splits a name such as `X-CSRFToken` or `order_id` into words in lower case. */
 export function wordsOf(name: string): readonly string[] {

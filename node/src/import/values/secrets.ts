@@ -1,5 +1,5 @@
 import { credentialField, credentialHeader } from '../../load/plans.ts';
-import { getOrAdd } from '../collections.ts';
+import { getOrAdd } from '../../lib/collections.ts';
 import { mapValues, type Place, type Request } from '../http/request.ts';
 import { looksRandom, Names, spaced, wordsOf } from '../text/names.ts';
 import {

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { groupBy } from '../collections.ts';
+import { groupBy } from '../../lib/collections.ts';
 import { looksRandom } from '../text/names.ts';
 import { celText, escapeRegex, placeholder, substitute } from '../text/templates.ts';
 import { holdsSecret } from '../values/secrets.ts';

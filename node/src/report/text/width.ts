@@ -1,4 +1,5 @@
 import stringWidth from 'fast-string-width';
+import { groupBy } from '../../lib/collections.ts';
 
 /** Measures and shortens text in terminal columns. */
 
@@ -57,11 +58,7 @@ export function shorten(name: string, width: number): string {
  * in which they differ, and get a number if even that is not enough.
  */
 export function shortenAll(names: readonly string[], width: number): readonly string[] {
-  const alike = new Map<string, string[]>();
-  for (const name of new Set(names)) {
-    const short = shorten(name, width);
-    alike.set(short, [...(alike.get(short) ?? []), name]);
-  }
+  const alike = groupBy([...new Set(names)], (name) => shorten(name, width));
   const taken = new Set(names.filter((name) => widthOf(name) <= width));
   const shown = new Map<string, string>();
   for (const [short, group] of alike) {

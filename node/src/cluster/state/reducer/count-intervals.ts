@@ -1,3 +1,4 @@
+import { groupBy } from '../../../lib/collections.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import {
   countInterval,
@@ -86,14 +87,7 @@ export function bySecondAndRegion<Each>(
   all: readonly Each[],
   keyOf: (each: Each) => readonly [second: number, region: string],
 ): readonly (readonly Each[])[] {
-  const groups = new Map<string, Each[]>();
-  for (const each of all) {
-    const key = keyOf(each).join(' ');
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [each]);
-    else group.push(each);
-  }
-  return [...groups.values()];
+  return [...groupBy(all, (each) => keyOf(each).join(' ')).values()];
 }
 
 /**

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { getOrAdd } from '../../collections.ts';
+import { getOrAdd } from '../../../lib/collections.ts';
 import { changesSomething, type Place, type Request, valuesOf } from '../../http/request.ts';
 import type { Commented } from '../../plan/draft-plan.ts';
 import { looksRandom, type Names, spaced, wordsOf } from '../../text/names.ts';

@@ -1,5 +1,5 @@
 import { planLimits } from '../../../load/plans.ts';
-import { getOrAdd } from '../../collections.ts';
+import { getOrAdd } from '../../../lib/collections.ts';
 import { mapValues, maskIds, type Request } from '../../http/request.ts';
 import { bodyOf } from '../../http/response.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';

@@ -1,4 +1,4 @@
-import { getOrAdd } from '../../collections.ts';
+import { getOrAdd } from '../../../lib/collections.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
 import type { Names } from '../../text/names.ts';

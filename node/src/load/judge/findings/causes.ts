@@ -1,3 +1,4 @@
+import { groupBy } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
@@ -70,11 +71,11 @@ const maxDetailLength = 100;
  */
 export function mainCause(report: RunReport): { readonly text: string; readonly isOnly: boolean } | null {
   // A cause that is spread over many steps can outweigh the most frequent cause of a single step.
-  const groups = new Map<string, Cause[]>();
-  for (const cause of causesOf(report).filter(({ step }) => step.measured !== false)) {
-    const key = cause.name + (cause.category === 'assertion_failed' ? cause.detail : '');
-    groups.set(key, [...(groups.get(key) ?? []), cause]);
-  }
+  const measured = causesOf(report).filter(({ step }) => step.measured !== false);
+  const groups = groupBy(
+    measured,
+    ({ name, category, detail }) => name + (category === 'assertion_failed' ? detail : ''),
+  );
   const total = (causes: readonly Cause[]): number => sumBy(causes, ({ count }) => count);
   const [[first, ...others] = []] = [...groups.values()].sort((one, other) => total(other) - total(one));
   if (first === undefined) return null;

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../lib/collections.ts';
 import { jsonOf } from './values.ts';
 import { buildStep, buildThinkTime } from './build-step.ts';
 import type { PlanData } from '../files/read-plan-data.ts';
@@ -55,7 +56,7 @@ class FlowBuilder {
   readonly #names: ReadonlyMap<string, readonly { readonly name: string }[]>;
 
   constructor(all: readonly PlacedStep[], document: PlanDocument, data: PlanData, timeoutMs: number | undefined) {
-    this.#names = Map.groupBy(reportedNames(all), ({ path }) => path.join());
+    this.#names = groupBy(reportedNames(all), ({ path }) => path.join());
     this.#document = document;
     this.#data = data;
     this.#timeoutMs = timeoutMs;
