@@ -1,6 +1,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { orNull } from '../../lib/or-null.ts';
 import { afterEnd, type HostHealth, type Patience } from './decide.ts';
 
 export interface SupervisorOptions {
@@ -107,11 +108,7 @@ export function lastMessage(log: string): string {
 }
 
 function messageIn(line: string): string | null {
-  try {
-    const { msg } = JSON.parse(line) as { readonly msg?: unknown };
-    return typeof msg === 'string' ? msg : null;
-  } catch {
-    // A line that is not JSON is the message itself.
-    return null;
-  }
+  // A line that is not JSON is the message itself.
+  const message = orNull(() => (JSON.parse(line) as { readonly msg?: unknown }).msg);
+  return typeof message === 'string' ? message : null;
 }

@@ -1,6 +1,7 @@
 import { Resolver } from 'node:dns/promises';
 import { TuttiError } from '../../lib/errors.ts';
 import { formatAddress, parseAddress } from '../../lib/net/address.ts';
+import { orNull } from '../../lib/or-null.ts';
 import type { Discovery } from './discovery.ts';
 import type { DnsDiscoveryOptions } from './options.ts';
 import { polledDiscovery } from './polled-discovery.ts';
@@ -40,12 +41,7 @@ function problemOf({ name, port = 1, servers, intervalMs = defaultIntervalMs }: 
   if (typeof parsed === 'string' || parsed.host !== name) return `name is "${name}", but must be a DNS name`;
   if (!Number.isInteger(port) || port < 1 || port > 65_535) return `port is ${port}, but must be from 1 to 65535`;
   if (!(intervalMs > 0)) return `intervalMs is ${intervalMs}, but must be above 0`;
-  try {
-    createResolver(servers);
-    return null;
-  } catch {
-    return 'servers must be IP addresses, each with an optional port';
-  }
+  return orNull(() => createResolver(servers)) ? null : 'servers must be IP addresses, each with an optional port';
 }
 
 function createResolver(servers: DnsDiscoveryOptions['servers']): Resolver {

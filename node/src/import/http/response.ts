@@ -1,4 +1,5 @@
 import { DomUtils } from 'htmlparser2';
+import { orNull } from '../../lib/or-null.ts';
 import { HtmlDocument, type HtmlElement } from '../../load/parsing.ts';
 import { parseJson } from '../text/json.ts';
 import { type Field, headerOf } from './request.ts';
@@ -52,11 +53,7 @@ function parseBody(response: Response): ParsedBody {
 /** The built-in parser is much faster, but rounds long numbers. */
 function parseResponseJson(text: string): unknown {
   if (!/^\s*[[{]/.test(text) || /[:,[]\s*-?\d{16}/.test(text)) return parseJson(text);
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  return orNull(() => JSON.parse(text) as unknown) ?? undefined;
 }
 
 export const textIn = (element: HtmlElement): string => DomUtils.textContent(element).replace(/\s+/g, ' ').trim();

@@ -1,5 +1,6 @@
 import { unescape } from 'node:querystring';
 import { upgrade } from '@scalar/openapi-upgrader';
+import { orNull } from '../../lib/or-null.ts';
 import { isStackOverflow } from '../../lib/work-limit.ts';
 import { refuse } from '../reader.ts';
 import { listOf, recordOf, textOf } from '../text/json.ts';
@@ -162,10 +163,4 @@ export const keysOf = (pointer: string): readonly string[] =>
     .map((key) => unescape(key).replaceAll('~1', '/').replaceAll('~0', '~'));
 
 /** Returns null instead of throwing. Use it for look-ups: building the operation's step reports the error. */
-export function unlessUnreadable<Result>(read: () => Result): Result | null {
-  try {
-    return read();
-  } catch {
-    return null;
-  }
-}
+export const unlessUnreadable = orNull;

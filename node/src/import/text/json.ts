@@ -1,4 +1,5 @@
 import { parse } from 'lossless-json';
+import { orNull } from '../../lib/or-null.ts';
 import { literal } from './templates.ts';
 
 /** A JSON number with its original digits, or the variable that replaces the number. */
@@ -13,11 +14,7 @@ export class Unquoted {
 /** Parses a JSON object or list, with numbers as `Unquoted`. Returns undefined if that fails or would lose a key. */
 export function parseJson(text: string): unknown {
   if (!/^\s*[[{]/.test(text) || text.includes('"__proto__"')) return undefined;
-  try {
-    return parse(text, null, (digits) => new Unquoted(digits));
-  } catch {
-    return undefined;
-  }
+  return orNull(() => parse(text, null, (digits) => new Unquoted(digits))) ?? undefined;
 }
 
 /** Returns the value if it is an object, or else an empty object. Real files often break their schema. */

@@ -1,3 +1,4 @@
+import { orNull } from '../../lib/or-null.ts';
 import { isSecretName, scanTemplate } from '../../load/plans.ts';
 
 /** Escapes a text, so that a plan does not read any of it as a variable. */
@@ -65,11 +66,7 @@ export const celText = (text: string): string =>
 
 /** Decodes a percent-encoded text. Returns the text unchanged if it is not valid UTF-8. */
 export function percentDecoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return orNull(() => decodeURIComponent(text)) ?? text;
 }
 
 /** Decodes a value that is a text in Base64, perhaps after a scheme such as `Session `. Returns null for any other. */

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
+import { orNull } from '../or-null.ts';
 
 /** The limits of a container, a systemd unit or any other control group. Infinity means that there is none. */
 export interface Container {
@@ -68,12 +69,8 @@ function foldersOf(controller: string, groups: string, mounts: string): readonly
 }
 
 function readIfPossible(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    // Each version of control groups has only some of the files, and other systems have none.
-    return '';
-  }
+  // Each version of control groups has only some of the files, and other systems have none.
+  return orNull(() => readFileSync(path, 'utf8')) ?? '';
 }
 
 /** Returns the number of generators for so many cores. One more for a fraction of a core would throttle them all. */

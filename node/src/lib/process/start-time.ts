@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { orNull } from '../or-null.ts';
 
 /**
  * Returns when a process started, in clock ticks since boot, as the proc(5) file system at `proc` reports it. Returns
@@ -27,13 +28,4 @@ export function startTimeOf(proc: string, pid: number): string | null | undefine
 function hasThreads(proc: string, pid: number): boolean {
   const threads = orNull(() => readdirSync(`${proc}/${pid}/task`)) ?? [];
   return threads.some((id) => id !== String(pid));
-}
-
-/** Returns what `read` returns, or null if it fails, as it does on systems without /proc. */
-export function orNull<Value>(read: () => Value): Value | null {
-  try {
-    return read();
-  } catch {
-    return null;
-  }
 }

@@ -3,7 +3,8 @@ import { linkSync, readFileSync, readlinkSync, renameSync, rmSync, unlinkSync, w
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { TuttiError } from '../../../lib/errors.ts';
-import { orNull, startTimeOf } from '../../../lib/process/start-time.ts';
+import { orNull } from '../../../lib/or-null.ts';
+import { startTimeOf } from '../../../lib/process/start-time.ts';
 import { errnoOf, dataDirUnusable } from '../disk/disk-errors.ts';
 import { openLivenessSocket, isListening } from './liveness-socket.ts';
 

@@ -1,4 +1,5 @@
 import { monotonicMs } from '../../../lib/clock.ts';
+import { orNull } from '../../../lib/or-null.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { TrafficMask } from '../../secrets/traffic-mask.ts';
 import type { HttpClient } from '../http/client.ts';
@@ -106,12 +107,8 @@ const refusesClient = (outcome: Outcome): boolean =>
   typeof outcome !== 'string' && [400, 401].includes(outcome.status) && outcome.fields.error !== 'invalid_grant';
 
 function fieldsOf(body: string): Readonly<Record<string, unknown>> {
-  try {
-    return { ...(JSON.parse(body) as object) };
-  } catch {
-    // Without fields, the status has to explain the failure.
-    return {};
-  }
+  // Without fields, the status has to explain the failure.
+  return orNull(() => ({ ...(JSON.parse(body) as object) })) ?? {};
 }
 
 function resultOf(outcome: Outcome, requestedMs: number): TokenResult | string {

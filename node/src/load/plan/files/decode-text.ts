@@ -1,3 +1,4 @@
+import { orNull } from '../../../lib/or-null.ts';
 import { asUtf8, decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
 
@@ -32,10 +33,6 @@ export function toUtf8(bytes: Buffer, encoding: string | null): ParseResult<Buff
 
 /** Returns a message if no encoding has this name, and otherwise null. */
 export function encodingProblem(name: string): string | null {
-  try {
-    new TextDecoder(name);
-    return null;
-  } catch {
-    return 'is not the name of an encoding; write, for example, windows-1251 or shift_jis';
-  }
+  if (orNull(() => new TextDecoder(name)) !== null) return null;
+  return 'is not the name of an encoding; write, for example, windows-1251 or shift_jis';
 }

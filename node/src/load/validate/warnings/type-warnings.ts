@@ -1,3 +1,4 @@
+import { orNull } from '../../../lib/or-null.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { checkExpression, type Place } from '../../plan/expression/check.ts';
 import { columnVariables } from '../../plan/flow.ts';
@@ -107,12 +108,9 @@ function textOrigins(plan: Plan, { data, sets = [] }: Scenario, uses: readonly U
 /** Returns a value of `set` with null for each variable without quotes, or null if it is no object or list. */
 function outlineOf(json: string): unknown {
   if (!/^[[{]/.test(json)) return null;
-  try {
-    return JSON.parse(json.replace(/("(?:[^"\\]|\\.)*")|\$\{[^}]*\}/g, (_, quoted?: string) => quoted ?? 'null'));
-  } catch {
-    // An expression without quotes has braces of its own, so the fields stay unknown.
-    return null;
-  }
+  const outline = json.replace(/("(?:[^"\\]|\\.)*")|\$\{[^}]*\}/g, (_, quoted?: string) => quoted ?? 'null');
+  // An expression without quotes has braces of its own, so the fields stay unknown.
+  return orNull((): unknown => JSON.parse(outline));
 }
 
 function textFields(path: string, value: unknown): readonly (readonly [path: string, text: string])[] {

@@ -1,4 +1,5 @@
 import { isLosslessNumber, parse, stringify } from 'lossless-json';
+import { orNull } from '../../../../lib/or-null.ts';
 import { isNestedDeeper } from '../../../../lib/text/json-depth.ts';
 import { spendWork } from '../../../../lib/work-limit.ts';
 import { hasLongNumber, parseExactly } from '../../../plan/expression/values.ts';
@@ -22,12 +23,8 @@ export class JsonDocument {
   /** Returns null if the text is not JSON. Throws if the work limit is reached. */
   static parse(text: string): JsonDocument | null {
     spendWork(text.length, 'reading JSON');
-    try {
-      return new JsonDocument(text, JSON.parse(text));
-    } catch {
-      // A response need not be JSON. An extraction or assertion that needs JSON fails and is counted.
-      return null;
-    }
+    // A response need not be JSON. An extraction or assertion that needs JSON fails and is counted.
+    return orNull(() => new JsonDocument(text, JSON.parse(text)));
   }
 
   /** The document for expressions, in which long numbers are BigInt. Throws if it is nested too deeply for that. */
@@ -80,10 +77,6 @@ const isUnusual = /\d(?:[.eE]|\d{15})|-0/;
  */
 function exactly(text: string): { readonly value: unknown } | null {
   if (!isUnusual.test(text) || !mayChange.test(text)) return null;
-  try {
-    // Like JSON.parse, keep the last of several values with the same key.
-    return { value: parse(text, null, { onDuplicateKey: ({ newValue }) => newValue }) };
-  } catch {
-    return null;
-  }
+  // Like JSON.parse, keep the last of several values with the same key.
+  return orNull(() => ({ value: parse(text, null, { onDuplicateKey: ({ newValue }) => newValue }) }));
 }
