@@ -33,7 +33,7 @@ export function endGcloud(pid: number): void {
   try {
     process.kill(-pid);
   } catch (error) {
-    // ESRCH means that gcloud has already ended.
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+    // ESRCH means that gcloud has already ended. macOS gives EPERM instead until its exit is collected.
+    if (!['ESRCH', 'EPERM'].includes((error as NodeJS.ErrnoException).code!)) throw error;
   }
 }

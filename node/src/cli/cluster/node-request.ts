@@ -115,7 +115,7 @@ async function exchange(
       throw new TuttiError('TIMEOUT', `no answer within ${(timeoutMs / 1000).toFixed(1)} s`, { cause: thrown });
     }
     const { code = '', message } = thrown as NodeJS.ErrnoException;
-    const why = code === '' ? message : code;
+    const why = code === '' || code === 'UNSPECIFIED' ? message : code;
     const problem =
       response === null
         ? `${why}${connectionRemedy(thrown as Error, isSecure)}`

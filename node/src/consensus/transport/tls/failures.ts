@@ -1,6 +1,3 @@
-export const namedCurveRemedy =
-  "a Mac's LibreSSL writes them by default: create the authority and the keys again with `-pkeyopt ec_param_enc:named_curve`";
-
 /**
  * Remedies for rejected certificates, by the error from OpenSSL or Node.js. That error is a code if this node accepted
  * the connection, and a sentence if it dialled.
@@ -10,7 +7,10 @@ const remedies: readonly (readonly [RegExp, string])[] = [
     /CERT_HAS_EXPIRED|has expired/i,
     'its certificate has expired: renew the one in its CLUSTER_TLS_CERT_FILE, and compare the clocks of both machines',
   ],
-  [/explicit ECC parameters/, namedCurveRemedy],
+  [
+    /explicit ECC parameters/,
+    "a Mac's LibreSSL writes them by default: create the authority and the keys again with `-pkeyopt ec_param_enc:named_curve`",
+  ],
   [/NOT_YET_VALID|not yet valid/i, 'its certificate is not valid yet: compare the clocks of both machines'],
   [
     /DID_NOT_RETURN_A_CERTIFICATE/i,

@@ -1,10 +1,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { TuttiError } from '../../../lib/errors.ts';
-import { hasExplicitCurve } from '../../../lib/net/certificates.ts';
 import type { TlsIdentity } from '../options.ts';
 import { type CertificateNames, namesInCertificate } from './certificate-names.ts';
-import { namedCurveRemedy } from './failures.ts';
 import { mutualTls } from './mutual-tls.ts';
 
 /**
@@ -31,12 +29,6 @@ export function parseKeys(identity: TlsIdentity, sources: KeySources): NodeKeys 
   const certificate = parseKeyPair(identity, sources);
   const authorities = parsePem(sources.ca, 'certificate', () => certificatesIn(identity.ca));
   checkUsable(mutualTls(identity), sources);
-  // Node.js accepts explicit curve parameters only in a self-signed certificate that stands alone.
-  if (!certificate.verify(certificate.publicKey)) {
-    checkCurve(certificate, sources.cert);
-    const issuer = authorities.find(({ publicKey }) => certificate.verify(publicKey));
-    if (issuer !== undefined) checkCurve(issuer, sources.ca);
-  }
   return {
     identity,
     validToMs: Date.parse(certificate.validTo),
@@ -74,12 +66,6 @@ export function checkUsable(options: SecureContextOptions, sources: Partial<KeyS
     const message = `${settings.join(', ')}: OpenSSL rejects the keys: ${(error as Error).message}`;
     throw new TuttiError('SETTINGS_INVALID', message, { cause: error });
   }
-}
-
-function checkCurve(certificate: X509Certificate, { setting, holder }: KeySources['cert']): void {
-  if (!hasExplicitCurve(certificate)) return;
-  const problem = 'contains a certificate with explicit curve parameters, which the other nodes refuse';
-  throw new TuttiError('SETTINGS_INVALID', `${setting}: ${holder} ${problem}; ${namedCurveRemedy}`);
 }
 
 /** Returns all certificates in a PEM text. There are several while one authority replaces another. */

@@ -1,10 +1,15 @@
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { connect, createServer } from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Authorities, openAuthorities } from '../../../../../infra/src/cloud/keys/authorities.ts';
+import { tlsRemedy } from '../../../../../node/src/consensus/transport/tls/failures.ts';
 import { lastGoodKeys } from '../../../../../node/src/consensus/transport/tls/last-good-keys.ts';
+import { mutualTls } from '../../../../../node/src/consensus/transport/tls/mutual-tls.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
 import {
   issueCertificate,
@@ -85,22 +90,18 @@ keyUsage=critical,keyCertSign,cRLSign,digitalSignature\nsubjectKeyIdentifier=012
   });
 });
 
-describe('explicit curve parameters', () => {
-  const explicitKey = `${ecKey} -pkeyopt ec_param_enc:explicit`;
-  const [explicit, named] = [fromOpenssl(explicitKey), makeAuthority('named', 1)];
-  const ca = explicit.certificate + named.certificate;
-  const load = ({ key, certificate: cert }: KeyAndCertificate): unknown =>
-    lastGoodKeys(() => ({ key, cert, ca }), silentLog);
+it('explicit curve parameters are refused with the remedy, by a peer and by tutti cloud keys', async () => {
+  const explicit = fromOpenssl(`${ecKey} -pkeyopt ec_param_enc:explicit`);
+  expect(() => openAuthorities(folderWith(explicit), 'tutti', null)).toThrow(/authority\.pem has explicit curve/);
 
-  it("in a node's certificate or its authority are refused with the remedy", () => {
-    const own = fromOpenssl(explicitKey, ['-CA', '@ca', '-CAkey', '@ca'], { ca: named.key + named.certificate });
-    expect(() => load(own)).toThrow(/^tls\.cert: .*explicit curve parameters.*ec_param_enc:named_curve/);
-    expect(() => load(issueCertificate(explicit, names, 1))).toThrow(/^tls\.ca: .*explicit curve parameters/);
-    expect(() => openAuthorities(folderWith(explicit), 'tutti', null)).toThrow(/authority\.pem has explicit curve/);
-  });
-
-  it('do no harm in a self-signed certificate, or in an authority that has not signed it', () => {
-    expect(() => load(explicit)).not.toThrow();
-    expect(() => load(issueCertificate(named, names, 1))).not.toThrow();
-  });
+  const { key, certificate: cert } = issueCertificate(explicit, ['IP:127.0.0.1'], 1);
+  const identity = { key, cert, ca: explicit.certificate };
+  // A node without peers can work with these keys, so it still starts.
+  expect(() => lastGoodKeys(() => identity, silentLog)).not.toThrow();
+  const server = createServer(mutualTls(identity)).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1', mutualTls(identity));
+  const [error] = (await once(client, 'error')) as [Error];
+  expect(tlsRemedy(error.message)).toContain('ec_param_enc:named_curve');
 });
