@@ -3,7 +3,7 @@
  * published.
  */
 
-// Finding and admitting nodes
+// A node probes the addresses that it has found. The leader applies a policy to admit, promote and remove members.
 export { apiServerDiscovery } from './discovery/api-server.ts';
 export { announcedRole } from './discovery/discovered-cluster.ts';
 export { type Identify, type LocatedNode, locateNodes, type NodeInfo } from './discovery/membership/address-prober.ts';
@@ -23,7 +23,7 @@ export { PresenceTimer } from './discovery/membership/presence-timer.ts';
 export { otherAddresses, survey } from './discovery/membership/survey.ts';
 export { NodeList } from './discovery/node-list.ts';
 
-// Questions about a membership
+// A policy asks who is a member, who may vote, and who was removed.
 export { wasRemoved, wasRemovedWhileAway } from './raft/membership/removed-members.ts';
 export { boundIncarnation, mayBeVoter, memberIds } from './raft/state/membership.ts';
 export { majority } from './raft/state/quorum.ts';

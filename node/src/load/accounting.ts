@@ -57,7 +57,7 @@ export { buildReport, buildReportInSlices, type ReportInput, type ReportNode } f
 export { buildLiveRun, stopEvent } from './aggregate/live-run.ts';
 export { prepareReport } from './aggregate/report-summary.ts';
 export { type Hook, hooks, setupFailure } from './aggregate/setup-teardown.ts';
-export { baselineTag, progressOf, reportInputOf, type RunTally, shownTargetOf } from './aggregate/tally.ts';
+export { progressOf, reportInputOf, type RunTally, shownTargetOf } from './aggregate/tally.ts';
 export { thresholdToStopAt } from './judge/thresholds/judge.ts';
 
 // Exporters of metrics read the measurements themselves, because a result has only their percentiles.

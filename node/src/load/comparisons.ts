@@ -3,7 +3,7 @@
  * browser.
  */
 
-// `compareRuns` says which figures changed by more than noise, and `doubtAbout` why a run is unfit for a comparison.
+// `compareRuns` says which figures changed by more than noise.
 export { compareRuns } from './judge/compare/compare.ts';
 export {
   type Both,
@@ -15,7 +15,7 @@ export {
   type Comparison,
 } from './judge/compare/comparison.ts';
 export { distributionsOf, type SharedBin } from './judge/compare/distributions.ts';
-export { doubtAbout, sides } from './judge/compare/obstacles.ts';
+export { sides } from './judge/compare/obstacles.ts';
 
 // The history lists runs by their summaries. Runs of the same test form a trend.
 export {

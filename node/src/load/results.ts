@@ -37,7 +37,7 @@ export {
 } from './result/schema/report.ts';
 
 // Earlier releases counted by other rules. `rulesOf` says what the result of such a run can be trusted to hold.
-export { newestRules, rulesOf, type RulesVersion } from './result/compat/counting-rules.ts';
+export { newestRules, rulesOf } from './result/compat/counting-rules.ts';
 export { clusterRatesProblem, missingDetailsNote } from './result/compat/notes.ts';
 
 // These list the steps, and compute rates and shares, so that reports and thresholds agree on every figure.

@@ -87,4 +87,3 @@ export const withoutMajority = object({
   arrivals: amount.nullable(),
 });
 /** A span of run time in which no iterations could start, because the cluster had no leader with a majority. */
-export type WithoutMajority = TypeOf<typeof withoutMajority>;
