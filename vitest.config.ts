@@ -25,14 +25,15 @@ const compileCache =
   process.env.NODE_COMPILE_CACHE || `${process.env.XDG_CACHE_HOME || `${homedir()}/.cache`}/tutti/compiled`;
 const cores = availableParallelism();
 
-/**
- * A quick run has one queue of files, and more workers than cores, because many tests wait for elections and reconnects.
- * Longer runs take the projects in turn.
- */
-const inTurn = (groupOrder: number, workers: number): ProjectConfig => ({
-  sequence: { groupOrder: isQuick ? 0 : groupOrder },
-  maxWorkers: Math.min(isQuick ? cores + 2 : workers, maxWorkers),
+/** The groups run one after the other. */
+const group = (groupOrder: number, workers: number): ProjectConfig => ({
+  sequence: { groupOrder },
+  maxWorkers: Math.min(workers, maxWorkers),
 });
+/** These tests mostly compute, and each further worker must load and optimize the same code again. */
+const computing = group(0, isQuick ? cores + 1 : cores);
+/** These tests often wait for elections and reconnects. The long ones wait less, and start many processes. */
+const waiting = group(1, isQuick ? cores + 2 : 3);
 
 const common = {
   setupFiles: ['test/support/each-file.ts'],
@@ -55,9 +56,9 @@ const projects: readonly ProjectConfig[] = [
     name: 'processes',
     include: ['test/{integration,e2e}/**/*.test.ts'],
     exclude: [...exclude, ...withBrowser, ...withMocks, ...alone],
-    ...inTurn(1, 3),
+    ...waiting,
   },
-  { name: 'mocks', include: withMocks, exclude, experimental: { viteModuleRunner: true }, ...inTurn(1, 3) },
+  { name: 'mocks', include: withMocks, exclude, experimental: { viteModuleRunner: true }, ...waiting },
   {
     name: 'fast',
     include: ['test/{unit,simulation}/**/*.test.ts', ...withBrowser],
@@ -65,9 +66,9 @@ const projects: readonly ProjectConfig[] = [
     // Most tests have a simulated clock, and a limit cannot stop one that computes: it would only fail a test that has
     // passed.
     testTimeout: byDepth({ all: 600_000, soak: 2_400_000 }),
-    ...inTurn(0, cores),
+    ...computing,
   },
-  { name: 'alone', include: alone, exclude, ...inTurn(2, 1) },
+  { name: 'alone', include: alone, exclude, ...group(2, 1) },
 ];
 
 export default defineConfig({

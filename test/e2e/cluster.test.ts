@@ -70,50 +70,54 @@ describe('any node of a cluster', () => {
     expect(await answer.text()).toContain('did you mean');
   });
 
-  it('accepts a plan, runs it once for each key, refuses another one meanwhile, and stops it', async () => {
-    const id = await follower();
-    const before = posts;
-    const first = (await (await post(id, plan(recorder.baseUrl, 300), 'one')).json()) as {
-      run_id: string;
-      created: boolean;
-    };
-    // If the request was repeated, an earlier one may already have created the run.
-    expect(first.created || posts > before + 1).toBe(true);
-    const again = (await (await post(await cluster.leader(), plan(recorder.baseUrl, 300), 'one')).json()) as {
-      run_id: string;
-      created: boolean;
-    };
-    expect(again).toMatchObject({ run_id: first.run_id, created: false });
-    const reused = await post(id, plan(recorder.baseUrl, 301), 'one');
-    expect(reused.status).toBe(422);
-    const other = await post(id, plan(recorder.baseUrl, 300), 'two');
-    expect(other.status).toBe(409);
-    expect(await other.text()).toContain(first.run_id);
+  it(
+    'accepts a plan, runs it once for each key, refuses another one meanwhile, and stops it',
+    { tags: 'long' },
+    async () => {
+      const id = await follower();
+      const before = posts;
+      const first = (await (await post(id, plan(recorder.baseUrl, 300), 'one')).json()) as {
+        run_id: string;
+        created: boolean;
+      };
+      // If the request was repeated, an earlier one may already have created the run.
+      expect(first.created || posts > before + 1).toBe(true);
+      const again = (await (await post(await cluster.leader(), plan(recorder.baseUrl, 300), 'one')).json()) as {
+        run_id: string;
+        created: boolean;
+      };
+      expect(again).toMatchObject({ run_id: first.run_id, created: false });
+      const reused = await post(id, plan(recorder.baseUrl, 301), 'one');
+      expect(reused.status).toBe(422);
+      const other = await post(id, plan(recorder.baseUrl, 300), 'two');
+      expect(other.status).toBe(409);
+      expect(await other.text()).toContain(first.run_id);
 
-    await cluster.runReaches('running');
-    const isReady = async (): Promise<boolean> => (await cluster.health(id)).cluster_ready;
-    // The leader starts the run. This node's generator may report that a moment later.
-    await cluster.until('the follower to be ready', isReady);
-    // The first second may be counted on this node later than on others.
-    await cluster.until('the first second in the metrics of a follower', async () => {
-      const metrics = await (await fetch(`http://${cluster.member(id).api}/metrics`)).text();
-      return /tutti_requests_total\{.*scenario="hit".*\} \d+/.test(metrics);
-    });
+      await cluster.runReaches('running');
+      const isReady = async (): Promise<boolean> => (await cluster.health(id)).cluster_ready;
+      // The leader starts the run. This node's generator may report that a moment later.
+      await cluster.until('the follower to be ready', isReady);
+      // The first second may be counted on this node later than on others.
+      await cluster.until('the first second in the metrics of a follower', async () => {
+        const metrics = await (await fetch(`http://${cluster.member(id).api}/metrics`)).text();
+        return /tutti_requests_total\{.*scenario="hit".*\} \d+/.test(metrics);
+      });
 
-    // During an election the status only says that there is no leader.
-    await cluster.until('the status to name the run', async () =>
-      (await tutti(['status', '--node', cluster.member(id).api])).stdout.includes(first.run_id),
-    );
-    const wrongTenant = await tutti(['stop', '--tenant', 'bank', '--node', cluster.member(id).api]);
-    expect(wrongTenant.code).not.toBe(0);
-    expect((await tutti(['stop', '--tenant', 'shop', '--node', cluster.member(id).api])).code).toBe(0);
-    await cluster.runReaches('finished');
-    await cluster.until('the follower not to be ready any more', async () => !(await isReady()));
-    const result = await tutti(['result', '--json', '--node', cluster.member(id).api]);
-    const report = JSON.parse(result.stdout) as { run: { ended: string }; books: { balanced: boolean } };
-    expect(report.run.ended).toBe('stopped');
-    expect(report.books.balanced).toBe(true);
-  });
+      // During an election the status only says that there is no leader.
+      await cluster.until('the status to name the run', async () =>
+        (await tutti(['status', '--node', cluster.member(id).api])).stdout.includes(first.run_id),
+      );
+      const wrongTenant = await tutti(['stop', '--tenant', 'bank', '--node', cluster.member(id).api]);
+      expect(wrongTenant.code).not.toBe(0);
+      expect((await tutti(['stop', '--tenant', 'shop', '--node', cluster.member(id).api])).code).toBe(0);
+      await cluster.runReaches('finished');
+      await cluster.until('the follower not to be ready any more', async () => !(await isReady()));
+      const result = await tutti(['result', '--json', '--node', cluster.member(id).api]);
+      const report = JSON.parse(result.stdout) as { run: { ended: string }; books: { balanced: boolean } };
+      expect(report.run.ended).toBe('stopped');
+      expect(report.books.balanced).toBe(true);
+    },
+  );
 
   it('follows a run to its end with `submit --wait`, which ends with the code of the verdict', async () => {
     const file = join(cluster.directory, 'plan.yaml');

@@ -136,20 +136,24 @@ it(
   },
 );
 
-it('tutti try --verbose shows one iteration of each scenario, and ends with 1 if one fails', async () => {
-  const { code, stdout, stderr } = await tutti(['try', file, '--verbose']);
-  expect(code).toBe(1);
-  expect(stdout).toContain('1. log in\n   > GET http://127.0.0.1');
-  expect(stdout).toContain('   < {"token":"***","renewalToken":"***"}\n');
-  expect(stdout).toMatch(/█ first byte [\d.]+ m?s.*\n {3}token = \*{3}\n {3}next = \*{3}\n/);
-  expect(stdout).toContain('   > Authorization: Bearer ***\n');
-  expect(stdout).toContain('   < a page \\u001b[2J of the shop\n');
-  expect(stdout).toContain('\nmember: succeeded\n');
-  expect(stdout).toContain('   FAILED: assertion 1: the status is 404; found status 200\n');
-  expect(stdout).toContain('\nguest: FAILED in step 1, so 1 later step did not run\n');
-  expect(stdout).not.toContain('top-secret');
-  expect(stderr).toBe('*** hides values that look like secrets; add --show-secrets to see them\n');
-});
+it(
+  'tutti try --verbose shows one iteration of each scenario, and ends with 1 if one fails',
+  { tags: 'long' },
+  async () => {
+    const { code, stdout, stderr } = await tutti(['try', file, '--verbose']);
+    expect(code).toBe(1);
+    expect(stdout).toContain('1. log in\n   > GET http://127.0.0.1');
+    expect(stdout).toContain('   < {"token":"***","renewalToken":"***"}\n');
+    expect(stdout).toMatch(/█ first byte [\d.]+ m?s.*\n {3}token = \*{3}\n {3}next = \*{3}\n/);
+    expect(stdout).toContain('   > Authorization: Bearer ***\n');
+    expect(stdout).toContain('   < a page \\u001b[2J of the shop\n');
+    expect(stdout).toContain('\nmember: succeeded\n');
+    expect(stdout).toContain('   FAILED: assertion 1: the status is 404; found status 200\n');
+    expect(stdout).toContain('\nguest: FAILED in step 1, so 1 later step did not run\n');
+    expect(stdout).not.toContain('top-secret');
+    expect(stderr).toBe('*** hides values that look like secrets; add --show-secrets to see them\n');
+  },
+);
 
 it('tutti try shows a single scenario, with its secrets if asked', { tags: 'long' }, async () => {
   const { code, stdout, stderr } = await tutti(['try', file, '--scenario', 'member', '--show-secrets', '--verbose']);

@@ -34,8 +34,8 @@ export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
     const isLong = ({ moduleId }: TestSpecification): boolean => longest.some((end) => moduleId.endsWith(end));
-    // Projects that share a queue start in the order of the configuration, so the small unit tests fill the end.
-    return this.ctx.projects.flatMap((project) => {
+    // Vitest runs the projects in the order of their first files.
+    return [...new Set(sorted.map(({ project }) => project))].flatMap((project) => {
       const own = sorted.filter((file) => file.project === project);
       return [...own.filter(isLong), ...own.filter((file) => !isLong(file))];
     });

@@ -111,7 +111,7 @@ describe('a stop', () => {
     expect(sendersAfter(sim, nowMs + 200)).toEqual([]);
   });
 
-  it('holds on a node that is cut off, and reaches the others when the node returns', async () => {
+  it('holds on a node that is cut off, and reaches the others when the node returns', { tags: 'long' }, async () => {
     const { sim, far, nowMs } = await running(oneLoad(rate));
     strike(sim, far, 'cutOff', 11_000);
     const stopped = stopAt(sim, far);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { depth, variants } from '../../support/depth.ts';
+import { depth } from '../../support/depth.ts';
 import type { Run } from '../../../node/src/cluster/state/state.ts';
 import { timingProfiles } from '../../../node/src/consensus/raft/types.ts';
 import { checkFinished } from './checks.ts';
@@ -52,7 +52,7 @@ describe('a node that shuts down in an orderly way during a run', () => {
   });
 });
 
-describe('between regions, where the horizon lies further ahead than a node can stay', () => {
+describe('between regions, where the horizon lies further ahead than a node can stay', { tags: 'long' }, () => {
   async function runningFarAt(
     runMs: number,
     seed: number,
@@ -83,7 +83,7 @@ describe('between regions, where the horizon lies further ahead than a node can 
 
   // From 25 s on the horizon is the end of the plan.
   const stopsMs = [-200, 9_100, 33_500, 700, 20_300, 27_000];
-  it.each(variants(stopsMs))('a stop at %i ms costs no arrival', async (atMs) => {
+  it.each(stopsMs)('a stop at %i ms costs no arrival', async (atMs) => {
     for (const isLeader of [false, true]) {
       const sim = await runningFarAt(atMs, atMs + Number(isLeader));
       const id = isLeader ? sim.leader()!.id : follower(sim);
@@ -107,7 +107,7 @@ describe('between regions, where the horizon lies further ahead than a node can 
 
   it.each([1, 2, 3])(
     'a rolling restart costs no arrival, although heirs leave too (seed %i)',
-    { tags: 'long' },
+
     async (seed) => {
       const sim = await runningFarAt(1_000, seed, planText(20, 60));
       for (const id of ['n0', 'n1', 'n2']) {

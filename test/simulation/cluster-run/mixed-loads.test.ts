@@ -115,37 +115,41 @@ function drawPlan({ random }: World): string {
   return textOf({ data: { ...data, voucher: unique(600, 'iteration') }, scenarios });
 }
 
-const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 1, all: 100, soak: 1_000 }));
+const seeds = Number(process.env['SEEDS'] ?? byDepth({ all: 100, soak: 1_000 }));
 const first = Number(process.env['FIRST_SEED'] ?? 1);
 
-it(`keeps the guarantees for each load of a random plan under random faults, for ${seeds} seeds`, async () => {
-  for (let seed = first; seed < first + seeds; seed++) {
-    const size = seed % 3 === 0 ? 5 : 3;
-    const sim = await started(drawPlan(new World(seed)), seed, size, seed % 4 === 1 ? 2_000 : 300);
-    const { random } = sim.world;
-    if (seed % 2 === 0) sim.target.iterationMs = () => random.between(20, 3_000);
-    for (let victims = 0; victims < (size - 1) / 2; victims++) {
-      const victim = random.pick([...sim.nodes.keys()]);
-      for (let times = random.between(1, 4); times >= 1; times--)
-        sim.world.after(random.between(100, 8_000), () =>
-          strike(sim, victim, random.pick([...faults, 'end']), random.between(20, 5_000)),
-        );
+it(
+  `keeps the guarantees for each load of a random plan under random faults, for ${seeds} seeds`,
+  { tags: 'long' },
+  async () => {
+    for (let seed = first; seed < first + seeds; seed++) {
+      const size = seed % 3 === 0 ? 5 : 3;
+      const sim = await started(drawPlan(new World(seed)), seed, size, seed % 4 === 1 ? 2_000 : 300);
+      const { random } = sim.world;
+      if (seed % 2 === 0) sim.target.iterationMs = () => random.between(20, 3_000);
+      for (let victims = 0; victims < (size - 1) / 2; victims++) {
+        const victim = random.pick([...sim.nodes.keys()]);
+        for (let times = random.between(1, 4); times >= 1; times--)
+          sim.world.after(random.between(100, 8_000), () =>
+            strike(sim, victim, random.pick([...faults, 'end']), random.between(20, 5_000)),
+          );
+      }
+      sim.world.after(random.between(0, 8_000), () => {
+        const { id: runId, plan } = sim.run([...sim.nodes.keys()][0]!)!;
+        const { isClosed, name: scenario } = random.pick(schedulesOf(plan));
+        const change = { scenario, [isClosed ? 'users' : 'ratePerSecond']: Math.ceil(random.between(2, 15)) };
+        sim
+          .leader()
+          ?.runtime.runs.changeLoad({ runId, change })
+          .catch((error: unknown) => error instanceof TuttiError || sim.bugs.push(error));
+      });
+      if (random.chance(0.15)) sim.world.after(random.between(0, 8_000), () => stop(sim));
+      await checked(sim).catch((error: unknown) => {
+        throw new Error(`seed ${seed}: ${String(error)}`, { cause: error });
+      });
     }
-    sim.world.after(random.between(0, 8_000), () => {
-      const { id: runId, plan } = sim.run([...sim.nodes.keys()][0]!)!;
-      const { isClosed, name: scenario } = random.pick(schedulesOf(plan));
-      const change = { scenario, [isClosed ? 'users' : 'ratePerSecond']: Math.ceil(random.between(2, 15)) };
-      sim
-        .leader()
-        ?.runtime.runs.changeLoad({ runId, change })
-        .catch((error: unknown) => error instanceof TuttiError || sim.bugs.push(error));
-    });
-    if (random.chance(0.15)) sim.world.after(random.between(0, 8_000), () => stop(sim));
-    await checked(sim).catch((error: unknown) => {
-      throw new Error(`seed ${seed}: ${String(error)}`, { cause: error });
-    });
-  }
-});
+  },
+);
 
 describe('a plan with a rate in two regions, paced users and a late batch', () => {
   const scenarios = [
@@ -182,7 +186,7 @@ describe('a plan with a rate in two regions, paced users and a late batch', () =
     },
   );
 
-  it('loses the part of a region from when its last node leaves until one joins there', async () => {
+  it('loses the part of a region from when its last node leaves until one joins there', { tags: 'long' }, async () => {
     const sim = await started(text);
     sim.world.after(2_000, () => void sim.end('n2'));
     sim.world.after(9_000, () => sim.boot('n2'));
@@ -205,7 +209,7 @@ describe('a plan with a rate in two regions, paced users and a late batch', () =
     },
   );
 
-  it('changes only the load that is named', async () => {
+  it('changes only the load that is named', { tags: 'long' }, async () => {
     const sim = await started(text);
     const { runs } = sim.leader()!.runtime;
     const runId = sim.run('n0')!.id;

@@ -42,11 +42,13 @@ it.each(
   },
 );
 
-it.each([
-  ['the nodes were away for too long', 31_000, 0, ''],
-  ['the wall clock is far behind', 10_000, -60_000, ''],
-  ['it has a setup', 10_000, 0, '\nsetup: [{ request: { method: GET, path: / } }] \n'],
-])('a run does not go on if %s', async (_name, awayMs, errorMs, more) => {
+it.each(
+  variants([
+    ['the nodes were away for too long', 31_000, 0, ''],
+    ['the wall clock is far behind', 10_000, -60_000, ''],
+    ['it has a setup', 10_000, 0, '\nsetup: [{ request: { method: GET, path: / } }] \n'],
+  ]),
+)('a run does not go on if %s', async (_name, awayMs, errorMs, more) => {
   const sim = await restartAll('kill', awayMs, errorMs, more);
   expect(sim.run('n0')!.phase.name).toBe('aborted');
 });

@@ -197,7 +197,7 @@ describe('a node that restarts during a run', () => {
     expect([...sim.witness.firedBy.values()].flat()).toContain(after);
   });
 
-  it('prepares until it succeeds, with growing pauses, and then takes part', async () => {
+  it('prepares until it succeeds, with growing pauses, and then takes part', { tags: 'long' }, async () => {
     const sim = await runningAt(2_000, { seconds: 40 });
     const victim = others(sim, sim.leader()!.id)[0]!;
     sim.kill(victim);

@@ -57,7 +57,7 @@ async function ended(sim: SimulatedCluster): Promise<RunReport> {
 }
 
 describe('a fixed number of iterations', () => {
-  it('gives one to each of ten users on three nodes, and ends with the last', async () => {
+  it('gives one to each of ten users on three nodes, and ends with the last', { tags: 'long' }, async () => {
     const sim = await submitted(fixed(closedPlanText(10, 1), 10));
     sim.target.iterationMs = () => 36_000;
     const { books, run, verdict } = await ended(sim);

@@ -94,10 +94,11 @@ describe('status records', () => {
     expect(cluster.state().format).toBe(24);
   });
 
-  const seeds = Array.from({ length: byDepth({ quick: 1, all: 8, soak: 200 }) }, (_, at) => at + 1);
+  const seeds = Array.from({ length: byDepth({ all: 8, soak: 200 }) }, (_, at) => at + 1);
   // With seed 158, a leader answers the first upload before it has learned the version of another member.
   it.each([...new Set([...seeds, 158])])(
     'are neither lost nor repeated when leaders die and the bucket fails (seed %i)',
+    { tags: 'long' },
     async (seed) => {
       const cluster = await idle({ seed });
       const { sim, source } = cluster;
@@ -213,67 +214,61 @@ describe('a stop request', () => {
   });
 });
 
-describe.each(byDepth({ quick: [5_000], all: [300, 5_000], soak: [300, 5_000] }))(
-  'a shutdown, with elections of %i ms,',
-  (electionTimeoutMaxMs) => {
-    /** Kills each node that takes more than ten seconds, as a supervisor does. */
-    async function shutDown(cluster: SourcedCluster, ids: readonly string[], gapMs = 0): Promise<void> {
-      for (const id of ids) {
-        void cluster.end(id);
-        cluster.sim.world.after(
-          10_000,
-          () => cluster.sim.nodes.has(id) && cluster.sim.bugs.push(`${id} took too long`),
-        );
-        await pass(cluster, gapMs);
-      }
-      await pass(cluster, 10_001);
+describe.each([300, 5_000])('a shutdown, with elections of %i ms,', { tags: 'long' }, (electionTimeoutMaxMs) => {
+  /** Kills each node that takes more than ten seconds, as a supervisor does. */
+  async function shutDown(cluster: SourcedCluster, ids: readonly string[], gapMs = 0): Promise<void> {
+    for (const id of ids) {
+      void cluster.end(id);
+      cluster.sim.world.after(10_000, () => cluster.sim.nodes.has(id) && cluster.sim.bugs.push(`${id} took too long`));
+      await pass(cluster, gapMs);
     }
-    const all = ['n0', 'n1', 'n2'];
+    await pass(cluster, 10_001);
+  }
+  const all = ['n0', 'n1', 'n2'];
 
-    it.each(variants([0, 700, 2_500, 11_000]))('of all nodes, %i ms apart, saves the run', async (gapMs) => {
+  it.each([0, 700, 2_500, 11_000])('of all nodes, %i ms apart, saves the run', async (gapMs) => {
+    const cluster = await running({ electionTimeoutMaxMs });
+    await shutDown(cluster, all, gapMs);
+    expect(await story(cluster)).toBe('started 1, ended 1 (123)');
+  });
+
+  it('saves the run if a node has died before', async () => {
+    const cluster = await running({ electionTimeoutMaxMs });
+    cluster.kill('n0');
+    await shutDown(cluster, ['n1', 'n2']);
+    expect(await story(cluster)).toBe('started 1, ended 1 (123)');
+  });
+
+  it.each([100, 20_000])(
+    'right after the deletion of the marker stops iterations of %i ms, and starts no plan',
+    async (ms) => {
       const cluster = await running({ electionTimeoutMaxMs });
-      await shutDown(cluster, all, gapMs);
-      expect(await story(cluster)).toBe('started 1, ended 1 (123)');
-    });
-
-    it('saves the run if a node has died before', async () => {
-      const cluster = await running({ electionTimeoutMaxMs });
-      cluster.kill('n0');
-      await shutDown(cluster, ['n1', 'n2']);
-      expect(await story(cluster)).toBe('started 1, ended 1 (123)');
-    });
-
-    it.each([100, 20_000])(
-      'right after the deletion of the marker stops iterations of %i ms, and starts no plan',
-      async (ms) => {
-        const cluster = await running({ electionTimeoutMaxMs });
-        cluster.sim.target.iterationMs = () => ms;
-        cluster.source.put(plan('b'));
-        await pass(cluster, 500);
-        cluster.source.hasMarker = false;
-        await shutDown(cluster, all);
-        expect(await story(cluster)).toBe('started 1, queued 2, ended 1 (105)');
-      },
-    );
-
-    it('ends in time if nothing can be saved', async () => {
-      const cluster = await running({ electionTimeoutMaxMs });
-      cluster.isBucketDown = true;
+      cluster.sim.target.iterationMs = () => ms;
+      cluster.source.put(plan('b'));
+      await pass(cluster, 500);
+      cluster.source.hasMarker = false;
       await shutDown(cluster, all);
-      expect(await story(cluster)).toBe('started 1');
-    });
+      expect(await story(cluster)).toBe('started 1, queued 2, ended 1 (105)');
+    },
+  );
 
-    it.each([
-      ['of a node that is cut off', ['n0'], 0],
-      ['of a majority', ['n0', 'n1'], 0],
-      ['of nodes that may resume', all, 60_000],
-    ])('%s does not end the run', async (_, ids, resumeWithinMs) => {
-      const cluster = await running({ electionTimeoutMaxMs, resumeWithinMs });
-      if (ids.length === 1) cluster.sim.cluster.cutOff('n0');
-      await shutDown(cluster, ids);
-      expect(cluster.records()).toHaveLength(1);
-      for (const id of ids) cluster.restart(id);
-      expect(await story(cluster)).toMatch(/^started 1, ended 1( \(121\))?$/);
-    });
-  },
-);
+  it('ends in time if nothing can be saved', async () => {
+    const cluster = await running({ electionTimeoutMaxMs });
+    cluster.isBucketDown = true;
+    await shutDown(cluster, all);
+    expect(await story(cluster)).toBe('started 1');
+  });
+
+  it.each([
+    ['of a node that is cut off', ['n0'], 0],
+    ['of a majority', ['n0', 'n1'], 0],
+    ['of nodes that may resume', all, 60_000],
+  ])('%s does not end the run', async (_, ids, resumeWithinMs) => {
+    const cluster = await running({ electionTimeoutMaxMs, resumeWithinMs });
+    if (ids.length === 1) cluster.sim.cluster.cutOff('n0');
+    await shutDown(cluster, ids);
+    expect(cluster.records()).toHaveLength(1);
+    for (const id of ids) cluster.restart(id);
+    expect(await story(cluster)).toMatch(/^started 1, ended 1( \(121\))?$/);
+  });
+});

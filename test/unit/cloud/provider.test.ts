@@ -58,7 +58,7 @@ describe('the fake provider rejects', () => {
     expect(await problemsOf(types.network, { name: 'Not_so' })).toEqual(['name']);
   });
 
-  it('many service accounts at once, but not one after the other', async () => {
+  it('many service accounts at once, but not one after the other', { tags: 'long' }, async () => {
     const create = (cloud: FakeProject, at: number): Promise<unknown> =>
       cloud.make('gcp:serviceaccount/account:Account', config.project, { accountId: `account-${at}` });
     const numbers = [...Array(11).keys()];

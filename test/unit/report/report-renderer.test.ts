@@ -11,7 +11,7 @@ describe('the JSON of a report, made in slices,', () => {
     expect(String(await jsonInSlices(make()))).toBe(`${JSON.stringify(make(), null, 2)}\n`);
   });
 
-  it('lets other work run at least once for every 50 KB', async () => {
+  it('lets other work run at least once for every 50 KB', { tags: 'long' }, async () => {
     const report = largestReport();
     let turns = 0;
     let next = setImmediate(function count() {

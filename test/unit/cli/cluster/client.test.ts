@@ -57,7 +57,7 @@ async function failureOf(answer: Promise<object>): Promise<{ readonly code: stri
 
 // Concurrent, because most of these tests wait for nodes that hang.
 describe.concurrent('the cluster client', () => {
-  it('tries the next node soon after one hangs, and tries that one last from then on', async () => {
+  it('tries the next node soon after one hangs, and tries that one last from then on', { tags: 'long' }, async () => {
     const tried: string[] = [];
     const named =
       (name: string, listener: RequestListener): RequestListener =>
@@ -107,7 +107,7 @@ describe.concurrent('the cluster client', () => {
     expect(keys).toEqual(['k', 'k']);
   });
 
-  it('gives up when its patience has run out, and says what each node waits for', async () => {
+  it('gives up when its patience has run out, and says what each node waits for', { tags: 'long' }, async () => {
     const hung = await serve(hanging);
     const leaderless = await serve((request, response) => {
       if (request.url === '/health/cluster') answering({ node_id: 'c', leader_id: null })(request, response);

@@ -212,7 +212,7 @@ describe('a request to Compute Engine', () => {
     expect(paths).toHaveLength(1);
   });
 
-  it('does not read an answer without end', async () => {
+  it('does not read an answer without end', { tags: 'long' }, async () => {
     const endpoint = await serve((_, response) => {
       const chunk = Buffer.alloc(1024 * 1024, ' ');
       const more = (): void => {

@@ -6,6 +6,7 @@ import { deleteKeyIf, readKey, writeKeyIf } from '../../../../node/src/integrati
 import { deregisterService, healthyInstances, readService } from '../../../../node/src/integrations/consul/services.ts';
 import { FakeConsul, kvBody } from './fake-consul.ts';
 import { errorWith } from '../../../support/error-with.ts';
+import { byDepth } from '../../../support/depth.ts';
 
 const nothing = { token: null, ca: null, cert: null, key: null, serverName: null, verify: true };
 const json = 'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n';
@@ -123,7 +124,8 @@ describe('the address of Consul', () => {
   it.each([
     ['127.0.0.1', ''],
     ['127.0.0.1', '/a%20proxy/'],
-    ['[::1]', '/proxy'],
+    // Not every machine has IPv6.
+    [byDepth({ quick: '127.0.0.1', all: '[::1]' }), '/proxy'],
   ])('may be http://%s%s', async (host, path) => {
     consul = await FakeConsul.start(host.replace(/[[\]]/g, ''));
     consul.onRequest = (request) => request.answer(200, 7, kvBody('text', 7));

@@ -131,13 +131,17 @@ describe('a query parameter', slow, () => {
     expect(await ignoring('format=csv')).toEqual([...forProbes, '/metrics'].sort());
   });
 
-  it('that selects nothing is refused where something would change, and ignored in a read', async () => {
-    const paths = await ignoring('dry_run=true');
-    expect(paths).toContain('/result');
-    expect(paths.filter((path) => ['/config', '/load', '/stop', '/reload'].includes(path))).toEqual([]);
-  });
+  it(
+    'that selects nothing is refused where something would change, and ignored in a read',
+    { tags: 'long' },
+    async () => {
+      const paths = await ignoring('dry_run=true');
+      expect(paths).toContain('/result');
+      expect(paths.filter((path) => ['/config', '/load', '/stop', '/reload'].includes(path))).toEqual([]);
+    },
+  );
 
-  it('that names another run never gets the answer about this one', async () => {
+  it('that names another run never gets the answer about this one', { tags: 'long' }, async () => {
     // The next test covers the two routes that pass the name on.
     expect(await ignoring('run_id=other')).toEqual([...forProbes, '/load', '/stop'].sort());
   });
@@ -157,7 +161,7 @@ describe('a query parameter', slow, () => {
     expect(changeLoad.mock.calls.map(([request]) => request)).toEqual([{ runId: 'x', change: { ratePerSecond: 5 } }]);
   });
 
-  it('that names this run, or only gets past a cache, changes nothing', async () => {
+  it('that names this run, or only gets past a cache, changes nothing', { tags: 'long' }, async () => {
     const server = await startNode(false);
     for (const path of ['/run', '/result', '/live', '/metrics', '/plan', '/result.csv']) {
       const plain = await call(server, 'GET', path, token);

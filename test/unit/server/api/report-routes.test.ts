@@ -65,7 +65,7 @@ describe('a download', slow, () => {
     );
   });
 
-  it('is rendered once for all requests that arrive while another one is being made', async () => {
+  it('is rendered once for all requests that arrive while another one is being made', { tags: 'long' }, async () => {
     const first = deferred<RunReport>();
     const asked = vi.fn(() => first.promise);
     let arrived = 0;

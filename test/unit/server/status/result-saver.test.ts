@@ -102,25 +102,31 @@ describe('the result of a run', () => {
     for (const name of keeper.bucket.keys()) expect(name).toMatch(/^\d{4}-\d\d-\d\dT\d{6}Z-run-\d\.\w+$/);
   });
 
-  it('is written in every format, under one name, and the next leader writes those that are missing', async () => {
-    const keeper = new Keeper({ hasOlderMember: true });
-    keeper.ended('run-1');
-    await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
-    expect(new Set([...keeper.bucket.keys()].map((name) => name.split('.')[0])).size).toBe(1);
-    expect([...keeper.bucket].map(([name, { text, contentType }]) => [name.split('.')[1], contentType, text])).toEqual([
-      ['json', 'application/json', expect.stringContaining('"id": "run-1"')],
-      ['html', 'text/html; charset=utf-8', expect.stringMatching(/^<!doctype html>.*run-1.*<pre>/s)],
-      ['csv', 'text/csv; charset=utf-8', expect.stringContaining('\nrun-1,run,')],
-      ['xml', 'application/xml; charset=utf-8', expect.stringContaining('<testsuites ')],
-      ['md', 'text/markdown; charset=utf-8', expect.stringContaining('Run: run-1')],
-    ]);
-    keeper.leads = false;
-    keeper.changed();
-    for (const name of keeper.bucket.keys()) if (!name.endsWith('.json')) keeper.bucket.delete(name);
-    keeper.leads = true;
-    keeper.changed();
-    await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
-  });
+  it(
+    'is written in every format, under one name, and the next leader writes those that are missing',
+    { tags: 'long' },
+    async () => {
+      const keeper = new Keeper({ hasOlderMember: true });
+      keeper.ended('run-1');
+      await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
+      expect(new Set([...keeper.bucket.keys()].map((name) => name.split('.')[0])).size).toBe(1);
+      expect(
+        [...keeper.bucket].map(([name, { text, contentType }]) => [name.split('.')[1], contentType, text]),
+      ).toEqual([
+        ['json', 'application/json', expect.stringContaining('"id": "run-1"')],
+        ['html', 'text/html; charset=utf-8', expect.stringMatching(/^<!doctype html>.*run-1.*<pre>/s)],
+        ['csv', 'text/csv; charset=utf-8', expect.stringContaining('\nrun-1,run,')],
+        ['xml', 'application/xml; charset=utf-8', expect.stringContaining('<testsuites ')],
+        ['md', 'text/markdown; charset=utf-8', expect.stringContaining('Run: run-1')],
+      ]);
+      keeper.leads = false;
+      keeper.changed();
+      for (const name of keeper.bucket.keys()) if (!name.endsWith('.json')) keeper.bucket.delete(name);
+      keeper.leads = true;
+      keeper.changed();
+      await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
+    },
+  );
 
   it('is written by the leader, and the next leader checks that it is there', async () => {
     const keeper = new Keeper();

@@ -7,6 +7,7 @@ import * as grpc from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 import { protoPath as healthProto } from 'grpc-health-check';
 import { afterEach, describe, expect, it } from 'vitest';
+import { customTimings } from '../../../../../node/src/consensus/index.ts';
 import { freePorts } from '../../../../support/ports.ts';
 import { TestAuthority } from '../../transport/support/certificates.ts';
 import { eventually } from '../eventually.ts';
@@ -51,7 +52,8 @@ async function call(
   request: object,
   { token = apiToken, credentials = grpc.credentials.createInsecure() }: CallOptions = {},
 ): Promise<Answer> {
-  const client = new Service(`127.0.0.1:${port}`, credentials);
+  // TLS does not allow an address as the name of the server.
+  const client = new Service(`127.0.0.1:${port}`, credentials, { 'grpc.ssl_target_name_override': 'a' });
   clients.push(client);
   const metadata = new grpc.Metadata();
   if (token !== '') metadata.set('authorization', `Bearer ${token}`);
@@ -69,10 +71,19 @@ const at = (id: string): string => `127.0.0.1:${portOf(id)}`;
 const api = (id: string, method: string, request: object, options?: CallOptions): Promise<Answer> =>
   call(RaftApi, portOf(id), method, request, options);
 
-async function openThree(options: Parameters<typeof open>[4] = { apiToken }): Promise<string> {
+/** The tests keep calling one leader, so a pause of a busy machine must not cause an election. */
+const timings = customTimings(50, 1_500, 2_000);
+
+async function openOne(options: Parameters<typeof open>[4] = { apiToken }): Promise<void> {
+  ports = await freePorts(1);
+  await open('a', `a=${at('a')}`, 'grpc', undefined, options);
+  await leader();
+}
+
+async function openThree(): Promise<string> {
   ports = await freePorts(4);
   const list = ['a', 'b', 'c'].map((id) => `${id}=${at(id)}`).join();
-  await Promise.all(['a', 'b', 'c'].map((id) => open(id, list, 'grpc', undefined, options)));
+  await Promise.all(['a', 'b', 'c'].map((id) => open(id, list, 'grpc', undefined, { apiToken, timings })));
   await eventually('all to be met', () => nodes.every(({ consensus }) => consensus.status().membership?.unmet === 0));
   return list;
 }
@@ -97,7 +108,7 @@ describe('RaftApi', () => {
   it('adds a voter, demotes it and removes it, and does nothing if that is already so', async () => {
     const list = await openThree();
     await write('1');
-    const d = await open('d', list, 'grpc', at('d'));
+    const d = await open('d', list, 'grpc', at('d'), { timings });
     const { id } = await leader();
     for (let time = 0; time < 2; time += 1) await api(id, 'AddVoter', { id: 'd', address: at('d') });
     await eventually('d to vote', () => votersAt(d).includes('d'));
@@ -107,7 +118,7 @@ describe('RaftApi', () => {
     await eventually('d to end', () => hasEnded(d));
   });
 
-  it('changes nothing if the members have changed since prevIndex', async () => {
+  it('changes nothing if the members have changed since prevIndex', { tags: 'long' }, async () => {
     await openThree();
     const leading = await leader();
     const { membershipIndex } = leading.consensus.status();
@@ -123,7 +134,7 @@ describe('RaftApi', () => {
     await api(leading.id, 'RemoveServer', { id: follower.id, prevIndex: index });
   });
 
-  it('refuses changes on a follower, and a member at another address', async () => {
+  it('refuses changes on a follower, and a member at another address', { tags: 'long' }, async () => {
     await openThree();
     const leading = await leader();
     const follower = nodes.find((node) => node !== leading)!;
@@ -142,21 +153,18 @@ describe('RaftApi', () => {
     ['no token', ''],
     ['another token', 'guess'],
   ])('refuses a client with %s', async (_, token) => {
-    await openThree();
+    await openOne();
     await expect(api('a', 'LeaderWithID', {}, { token })).rejects.toMatchObject({ code: status.UNAUTHENTICATED });
   });
 
   it('refuses every client without a certificate if the member has no token', async () => {
-    await openThree({});
+    await openOne({});
     await expect(api('a', 'LeaderWithID', {})).rejects.toMatchObject({ code: status.UNAUTHENTICATED });
   });
 
   it('accepts a certificate of the cluster instead of a token', async () => {
     const authority = new TestAuthority();
-    ports = await freePorts(4);
-    const list = `a=${at('a')}`;
-    await open('a', list, 'grpc', undefined, { tls: authority.keysOf('a') });
-    await leader();
+    await openOne({ tls: authority.keysOf('a') });
     const { cert, key, ca } = authority.keysOf('operator');
     const credentials = grpc.credentials.createSsl(...([ca, key, cert].map((pem) => Buffer.from(pem)) as [Buffer]));
     const found = await api('a', 'LeaderWithID', {}, { token: '', credentials });
@@ -210,7 +218,7 @@ describe('the health service', () => {
   );
 
   it('ends a call with thousands of empty messages, and lets a client send 16 KiB beyond its message', async () => {
-    await openThree();
+    await openOne();
     const session = http2.connect(`http://${at('a')}`);
     const settings: http2.Settings[] = [];
     session.on('remoteSettings', (each: http2.Settings) => settings.push(each));

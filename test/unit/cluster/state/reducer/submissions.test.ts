@@ -105,7 +105,7 @@ describe('submitRun', () => {
     }
   });
 
-  it('keeps every kind of plan unchanged in the log', () => {
+  it('keeps every kind of plan unchanged in the log', { tags: 'long' }, () => {
     for (const name of readdirSync('examples').filter((each) => each.endsWith('.yaml'))) {
       const script = new Script();
       const text = readFileSync(`examples/${name}`, 'utf8');

@@ -39,7 +39,7 @@ describe('a session with many commands at once', () => {
     expect(await cluster.outcome(two.apply(bytes('x')))).toBe('X');
   });
 
-  it('asks the leader once for each command, however many there are on a follower', async () => {
+  it('asks the leader once for each command, however many there are on a follower', { tags: 'long' }, async () => {
     const { cluster, leader, follower, session } = await open();
     const sessions: Session<string>[] = [];
     while (sessions.length < 12) sessions.push(await session(follower));

@@ -79,7 +79,7 @@ describe('a body that is too long', () => {
     expect([isCut, problem, start.length > 50_000, noise.startsWith(start)]).toEqual([true, null, true, true]);
   });
 
-  it('costs no more than the limit, however much it would expand', () => {
+  it('costs no more than the limit, however much it would expand', { tags: 'long' }, () => {
     const bomb = gzipSync(gzipSync(Buffer.alloc(50 * 1024 * 1024)));
     const before = process.memoryUsage().arrayBuffers;
     expect(decode(bomb, 'gzip, gzip').isCut).toBe(true);

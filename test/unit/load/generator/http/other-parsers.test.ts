@@ -162,6 +162,6 @@ describe('the parser agrees with others', () => {
       }),
       { numRuns: byDepth({ quick: 60, all: 400 }), seed },
     );
-    expect(accepted).toBeGreaterThan(50);
+    expect(accepted).toBeGreaterThan(byDepth({ quick: 7, all: 50 }));
   });
 });

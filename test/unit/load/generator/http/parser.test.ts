@@ -186,7 +186,7 @@ describe('response parser (RFC 9112), wherever the bytes are split', () => {
   });
 });
 
-it('random bytes neither throw nor hang', () => {
+it('random bytes neither throw nor hang', { tags: 'long' }, () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 200 }), fc.array(fc.nat(300)), (noise, cuts) => {
       expect(() => parse(`HTTP/1.1 200 OK\r\n${noise}`, cuts)).not.toThrow();

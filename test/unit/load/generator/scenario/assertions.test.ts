@@ -136,7 +136,7 @@ describe('a failed assertion has an example of what came instead', () => {
     expect(example({ type: 'bodyContains', text: 'x' }, '')).toBe('an empty body');
   });
 
-  it('that says if the assertion could not see the whole body', () => {
+  it('that says if the assertion could not see the whole body', { tags: 'long' }, () => {
     const long = ' '.repeat(keptBodyBytes + 1);
     expect(example({ type: 'bodyContains', text: 'x' }, long)).toMatch(/the first \d+ MiB/);
     expect(example(json('$'), `"${long}"`)).toMatch(/the first \d+ MiB/);

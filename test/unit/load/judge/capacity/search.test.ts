@@ -85,7 +85,7 @@ describe('the search finds within 10 % the capacity of', () => {
 });
 
 describe('the search', () => {
-  it('ends an overloaded run early, and goes on only when the target has recovered', async () => {
+  it('ends an overloaded run early, and goes on only when the target has recovered', { tags: 'long' }, async () => {
     const site = siteOf(1, 47);
     let slowUntilMs = 0;
     const responseMs: Site['responseMs'] = (atMs, request) => {
@@ -140,7 +140,7 @@ describe('the search', () => {
     },
   );
 
-  it('repeats a run that lost a node, but not for ever, and keeps what it knows', async () => {
+  it('repeats a run that lost a node, but not for ever, and keeps what it knows', { tags: 'long' }, async () => {
     const lost = (report: RunReport): RunReport => ({
       ...report,
       verdict: { kind: 'degraded', reasons: ['node b was lost'] },
