@@ -92,30 +92,25 @@ describe('W1, W3, W4: power cut during every disk operation', () => {
     }
   }, 60_000);
 
-  it(
-    'also keeps them if the power fails again during recovery',
-    { tags: 'long' },
-    async () => {
-      const whole = new SimulatedDisk();
-      await runScript(whole);
-      for (let cut = 1; cut <= whole.operations; cut += 1) {
-        const disk = new SimulatedDisk();
-        disk.powerCutAt = cut;
-        const acknowledged = await runScript(disk);
-        const random = seededRandom(cut);
-        for (let second = 1; second <= 8; second += 1) {
-          const left = disk.afterPowerCut(seededRandom(cut * 77 + second));
-          left.powerCutAt = second;
-          await recoverFrom(left).catch((error: unknown) => {
-            if (left.hasPower) throw error;
-          });
-          const recovered = printLog(await recoverFrom(left.afterPowerCut(random)));
-          expect(batchesIn(recovered, acknowledged)).toBeGreaterThanOrEqual(acknowledged);
-        }
+  it('also keeps them if the power fails again during recovery', { tags: 'long' }, async () => {
+    const whole = new SimulatedDisk();
+    await runScript(whole);
+    for (let cut = 1; cut <= whole.operations; cut += 1) {
+      const disk = new SimulatedDisk();
+      disk.powerCutAt = cut;
+      const acknowledged = await runScript(disk);
+      const random = seededRandom(cut);
+      for (let second = 1; second <= 8; second += 1) {
+        const left = disk.afterPowerCut(seededRandom(cut * 77 + second));
+        left.powerCutAt = second;
+        await recoverFrom(left).catch((error: unknown) => {
+          if (left.hasPower) throw error;
+        });
+        const recovered = printLog(await recoverFrom(left.afterPowerCut(random)));
+        expect(batchesIn(recovered, acknowledged)).toBeGreaterThanOrEqual(acknowledged);
       }
-    },
-    60_000,
-  );
+    }
+  });
 
   it('W4: what a start finds after SIGKILL survives a power cut after that start', async () => {
     const disk = new SimulatedDisk();
