@@ -1,22 +1,17 @@
 import type { Output, Unwrap } from '@pulumi/pulumi';
 import { statusFolder, stopNameOf } from '../../node/src/for-infra/nodes.ts';
 import type { StackConfig } from './config/schema.ts';
-import type { CloudRunOutputs, StackOutputs } from './outputs.ts';
+import type { CloudRunOutputs, NodeOutputs, StackOutputs } from './outputs.ts';
 import type { ClusterPlan } from './plan/cluster-plan.ts';
-import { type CostEstimate, costOf } from './plan/cost.ts';
+import { costOf } from './plan/cost.ts';
 import type { Egress } from './plan/egress.ts';
 import { fullSecretName, tokenSecretOf } from './plan/secrets.ts';
 import { provisionsOf } from './plan-file.ts';
 
-export interface NodeOutput {
-  readonly id: string;
-  readonly role: 'voter' | 'learner';
-  readonly region: string;
+export interface NodeOutput extends Omit<NodeOutputs, 'zone' | 'internalIp' | 'externalIp'> {
   readonly zone: Output<string> | string;
-  readonly instance: string;
   readonly internalIp: Output<string> | null;
   readonly externalIp: Output<string>;
-  readonly keysSecret: string | null;
 }
 
 /** What became of the stack's plan. These outputs exist only with tutti:wait. */
@@ -27,38 +22,16 @@ export interface TestOutcome {
   readonly reports: string[];
 }
 
-interface StackDescription {
-  readonly project: string;
-  readonly stack: string;
-  readonly clusterNodes: string;
-  readonly plan: Output<string>;
-  readonly results: Output<string>;
+/** The outputs that are known only once the resources exist. */
+interface LateOutputs extends Omit<CreatedResources, 'egress' | 'outcome'> {
   readonly status: Output<string>;
   readonly stop: Output<string>;
-  readonly profile: string | null;
-  readonly uploadProfile: string | null;
-  readonly keepResults: boolean;
-  readonly keys: StackConfig['keys'];
-  readonly nodes: NodeOutput[];
-  readonly timings: Mutable<ClusterPlan['timings']>;
-  readonly cost: CostEstimate;
-  readonly planValues: string[];
-  readonly googleAudiences: string | null;
-  readonly allowsCode: boolean;
-  readonly cloudRun: Output<CloudRunOutputs> | null;
-  readonly apiToken: string | null;
-  readonly next: string;
   readonly verdict: Output<string | null>;
   readonly exitCode: Output<number | null>;
   readonly reports: Output<string[] | null>;
 }
 
-/** Removes `readonly`, which the types of the schema do not have. */
-type Mutable<Value> = Value extends readonly (infer One)[]
-  ? Mutable<One>[]
-  : Value extends object
-    ? { [Key in keyof Value]: Mutable<Value[Key]> }
-    : Value;
+interface StackDescription extends Omit<StackOutputs, keyof LateOutputs>, LateOutputs {}
 
 /**
  * The outputs of a stack (`pulumi stack output --json`). This does not compile unless they match the schema that `tutti

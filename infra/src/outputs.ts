@@ -21,15 +21,18 @@ const node = z.object({
   keysSecret: z.string().nullable().default(null),
 });
 
-/** The estimate of ./plan/cost.ts. */
+/** A rough estimate in US dollars, rounded to cents (./plan/cost.ts). */
 const cost = z.object({
   usdPerHour: z.number(),
+  /** The total until the nodes stop by themselves. */
   usdUntilStopped: z.number(),
+  /** Disks and addresses, which stopped nodes keep until `pulumi destroy`. */
   usdPerDayStopped: z.number(),
+  /** Traffic, if each node sends 1 Gbit/s to the internet. This is often the largest cost, and nothing limits it. */
   egressUsdPerHourAtOneGbitPerNode: z.number(),
-  /** What Cloud NAT adds for each GB, sent or received; 0 without it. */
+  /** What Cloud NAT adds for each GB, sent or received; 0 without it. `egressOfPlan` includes it. */
   natUsdPerGb: z.number().default(0),
-  /** Null if the plan does not set a rate. */
+  /** All traffic of the plan, with GB rounded to three decimals. Null if the plan sets no rate. */
   egressOfPlan: z.object({ gb: z.number(), usd: z.number(), usdPerHour: z.number() }).nullable().default(null),
 });
 

@@ -10,6 +10,7 @@ import type { PlanOverrides } from '../../node/src/load/editing.ts';
 import { isOutside, normalized, type Plan, planLimits, secretsIn } from '../../node/src/load/plans.ts';
 import { planHash } from '../../node/src/load/running.ts';
 import { StackConfigError } from './config/parse.ts';
+import type { StackOutputs } from './outputs.ts';
 import { identityProblems, regionProblems } from './plan-limits.ts';
 import { type Egress, egressOf } from './plan/egress.ts';
 import type { GivenSettings } from './plan/node-settings.ts';
@@ -39,13 +40,8 @@ const ownObjects = /^(plan\.yaml|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
 const codeProblem =
   'the nodes do not allow code; if you trust the plan, create the stack with --allow-code (PLAN_ALLOW_CODE in tutti:settings)';
 
-/** What the nodes of a stack give plans. The outputs of a stack have these fields too. */
-export interface Provisions {
-  /** The values as plans name them, such as `secret.KEY`. */
-  readonly planValues: string[];
-  readonly googleAudiences: string | null;
-  readonly allowsCode: boolean;
-}
+/** What the nodes of a stack give plans. */
+export type Provisions = Pick<StackOutputs, 'planValues' | 'googleAudiences' | 'allowsCode'>;
 
 export const provisionsOf = ({ secrets, env, settings }: PlanValueSources): Provisions => ({
   planValues: [...Object.keys(secrets).map((name) => `secret.${name}`), ...env.map((name) => `env.${name}`)],

@@ -1,3 +1,4 @@
+import type { StackOutputs } from '../outputs.ts';
 import { type ClusterPlanInput, planCluster } from './cluster-plan.ts';
 import type { Egress } from './egress.ts';
 import * as prices from './prices.ts';
@@ -16,26 +17,11 @@ const receivedPerSent = (bytesPerRequest: number): number =>
 /** At 1 Gbit/s. */
 const gbPerHour = 3600 / 8;
 
-/** A rough estimate in US dollars, rounded to cents (./prices.ts). */
-export interface CostEstimate {
-  readonly usdPerHour: number;
-  /** The total until the nodes stop by themselves. */
-  readonly usdUntilStopped: number;
-  /** Disks and addresses, which stopped nodes keep until `pulumi destroy`. */
-  readonly usdPerDayStopped: number;
-  /** Traffic, if each node sends 1 Gbit/s to the internet. This is often the largest cost, and nothing limits it. */
-  readonly egressUsdPerHourAtOneGbitPerNode: number;
-  /** What Cloud NAT adds for each GB. `egressOfPlan` includes it for responses too. */
-  readonly natUsdPerGb: number;
-  /** All traffic of the plan, with GB rounded to three decimals. Null if the plan sets no rate. */
-  readonly egressOfPlan: { readonly gb: number; readonly usd: number; readonly usdPerHour: number } | null;
-}
-
 /** Estimates the cost of a cluster. Buckets, secrets and the relay cost next to nothing. */
 export function costOf(
   config: ClusterPlanInput & { readonly runtime: Runtime },
   egress: Pick<Egress, 'gb' | 'usd' | 'usdPerHour' | 'bytesPerRequest' | 'isPartial'> | null,
-): CostEstimate {
+): StackOutputs['cost'] {
   const { runtime } = config;
   const nodes = planCluster(config).nodes.length;
   const { gb = null, usd = null, usdPerHour = null, bytesPerRequest = 1 } = egress ?? {};

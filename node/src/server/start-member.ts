@@ -71,12 +71,9 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     savesAtShutdown: isSaving,
     onBug: onFatal,
     createGenerators: createGeneratorPool({
+      ...settings,
       count: settings.generators,
       memoryLimitBytes: ownContainer().fatalMemoryBytes,
-      sourceAddresses: settings.sourceAddresses,
-      allowMetadataAddresses: settings.allowMetadataAddresses,
-      allowCode: settings.allowCode,
-      googleAudiences: settings.googleAudiences,
       clock: systemClock,
       log,
       readSecrets,

@@ -1,15 +1,16 @@
 import { allowedMsOf, checkOutputFiles } from '../../../../node/src/for-infra/commands.ts';
 import { valuesByName } from '../../../../node/src/for-infra/nodes.ts';
 import type { PlanPayload } from '../../../../node/src/for-infra/google.ts';
-import { mayUseTls, planLimits } from '../../../../node/src/load/plans.ts';
+import { sumBy } from '../../../../node/src/lib/sum.ts';
+import { mayUseTls, type Plan, planLimits, withBaseUrl } from '../../../../node/src/load/plans.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { maxRunSecs } from '../../plan/runtime.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';
 import { costOf, describeNat } from '../../plan/cost.ts';
 import { describeEgress } from '../../plan/egress.ts';
 import { type DeployedPlan, loadCloudPlan, provisionsOf, readPlanValues } from '../../plan-file.ts';
-import { hostWarnings } from '../plan-hosts.ts';
-import { googleAudiencesIn, natWarnings, timeLimitWarnings } from '../../plan-limits.ts';
+import { hostWarnings, unreachableHosts } from '../plan-hosts.ts';
+import { googleAudiencesIn, identityProblems, natWarnings, timeLimitWarnings } from '../../plan-limits.ts';
 import { type CloudContext, type CommandOptions, textsOf } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';
 import { CloudFailure, orInputFailure } from '../failure.ts';
@@ -18,7 +19,6 @@ import type { OwnStack, StackDefinition } from '../stacks/own-stacks.ts';
 import { withUploadProfile } from '../uploads/profiles.ts';
 import { forgottenSettings } from './forgotten-settings.ts';
 import { grantingMinutes, nodeAccounts } from './invokers.ts';
-import { planRefusals } from './refusals.ts';
 
 /** How long the nodes may take to form a cluster, and the cluster to start the plan. */
 export const formingMinutes = 10;
@@ -131,4 +131,22 @@ export function describeRun(prepared: PreparedRun, isKept: boolean): readonly st
       `the nodes stop by themselves after ${limit} (${usd(cost.usdUntilStopped)})`,
     ...prepared.warnings,
   ];
+}
+
+/** Returns the reasons why a plan that runs on this machine would fail on a new stack. Shows none of the values. */
+function planRefusals(written: Plan, config: StackConfig, values: PlanPayload): readonly string[] {
+  const filled = withBaseUrl(written, valuesByName(values));
+  if (!filled.ok) return [filled.message];
+  const plan = filled.value;
+  const { runtime, settings } = config;
+  const [room, gib] = runtime.kind === 'gce' ? ['dataDiskGib', runtime.dataDiskGib] : ['memoryGib', runtime.memoryGib];
+  const filesGib = sumBy(plan.largeFiles ?? [], ({ bytes }) => bytes) / 2 ** 30;
+  return [
+    ...unreachableHosts(written, valuesByName(values)).map(
+      ({ isCertain, problem }) => isCertain && `${problem}; use an address on the internet`,
+    ),
+    filesGib >= gib &&
+      `the files of the plan have ${filesGib.toFixed(1)} GiB, but a node has only ${gib} GiB; raise it with --set runtime.${room}=GIB`,
+    ...identityProblems(plan, settings.PLAN_GOOGLE_AUDIENCES ?? null),
+  ].filter((problem) => problem !== false);
 }

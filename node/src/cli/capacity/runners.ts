@@ -26,6 +26,7 @@ export function localRunner(generators: string | undefined, allowCode: boolean):
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => 'this machine' });
   return async ({ plan, text, files }, line, signal) => {
     return runStandalone({
+      ...settings,
       plan: withShownTarget(plan, await readSecrets(plan)),
       planText: text,
       ...(files && { files }),
@@ -33,11 +34,6 @@ export function localRunner(generators: string | undefined, allowCode: boolean):
       signal,
       log,
       outputs: await configuredOutputs(settings, process.env, { file: undefined }, log),
-      generators: settings.generators,
-      sourceAddresses: settings.sourceAddresses,
-      allowMetadataAddresses: settings.allowMetadataAddresses,
-      allowCode: settings.allowCode,
-      googleAudiences: settings.googleAudiences,
       onProgress: (progress, live) => line.show(progress, live),
     });
   };

@@ -1,13 +1,21 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { sumBy } from '../../lib/sum.ts';
+import { arrivalTimeMs, totalAt } from '../../load/accounting.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
-import { type Plan, schedulesOf } from '../../load/plans.ts';
-import { formatCounted } from '../../lib/text/format-number.ts';
+import { hasNoTimeLimit, type Plan, type Schedule, schedulesOf } from '../../load/plans.ts';
+import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import { sparkline } from '../../report/text/layout.ts';
+import { clip } from '../../report/text/width.ts';
 import { printJson, printLine } from '../output.ts';
 import { loadPlanSilently } from './plan-file.ts';
 import { describeLoadAndLength, describePlan, withWarnings } from '../../load/parsing.ts';
 import { toStoredPlan } from '../../load/stored-plans.ts';
-import { plotLoads } from './validate-plot.ts';
+
+const plotWidth = 60;
+const nameWidth = 28;
+const maybeOn = '·';
+/** The plot is this much longer than the last known time of a load whose end depends on the target. */
+const roomForUnknownEnd = 1.25;
 
 /** Runs `tutti validate`. Other programs read its first line and its JSON. */
 export async function validate(file: string, options: PlanOverrides & { readonly json?: true }): Promise<void> {
@@ -24,4 +32,46 @@ export async function validate(file: string, options: PlanOverrides & { readonly
 export function describeRun(plan: Plan): readonly string[] {
   const plot = plotLoads(schedulesOf(plan)).map((text, at) => [at === 0 ? 'load' : '', text] as const);
   return [...plot, ...describePlan(plan)].map(([label, text]) => label.padEnd(10) + visibleText(text));
+}
+
+/** Plots each load over the run time, on a scale of its own. Returns no lines if nothing changes during the run. */
+function plotLoads(schedules: readonly Schedule[]): readonly string[] {
+  const isSteady = ({ load, startMs, endMs, durationMs }: Schedule): boolean =>
+    load.curve === undefined && startMs === 0 && endMs === durationMs;
+  if (schedules.every(isSteady)) return [];
+  const lengthMs = Math.max(1, ...schedules.map(lastPlottedMs));
+  const rows = schedules.map((each) => rowOf(each, lengthMs / plotWidth));
+  const nameOf = (at: number): string =>
+    rows.length === 1 ? '' : `  ${clip(visibleText(schedules[at]!.name), nameWidth)}`;
+  const legend = rows.some((row) => row.includes(maybeOn)) ? `  ${maybeOn} until its iterations end` : '';
+  return [...rows.map((row, at) => row + nameOf(at)), `0 s${formatRunTime(lengthMs).padStart(plotWidth - 3)}${legend}`];
+}
+
+function lastPlottedMs(schedule: Schedule): number {
+  const { isClosed, startMs, endMs } = schedule;
+  if (!hasNoTimeLimit(schedule)) return endMs;
+  return isClosed ? startMs * roomForUnknownEnd : latestEndMs(schedule);
+}
+
+function latestEndMs({ isClosed, load, endMs }: Schedule): number {
+  if (isClosed || load.iterations === undefined) return endMs;
+  return Math.min(endMs, arrivalTimeMs(load, load.iterations - 1) + 1);
+}
+
+function rowOf(schedule: Schedule, columnMs: number): string {
+  const { isClosed, load, startMs } = schedule;
+  const endMs = latestEndMs(schedule);
+  const means = Array.from({ length: plotWidth }, (_, column) => {
+    const [fromMs, toMs] = [Math.max(startMs, column * columnMs), Math.min(endMs, (column + 1) * columnMs)];
+    // Rounding must not turn a load on in the column next to it.
+    if (toMs - fromMs < 0.001) return 0;
+    return load.curve ? Math.max(0, totalAt(load.curve, toMs) - totalAt(load.curve, fromMs)) / (toMs - fromMs) : 1;
+  });
+  const highest = Math.max(...means) || 1;
+  const row = sparkline(
+    means.map((mean) => mean / highest),
+    plotWidth,
+  );
+  const mayEndAnyTime = isClosed && load.iterations !== undefined && load.curve === undefined;
+  return mayEndAnyTime ? row.replaceAll(/(?<=█)█/g, maybeOn) : row;
 }

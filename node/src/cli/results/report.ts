@@ -1,12 +1,8 @@
-import type { ConnectionOptions } from '../cluster/connect.ts';
+import type { ClusterOptions } from '../cluster/connect.ts';
 import { checkOutputFiles, printReport } from '../output.ts';
 import { openResult } from './open-result.ts';
 
-export interface ReportOptions extends ConnectionOptions {
-  readonly json?: true;
-  readonly verbose?: true;
-  readonly out?: readonly string[];
-}
+export type ReportOptions = Omit<ClusterOptions, 'patience' | 'quiet'>;
 
 /** Runs `tutti report` and `tutti result RUN`. The exit code is about the report, not about how the run went. */
 export async function report(name: string, options: ReportOptions): Promise<void> {

@@ -146,6 +146,7 @@ async function run(file: string, options: RunOptions): Promise<void> {
     const shown = (line = progressLine(options));
     let controls: RunControls | undefined;
     const report = await runStandalone({
+      ...settings,
       plan,
       planText: text,
       readSecrets,
@@ -157,11 +158,6 @@ async function run(file: string, options: RunOptions): Promise<void> {
         controls = created;
         onCreated?.(created);
       },
-      generators: settings.generators,
-      sourceAddresses: settings.sourceAddresses,
-      allowMetadataAddresses: settings.allowMetadataAddresses,
-      allowCode: settings.allowCode,
-      googleAudiences: settings.googleAudiences,
       outputs,
       onProgress: (progress, live) => shown.show(progress, live),
     }).finally(() => {

@@ -8,7 +8,6 @@ import {
   type NodeUsage,
   optionalFields,
 } from '../../load/accounting.ts';
-import type { SecretValues } from '../../load/plans.ts';
 import { blockRequest, hook, hookOutcome, loadCounts, visits } from './codec.ts';
 import type { CommandBody } from './commands.ts';
 import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';
@@ -43,31 +42,16 @@ export type IterationsMessage = Omit<Extract<CommandBody, { kind: 'dealIteration
 export type VisitsMessage = Omit<Extract<CommandBody, { kind: 'reportVisits' }>, 'kind'>;
 export type HookEndedMessage = Omit<Extract<CommandBody, { kind: 'endOnce' }>, 'kind'>;
 
-export interface PassedValuesMessage {
-  readonly runId: string;
-  readonly values: SecretValues;
-}
+export type PassedValuesMessage = Readonly<z.output<typeof passedValues>>;
 
 /** Tells a node that the run has been stopped, before the log does. */
-export interface BrakeMessage {
-  readonly runId: string;
-  /** The run time of the stop, or null if the node that got the stop did not know it. */
-  readonly atMs: number | null;
-  /** The index of the threshold that stopped the run, if one did. */
-  readonly threshold?: number;
-}
+export type BrakeMessage = Readonly<z.output<typeof brakeMessage>>;
 
 /** Asks another agent for the run time, the values of the setup, or the passed values. */
-export interface RunQuestion {
-  readonly runId: string;
-}
+export type RunQuestion = Readonly<z.output<typeof runQuestion>>;
 
 /** The run time was `runMs`, give or take `errorMs`, when the monotonic clock of the answering node showed `nowMs`. */
-export interface RunTimeAnswer {
-  readonly nowMs: number;
-  readonly runMs: number;
-  readonly errorMs: number;
-}
+export type RunTimeAnswer = Readonly<z.output<typeof runTimeAnswer>>;
 
 /**
  * Contains the oldest intervals that the agent's replica does not show as counted, without gaps. If there are none, the
@@ -111,12 +95,12 @@ const acknowledgeMessage = z.object({
     ]),
   }),
 }) satisfies z.ZodType<AcknowledgeMessage>;
-const runQuestion = z.object({ runId: z.string() }) satisfies z.ZodType<RunQuestion>;
+const runQuestion = z.object({ runId: z.string() });
 const runTimeAnswer = z.object({
   nowMs: z.number(),
   runMs: z.number(),
   errorMs: z.number().nonnegative(),
-}) satisfies z.ZodType<RunTimeAnswer>;
+});
 const count = z.int().nonnegative();
 const interval = z.object({
   number: count,
@@ -159,7 +143,9 @@ const setupValues = z.array(z.unknown());
 const passedValues = z.object({ runId: z.string().min(1), values: z.record(z.string(), z.string()) });
 const brakeMessage = z.object({
   runId: z.string().min(1),
+  /** The run time of the stop, or null if the node that got the stop did not know it. */
   atMs: z.number().nullable(),
+  /** The index of the threshold that stopped the run, if one did. */
   threshold: count.exactOptional(),
 });
 

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { monotonicMs } from '../clock.ts';
+import { orNull } from '../or-null.ts';
 
 /** Polling is needed, because no event tells a process about its parent. */
 const checkEveryMs = 200;
@@ -72,11 +73,9 @@ export function watchNpmShell(
 }
 
 function readStatus(shell: number): ShellStatus | null {
-  try {
+  return orNull(() => {
     const text = readFileSync(`/proc/${shell}/status`, 'utf8');
     const field = (name: string): number => Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1]);
     return { parent: field('PPid'), sleeps: field('voluntary_ctxt_switches') };
-  } catch {
-    return null;
-  }
+  });
 }

@@ -56,21 +56,15 @@ export class StandaloneLoad {
 
   /** Creates the generators. The caller prepares them before `start`, and calls `close` at the end. */
   open({ onSamples }: RunOutput, onOpening: (connections: number) => void): Generators {
-    const { generators: wanted, launcher, log, plan, readSecrets } = this.#options;
+    const { generators: wanted, log, plan } = this.#options;
     const useful = totalConcurrency(latestTerms(plan, []));
     const create =
       this.#options.createGenerators ??
       createGeneratorPool({
+        ...this.#options,
         count: Math.max(1, Math.min(wanted, useful)),
-        sourceAddresses: this.#options.sourceAddresses ?? [],
-        allowMetadataAddresses: this.#options.allowMetadataAddresses ?? false,
-        allowCode: this.#options.allowCode ?? false,
-        googleAudiences: this.#options.googleAudiences ?? [],
         clock: this.#clock,
-        log,
         niceCommand: null,
-        ...(launcher !== undefined && { launcher }),
-        ...(readSecrets !== undefined && { readSecrets }),
       });
     const job = {
       // Always collect bodies, because the terminal shows them even without `config.showBodies`.

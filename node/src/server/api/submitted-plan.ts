@@ -1,6 +1,7 @@
 import { Busboy } from '@fastify/busboy';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { z } from 'zod';
+import type { PlanSubmission } from '../../cluster/coordinator/run-service.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { TuttiError } from '../../lib/errors.ts';
@@ -10,18 +11,13 @@ import {
   isSecretName,
   type PlanFiles,
   planLimits,
-  type SecretValues,
   travellingBytes,
 } from '../../load/plans.ts';
 import { planContentTypes } from './http/access.ts';
 import { badRequest } from './http/errors.ts';
 
 /** A plan as a client sent it. */
-export interface SubmittedPlan {
-  readonly planText: string;
-  readonly files?: PlanFiles;
-  readonly passed?: SecretValues;
-}
+export type SubmittedPlan = Pick<PlanSubmission, 'planText' | 'files' | 'passed'>;
 
 const formType = 'multipart/form-data';
 const maxPassedKiB = 64;

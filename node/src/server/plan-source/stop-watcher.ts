@@ -4,6 +4,7 @@ import { stopAsLeader } from '../../cluster/coordinator/leader-runs.ts';
 import { backoffMs } from '../../lib/async/backoff.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import { orNull } from '../../lib/or-null.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import type { LeaderJournal } from '../status/leader-journal.ts';
 import type { NewRecord } from '../status/records.ts';
@@ -169,10 +170,7 @@ export class StopWatcher {
  * be a file of a plan. Quotes are allowed, because `echo` writes them on Windows.
  */
 function subjectOf({ content }: StoredRequest): string | null {
-  try {
-    const match = /^["']?stop(?:\s+(all|run-[\w.]{1,40}))?["']?$/.exec(decodeUnicode(content).trim().toLowerCase());
-    return match === null ? null : (match[1] ?? '');
-  } catch {
-    return null; // The content is not text.
-  }
+  const text = orNull(() => decodeUnicode(content)) ?? '';
+  const match = /^["']?stop(?:\s+(all|run-[\w.]{1,40}))?["']?$/.exec(text.trim().toLowerCase());
+  return match === null ? null : (match[1] ?? '');
 }

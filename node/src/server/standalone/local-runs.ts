@@ -1,15 +1,12 @@
 import type { RunService, StopRequest, Submitted } from '../../cluster/coordinator/run-service.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import type { LoadedPlan } from '../../load/editing.ts';
 import type { CheckPlan } from '../../load/parsing.ts';
 import { planHash, type RunControls } from '../../load/running.ts';
-import { fileAt, type Plan, type PlanFiles } from '../../load/plans.ts';
+import { fileAt, type PlanFiles } from '../../load/plans.ts';
 import { isStoppable, type LiveRun, type RunProgress, type RunReport } from '../../load/results.ts';
 
-export interface LocalPlan {
-  readonly plan: Plan;
-  readonly text: string;
-  readonly files?: PlanFiles;
-}
+export type LocalPlan = Omit<LoadedPlan, 'displayName'>;
 
 export interface LocalRunsOptions {
   readonly checkPlan: CheckPlan;

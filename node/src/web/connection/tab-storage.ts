@@ -1,3 +1,4 @@
+import { orNull } from '../../lib/or-null.ts';
 import { type Draft, type Handover, readDraft, readHandover, writeHandover } from './handover.ts';
 
 /** Keeps the token and the draft for as long as the tab is open, and carries them to another node. */
@@ -5,11 +6,7 @@ import { type Draft, type Handover, readDraft, readHandover, writeHandover } fro
 const kept = new Map<string, string>();
 
 function load(name: string): string | null {
-  try {
-    return kept.get(name) ?? sessionStorage.getItem(name);
-  } catch {
-    return null;
-  }
+  return kept.get(name) ?? orNull(() => sessionStorage.getItem(name));
 }
 
 function save(name: string, value: string): void {

@@ -1,3 +1,4 @@
+import { orNull } from '../../../lib/or-null.ts';
 import { GoogleFailure } from '../failure.ts';
 import { fetchBody, type GoogleAccess } from '../request.ts';
 
@@ -46,7 +47,7 @@ export async function readSecret(access: GoogleAccess, name: string, signal: Abo
 }
 
 function parseVersion(bytes: Buffer): SecretText | null {
-  try {
+  return orNull(() => {
     const { name, payload } = JSON.parse(bytes.toString('utf8')) as {
       readonly name?: unknown;
       readonly payload?: { readonly data?: unknown };
@@ -54,7 +55,5 @@ function parseVersion(bytes: Buffer): SecretText | null {
     if (typeof name !== 'string' || typeof payload?.data !== 'string') return null;
     const text = new TextDecoder('utf-8', { fatal: true }).decode(Buffer.from(payload.data, 'base64'));
     return { version: name, text };
-  } catch {
-    return null;
-  }
+  });
 }

@@ -1,11 +1,9 @@
-import type { Clock } from '../../../lib/clock.ts';
-import type { Plan } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
 import { countOf } from '../../schedule/blocks.ts';
 import { RunNumbers } from '../../schedule/iteration-number.ts';
 import { poolsOf } from '../../schedule/pools.ts';
 import { rowSourcesOf } from '../../schedule/row-sources.ts';
-import type { GeneratorShare, StripeTable } from '../../schedule/types.ts';
+import type { StripeTable } from '../../schedule/types.ts';
 import { awaitsVisits, forGoodMs, type Visits } from '../../schedule/visits.ts';
 import type { IntervalRecorder } from './interval-recorder.ts';
 import type { EngineContext } from './load-model.ts';
@@ -15,11 +13,7 @@ import { RowStock } from './stock/row-stock.ts';
 import type { StockReport } from './stock/stock.ts';
 import { UserMoves } from './user-moves.ts';
 
-export interface LoadGroupOptions {
-  readonly clock: Clock;
-  readonly plan: Plan;
-  readonly seed: number;
-  readonly share: GeneratorShare;
+export interface LoadGroupOptions extends Pick<EngineContext, 'clock' | 'plan' | 'seed' | 'share'> {
   /** Needed only if the plan has pools. Pass the reply to `receiveBlocks` after this call returns. */
   readonly onStock?: (pool: number, report: StockReport) => void;
   /** Without it, users that move start at once. Pass the reply to `receiveVisits` after this call returns. */

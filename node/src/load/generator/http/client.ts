@@ -1,8 +1,7 @@
 import { shortageReason } from '../../measure/shortages.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
-import { lateAboveMs } from '../../measure/usage.ts';
-import type { ConnectionCounts } from '../../measure/usage.ts';
+import { type ConnectionCounts, lateAboveMs } from '../../measure/usage.ts';
 import { systemLoop, WorkQueue, type EventLoop } from '../event-loop.ts';
 import type { Address } from './connect/addresses.ts';
 import type { OpenFailure } from './connect/failure-reason.ts';

@@ -26,9 +26,6 @@ export interface GeneratorPoolOptions extends GeneratorLauncherOptions, TokenSet
   readonly count: number;
   /** A plan that would pass this limit is not prepared, because the kernel would kill the node with its generators. */
   readonly memoryLimitBytes?: number;
-  /** The addresses of this machine from which generators connect. If there are none, the system chooses. */
-  readonly sourceAddresses?: readonly string[];
-  readonly allowMetadataAddresses?: boolean;
   readonly allowCode?: boolean;
   readonly clock: Clock;
   /** Not needed for plans that read nothing from this machine. */

@@ -12,18 +12,14 @@ import { subjectOf, type Payload } from '../conversation/message-text.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import type { ResponseReader } from '../request/call.ts';
 import { RequestProtocol } from '../request/request-protocol.ts';
-import { maxEventLength, parserFor, type CreateParser, type EventListener, type EventParser } from './event-parsers.ts';
+import { type EventListener, type EventParser, maxEventLength, parserFor } from './event-parsers.ts';
 import { EventTimes } from './event-times.ts';
-import { eventUnits, subject } from './stream-reader.ts';
+import { eventUnits, type StreamOptions, subject } from './stream-reader.ts';
 import { TextStream } from './text-stream.ts';
 
 export const createProtocol = (parts: ProtocolParts): Protocol => new OpenStreamProtocol(parts);
 
-interface StreamOptions {
-  readonly createParser: CreateParser;
-  readonly isSse: boolean;
-  readonly where: Condition | null;
-}
+type OpenStreamOptions = Pick<StreamOptions, 'createParser' | 'isSse' | 'where'>;
 
 /** Opens streams of events that stay open for inner steps. Such a step ends when the head of its response arrives. */
 class OpenStreamProtocol extends ConversationProtocol {
@@ -38,7 +34,7 @@ class OpenStreamProtocol extends ConversationProtocol {
     return this.#requests.compile(step, checker, extractor, needs, (context) => this.#readerFor(context, options));
   }
 
-  #readerFor(context: StepContext, options: StreamOptions): ResponseReader {
+  #readerFor(context: StepContext, options: OpenStreamOptions): ResponseReader {
     let stream: OpenStream;
     return {
       onHead: (exchange, head, nowMs) => {
@@ -66,7 +62,7 @@ class OpenStream extends HttpConversation implements EventListener {
   #problem: string | null = null;
   #nowMs = 0;
 
-  constructor(held: HeldExchange & { readonly head: KeptResponse }, options: StreamOptions, nowMs: number) {
+  constructor(held: HeldExchange & { readonly head: KeptResponse }, options: OpenStreamOptions, nowMs: number) {
     super(held, nowMs);
     const [type = ''] = held.head.headers('content-type');
     const isDoubtful = options.isSse && !/^text\/event-stream\b/i.test(type);

@@ -17,7 +17,7 @@ export type StreamTranscript = (
 ) => void;
 
 /** What all streams of a step have in common. */
-interface StreamOptions {
+export interface StreamOptions {
   readonly createParser: CreateParser;
   /** Whether the format is server-sent events. */
   readonly isSse: boolean;
