@@ -34,10 +34,12 @@ export class TuttiError extends Error {
   /** Turns any thrown value into a TuttiError: INTERNAL, with the value as its cause, unless it is one already. */
   static from(thrown: unknown): TuttiError {
     if (thrown instanceof TuttiError) return thrown;
-    const message = thrown instanceof Error ? thrown.message : String(thrown);
-    return new TuttiError('INTERNAL', message, { cause: thrown });
+    return new TuttiError('INTERNAL', messageOf(thrown), { cause: thrown });
   }
 }
+
+/** Returns the message of an error, or any other thrown value as text. */
+export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown));
 
 export type ErrorCode = keyof typeof errorCodes;
 

@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { TuttiError } from '../lib/errors.ts';
+import type { HostAndPort } from '../lib/net/address.ts';
 import { hasBearerToken } from '../lib/net/bearer-token.ts';
 import { isOwnHost, ownHostNames } from '../lib/net/host-header.ts';
 import { limitConnections } from '../lib/net/limit-connections.ts';
@@ -17,11 +18,6 @@ const limits = {
   maxHeaderSize: 8_192,
 };
 
-interface Address {
-  readonly host: string;
-  readonly port: number;
-}
-
 interface MetricsPort {
   readonly port: number;
   close(): Promise<void>;
@@ -32,7 +28,7 @@ interface MetricsPort {
  * `token` is set, requests must send it. Rejects with ADDRESS_IN_USE or SETTINGS_INVALID.
  */
 export async function openMetricsPort(
-  address: Address,
+  address: HostAndPort,
   hostNames: readonly string[],
   input: () => ReportInput,
   token: string | null = null,
@@ -94,7 +90,12 @@ function listenError(where: string, cause: NodeJS.ErrnoException): TuttiError {
 }
 
 /** Returns `openMetricsPort` as an output. If the port is in use, it logs a warning, and the run serves no metrics. */
-export function metricsOutput(log: Log, address: Address, hostNames: readonly string[], token: string | null): Output {
+export function metricsOutput(
+  log: Log,
+  address: HostAndPort,
+  hostNames: readonly string[],
+  token: string | null,
+): Output {
   return ({ input }) => {
     const ready = openMetricsPort(address, hostNames, input, token).catch((thrown: unknown) => {
       const error = TuttiError.from(thrown);

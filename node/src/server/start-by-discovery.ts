@@ -1,6 +1,6 @@
 import { timingProfiles } from '../consensus/index.ts';
 import { systemClock } from '../lib/clock.ts';
-import { formatAddress, isWildcard } from '../lib/net/address.ts';
+import { formatAddress, type HostAndPort, isWildcard } from '../lib/net/address.ts';
 import { openApi } from './api/server.ts';
 import { SwitchableBackend } from './api/switchable-backend.ts';
 import { closeOnce } from './close-all.ts';
@@ -8,7 +8,6 @@ import type { DiscoveryMethod } from './discovery/discovery-method.ts';
 import { findCluster } from './discovery/find-cluster.ts';
 import type { LocatedNode } from './discovery/founding.ts';
 import { MembershipReconciler } from '../consensus/joining.ts';
-import type { HostAndPort } from './discovery/own-address.ts';
 import { onceAnnounced } from './plan-source/source.ts';
 import type { OwnRegistration } from './discovery/registry/registry-discovery.ts';
 import type { NodeContext } from './node-context.ts';

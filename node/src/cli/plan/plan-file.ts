@@ -1,6 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { TuttiError } from '../../lib/errors.ts';
+import { messageOf, TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { readBinaryFile, readText, readTextFile } from '../../lib/text/read-text.ts';
@@ -223,8 +223,7 @@ async function readPlan(file: string, displayName: string): Promise<string> {
       ? readText(process.stdin, planLimits.textBytes)
       : readTextFile(file, planLimits.textBytes));
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new TuttiError('PLAN_INVALID', `${displayName}: cannot be read: ${why}`, { cause: error });
+    throw new TuttiError('PLAN_INVALID', `${displayName}: cannot be read: ${messageOf(error)}`, { cause: error });
   } finally {
     clearTimeout(notice);
   }

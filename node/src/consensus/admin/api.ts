@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { systemClock } from '../../lib/clock.ts';
-import { TuttiError } from '../../lib/errors.ts';
+import { messageOf, TuttiError } from '../../lib/errors.ts';
 import { visibleJson } from '../../lib/escape/json.ts';
 import type { ConsensusService } from '../member/service.ts';
 import { type AdminAnswer, type AdminBackend, type AdminCommand, commandOf, endpoints } from './endpoints.ts';
@@ -128,7 +128,7 @@ async function refusing<Value>(call: () => Value): Promise<Value> {
     return await call();
   } catch (thrown) {
     if (thrown instanceof TuttiError) throw thrown;
-    throw new BadAdminRequest(thrown instanceof Error ? thrown.message : String(thrown));
+    throw new BadAdminRequest(messageOf(thrown));
   }
 }
 

@@ -1,8 +1,8 @@
 import { type Packet, RECURSION_DESIRED, streamDecode, streamEncode } from 'dns-packet';
 import { connect } from 'node:net';
 import { TuttiError } from '../../lib/errors.ts';
+import type { HostAndPort } from '../../lib/net/address.ts';
 import { sharedLookup } from '../../lib/net/shared-lookup.ts';
-import type { Instance } from './services.ts';
 
 const domain = 'consul';
 const timeoutMs = 2_000;
@@ -22,7 +22,7 @@ export async function instancesByDns(
   server: DnsServer,
   service: { readonly name: string; readonly tag: string },
   signal: AbortSignal,
-): Promise<readonly Instance[]> {
+): Promise<readonly HostAndPort[]> {
   const timeout = AbortSignal.timeout(timeoutMs);
   try {
     const name = `${service.tag}.${service.name}.service.${domain}`;
@@ -49,7 +49,7 @@ async function ask({ host, port }: DnsServer, name: string, signal: AbortSignal)
   throw new Error('it closed the connection without a response, as Consul does if the address of a node is invalid');
 }
 
-function instancesIn(packet: Packet): readonly Instance[] {
+function instancesIn(packet: Packet): readonly HostAndPort[] {
   const { answers = [], additionals = [] } = packet;
   const { rcode } = packet as Packet & { readonly rcode: string };
   if (rcode === 'NXDOMAIN') return [];

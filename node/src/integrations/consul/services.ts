@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { HostAndPort } from '../../lib/net/address.ts';
 import { askConsul, type ConsulAddress, type ConsulClient, parseResponse } from './http.ts';
 import type { Blocking } from './watch.ts';
 
@@ -42,12 +43,6 @@ const healthEntries = z.array(
     .catch({ Node: { Address: '' }, Service: { Address: '', Port: 0 } }),
 );
 
-/** The address of a healthy instance of a service. */
-export interface Instance {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** Registers the service with the agent, or replaces what is registered under its id. Rejects with CONSUL_FAILED. */
 export async function registerService(consul: ConsulAddress, service: ServiceRegistration): Promise<void> {
   await askConsul(consul, { timeoutMs: agentTimeoutMs }, (client, options) =>
@@ -86,7 +81,7 @@ export async function healthyInstances(
   consul: ConsulAddress,
   service: { readonly name: string; readonly tag: string },
   asked: { readonly blocking: Blocking; readonly timeoutMs: number; readonly signal: AbortSignal },
-): Promise<{ readonly index: number; readonly value: readonly Instance[] }> {
+): Promise<{ readonly index: number; readonly value: readonly HostAndPort[] }> {
   const { blocking, ...limits } = asked;
   const { index, text } = await askConsul(consul, limits, (client, options) =>
     client.health.service({ service: service.name, tag: service.tag, passing: true, ...blocking, ...options }),

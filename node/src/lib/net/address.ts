@@ -3,6 +3,11 @@ import { isIPv4, isIPv6 } from 'node:net';
 // RFC 1123 section 2.1, plus the underscores that container networks use in names.
 const hostPattern = /^[A-Za-z0-9_]([A-Za-z0-9._-]{0,251}[A-Za-z0-9_])?\.?$/;
 
+export interface HostAndPort {
+  readonly host: string;
+  readonly port: number;
+}
+
 /** Parses "host", "host:port" or "[ipv6]:port". Returns a description of the problem if the text is none of these. */
 export function parseAddress(text: string, defaultPort: number): { host: string; port: number } | string {
   if (isIPv6(text)) return `an IPv6 address needs brackets: [${text}]:${defaultPort}`;

@@ -1,17 +1,18 @@
 import { rateOf } from '../plan/estimates.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { TimeSpan } from '../result/rates.ts';
 import { periodOf } from './periods.ts';
 import type { ReportedLoad, ReportInput } from './report-input.ts';
 import type { Period, RunReport } from '../result/schema/report.ts';
-import type { Timelines, Window } from '../judge/capacity/rule.ts';
+import type { Timelines } from '../judge/capacity/rule.ts';
 
-export interface Activity extends Window {
+export interface Activity extends TimeSpan {
   readonly started: number;
   readonly users: number;
 }
 
 /** The part of a run whose rate is judged: the one load that grew, or else the whole run. */
-export interface GrowingLoad extends Window {
+export interface GrowingLoad extends TimeSpan {
   /** Present if the plan has other loads. */
   readonly name?: string;
   readonly isClosed: boolean;

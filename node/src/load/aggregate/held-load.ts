@@ -1,5 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { describeThreshold, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
+import type { TimeSpan } from '../result/rates.ts';
 import type { HeldLoad, Overload, Period, RunReport } from '../result/schema/report.ts';
 import type { ReportInput } from './report-input.ts';
 import { loadPeriodOf, periodOf } from './periods.ts';
@@ -15,7 +16,6 @@ import {
   medianOf,
   overloadIn,
   type Timelines,
-  type Window,
   within,
 } from '../judge/capacity/rule.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
@@ -60,7 +60,7 @@ export function heldLoadOf(input: ReportInput, timelines: Timelines): Pick<RunRe
   return { held: { ...figuresOf(best, load), ...common } };
 }
 
-function windowsOf({ fromMs, toMs }: Window): readonly Window[] {
+function windowsOf({ fromMs, toMs }: TimeSpan): readonly TimeSpan[] {
   const end = Math.floor(toMs / 1_000);
   const seconds = end - Math.ceil(fromMs / 1_000);
   const length = Math.max(minWindowSeconds, Math.floor(seconds / windowsPerRun));
@@ -76,7 +76,7 @@ const usersOf = ({ periods }: Judged): number => Math.round(medianOf(periods.map
 const amountOf = (window: Judged, { isClosed }: GrowingLoad): number =>
   isClosed ? usersOf(window) : window.ratePerSecond;
 
-function judge(input: ReportInput, timelines: Timelines, load: GrowingLoad, window: Window): readonly Judged[] {
+function judge(input: ReportInput, timelines: Timelines, load: GrowingLoad, window: TimeSpan): readonly Judged[] {
   const periods = within(load.activity, window);
   const whole = merged([input.timeline.run], window);
   if (whole === null || periods.length === 0) return [];
@@ -99,7 +99,7 @@ function withItsLoad(
   input: ReportInput,
   timelines: Timelines,
   growing: GrowingLoad,
-  window: Window,
+  window: TimeSpan,
 ): Overload {
   if (growing.name === undefined) return overload;
   const found = (input.loads ?? []).flatMap(({ schedule }) => {
@@ -120,7 +120,7 @@ function withItsLoad(
   };
 }
 
-function merged(series: readonly Series[], { fromMs, toMs }: Window): Period | null {
+function merged(series: readonly Series[], { fromMs, toMs }: TimeSpan): Period | null {
   const spans = series.flatMap((each) => each.filter(({ from, to }) => from * 1_000 >= fromMs && to * 1_000 <= toMs));
   return spans.length === 0 ? null : periodOf(mergeSpans(spans));
 }
@@ -131,7 +131,7 @@ const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
  * Returns whether a threshold fails in this window. A timeline has the figures only for upper limits on response times
  * and on the share of failed requests, so other thresholds never fail here.
  */
-function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: Window): boolean {
+function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: TimeSpan): boolean {
   const { metric, statistic, limit, step, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
   if (!isUpperLimit(threshold) || (region ?? status ?? outcome) !== undefined) return false;
   if (window.fromMs < fromMs || window.toMs > toMs) return false;

@@ -1,5 +1,6 @@
 import { deferred } from '../../lib/async/deferred.ts';
 import { monotonicMs } from '../../lib/clock.ts';
+import { messageOf } from '../../lib/errors.ts';
 import { invariant } from '../../lib/invariant.ts';
 import { intervalToJson } from '../measure/encoding/encoding.ts';
 import { RunSecrets } from '../secrets/run-secrets.ts';
@@ -182,8 +183,4 @@ async function loadCode({ plan, secrets, allowCode = false }: Prepare): Promise<
     environment: process.env,
     print: (line) => process.stderr.write(`${line}\n`),
   });
-}
-
-function messageOf(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown);
 }

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { PlanSubmission } from '../../cluster/coordinator/run-service.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
-import { TuttiError } from '../../lib/errors.ts';
+import { messageOf, TuttiError } from '../../lib/errors.ts';
 import {
   filesSizeProblem,
   type FileSummary,
@@ -106,8 +106,7 @@ function textOf(plan: Buffer, fileName: string): string {
   try {
     return decodeUnicode(plan);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new TuttiError('PLAN_INVALID', `${fileName}: cannot be read: ${why}`, { cause: error });
+    throw new TuttiError('PLAN_INVALID', `${fileName}: cannot be read: ${messageOf(error)}`, { cause: error });
   }
 }
 

@@ -3,11 +3,12 @@ import type { ConsulAddress } from '../../integrations/consul/http.ts';
 import { deleteKeyIf, type KvEntry, readKey, writeKeyIf } from '../../integrations/consul/kv.ts';
 import { watchConsul } from '../../integrations/consul/watch.ts';
 import { systemClock } from '../../lib/clock.ts';
+import type { HostAndPort } from '../../lib/net/address.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { apiScheme } from '../api/http/https.ts';
 import { consulAddress } from '../clients/consul-address.ts';
 import type { NodeContext } from '../node-context.ts';
-import { type HostAndPort, reachableAddress } from './own-address.ts';
+import { reachableAddress } from './own-address.ts';
 import type { KeyStore, Registry } from './registry/registry.ts';
 
 /** Consul, and where other machines reach this node's cluster port. */

@@ -3,13 +3,8 @@ import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { TuttiError } from '../../lib/errors.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
-import { isWildcard, parseAddress } from '../../lib/net/address.ts';
+import { type HostAndPort, isWildcard, parseAddress } from '../../lib/net/address.ts';
 import type { Settings } from '../../settings/schema.ts';
-
-export interface HostAndPort {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** Returns CLUSTER_SELF_ADDR, or null if it is not set. Throws SETTINGS_INVALID. */
 export function advertisedAddress({ bindAddress, selfAddress }: Settings): HostAndPort | null {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { TuttiError } from '../../lib/errors.ts';
+import { messageOf, TuttiError } from '../../lib/errors.ts';
 import { ignoringQuery } from '../api/http/parameters.ts';
 import type { PageFiles } from './read-files.ts';
 
@@ -15,7 +15,7 @@ export function pageRoutes(server: FastifyInstance): void {
   const serve = async (request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
     files ??= readOnThread().catch((error: unknown) => {
       files = null;
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       throw new TuttiError('INTERNAL', `cannot read the live page (${why}); install tutti again`, { cause: error });
     });
     const file = (await files).get(request.url.split('?', 1)[0]!);

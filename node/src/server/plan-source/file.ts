@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
-import { TuttiError } from '../../lib/errors.ts';
+import { messageOf, TuttiError } from '../../lib/errors.ts';
 import { readBinaryFile, readTextFile } from '../../lib/text/read-text.ts';
 import { planLimits } from '../../load/plans.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
@@ -59,6 +59,6 @@ const tooLate = new Error(
 );
 
 function unreadable(path: string, error: unknown): TuttiError {
-  const why = error instanceof Error ? error.message : String(error);
+  const why = messageOf(error);
   return new TuttiError('SETTINGS_INVALID', `CLUSTER_CONFIG_FILE: cannot read ${path}: ${why}`, { cause: error });
 }

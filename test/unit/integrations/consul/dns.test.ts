@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { instancesByDns } from '../../../../node/src/integrations/consul/dns.ts';
-import type { Instance } from '../../../../node/src/integrations/consul/services.ts';
+import type { HostAndPort } from '../../../../node/src/lib/net/address.ts';
 import { dnsAnswer, FakeDns, recordsOf } from './fake-dns.ts';
 import { errorWith } from '../../../support/error-with.ts';
 
@@ -12,7 +12,7 @@ describe('the instances of a service in Consul’s DNS', () => {
   });
   afterEach(() => dns.stop());
 
-  const ask = (signal = new AbortController().signal): Promise<readonly Instance[]> =>
+  const ask = (signal = new AbortController().signal): Promise<readonly HostAndPort[]> =>
     instancesByDns(dns.address, { name: 'svc', tag: 'cluster-c' }, signal);
 
   it('are read whole, however many there are and in however many pieces they arrive', async () => {

@@ -7,19 +7,15 @@ import type { Host, HostProvider } from '../host-provider.ts';
 import { allRecoveredMs, decide, type HostHealth } from '../decide.ts';
 import { type End, Supervisor, type SupervisorOptions } from '../supervisor.ts';
 import { findProcess, type HostProcess, startProcess } from './host-process.ts';
-import { hostName, nodeEnvironment } from './node-environment.ts';
+import { hostName, nodeEnvironment, type NodePlace } from './node-environment.ts';
 import { readHosts, type StoredHost, type StoredHosts, writeHosts } from './stored-hosts.ts';
 
-export interface ProcessProviderOptions extends SupervisorOptions {
+export interface ProcessProviderOptions extends SupervisorOptions, Pick<NodePlace, 'baseUrl' | 'secretFile'> {
   /** Contains the list of hosts, and a folder for each of them. */
   readonly directory: string;
   /** The command that runs a node with the settings in its environment. */
   readonly command: readonly string[];
   readonly environment: Environment;
-  /** The file with the secret that the nodes share, or null if the environment has a secret or TLS keys. */
-  readonly secretFile: string | null;
-  /** The URL at which the nodes reach this api-server. */
-  readonly baseUrl: string;
   /** The scheme of the nodes' API. */
   readonly apiScheme: 'http' | 'https';
   readonly firstPorts: Ports;

@@ -1,14 +1,14 @@
 import { isIP, type LookupFunction } from 'node:net';
 import { type DnsServer, instancesByDns } from '../../../integrations/consul/dns.ts';
 import { type ConsulAddress, shown } from '../../../integrations/consul/http.ts';
-import { healthyInstances, type Instance } from '../../../integrations/consul/services.ts';
+import { healthyInstances } from '../../../integrations/consul/services.ts';
 import { watchConsul } from '../../../integrations/consul/watch.ts';
 import { sharedServiceBackoff } from '../../../lib/async/backoff.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { LastMessage } from '../../../lib/log-throttle.ts';
 import type { Log } from '../../../lib/log.ts';
-import { formatAddress, parseAddress } from '../../../lib/net/address.ts';
+import { formatAddress, type HostAndPort, parseAddress } from '../../../lib/net/address.ts';
 import { sharedLookup } from '../../../lib/net/shared-lookup.ts';
 import { startPolling } from '../../../lib/async/polling.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -48,7 +48,7 @@ export function consulDiscovery(source: ConsulSource): Discovery {
   const registrars = new Map<NodeId, Registrar>();
   const readInstances = instanceReader(source, service);
   const isUsable = addressReporter(log, lookup);
-  const addressesOf = (instances: readonly Instance[]): readonly string[] =>
+  const addressesOf = (instances: readonly HostAndPort[]): readonly string[] =>
     [...new Set(instances.filter(isUsable).map(({ host, port }) => formatAddress(host, port)))].sort();
   return {
     async register(node) {
@@ -66,9 +66,9 @@ export function consulDiscovery(source: ConsulSource): Discovery {
     },
     getNodes: async () => addressesOf(await readInstances(new AbortController().signal)),
     watch(onNodes, onFailure) {
-      const onValue = (instances: readonly Instance[]): void => onNodes(addressesOf(instances));
+      const onValue = (instances: readonly HostAndPort[]): void => onNodes(addressesOf(instances));
       if (dns === null) {
-        return watchConsul<readonly Instance[]>({
+        return watchConsul<readonly HostAndPort[]>({
           ask: (asked) => healthyInstances(consul, service, asked),
           fromIndex: 0,
           onValue,
@@ -113,7 +113,7 @@ function createRegistrar(
 function instanceReader(
   { consul, dns, log }: ConsulSource,
   service: { readonly name: string; readonly tag: string },
-): (signal: AbortSignal) => Promise<readonly Instance[]> {
+): (signal: AbortSignal) => Promise<readonly HostAndPort[]> {
   const logged = new LastMessage();
   return async (signal) => {
     if (dns !== null) {
@@ -133,7 +133,7 @@ function instanceReader(
 }
 
 /** Returns a test for whether an instance's address is valid. It logs each invalid address or unknown host once. */
-function addressReporter(log: Log, lookup: LookupFunction): (instance: Instance) => boolean {
+function addressReporter(log: Log, lookup: LookupFunction): (instance: HostAndPort) => boolean {
   const seen = new Set<string>();
   return ({ host, port }) => {
     const address = formatAddress(host, port);

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { warmUpConnections, type CreateTransport } from './connections.ts';
 import { warmUpElections } from './elections.ts';
@@ -14,7 +15,7 @@ export async function warmUp(createTransport: CreateTransport, log: Log): Promis
   warmedUp.add(createTransport);
   warmUpElections();
   await warmUpConnections(createTransport).catch((error: unknown) => {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = messageOf(error);
     log.info({ why }, 'could not warm up the network code: the first failover may take 10 ms longer');
   });
 }

@@ -1,4 +1,4 @@
-import { TuttiError } from '../../../lib/errors.ts';
+import { messageOf, TuttiError } from '../../../lib/errors.ts';
 import type { DamagedSnapshot } from '../snapshot-store.ts';
 
 /** What each errno means, and what to do about it. */
@@ -41,7 +41,7 @@ export function explain(thrown: unknown): string {
   const errno = errnoOf(thrown);
   const meaning = errno === null ? undefined : meanings[errno];
   if (errno !== null && meaning !== undefined) return `${errno}, ${meaning}`;
-  return thrown instanceof Error ? thrown.message : String(thrown);
+  return messageOf(thrown);
 }
 
 /** Whether a write failed for lack of space, even if that was reported as a disk failure. */

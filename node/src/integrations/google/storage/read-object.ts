@@ -1,3 +1,4 @@
+import { messageOf } from '../../../lib/errors.ts';
 import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { GoogleFailure } from '../failure.ts';
 import { readUpTo } from '../../../lib/read-up-to.ts';
@@ -37,8 +38,7 @@ export async function readObject(
   try {
     return { generation: stored.generation, text: decodeUnicode(stored.bytes) };
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new UnusableObject(`gs://${address.bucket}/${address.object}: ${why}`, stored.generation, error);
+    throw new UnusableObject(`gs://${address.bucket}/${address.object}: ${messageOf(error)}`, stored.generation, error);
   }
 }
 

@@ -4,17 +4,14 @@ import { ScenarioDealer } from '../../schedule/choose-scenario.ts';
 import type { ScheduleTable } from '../../schedule/types.ts';
 import { sliceMs } from '../event-loop.ts';
 import { Queue } from '../queue.ts';
+import type { IterationStart } from '../scenario/runner-interface.ts';
 import type { LoadRecorder } from './interval-recorder.ts';
 import type { EngineContext } from './load-model.ts';
 import { RowPicker } from './row-picker.ts';
 import type { RowStock } from './stock/row-stock.ts';
 
 /** An iteration that a load model has found due, with the numbers within its load. */
-interface Due {
-  readonly iteration: number;
-  readonly user: number;
-  readonly plannedMs: number;
-}
+type Due = Pick<IterationStart, 'iteration' | 'user' | 'plannedMs'>;
 
 /** Carries out and records the decisions of a load model. */
 export interface LoadModelHost {

@@ -1,23 +1,17 @@
 import type { Plan } from '../../plan/plan.ts';
 import type { Schedule } from '../../plan/schedules.ts';
 import { hash, type ScenarioDealer } from '../../schedule/choose-scenario.ts';
-import { rowChoosers, type RowChooser } from '../../schedule/compat/earlier-rows.ts';
+import { type IterationOfUser, type RowChooser, rowChoosers } from '../../schedule/compat/earlier-rows.ts';
 import { reservedRows, type RowSource } from '../../schedule/row-sources.ts';
 import type { ScheduleTable } from '../../schedule/types.ts';
 import type { EngineContext } from './load-model.ts';
 import type { IterationStart } from '../scenario/runner-interface.ts';
 import type { RowStock } from './stock/row-stock.ts';
 
-/** An iteration and its user, by their numbers within their load. */
-interface Numbered {
-  readonly iteration: number;
-  readonly user: number;
-}
-
 /** How the iterations of one load get their rows from one source. */
 interface Feed {
   /** Returns the row if it follows from the numbers, null if none is left, or undefined if it must come from `stock`. */
-  readonly rowOf: (start: Numbered, runMs: number) => number | null | undefined;
+  readonly rowOf: (start: IterationOfUser, runMs: number) => number | null | undefined;
   readonly stock?: RowStock | undefined;
   /** The rows that users have taken from the stock. Absent if each iteration takes a new row. */
   readonly held?: Map<number, number> | undefined;
@@ -67,14 +61,14 @@ export class RowPicker {
   }
 
   /** Returns the stock for which an iteration has to wait, or null if `pick` can be called. */
-  awaited(scenario: number, start: Numbered, runMs: number): RowStock | null {
+  awaited(scenario: number, start: IterationOfUser, runMs: number): RowStock | null {
     for (const { rowOf, stock } of this.#feeds.get(scenario) ?? noFeeds)
       if (stock?.size === 0 && rowOf(start, runMs) === undefined && stock.mustWait(scenario, runMs)) return stock;
     return null;
   }
 
   /** Returns the rows of an iteration, or null if its scenario has no data. */
-  pick(scenario: number, start: Numbered, runMs: number): Pick<IterationStart, 'row' | 'rows'> | null {
+  pick(scenario: number, start: IterationOfUser, runMs: number): Pick<IterationStart, 'row' | 'rows'> | null {
     const feeds = this.#feeds.get(scenario);
     if (feeds === undefined) return null;
     const { data, sets } = this.#plan.scenarios[scenario]!;
@@ -108,7 +102,7 @@ export class RowPicker {
 
 const noFeeds: readonly Feed[] = [];
 
-function takeRow({ rowOf, stock, held }: Feed, start: Numbered, runMs: number): number | null {
+function takeRow({ rowOf, stock, held }: Feed, start: IterationOfUser, runMs: number): number | null {
   const numbered = rowOf(start, runMs);
   if (numbered !== undefined) return numbered;
   const row = stock!.take();
@@ -122,7 +116,7 @@ function numberedRows(
   schedule: Schedule,
   source: RowSource,
   dealer: ScenarioDealer,
-): (start: Numbered) => number | null | undefined {
+): (start: IterationOfUser) => number | null | undefined {
   const { index, isClosed, workers } = schedule;
   const { id, isPerUser, pool, rowCount, schedules, strategy } = source;
   if (strategy === 'random')

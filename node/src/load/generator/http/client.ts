@@ -1,3 +1,4 @@
+import { messageOf } from '../../../lib/errors.ts';
 import { shortageReason } from '../../measure/shortages.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
@@ -298,7 +299,7 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
       try {
         this.#connector.loadCertificates();
       } catch (error) {
-        return this.#fail(exchange, 'tls_error', error instanceof Error ? error.message : String(error));
+        return this.#fail(exchange, 'tls_error', messageOf(error));
       }
       this.onWaited(exchange, this.#loop.nowMs() - nowMs);
     }

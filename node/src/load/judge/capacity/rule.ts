@@ -1,5 +1,6 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
+import type { TimeSpan } from '../../result/rates.ts';
 import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
 import { formatShare } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../figures/times.ts';
@@ -20,13 +21,10 @@ const minPeriods = 4;
 
 export type Timelines = Pick<RunReport, 'scenarios' | 'timeline'>;
 
-export interface Window {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
-
-export const within = <Each extends Window>(periods: readonly Each[] = [], { fromMs, toMs }: Window): readonly Each[] =>
-  periods.filter((period) => period.fromMs >= fromMs && period.toMs <= toMs);
+export const within = <Each extends TimeSpan>(
+  periods: readonly Each[] = [],
+  { fromMs, toMs }: TimeSpan,
+): readonly Each[] => periods.filter((period) => period.fromMs >= fromMs && period.toMs <= toMs);
 
 /** For an even number of values, returns the lower of the two middle values. */
 export const medianOf = (values: readonly number[]): number =>
@@ -45,7 +43,7 @@ export function allowedFailedShare(thresholds: readonly Threshold[] = []): numbe
 }
 
 /** Returns why the target did not hold the load in a window of a run, or null if it did. Does not check thresholds. */
-export function overloadIn(run: Timelines, window: Window, failedShare: number): Overload | null {
+export function overloadIn(run: Timelines, window: TimeSpan, failedShare: number): Overload | null {
   const periods = within(run.timeline, window);
   return failuresIn(periods, failedShare) ?? growthIn(run.scenarios, run.timeline, window) ?? dropsIn(periods);
 }
@@ -71,7 +69,7 @@ export const growth: Overload = { cause: 'growth', text: 'response times kept gr
 export function growthIn(
   scenarios: Timelines['scenarios'],
   timeline: readonly Period[] | undefined,
-  window: Window,
+  window: TimeSpan,
 ): Overload | null {
   const timed = (periods?: readonly Period[]): readonly Period[] =>
     within(periods, window).filter(({ response }) => response.count > 0);

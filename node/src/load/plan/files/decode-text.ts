@@ -1,3 +1,4 @@
+import { messageOf } from '../../../lib/errors.ts';
 import { orNull } from '../../../lib/or-null.ts';
 import { asUtf8, decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
@@ -15,8 +16,7 @@ export function decodeText(bytes: Uint8Array, encoding: string | null): ParseRes
     return { ok: true, value: text.replace(/^\ufeff/, '') };
   } catch (error) {
     if (encoding !== null) return refused(`is not text in ${encoding}`);
-    const why = error instanceof Error ? error.message : String(error);
-    return refused(`cannot be read: ${why}, or name its encoding, such as "encoding: windows-1252"`);
+    return refused(`cannot be read: ${messageOf(error)}, or name its encoding, such as "encoding: windows-1252"`);
   }
 }
 

@@ -8,7 +8,8 @@ import type { StripeTable } from '../types.ts';
 
 // How runs choose rows before version 4 of the rules. A node must do exactly this while an older one takes part.
 
-interface IterationOfUser {
+/** An iteration and its user, by their numbers within their load. */
+export interface IterationOfUser {
   readonly iteration: number;
   readonly user: number;
 }

@@ -5,6 +5,7 @@ import fastify, { type FastifyInstance } from 'fastify';
 import { TuttiError } from '../../../lib/errors.ts';
 import { visibleJson } from '../../../lib/escape/json.ts';
 import type { Log } from '../../../lib/log.ts';
+import type { HostAndPort } from '../../../lib/net/address.ts';
 import { limitConnections } from '../../../lib/net/limit-connections.ts';
 import { limitAnswers, maxAnswerBytes } from './answers.ts';
 import { answerBrokenRequest, answerUnknownExpectation, errorBody, errorHandler, sendRefusal } from './errors.ts';
@@ -25,7 +26,7 @@ const defaultLimits = { requestTimeoutMs: 15_000, timeoutCheckMs: 1_000 };
 
 export interface HttpServer {
   /** Contains the actual port, even if the settings asked for port 0. */
-  readonly address: { readonly host: string; readonly port: number };
+  readonly address: HostAndPort;
   close(): Promise<void>;
 }
 
@@ -138,11 +139,7 @@ function answerUnknownRoutes(server: FastifyInstance): void {
 }
 
 /** Explains why a server cannot listen. */
-function listenError(
-  thrown: unknown,
-  at: { readonly host: string; readonly port: number },
-  setting: string,
-): TuttiError {
+function listenError(thrown: unknown, at: HostAndPort, setting: string): TuttiError {
   const code = (thrown as NodeJS.ErrnoException).code;
   const where = `${at.host}:${at.port}`;
   if (code === 'EADDRINUSE') {

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { StorageClient } from '../../../integrations/google/storage/client.ts';
+import type { HostAndPort } from '../../../lib/net/address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { ApiBackend } from '../../api/backend.ts';
 import { gcsClient } from '../../clients/gcs-access.ts';
 import type { Close } from '../../close-all.ts';
 import type { StartedPlans } from '../../plan-source/source.ts';
-import { type HostAndPort, reachableAddress } from '../own-address.ts';
+import { reachableAddress } from '../own-address.ts';
 import { parseClaim } from '../registry/name-claim.ts';
 import { type OwnRegistration, RegistryDiscovery } from '../registry/registry-discovery.ts';
 import type { KeyStore, Registry } from '../registry/registry.ts';

@@ -2,11 +2,11 @@ import type { ObjectAddress } from '../../../integrations/google/storage/read-ob
 import { systemClock } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { LastMessage } from '../../../lib/log-throttle.ts';
-import { isWildcard } from '../../../lib/net/address.ts';
+import { type HostAndPort, isWildcard } from '../../../lib/net/address.ts';
 import type { Settings } from '../../../settings/schema.ts';
 import type { NodeContext } from '../../node-context.ts';
 import { readFounding } from '../founding-file.ts';
-import { advertisedAddress, type HostAndPort } from '../own-address.ts';
+import { advertisedAddress } from '../own-address.ts';
 import { watchListAttribute } from './attribute-list.ts';
 import { foundersAddress, readFounders } from './founders-object.ts';
 import type { KnownList } from './list-discovery.ts';

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import * as tls from 'node:tls';
+import { messageOf } from '../../../../lib/errors.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -25,7 +26,7 @@ export function createTargetContext(environment: Environment, skipVerify: boolea
     return tls.createSecureContext({ ...client, ...(ca === undefined ? {} : { ca }) });
   } catch (error) {
     if (client === null) throw error;
-    throw new Error(`CLIENT_CERT_PATH, CLIENT_KEY_PATH: ${reasonOf(error)}`, { cause: error });
+    throw new Error(`CLIENT_CERT_PATH, CLIENT_KEY_PATH: ${messageOf(error)}`, { cause: error });
   }
 }
 
@@ -47,7 +48,7 @@ function machineAuthorities(environment: Environment): readonly string[] {
       return file === '' ? [] : [readFileSync(file, 'utf8')];
     } catch (error) {
       // The file may not matter for this run. If it does, the reason of the failed handshake says so.
-      process.emitWarning(`${name} is ignored: ${reasonOf(error)}`);
+      process.emitWarning(`${name} is ignored: ${messageOf(error)}`);
       return [];
     }
   };
@@ -67,10 +68,8 @@ function clientCertificate(environment: Environment): { readonly cert: Buffer; r
     try {
       return readFileSync(file);
     } catch (error) {
-      throw new Error(`${name}: ${reasonOf(error)}`, { cause: error });
+      throw new Error(`${name}: ${messageOf(error)}`, { cause: error });
     }
   };
   return { cert: read('CLIENT_CERT_PATH', cert), key: read('CLIENT_KEY_PATH', key) };
 }
-
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../../../lib/clock.ts';
+import { messageOf } from '../../../../lib/errors.ts';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { ReadPacer } from '../body/read-pacer.ts';
 import { ContinueWait } from '../client-headers.ts';
@@ -182,8 +183,7 @@ export class Http1Connection implements Connection {
       });
       this.#sent(exchange);
     } catch (error) {
-      if (this.#exchange === exchange)
-        this.#fail('local_error', error instanceof Error ? error.message : String(error));
+      if (this.#exchange === exchange) this.#fail('local_error', messageOf(error));
     }
   }
 

@@ -1,3 +1,4 @@
+import { messageOf } from '../../../../lib/errors.ts';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { ContinueWait } from '../client-headers.ts';
 import type { ConnectionParts, Unanswered } from '../connection.ts';
@@ -187,7 +188,7 @@ export class Http2Stream implements StreamListener {
       );
       this.#sent();
     } catch (error) {
-      this.fail('local_error', error instanceof Error ? error.message : String(error), null);
+      this.fail('local_error', messageOf(error), null);
     }
   }
 
