@@ -99,6 +99,14 @@ export async function checkOutputFiles(out: readonly string[] = []): Promise<voi
   if (files.length > 0) await (await loadWriter()).checkTargets(files);
 }
 
+/** The flags that say how a command shows a run and its result. */
+export interface OutputFlags {
+  readonly json?: true;
+  readonly quiet?: true;
+  readonly verbose?: true;
+  readonly out?: readonly string[];
+}
+
 export interface ReportOptions {
   readonly json?: boolean;
   readonly verbose?: boolean;

@@ -41,6 +41,8 @@ export class TuttiError extends Error {
 /** Returns the message of an error, or any other thrown value as text. */
 export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? thrown.message : String(thrown));
 
+export const shuttingDown = (): TuttiError => new TuttiError('SHUTTING_DOWN', 'this node is shutting down');
+
 export type ErrorCode = keyof typeof errorCodes;
 
 /** Every error code and what a caller can do about it. docs/reference/errors.md is generated from this table. */

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import { tokenPatternMessage, tokenPattern } from '../../settings/token.ts';
+import type { OutputFlags } from '../output.ts';
 import { ClusterClient } from './client.ts';
 import { readSettingFile } from '../../lib/text/read-text.ts';
 
@@ -15,12 +16,8 @@ export interface ConnectionOptions {
   readonly patience?: string;
 }
 
-export interface ClusterOptions extends ConnectionOptions {
+export interface ClusterOptions extends ConnectionOptions, OutputFlags {
   readonly patience: string;
-  readonly json?: true;
-  readonly quiet?: true;
-  readonly verbose?: true;
-  readonly out?: readonly string[];
 }
 
 /** Adds the options of every command that talks to the nodes of a cluster. */

@@ -1,8 +1,9 @@
 import type { PlanOverrides } from '../../load/editing.ts';
+import type { OutputFlags } from '../output.ts';
 import type { BaselineOptions } from '../results/baseline-option.ts';
 
 /** The parsed options of `tutti kube run`. */
-export interface KubeOptions extends PlanOverrides, BaselineOptions {
+export interface KubeOptions extends PlanOverrides, BaselineOptions, OutputFlags {
   readonly nodes: number;
   readonly context?: string;
   readonly namespace?: string;
@@ -28,8 +29,4 @@ export interface KubeOptions extends PlanOverrides, BaselineOptions {
   readonly ttl: number;
   readonly dryRun?: true;
   readonly open?: true;
-  readonly json?: true;
-  readonly quiet?: true;
-  readonly verbose?: true;
-  readonly out?: readonly string[];
 }

@@ -10,14 +10,14 @@ import { regionsNamedIn } from '../../load/plans.ts';
 import type { RunControls } from '../../load/running.ts';
 import type { LocalPlan } from '../../server/standalone/local-runs.ts';
 import { readingToken, readSettings } from '../../settings/read.ts';
-import { addSummaryOptions, checkOutputFiles, printNote, printReport } from '../output.ts';
+import { addSummaryOptions, checkOutputFiles, type OutputFlags, printNote, printReport } from '../output.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
 import { progressLine, type ProgressLine } from '../terminal/progress-line.ts';
 import { addPlanOptions } from '../plan/plan-overrides.ts';
 import { isNullOnWindows } from '../results/out/target.ts';
 import { addBaselineOption, type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
 
-interface RunOptions extends PlanOverrides, BaselineOptions {
+interface RunOptions extends PlanOverrides, BaselineOptions, OutputFlags {
   readonly generators?: string;
   readonly sourceAddresses?: string;
   readonly allowMetadataAddresses?: true;
@@ -25,11 +25,8 @@ interface RunOptions extends PlanOverrides, BaselineOptions {
   readonly metricsAddr?: string;
   readonly otlp?: boolean;
   readonly samples?: string;
-  readonly json?: true;
-  readonly quiet?: true;
   readonly open?: true;
   readonly history: boolean;
-  readonly out?: readonly string[];
 }
 
 /**

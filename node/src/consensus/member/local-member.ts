@@ -1,5 +1,5 @@
 import { copyBytes } from '../../lib/copy-bytes.ts';
-import { TuttiError } from '../../lib/errors.ts';
+import { shuttingDown, TuttiError } from '../../lib/errors.ts';
 import type { NodeId } from '../raft/types.ts';
 import type { ClockOffset, LogTransfer, PeerProblem, PeerStatus, TransportHandlers } from '../transport/transport.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -12,7 +12,7 @@ import { missingMajority } from './peers/missing-majority.ts';
 import { bytesProblem } from './operations/check-bytes.ts';
 import type { EventFilter } from './observation/observers.ts';
 import { notLeader, type Proposed } from './operations/proposals.ts';
-import { shuttingDown, timedOut } from './requests/request-client.ts';
+import { timedOut } from './requests/request-client.ts';
 import { withoutSnapshots } from './snapshots/open-snapshots.ts';
 import type { ConsensusStats } from './observation/stats.ts';
 

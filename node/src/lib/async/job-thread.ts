@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import type { Clock } from '../clock.ts';
 import { deferred } from './deferred.ts';
-import { TuttiError } from '../errors.ts';
+import { shuttingDown } from '../errors.ts';
 
 const maxMemoryMb = 512;
 
@@ -106,8 +106,6 @@ export class JobThread<Job, Answer> {
     }
   }
 }
-
-export const shuttingDown = (): TuttiError => new TuttiError('SHUTTING_DOWN', 'this node is shutting down');
 
 /** Returns a cache of one job. A call with the same key as the previous call reuses its result, unless it failed. */
 export function onceInARow<Answer>(): (key: string, ask: () => Promise<Answer>) => Promise<Answer> {

@@ -56,7 +56,7 @@ export class StandaloneLoad {
 
   /** Creates the generators. The caller prepares them before `start`, and calls `close` at the end. */
   open({ onSamples }: RunOutput, onOpening: (connections: number) => void): Generators {
-    const { generators: wanted, log, plan } = this.#options;
+    const { generators: wanted, plan } = this.#options;
     const useful = totalConcurrency(latestTerms(plan, []));
     const create =
       this.#options.createGenerators ??

@@ -1,7 +1,7 @@
 import { extname } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
-import { TuttiError } from '../../lib/errors.ts';
-import { JobThread, onceInARow, shuttingDown } from '../../lib/async/job-thread.ts';
+import { shuttingDown, TuttiError } from '../../lib/errors.ts';
+import { JobThread, onceInARow } from '../../lib/async/job-thread.ts';
 import type { DerivedFormat, ShownPlan } from '../formats.ts';
 import type { RunReport } from '../../load/results.ts';
 import type { RenderJob } from './render-worker.ts';

@@ -1,10 +1,9 @@
 import type { Clock } from '../../../lib/clock.ts';
 import type { ErrorReason } from '../../../lib/error-reasons.ts';
-import { TuttiError } from '../../../lib/errors.ts';
+import { shuttingDown, TuttiError } from '../../../lib/errors.ts';
 import type { RaftCore, RaftEvent, RaftInput } from '../../raft/core.ts';
 import { mayBeMember } from '../../raft/state/membership.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { shuttingDown } from '../requests/request-client.ts';
 
 export interface TransferTrackerOptions {
   readonly self: NodeId;

@@ -1,12 +1,11 @@
 import type { Clock } from '../../../lib/clock.ts';
-import { TuttiError } from '../../../lib/errors.ts';
+import { shuttingDown, TuttiError } from '../../../lib/errors.ts';
 import type { RaftCore, RaftInput, ReadOutcome } from '../../raft/core.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { applySliceMs } from '../driver/applier.ts';
 import type { Consensus } from '../consensus.ts';
 import { notLeader } from './proposals.ts';
 import { decodeIndex, encodeIndex, ReadIndexClient, readIndexMethod } from './read-index.ts';
-import { shuttingDown } from '../requests/request-client.ts';
 
 /**
  * Limit on reads that wait for the leader, for `apply` or for their turn; a caller that does not wait for answers is

@@ -1,6 +1,6 @@
 import { IdleTimeout } from '../../../lib/async/idle-timeout.ts';
 import type { Clock } from '../../../lib/clock.ts';
-import { TuttiError, errorCodes, type ErrorCode } from '../../../lib/errors.ts';
+import { type ErrorCode, errorCodes, shuttingDown, TuttiError } from '../../../lib/errors.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { PeerFrame, Transport } from '../../transport/transport.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
@@ -120,10 +120,6 @@ export class RequestClient {
 
 export function timedOut(to: NodeId, method: string, timeoutMs: number): TuttiError {
   return new TuttiError('TIMEOUT', `"${to}" did not answer ${method} within ${Math.round(timeoutMs)} ms`);
-}
-
-export function shuttingDown(): TuttiError {
-  return new TuttiError('SHUTTING_DOWN', 'this node is shutting down');
 }
 
 /**

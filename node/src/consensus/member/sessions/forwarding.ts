@@ -1,9 +1,9 @@
 import type { Clock } from '../../../lib/clock.ts';
-import { TuttiError } from '../../../lib/errors.ts';
+import { shuttingDown, TuttiError } from '../../../lib/errors.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { Consensus } from '../consensus.ts';
 import { mayChangeReachableLeader, reachableLeader } from '../leadership/known-leader.ts';
-import { maxOutstandingRequests, shuttingDown } from '../requests/request-client.ts';
+import { maxOutstandingRequests } from '../requests/request-client.ts';
 import type { Semaphore } from './semaphore.ts';
 import { SharedSubscription, type MemberEnd } from './shared-subscription.ts';
 import type { TurnLimiter } from './turn-limiter.ts';

@@ -1,8 +1,8 @@
+import { shuttingDown } from '../../../lib/errors.ts';
 import type { RaftInput } from '../../raft/core.ts';
 import { entryBytes } from '../../raft/state/log.ts';
 import type { Entry, NodeId } from '../../raft/types.ts';
 import type { SnapshotAck, SnapshotChunk } from '../../transport/transport.ts';
-import { shuttingDown } from '../requests/request-client.ts';
 import { maxSnapshotBytes } from './policy.ts';
 import { SnapshotRecipients } from './recipients.ts';
 import { SnapshotReceiver, type SnapshotReceiverOptions } from './receiver.ts';

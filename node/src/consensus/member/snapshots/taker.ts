@@ -1,12 +1,11 @@
 import type { Clock } from '../../../lib/clock.ts';
-import { TuttiError } from '../../../lib/errors.ts';
+import { shuttingDown, TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { RaftCore } from '../../raft/core.ts';
 import type { SnapshotMetadata } from '../../raft/types.ts';
 import { isDiskFull } from '../../storage/disk/disk-errors.ts';
 import type { SnapshotStore, StoredSnapshot } from '../../storage/snapshot-store.ts';
 import type { ConsensusEvent } from '../observation/events.ts';
-import { shuttingDown } from '../requests/request-client.ts';
 import { piecesOf } from './pieces.ts';
 import { shortTrailBytes, type SnapshotPolicy } from './policy.ts';
 import { writeSnapshot } from './write-snapshot.ts';
