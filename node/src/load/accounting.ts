@@ -26,6 +26,7 @@ export { nodeSlew, SlewingClock, type StartMeasurement } from './schedule/slewin
 
 // A node reports each second as an interval. The run counts it for the node, in its time series and in its region.
 export {
+  copySeries,
   countInterval,
   emptySeries,
   extendSeries,

@@ -73,11 +73,25 @@ export interface MergedIntervals extends Pick<MeasuredSecond, 'region' | 'measur
   readonly intervals: readonly IntervalCounts[];
 }
 
-/** Returns new time series that include the intervals. Keeps no reference to their measurements. */
-export function extendSeries(before: TimeSeries, { scenarios }: Plan, parts: readonly MergedIntervals[]): TimeSeries {
-  const { secondsPerStep } = before;
-  const [fired, ended] = [[...before.firedPerSecond], [...before.endedPerSecond]];
-  for (const { number, books } of parts.flatMap(({ intervals }) => intervals)) {
+type OwnSeries = Omit<TimeSeries, `${string}PerSecond`> & Record<'firedPerSecond' | 'endedPerSecond', number[]>;
+
+/** Returns series that `extendSeries` may change. This takes milliseconds for a run of days. */
+export function copySeries({ secondsPerStep, firedPerSecond, endedPerSecond, timeline }: TimeSeries): OwnSeries {
+  return { secondsPerStep, firedPerSecond: [...firedPerSecond], endedPerSecond: [...endedPerSecond], timeline };
+}
+
+/**
+ * Returns the series with the `counted` intervals, and reuses the lists of `before`. Keeps no reference to the
+ * measurements in `parts`.
+ */
+export function extendSeries(
+  before: OwnSeries,
+  { scenarios }: Pick<Plan, 'scenarios'>,
+  counted: readonly IntervalCounts[],
+  parts: readonly MergedIntervals[],
+): OwnSeries {
+  const { secondsPerStep, firedPerSecond: fired, endedPerSecond: ended } = before;
+  for (const { number, books } of counted) {
     const step = Math.floor(number / secondsPerStep);
     for (const series of [fired, ended]) while (series.length <= step) series.push(0);
     fired[step]! += books.fired;
@@ -94,5 +108,5 @@ export function extendSeries(before: TimeSeries, { scenarios }: Plan, parts: rea
     const loads = intervals[0]!.loads?.map((_, at) => sumOfLoads(intervals.flatMap((each) => each.loads?.[at] ?? [])));
     return withSecond(sum, { second, region, measurements, iterations, loads, scenarios });
   }, before.timeline);
-  return { secondsPerStep, firedPerSecond: fired, endedPerSecond: ended, timeline };
+  return { ...before, timeline };
 }

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { sumOfKnown } from '../../lib/sum.ts';
-import { countInterval, emptySeries, extendSeries, noIntervals } from '../aggregate/counting.ts';
+import { copySeries, countInterval, emptySeries, extendSeries, noIntervals } from '../aggregate/counting.ts';
 import { addToRegion, createRegion } from '../aggregate/regions.ts';
 import { thresholdToStopAt } from '../judge/thresholds/judge.ts';
 import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
@@ -52,7 +52,7 @@ export class StandaloneResult {
   readonly #runInfo: { readonly id: string; readonly planHash: string };
   readonly #region: MeasuredRegion;
   #counts = noIntervals;
-  #series = emptySeries;
+  #series = copySeries(emptySeries);
   #startedLateMs: number | null = null;
   readonly pools: StandalonePools;
 
@@ -101,7 +101,8 @@ export class StandaloneResult {
     const interval = intervalFromJson(encoded);
     const { number, measurements } = interval;
     this.#counts = countInterval(this.#counts, interval);
-    this.#series = extendSeries(this.#series, this.#plan, [{ region: 'local', measurements, intervals: [interval] }]);
+    const intervals = [interval];
+    this.#series = extendSeries(this.#series, this.#plan, intervals, [{ region: 'local', measurements, intervals }]);
     addToRegion(this.#region, this.#plan, number, measurements);
   }
 

@@ -1,6 +1,7 @@
 import { groupBy } from '../../../lib/collections.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import {
+  copySeries,
   countInterval,
   decodeRegion,
   extendSeries,
@@ -38,7 +39,7 @@ export function countIntervals(run: Run, command: CountIntervals): RunOrRefusal 
   const added = decodeRegions(run, command.regions);
   if (typeof added === 'string') return added;
   // Extend the series first, because merging changes the decoded measurements.
-  const series = extendSeries(run, run.plan, partsOf(command.intervals, added));
+  const series = extendSeries(copySeries(run), run.plan, command.intervals, partsOf(command.intervals, added));
   const connections = countConnections(run.connections, command.intervals);
   return {
     ...run,
