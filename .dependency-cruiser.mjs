@@ -122,7 +122,7 @@ export default {
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
     except(pureOfPlatform('load/plan'), 'load/plan/expression/'),
     except(pureOfPlatform('report'), 'report/thread/'),
-    onlyInfra('plan', `${ours}(load/traffic|load/plans|for-infra/settings).ts`),
+    onlyInfra('plan', 'outputs.ts', `${ours}(load/traffic|load/plans|for-infra/settings).ts`),
     onlyInfra('config', 'plan/'),
     onlyInfra('boot', 'plan/', `${ours}for-infra/settings.ts`),
     onlyInfra('bundle', 'config/', 'plan/', `${ours}for-infra/nodes.ts`),

@@ -1,10 +1,26 @@
-import type { StackConfig } from '../config/schema.ts';
+import type { MachineType } from './prices.ts';
 
-/** `tutti:runtime`. */
-export type Runtime = StackConfig['runtime'];
-export type GceRuntime = Extract<Runtime, { kind: 'gce' }>;
-export type CloudRunRuntime = Extract<Runtime, { kind: 'cloudrun' }>;
+interface TimeLimit {
+  readonly maxRunHours: number;
+  readonly maxRunMinutes?: number | undefined;
+}
+
+export interface GceRuntime extends TimeLimit {
+  readonly kind: 'gce';
+  readonly machineType: MachineType;
+  readonly dataDiskGib: number;
+}
+
+export interface CloudRunRuntime extends TimeLimit {
+  readonly kind: 'cloudrun';
+  readonly cpu: number;
+  readonly memoryGib: number;
+  readonly generation: number;
+}
+
+/** `tutti:runtime` (../config/schema.ts). */
+export type Runtime = GceRuntime | CloudRunRuntime;
 
 /** Returns the time after which the nodes stop by themselves. */
-export const maxRunSecs = ({ maxRunHours, maxRunMinutes }: Pick<Runtime, 'maxRunHours' | 'maxRunMinutes'>): number =>
+export const maxRunSecs = ({ maxRunHours, maxRunMinutes }: TimeLimit): number =>
   (maxRunMinutes ?? maxRunHours * 60) * 60;
