@@ -7,6 +7,8 @@ import { maxWorkers } from './test/support/ports.ts';
 import { sourceCondition } from './test/support/source-condition.ts';
 
 const exclude = { quick: ['test/**/*.{long,soak}.test.ts'], all: ['test/**/*.soak.test.ts'], soak: [] }[depth];
+/** In a quick run, these share the workers of the unit tests, because new workers would load every module again. */
+const withProcesses = 'test/{integration,e2e}/**/*.test.ts';
 /** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
 const withBrowser = ['test/e2e/{history,import,live-page,reports,standalone-page}.long.test.ts', 'test/apps/*.test.ts'];
 /** These replace modules, for which they need Vite's loader. */
@@ -33,7 +35,7 @@ const group = (groupOrder: number, workers: number): ProjectConfig => ({
 /** These tests mostly compute, and each further worker must load and optimize the same code again. */
 const computing = group(0, isQuick ? cores + 1 : cores);
 /** These tests often wait for elections and reconnects. The long ones wait less, and start many processes. */
-const waiting = group(1, isQuick ? cores + 2 : 3);
+const waiting = group(1, isQuick ? cores + 1 : 3);
 
 const common = {
   setupFiles: ['test/support/each-file.ts'],
@@ -43,7 +45,8 @@ const common = {
   isolate: false,
   // Node.js loads the modules itself, because Vite takes longer, and its wrappers slow down hot code by a fifth.
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: [sourceCondition, '--disable-warning=ExperimentalWarning'],
+  // The simulations allocate so much that a larger young generation saves them many collections.
+  execArgv: [sourceCondition, '--disable-warning=ExperimentalWarning', '--min-semi-space-size=32'],
   // Without the cache, each worker, thread and child process would strip the types of hundreds of modules again.
   env: { NODE_COMPILE_CACHE: compileCache },
   // Each wait within a test ends after two minutes at most, and says what did not happen.
@@ -54,14 +57,14 @@ const common = {
 const projects: readonly ProjectConfig[] = [
   {
     name: 'processes',
-    include: ['test/{integration,e2e}/**/*.test.ts'],
+    include: isQuick ? [] : [withProcesses],
     exclude: [...exclude, ...withBrowser, ...withMocks, ...alone],
     ...waiting,
   },
   { name: 'mocks', include: withMocks, exclude, experimental: { viteModuleRunner: true }, ...waiting },
   {
     name: 'fast',
-    include: ['test/{unit,simulation}/**/*.test.ts', ...withBrowser],
+    include: ['test/{unit,simulation}/**/*.test.ts', ...(isQuick ? [withProcesses] : withBrowser)],
     exclude: [...exclude, ...withMocks],
     // Most tests have a simulated clock, and a limit cannot stop one that computes: it would only fail a test that has
     // passed.

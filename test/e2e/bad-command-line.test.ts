@@ -61,7 +61,7 @@ it.each(
     ['submit', '{"name":"package"}'],
     ['result', '{"schema":"tutti.report/1"}\n{"schema":"tutti.report/1"}'],
   ] as const),
-)('%s refuses first of all to replace a file that holds %j', async (command, content) => {
+)('%s refuses first of all to replace a file that holds %j', { tags: 'long' }, async (command, content) => {
   const [out, node] = [join(directory, 'precious'), await nodeThatAnswers(400, refusal)];
   writeFileSync(out, content);
   const plan = planFile(directory, smallPlan.replace('127.0.0.1:9', node));

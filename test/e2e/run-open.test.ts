@@ -51,7 +51,7 @@ load: { model: rps, target: 5 }
 scenarios: [{ name: two, steps: [{ request: { method: GET, path: /a } }, { request: { method: GET, path: /b } }] }]
 `;
 
-  it('shows a target that stops answering, and when it answers again', async () => {
+  it('shows a target that stops answering, and when it answers again', { tags: 'long' }, async () => {
     await until('a response', ({ progress }) => progress.requests > 0);
     const unanswered: ServerResponse[] = (held = []);
     const { progress } = await until(

@@ -41,7 +41,7 @@ function acceptSockets(
 }
 
 describe('a WebSocket of a recording', () => {
-  it('replaces the poll that overlapped its opening, and has messages with names', async () => {
+  it('replaces the poll that overlapped its opening, and has messages with names', { tags: 'long' }, async () => {
     const site = await openSite(() => ({ answer: '0{"sid":"Zt4hW8bN1cYe6JdsBBBC"}' }));
     const sockets = acceptSockets(site, (data) => (data.toString() === '2probe' ? '3probe' : null));
     const sid = 'Hs5gK2nD7fXq3VuoCCCD';

@@ -165,6 +165,7 @@ describe('a plan with a rate in two regions, paced users and a late batch', () =
 
   it.each(variants([300, 2_000]))(
     'is sent whole although a node shuts down and another joins (elections of %i ms)',
+    { tags: 'long' },
     async (electionMs) => {
       const sim = await started(text, 1, 3, electionMs);
       const startMs = sim.world.nowMs;

@@ -263,18 +263,22 @@ describe('setup and teardown', () => {
   });
 });
 
-const seeds = Number(process.env['SEEDS'] ?? byDepth({ quick: 2, all: 60, soak: 1_000 }));
+const seeds = Number(process.env['SEEDS'] ?? byDepth({ all: 60, soak: 1_000 }));
 const first = Number(process.env['FIRST_SEED'] ?? 1);
 
-it(`with random faults, nothing runs twice and every iteration is accounted for, for ${seeds} seeds`, async () => {
-  for (let seed = first; seed < first + seeds; seed++) {
-    try {
-      await simulate(seed);
-    } catch (error) {
-      throw new Error(`seed ${seed}: ${(error as Error).message}`, { cause: error });
+it(
+  `with random faults, nothing runs twice and every iteration is accounted for, for ${seeds} seeds`,
+  { tags: 'long' },
+  async () => {
+    for (let seed = first; seed < first + seeds; seed++) {
+      try {
+        await simulate(seed);
+      } catch (error) {
+        throw new Error(`seed ${seed}: ${(error as Error).message}`, { cause: error });
+      }
     }
-  }
-});
+  },
+);
 
 async function simulate(seed: number): Promise<void> {
   const iterations = [7, 150, 300][seed % 3]!;

@@ -25,7 +25,7 @@ describe.each(['1.1', '2'])('Expect: 100-continue over HTTP/%s', (version) => {
     { path: '303', status: 200, got: [0] },
     { path: '417', status: 200, got: [size] },
     { path: '417', status: 417, got: [] },
-  ])('sends the body only where it is wanted: $path, then $status', async ({ path, status, got }) => {
+  ])('sends the body only where it is wanted: $path, then $status', { tags: 'long' }, async ({ path, status, got }) => {
     const bodies: number[] = [];
     const read: RequestListener = (request, response) =>
       void buffer(request).then(({ length }) => response.end(String(bodies.push(length))));

@@ -105,7 +105,7 @@ describe('RaftApi', () => {
     }
   });
 
-  it('adds a voter, demotes it and removes it, and does nothing if that is already so', async () => {
+  it('adds a voter, demotes it and removes it, and does nothing if that is already so', { tags: 'long' }, async () => {
     const list = await openThree();
     await write('1');
     const d = await open('d', list, 'grpc', at('d'), { timings });
