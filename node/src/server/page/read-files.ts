@@ -49,7 +49,7 @@ function pageFiles(): PageFiles {
   return new Map([
     ['/', file('text/html', html(importMap, preloaded), policy(importMap))],
     [icon, file('image/svg+xml', read(new URL('web/icon.svg', root)))],
-    ['/page/page.css', file('text/css', styles)],
+    ['/page/page.css', file('text/css', withoutIndentation(styles))],
     ...[...scripts].map(([path, text]) => [path, file('text/javascript', text)] as const),
   ]);
 }
@@ -60,7 +60,7 @@ function addModule(path: string, scripts: Map<string, string>): void {
   const source = read(new URL(path, root)).replace(comments, (comment) => comment.replace(/[^\n]/g, ''));
   // Stripping types and comments keeps their line breaks, so line numbers in the browser match the source.
   const text = path.endsWith('.ts') ? withoutTypes(source) : source;
-  scripts.set(`/page/${path}`, text);
+  scripts.set(`/page/${path}`, withoutIndentation(text));
   for (const [, name] of text.matchAll(relativeImports)) addModule(posix.join(path, '..', name!), scripts);
 }
 
@@ -70,6 +70,10 @@ const withoutTypes = (source: string): string =>
     .stripTypeScriptTypes(source)
     .replace(/ {2,}/g, (spaces, at: number) => (source.startsWith(spaces, at) ? spaces : ' '))
     .replace(/ +$/gm, '');
+
+/** Leaves a file unchanged if it may have a template literal of several lines, in which spaces matter. */
+const withoutIndentation = (text: string): string =>
+  text.split('\n').some((line) => line.split('`').length % 2 === 0) ? text : text.replace(/^ +/gm, '');
 
 function file(type: string, text: string, allowed: readonly string[] = []): PageFile {
   const denied = ["default-src 'none'", "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"];

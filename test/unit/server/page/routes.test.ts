@@ -19,6 +19,10 @@ describe('the files of the live page', () => {
     expect(Buffer.byteLength([...files.values()].join(''))).toBeLessThan(300_000);
   });
 
+  it('keep the indentation of the example plan', async () => {
+    expect((await call(server, 'GET', '/page/web/controls/plan-form.ts')).body).toContain('scenarios:\n  - name:');
+  });
+
   it('may use only their own node, and cannot be framed', async () => {
     const { headers } = await fetch(origin);
     expect(headers.get('content-type')).toBe('text/html; charset=utf-8');
