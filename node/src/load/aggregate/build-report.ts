@@ -15,6 +15,7 @@ import { isMeasured } from '../plan/metrics.ts';
 import { withMetrics } from './build-metrics.ts';
 import { choosesScenario } from '../judge/thresholds/each.ts';
 import { slowdownsOf } from '../judge/slowdowns.ts';
+import { withWarnings } from './warnings/result-warnings.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -32,11 +33,11 @@ export function buildReport(input: ReportInput): RunReport {
   const thresholds = judgeThresholds(input.plan, samples, { ...input, durationMs: input.run.durationMs });
   const { verdict, ...accounts } = verdictsOf({ ...input, outages }, { ...summary, thresholds }, seconds);
   const { possibleOverlaps = [] } = input;
-  return {
+  const report: RunReport = {
     schema: 'tutti.report/1',
     run: input.run,
     verdict,
-    ...warningsOf(input, scenarios),
+    ...tooShortFor(input, scenarios),
     ...(input.setup && { setup: input.setup }),
     ...(input.teardown && { teardown: input.teardown }),
     ...(samples.length > 0 && {
@@ -68,6 +69,7 @@ export function buildReport(input: ReportInput): RunReport {
     ...(stalls.length > 0 && { stalls }),
     ...(outages.length > 0 && { outages }),
   };
+  return withWarnings(report, input);
 }
 
 /** Like `buildReport`, but awaits `pause` between slices of the work. The measurements must not change meanwhile. */
@@ -104,15 +106,4 @@ function shownSeconds({ reportedSeconds, run, settled, timeline }: ReportInput):
     ({ from, requests, waiting }) => from * 1_000 < run.durationMs || requests + waiting > 0,
   );
   return last?.to ?? 0;
-}
-
-/** Once the run has proved too short, the plan's estimate of that would say the same twice. */
-function warningsOf(
-  input: ReportInput,
-  scenarios: RunReport['scenarios'],
-): Pick<RunReport, 'warnings' | 'tooShortFor'> {
-  const measured = tooShortFor(input, scenarios);
-  const replaced = new Set(measured.tooShortFor && input.tooShortWarnings);
-  const warnings = (input.plan.warnings ?? []).filter((warning) => !replaced.has(warning));
-  return { ...(warnings.length > 0 && { warnings }), ...measured };
 }
