@@ -66,7 +66,7 @@ describe('while npm ci replaces node_modules under a running node', () => {
   it('a run succeeds without the files', () => expectCheckedResponses('gone'));
 
   it('a run succeeds with half-written files', async () => {
-    for (const path of [program, 'node_modules/re2js/package.json', 'node_modules/jsonpath-rfc9535/package.json']) {
+    for (const path of [program, 'node_modules/re2js/package.json', 'node_modules/css-select/package.json']) {
       mkdirSync(dirname(join(clone, path)), { recursive: true });
       writeFileSync(join(clone, path), '{', { mode: 0o755 });
     }

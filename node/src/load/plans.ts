@@ -2,7 +2,7 @@
 
 // A plan has scenarios of steps, thresholds and metrics, all within `planLimits`.
 export { type DataFormat, type LargeFile, type Plan, type PlanProblem, type Scenario, type Step } from './plan/plan.ts';
-export { nodesOf, sequencesOf } from './plan/flow.ts';
+export { jsonPathsOf, nodesOf, sequencesOf } from './plan/flow.ts';
 export { defaultStepName } from './plan/draft/steps.ts';
 export { plainGet } from './plan/kinds/request/request-step.ts';
 export { describeThreshold, type Threshold } from './plan/thresholds.ts';

@@ -129,3 +129,9 @@ export function variablesUnsetAt(plan: Plan, step: Step): ReadonlySet<string> {
   for (const name of own === undefined ? [] : variablesSetIn(plan, own, step)) unset.delete(name);
   return unset;
 }
+
+/** Lists the JSONPaths of a step's extractions and assertions. */
+export const jsonPathsOf = ({ extract, assertions }: Step): readonly string[] => [
+  ...extract.flatMap((each) => (each.type === 'jsonPath' ? each.jsonPath : [])),
+  ...assertions.flatMap((each) => (each.type === 'jsonPath' ? each.path : [])),
+];

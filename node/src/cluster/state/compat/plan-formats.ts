@@ -2,6 +2,7 @@ import { formatOfKeys } from '../../../load/stored-plans.ts';
 import {
   commonMethods,
   functionsCalledIn,
+  jsonPathsOf,
   messageFieldsReadIn,
   nodesOf,
   type Plan,
@@ -23,11 +24,18 @@ export function formatOfPlan(plan: Plan): number {
     sequencesOf(plan).some(hasNestedScopes) ? 23 : 0,
     plan.connections === 'perIteration' || sequencesOf(plan).some(hasOtherMethod) ? 24 : 0,
     functionsCalledIn(plan).some((name) => functionsOfFormat24.includes(name)) ? 24 : 0,
+    sequencesOf(plan).some(({ steps }) => steps.flatMap(jsonPathsOf).some(isNewerJsonPath)) ? 25 : 0,
   );
 }
 
 /** Older nodes would ignore the status, and judge the times of all requests. */
 const hasTimesByStatus = ({ metric, status }: Threshold): boolean => status !== undefined && metric !== 'requests';
+
+/** On older nodes, `match` and `search` find nothing, and parsing many parentheses can take minutes. */
+function isNewerJsonPath(path: string): boolean {
+  const unquoted = path.replace(/\$\{[^}]*\}|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"/g, '');
+  return /\b(?:match|search)\(/.test(unquoted) || unquoted.split('(').length - 1 > 8;
+}
 
 const functionsOfFormat24: readonly string[] = ['randomNormal', 'resolveUrl', 'xmlEscape'];
 

@@ -1,8 +1,7 @@
 import type { Faker } from '@faker-js/faker';
 import { createHash, createHmac } from 'node:crypto';
 import { hasMatch } from '../../../lib/text/regex-search.ts';
-import { compileRegex } from '../values/regex.ts';
-import { planLimits } from '../limits.ts';
+import { cachedRegex } from '../values/regex.ts';
 import { ExpressionFailure, spend } from './budget.ts';
 import { encoded } from './conversions.ts';
 import { createFaker, fakeKinds } from './fake.ts';
@@ -103,15 +102,11 @@ function randomElement<Element>(list: readonly Element[]): Element {
   return list[Math.floor(random() * list.length)]!;
 }
 
-const regexes = new Map<string, ReturnType<typeof compileRegex>>();
-
 function matches(text: string, source: string): boolean {
-  if (regexes.size > planLimits.regexes) regexes.clear();
   // Compiling is not counted, because that would depend on the cache. The time limit (lib/work-limit.ts) still applies.
   spend(10_000 + source.length);
-  const regex = regexes.get(source) ?? compileRegex(source);
+  const regex = cachedRegex(source);
   if (!regex.ok) throw new ExpressionFailure(`the argument of matches ${regex.message}`, true);
-  regexes.set(source, regex);
   return hasMatch(regex.value, text);
 }
 

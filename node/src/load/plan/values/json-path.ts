@@ -1,8 +1,9 @@
-import parse from 'jsonpath-rfc9535/parser';
 import { clip } from '../../../lib/text/clip.ts';
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import { scanTemplate, sampleText } from '../template/template.ts';
+import { type Expression, isSingular, JsonPathSyntaxError, parseSegments, type Selector } from './json-path-parser.ts';
+import { compileRegex } from './regex.ts';
 
 /**
  * Parses a JSONPath (RFC 9535), which may contain variables. Like other tools, it accepts a hyphen in a name, as in
@@ -26,16 +27,13 @@ const quotedOrHyphenated =
 function problemOf(path: string): string | null {
   // Quote only the start of the path, because a filter may compare with a secret.
   const quoted = `"${clip(path.replace(/[?'"=\s].*$/s, '...'))}"`;
-  if (path.split('(').length - 1 > maxOpenParentheses) {
-    return `${quoted} has more than ${maxOpenParentheses} opening parentheses; write a simpler filter`;
-  }
   try {
-    const call = matchingCall(parse(sampleText(scanTemplate(path).parts)));
-    return call === null
-      ? null
-      : `${quoted} calls ${call}(), which is not supported yet; use a bodyMatches assertion instead`;
+    const [problem] = partsOfPath(path).flatMap((part) => regexCallProblem(part) ?? []);
+    return problem === undefined ? null : `${quoted} ${problem}`;
   } catch (error) {
-    return `${quoted} is not a valid JSONPath (RFC 9535)${placeOf(error)}; ${remedyFor(path)}`;
+    if (!(error instanceof JsonPathSyntaxError)) throw error;
+    const place = error.offset < sampleOf(path).length ? ` at character ${error.offset + 1}` : ': it ends too early';
+    return `${quoted} is not a valid JSONPath (RFC 9535)${place}; ${remedyFor(path)}`;
   }
 }
 
@@ -44,32 +42,33 @@ function remedyFor(path: string): string {
   return "write an index as [0], a name with special characters as ['a b'], and a comparison with ==";
 }
 
-function placeOf(error: unknown): string {
-  const { found, location } = error as {
-    readonly found?: string | null;
-    readonly location?: { readonly start: { readonly offset: number } };
-  };
-  if (location === undefined) return '';
-  return found === null || found === undefined ? ': it ends too early' : ` at character ${location.start.offset + 1}`;
+function regexCallProblem(part: PathPart): string | null {
+  if (part.type !== 'call' && part.type !== 'comparison') return null;
+  if (part.operands.some(isRegexCall))
+    return 'uses match() or search() as a value; write the call alone, or with ! before it';
+  if (part.type !== 'call' || !isRegexCall(part)) return null;
+  if (part.operands.length !== 2 || !part.operands.every(isSingular))
+    return `has the wrong arguments for ${part.name}(); give it one value and a pattern, as in ${part.name}(@.name, 'a.*')`;
+  const pattern = part.operands[1]!;
+  const regex = pattern.type === 'literal' && typeof pattern.value === 'string' ? compileRegex(pattern.value) : null;
+  return regex === null || regex.ok ? null : `has a pattern that ${regex.message}`;
 }
 
-/**
- * Returns the name of a filter function that takes a regular expression, if the path calls one. The library would run
- * the expression with RegExp (see `compileRegex`).
- */
-function matchingCall(node: unknown): string | null {
-  if (typeof node !== 'object' || node === null) return null;
-  const { type, name } = node as { readonly type?: unknown; readonly name?: unknown };
-  if (type === 'FunctionExpr' && (name === 'match' || name === 'search')) return name;
-  for (const child of Object.values(node)) {
-    const call = matchingCall(child);
-    if (call !== null) return call;
+export const isRegexCall = (part: PathPart): boolean =>
+  part.type === 'call' && (part.name === 'match' || part.name === 'search');
+
+export type PathPart = Selector | Expression;
+
+/** Lists the selectors and expressions of a path, at every depth. Throws JsonPathSyntaxError. */
+export function partsOfPath(path: string): readonly PathPart[] {
+  const parts: PathPart[] = [{ type: 'query', isRelative: false, segments: parseSegments(sampleOf(path)) }];
+  // The list grows while it is read.
+  for (const part of parts) {
+    if (part.type === 'query') parts.push(...part.segments.flatMap(({ selectors }) => selectors));
+    else if (part.type === 'filter') parts.push(part.condition);
+    else if ('operands' in part) parts.push(...part.operands);
   }
-  return null;
+  return parts;
 }
 
-/**
- * The parser backtracks at each unclosed function call: 8 in a row take 1 ms, 20 take 25 s. The limit applies to all
- * opening parentheses, not to the nesting depth, because a parenthesis inside a string would distort the depth.
- */
-const maxOpenParentheses = 8;
+const sampleOf = (path: string): string => sampleText(scanTemplate(path).parts);

@@ -27,6 +27,16 @@ export function compileRegex(text: string): ParseResult<RE2JS> {
   }
 }
 
+const regexes = new Map<string, ParseResult<RE2JS>>();
+
+/** Like `compileRegex`, for an expression that is known only during a run, and is likely to come again. */
+export function cachedRegex(text: string): ParseResult<RE2JS> {
+  if (regexes.size > planLimits.regexes) regexes.clear();
+  const regex = regexes.get(text) ?? compileRegex(text);
+  if (text.length <= planLimits.expressionLength) regexes.set(text, regex);
+  return regex;
+}
+
 /** Returns why a text, which may contain variables, is not a regular expression, or null. */
 export function regexProblem(text: string): string | null {
   const compiled = compileRegex(sampleText(scanRegexTemplate(text).parts));

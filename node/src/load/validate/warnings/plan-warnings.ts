@@ -5,6 +5,7 @@ import { schedulesOf } from '../../plan/schedules.ts';
 import { columnWarnings } from './column-warnings.ts';
 import { configWarnings } from './config-warnings.ts';
 import { dataWarnings } from './data-warnings.ts';
+import { jsonPathWarnings } from './json-path-warnings.ts';
 import { loadWarnings } from './load-warnings.ts';
 import { requestWarnings } from './request-warnings.ts';
 import { sessionWarnings } from './session-warnings.ts';
@@ -32,6 +33,7 @@ export function planWarnings(plan: Plan, maxCells = 2_000_000): readonly string[
     ...configWarnings(plan),
     ...thresholdWarnings(plan),
     ...requestWarnings(plan),
+    ...jsonPathWarnings(plan),
     ...dataWarnings(plan),
     ...urlWarnings(plan, maxCells),
   ]);

@@ -1,3 +1,4 @@
+import { runInThisContext } from 'node:vm';
 import fc from 'fast-check';
 import { query } from 'jsonpath-rfc9535';
 import { describe, expect, it } from 'vitest';
@@ -26,11 +27,47 @@ describe('a JSONPath', () => {
     );
   });
 
-  it('must match exactly one node in the library, too', () => {
+  it('must match exactly one node with a filter, too', () => {
     expect(find('$.a.b[?@ == 2]', document)).toMatchObject({ value: 2, path: ['a', 'b', 1] });
     expect(find('$.a.b[*]', document)).toBe(2);
     expect(find('$.a.b[?@ == 3]', document)).toBe(0);
     expect(find("$['x\\u002dy']", document)).toMatchObject({ value: true });
+  });
+});
+
+describe('a JSONPath filter', () => {
+  const valuesAt = (path: string, document: unknown) =>
+    compileJsonPath(path)(someVariables())!
+      .find(document)
+      .map(({ value }) => value);
+
+  it('combines conditions as JavaScript does', () => {
+    const rows = Array.from({ length: 16 }, (_, bits) => [0, 1, 2, 3].map((at) => (bits >> at) & 1));
+    const { condition } = fc.letrec<{ condition: string }>((tie) => ({
+      condition: fc.oneof(
+        { maxDepth: 4 },
+        fc.nat(3).map((at) => `@[${at}] == 1`),
+        fc.tuple(tie('condition'), fc.constantFrom('&&', ' || '), tie('condition')).map((parts) => parts.join('')),
+        fc.tuple(fc.constantFrom('', '!'), tie('condition')).map(([not, inner]) => `${not}(${inner})`),
+      ),
+    }));
+    fc.assert(
+      fc.property(condition, (text) => {
+        const holds = runInThisContext(`(row) => ${text.replaceAll('@', 'row')}`) as (row: number[]) => boolean;
+        expect(valuesAt(`$[?${text}]`, rows)).toEqual(rows.filter(holds));
+      }),
+      { examples: [['@[0] == 1 && @[1] == 1 && @[2] == 1']] },
+    );
+  });
+
+  it.each([
+    ["$[?match(@, 'a|b.')]", ['a', 'ax', 'b😀', 'b\r', 'xb1', 1], ['a', 'b😀']],
+    ["$[?search(@, '[.]|\\\\p{Lu}')]", ['a.b', 'ab', 'zÄh'], ['a.b', 'zÄh']],
+    ["$[?match('ab', @)]", ['a.', 'a)|(b', 'b'], ['a.']],
+    ['$[?@ == 0.5 || @ == 1E2]', [0.5, 5, 100], [0.5, 100]],
+    ['$[*]..id', [{ a: { id: 1 } }, { id: 2 }], [1, 2]],
+  ])('%s', (path, document, expected) => {
+    expect(valuesAt(path, document)).toEqual(expected);
   });
 });
 

@@ -66,7 +66,11 @@ describe('a JSONPath', () => {
       fc.property(fc.array(segment, { minLength: 1, maxLength: 2 }), value, value, (segments, a, b) => {
         const [path, document] = [`$${segments.join('')}`, { a, b }];
         const found = compileJsonPath(path)(someVariables())!.find(document);
-        expect(found.map((node) => node.value)).toEqual(query(document as Parameters<typeof query>[0], path));
+        const expected = query(document as Parameters<typeof query>[0], path);
+        // The library mixes the descendants of different nodes, which the standard keeps apart.
+        const ordered = (values: unknown[]) =>
+          segments[1]?.startsWith('..') ? values.map((each) => JSON.stringify(each)).toSorted() : values;
+        expect(ordered(found.map((node) => node.value))).toEqual(ordered(expected));
       }),
       { ...seeded, numRuns: 1_000 },
     );
@@ -77,6 +81,7 @@ describe('a JSONPath', () => {
     ['$[?count($[*]) == 0]', listOf('1', 2_000)],
     ['$.list[?length($.text) == 0]', `{"list":${listOf('1', 100)},"text":"${'x'.repeat(100_000)}"}`],
     ['$.list[?$.a != $.b]', `{"list":${listOf('1', 1_000)},"a":${listOf('1', 5_000)},"b":${listOf('1', 5_000)}}`],
+    ["$.list[?search($.text, 'x+y')]", `{"list":${listOf('1', 1_000)},"text":"${'x'.repeat(100_000)}"}`],
     ['$..*', nested('[', `"${'x'.repeat(100_000)}"`, ']', 30)],
   ])('gives up on %s', (jsonPath, body) => {
     expect(outcomeOf(() => extractAll({ type: 'jsonPath', jsonPath }, body))).toContain('takes too much work');

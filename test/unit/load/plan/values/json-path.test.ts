@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
+import { checkPlanHere } from '../../../../../node/src/load/validate/check-plan.ts';
 import { parseJsonPath } from '../../../../../node/src/load/plan/values/json-path.ts';
 
 test.each([
@@ -9,6 +11,7 @@ test.each([
   '$[?length(@.a) > 1]',
   "$.a[?@.id == '${id}']",
   '$[${at}]',
+  '$[?!(length(@.a) > 1 && search(@.b, @.c))]',
 ])('%s is a JSONPath', (text) => {
   expect(parseJsonPath(text)).toEqual({ ok: true, value: text });
 });
@@ -30,24 +33,47 @@ test.each([
   ['$.', 'ends too early'],
   ['$.a b', "at character 5; write an index as [0], a name with special characters as ['a b']"],
   ['$.items.0.id', 'write an index as [0]'],
+  ['$[?@.* == 1]', 'at character 8'],
+  ['$[?true]', 'is not a valid JSONPath'],
+  ["$['\\ud800']", 'is not a valid JSONPath'],
+  ['$[?match(@.a)]', 'has the wrong arguments for match()'],
+  ["$[?search(@.a, 'b') == true]", 'write the call alone'],
+  ["$[?search(@.a, '(b')]", 'has a pattern that is not a valid RE2'],
   ['$[?(@.a]', 'is not a valid JSONPath'],
 ])('%j is refused: %s', (text, reason) => {
   expect(parseJsonPath(text)).toEqual({ ok: false, message: expect.stringContaining(reason) as string });
 });
 
-test.each(["$.a[?match(@.b, '(a+)+')]", '$[?!(length(@.a) > 1 && search(@.b, @.c))]'])(
-  '%s is refused: its regular expression would run in a backtracking engine',
-  (text) => {
-    const parsed = parseJsonPath(text);
-    expect(parsed.ok ? '' : parsed.message).toMatch(/calls (match|search)\(\).*use a bodyMatches/);
-  },
-);
-
 test("names and strings may look like a call: $['match('][?@.a == 'search(']", () => {
   expect(parseJsonPath("$['match('][?@.a == 'search(']").ok).toBe(true);
 });
 
-test('a JSONPath that would take the parser minutes is refused at once', () => {
-  const parsed = parseJsonPath(`$[?${'count('.repeat(20)}@.a]`);
-  expect(parsed.ok ? '' : parsed.message).toContain('opening parentheses');
+test.each(['count(', '(', '@[?'])('a path that only opens with %s is refused', (opening) => {
+  const parsed = parseJsonPath(`$[?${opening.repeat(990 / opening.length)}`);
+  expect(parsed.ok ? '' : parsed.message).toContain('it ends too early');
+});
+
+function planWith(path: string) {
+  const step = { name: 'list', request: { method: 'GET', path: '/' }, assertions: [{ type: 'jsonPath', path }] };
+  const config = { baseUrl: 'http://127.0.0.1', duration: '10s' };
+  const load = { model: 'rps', target: 1 };
+  return checkPlanHere(JSON.stringify({ version: '1.0', config, load, scenarios: [{ name: 'a', steps: [step] }] }));
+}
+
+test.each([
+  ['$[?lenght(@.a) > 0]', 'there is no function lenght()'],
+  ['$[?@.b && !length(@.a)]', 'length() is not a condition'],
+  ['$[?@[?length(@.*) > 0]]', 'length() takes one value'],
+  ['$[?count(1) > 0]', 'count() takes one query'],
+  ['$[:9007199254740992]', 'an index is too large'],
+])('%s runs with a warning: %s', async (path, mistake) => {
+  expect((await planWith(path)).warnings).toEqual([expect.stringContaining(mistake)]);
+});
+
+test.each([
+  ["$[?match(@.a, 'b')]", 25],
+  ["$[?@.a == 'match(' && count(@.*) > length(value(@..b))]", 0],
+])('%s has no warning, and needs log format %i', async (path, format) => {
+  const plan = await planWith(path);
+  expect([plan.warnings, formatOfPlan(plan)]).toEqual([undefined, format]);
 });

@@ -1,7 +1,7 @@
-import parse from 'jsonpath-rfc9535/parser';
 import { unicodeEscape } from '../../../../lib/escape/terminal.ts';
 import { spendWork, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { parseTemplate, type Template } from '../../../plan/template/template.ts';
+import { JsonPathSyntaxError, parseSegments, type Segment } from '../../../plan/values/json-path-parser.ts';
 import { queryJson } from './json-query.ts';
 import { isStatic, type Variables } from '../values/variables.ts';
 
@@ -21,8 +21,7 @@ interface JsonPath {
 
 /**
  * Compiles a JSONPath (RFC 9535), which may contain variables. Most paths consist only of names and indexes and are
- * evaluated directly; the others are parsed by the library. The function returns null if a variable has no usable
- * value; `Variables.problem` then says why.
+ * evaluated directly. The function returns null if a variable has no usable value; `Variables.problem` then says why.
  */
 export function compileJsonPath(text: string): (variables: Variables) => JsonPath | null {
   const template = parseTemplate(text);
@@ -37,7 +36,7 @@ export function compileJsonPath(text: string): (variables: Variables) => JsonPat
     try {
       if (last?.text !== rendered) last = { text: rendered, path: compileFixed(rendered) };
     } catch (error) {
-      if ((error as Error).name !== 'SyntaxError') throw error;
+      if (!(error instanceof JsonPathSyntaxError)) throw error;
       // A variable has made the path invalid, for example with an index of 1.5.
       return variables.refuse(template, 'does not fit its place in the JSONPath');
     }
@@ -46,7 +45,8 @@ export function compileJsonPath(text: string): (variables: Variables) => JsonPat
 }
 
 function compileFixed(text: string): JsonPath {
-  const segments = singularSegments(text);
+  const parsed = parseSegments(text);
+  const segments = keysOf(parsed);
   if (segments !== null) {
     return {
       segments,
@@ -56,8 +56,7 @@ function compileFixed(text: string): JsonPath {
       },
     };
   }
-  const query = parse(text);
-  return { segments, find: (document) => withWorkLimit(() => queryJson(query.segments, document)) };
+  return { segments, find: (document) => withWorkLimit(() => queryJson(parsed, document)) };
 }
 
 /** Describes a JSONPath result with no match or several matches, and gives the remedy for several. */
@@ -107,13 +106,12 @@ export function nodeAt(document: unknown, path: JsonNode['path']): JsonNode | nu
   return { value, path };
 }
 
-/** Parses a path of names without escapes and integer indexes. Returns null for any other JSONPath. */
-function singularSegments(text: string): readonly (string | number)[] | null {
-  if (!/^\$(?:\.[A-Za-z_][A-Za-z0-9_]*|\[(?:0|-?[1-9]\d{0,8})\]|\['[^'"\\]*'\]|\["[^'"\\]*"\])*$/.test(text))
-    return null;
-  const segments: (string | number)[] = [];
-  for (const [, dotted, index, quoted] of text.matchAll(/\.([A-Za-z_]\w*)|\[(-?\d+)\]|\[['"]([^'"]*)['"]\]/g)) {
-    segments.push(index === undefined ? (dotted ?? quoted!) : Number(index));
-  }
-  return segments;
+/** Returns the names and indexes of a path that has nothing else, or null. */
+function keysOf(segments: readonly Segment[]): JsonNode['path'] | null {
+  const keys = segments.map(({ isDescendant, selectors }) => {
+    const only = !isDescendant && selectors.length === 1 ? selectors[0] : undefined;
+    if (only?.type === 'name') return only.name;
+    return only?.type === 'index' ? only.index : null;
+  });
+  return keys.every((key) => key !== null) ? keys : null;
 }

@@ -1,15 +1,10 @@
-import type parse from 'jsonpath-rfc9535/parser';
-import { LimitExceeded, spendWork } from '../../../../lib/work-limit.ts';
+import { hasMatch } from '../../../../lib/text/regex-search.ts';
+import { checkWork, LimitExceeded, spendWork } from '../../../../lib/work-limit.ts';
+import type { Expression, Operator, Segment, Selector } from '../../../plan/values/json-path-parser.ts';
+import { cachedRegex } from '../../../plan/values/regex.ts';
 
-/** Evaluates a parsed JSONPath (RFC 9535). The library's evaluator has no limits, and copies each node's path. */
+/** Evaluates a parsed JSONPath (RFC 9535) within the work limit. */
 
-type Query = ReturnType<typeof parse>;
-type Selector = Extract<Query['segments'][number]['node'], { type: 'BracketedSelection' }>['selectors'][number];
-type Condition = Extract<Selector, { type: 'FilterSelector' }>['value'];
-type Comparison = Extract<Condition, { type: 'ComparisonExpr' }>;
-type Call = Extract<Comparison['left'], { type: 'FunctionExpr' }>;
-type Operand = Comparison['left'] | Call['arguments'][number];
-type Segment = (Query | Extract<Operand, { type: 'RelSingularQuery' }>)['segments'][number];
 type Key = string | number;
 
 const subject = 'a JSONPath';
@@ -17,17 +12,15 @@ const nodeUnits = 8;
 /** Nodes keep their parents in memory. Only a path that visits the same values many times reaches this limit. */
 const maxNodes = 8_000_000;
 
-/** A value that the first `matched` segments of a path lead to. */
+/** A value in a document, and the way to it. */
 class Node {
   readonly value: unknown;
-  readonly matched: number;
   readonly #parent: Node | null;
   readonly #key: Key;
 
-  constructor(value: unknown, matched: number, parent: Node | null, key: Key) {
+  constructor(value: unknown, parent: Node | null, key: Key) {
     spendWork(nodeUnits, subject);
     this.value = value;
-    this.matched = matched;
     this.#parent = parent;
     this.#key = key;
   }
@@ -41,28 +34,27 @@ class Node {
   }
 }
 
-/** Returns the nodes that match, level by level. Throws LimitExceeded if they are too many or take too much work. */
+/** Returns the nodes that match. Throws LimitExceeded if they are too many or take too much work. */
 export function queryJson(segments: readonly Segment[], root: unknown, start = root): readonly Node[] {
-  const found: Node[] = [];
-  let next = [new Node(start, 0, null, '')];
   let count = 0;
-  const add = (parent: Node, key: Key, matched: number): void => {
+  const child = (parent: Node, key: Key): Node => {
     if (++count > maxNodes)
       throw new LimitExceeded(`${subject} visits more than ${maxNodes / 1e6} million values; narrow it`);
-    next.push(new Node(childOf(parent.value, key), matched, parent, key));
+    return new Node(childOf(parent.value, key), parent, key);
   };
-  while (next.length > 0) {
-    const level = next;
-    next = [];
-    for (const node of level) {
-      const { value, matched } = node;
-      const segment = segments[matched];
-      if (segment === undefined) found.push(node);
-      if (segment === undefined || !isContainer(value)) continue;
-      for (const selector of segment.node.type === 'BracketedSelection' ? segment.node.selectors : [segment.node])
-        for (const key of select(selector, value, root)) add(node, key, matched + 1);
-      if (segment.type === 'DescendantSegment')
-        for (const key of keysOf(value)) if (isContainer(childOf(value, key))) add(node, key, matched);
+  let found = [new Node(start, null, '')];
+  for (const { isDescendant, selectors } of segments) {
+    const containers = found.filter(({ value }) => isContainer(value));
+    found = [];
+    for (const container of containers) {
+      // The queue grows while it is read, so descendants come level by level.
+      const queue = [container];
+      for (const node of queue) {
+        const value = node.value as object;
+        for (const selector of selectors) for (const key of select(selector, value, root)) found.push(child(node, key));
+        if (isDescendant)
+          for (const key of keysOf(value)) if (isContainer(childOf(value, key))) queue.push(child(node, key));
+      }
     }
   }
   return found;
@@ -78,32 +70,26 @@ function keysOf(container: object): readonly Key[] {
   return keys;
 }
 
-function select(
-  selector: Selector | Exclude<Segment['node'], { selectors: unknown }>,
-  container: object,
-  root: unknown,
-): readonly Key[] {
+function select(selector: Selector, container: object, root: unknown): readonly Key[] {
   spendWork(2, subject);
   const length = Array.isArray(container) ? container.length : null;
   switch (selector.type) {
-    case 'WildcardSelector':
+    case 'wildcard':
       return keysOf(container);
-    case 'FilterSelector':
-      return keysOf(container).filter((key) => holds(selector.value, childOf(container, key), root));
-    case 'NameSelector':
-    case 'MemberNameShorthand':
-      return length === null && Object.hasOwn(container, selector.value) ? [selector.value] : [];
-    case 'IndexSelector': {
-      const index = selector.value < 0 ? (length ?? 0) + selector.value : selector.value;
+    case 'filter':
+      return keysOf(container).filter((key) => holds(selector.condition, childOf(container, key), root));
+    case 'name':
+      return length === null && Object.hasOwn(container, selector.name) ? [selector.name] : [];
+    case 'index': {
+      const index = selector.index < 0 ? (length ?? 0) + selector.index : selector.index;
       return index >= 0 && index < (length ?? 0) ? [index] : [];
     }
-    case 'SliceSelector':
+    case 'slice':
       return slice(selector, length ?? 0);
   }
 }
 
-function slice({ start, end, step }: Extract<Selector, { type: 'SliceSelector' }>, length: number): readonly number[] {
-  const by = step ?? 1;
+function slice({ start, end, step: by }: Extract<Selector, { type: 'slice' }>, length: number): readonly number[] {
   const [first, last] = by < 0 ? [-1, length - 1] : [0, length];
   const within = (index: number): number => Math.min(Math.max(index < 0 ? length + index : index, first), last);
   const from = start === null ? (by < 0 ? last : first) : within(start);
@@ -111,46 +97,50 @@ function slice({ start, end, step }: Extract<Selector, { type: 'SliceSelector' }
   return Array.from({ length: by === 0 ? 0 : Math.ceil((to - from) / by) }, (_, index) => from + index * by);
 }
 
-function holds(condition: Condition, current: unknown, root: unknown): boolean {
+function holds(condition: Expression, current: unknown, root: unknown): boolean {
   spendWork(2, subject);
   switch (condition.type) {
-    case 'LogicalNotExpr':
-      return !holds(condition.expression, current, root);
-    case 'LogicalAndExpr':
-      return holds(condition.left, current, root) && holds(condition.right, current, root);
-    case 'LogicalOrExpr':
-      return holds(condition.left, current, root) || holds(condition.right, current, root);
-    case 'ComparisonExpr':
-      return compare(valueOf(condition.left, current, root), condition.op, valueOf(condition.right, current, root));
-    case 'TestExpr':
-      return condition.expression.type === 'FunctionExpr'
-        ? call(condition.expression, current, root) === true
-        : nodesOf(condition.expression, current, root)!.length > 0;
+    case 'not':
+      return !holds(condition.operands[0]!, current, root);
+    case 'and':
+      return condition.operands.every((each) => holds(each, current, root));
+    case 'or':
+      return condition.operands.some((each) => holds(each, current, root));
+    case 'comparison': {
+      const [left, right] = condition.operands;
+      return compare(valueOf(left, current, root), condition.operator, valueOf(right, current, root));
+    }
+    case 'query':
+      return nodesOf(condition, current, root)!.length > 0;
+    case 'call':
+    case 'literal':
+      return valueOf(condition, current, root) === true;
   }
 }
 
 /** Returns null if the operand is not a query. */
-function nodesOf(operand: Operand, current: unknown, root: unknown): readonly Node[] | null {
-  const query = operand.type === 'FilterQuery' ? operand.value : operand;
-  if (!('segments' in query)) return null;
-  return queryJson(query.segments, root, query.type.startsWith('Rel') ? current : root);
+function nodesOf(operand: Expression, current: unknown, root: unknown): readonly Node[] | null {
+  return operand.type === 'query' ? queryJson(operand.segments, root, operand.isRelative ? current : root) : null;
 }
 
 /** Returns undefined for what the standard calls Nothing. */
-function valueOf(operand: Operand, current: unknown, root: unknown): unknown {
-  if (operand.type === 'Literal') return operand.value;
-  if (operand.type === 'FunctionExpr') return call(operand, current, root);
+function valueOf(operand: Expression, current: unknown, root: unknown): unknown {
+  if (operand.type === 'literal') return operand.value;
+  if (operand.type === 'call') return call(operand, current, root);
   const nodes = nodesOf(operand, current, root);
   return nodes?.length === 1 ? nodes[0]!.value : undefined;
 }
 
-/** Validation refuses `match` and `search`. An unknown function, or one with the wrong arguments, gives false. */
-function call({ name, arguments: operands }: Call, current: unknown, root: unknown): unknown {
-  // Contrary to its type declarations, the parser returns null if there are no arguments.
-  if (!Array.isArray(operands) || operands.length !== 1) return false;
+/** An unknown function, or one with the wrong arguments, gives false. Validation warns of both. */
+function call({ name, operands }: Extract<Expression, { type: 'call' }>, current: unknown, root: unknown): unknown {
+  if (name === 'match' || name === 'search') {
+    const [text, pattern] = operands.map((each) => valueOf(each, current, root));
+    return typeof text === 'string' && typeof pattern === 'string' && matches(text, pattern, name === 'match');
+  }
+  if (operands.length !== 1) return false;
   const operand = operands[0]!;
   if (name === 'count') return nodesOf(operand, current, root)?.length ?? false;
-  if (name === 'value') return operand.type === 'FilterQuery' && valueOf(operand, current, root);
+  if (name === 'value') return operand.type === 'query' && valueOf(operand, current, root);
   if (name !== 'length') return false;
   const value = valueOf(operand, current, root);
   if (Array.isArray(value)) return value.length;
@@ -159,7 +149,20 @@ function call({ name, arguments: operands }: Call, current: unknown, root: unkno
   return value.replace(/[\ud800-\udbff][\udc00-\udfff]/g, '.').length;
 }
 
-function compare(left: unknown, op: Comparison['op'], right: unknown): boolean {
+/** As the standard requires, an invalid pattern from the document matches nothing. */
+function matches(text: string, pattern: string, isWhole: boolean): boolean {
+  spendWork(100 + 10 * pattern.length, subject);
+  // Each value may bring its own pattern, and compiling is not counted.
+  checkWork(subject);
+  if (!cachedRegex(pattern).ok) return false;
+  // In RE2, a dot would also match a carriage return.
+  const source = pattern.replace(/\\.|\[(?:\\.|[^\\\]])*\]|\./gs, (token) => (token === '.' ? '[^\n\r]' : token));
+  const regex = cachedRegex(isWhole ? `^(?:${source})$` : source);
+  if (!regex.ok) throw new LimitExceeded(`a pattern in ${subject} ${regex.message}`);
+  return hasMatch(regex.value, text);
+}
+
+function compare(left: unknown, op: Operator, right: unknown): boolean {
   if (op === '==' || op === '!=') return isEqual(left, right) === (op === '==');
   if (op.endsWith('=') && isEqual(left, right)) return true;
   if (typeof left !== typeof right || (typeof left !== 'number' && typeof left !== 'string')) return false;
