@@ -32,6 +32,7 @@ export {
   normalized,
   type PlanFiles,
   travellingBytes,
+  withoutNamesakes,
 } from './plan/files/plan-files.ts';
 export { withoutData } from './plan/files/without-data.ts';
 

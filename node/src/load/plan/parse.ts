@@ -4,7 +4,8 @@ import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from './yaml/look-alikes.ts';
 import { type Finding, toProblems } from './problems.ts';
 import { findingsOf } from './schema/issues.ts';
-import { noFiles, type PlanFiles } from './files/plan-files.ts';
+import { filesNamedBy } from './files/named-files.ts';
+import { noFiles, type PlanFiles, withoutNamesakes } from './files/plan-files.ts';
 import { readPlanData } from './files/read-plan-data.ts';
 import type { Plan, PlanParseResult } from './plan.ts';
 import { ResolvedDocument } from './resolve/resolve.ts';
@@ -35,6 +36,12 @@ function parseAsWritten(
 ): { readonly result: PlanParseResult; readonly hasPastedFiles: boolean } {
   const { lines, document: written, findings } = readDocument(text);
   const document = written && new ResolvedDocument(written, files, isPasted);
+  const named = document === null || files === noFiles ? [] : filesNamedBy(document);
+  const unambiguous = withoutNamesakes(
+    files,
+    named.map(({ path }) => path),
+  );
+  if (unambiguous !== files) return parseAsWritten(text, unambiguous, isPasted);
   // Without the steps of an included file, the rules would only report what follows from that.
   const checked =
     document?.inclusionFindings.length === 0

@@ -5,6 +5,7 @@ import {
   type NamedFile,
   type PlanFiles,
   travellingBytes,
+  withoutNamesakes,
 } from '../plan/files/plan-files.ts';
 import { importsOf, isWellKnown, pathsOfImport } from '../plan/grpc/imports.ts';
 
@@ -50,6 +51,7 @@ export async function collectFiles(
 ): Promise<PlanFiles> {
   const files = { ...given };
   const found = new Set<string>();
+  const missingProtos: string[] = [];
   /** Resolves with whether there is such a file. */
   const add = async (file: NamedFile): Promise<boolean> => {
     const key = JSON.stringify(file);
@@ -64,10 +66,15 @@ export async function collectFiles(
     return true;
   };
   const addImports = async (importer: string, source: string, importPaths: readonly string[]): Promise<void> => {
-    for (const name of importsOf(source).filter((each) => !isWellKnown(each)))
+    for (const name of importsOf(source).filter((each) => !isWellKnown(each))) {
+      let isFound = false;
       for (const path of pathsOfImport(name, importer, importPaths))
-        if ((mayLeaveFolder || !isOutside(path)) && (await add({ path, formats: [], importPaths }))) break;
+        isFound ||= (mayLeaveFolder || !isOutside(path)) && (await add({ path, formats: [], importPaths }));
+      if (!isFound) missingProtos.push(name);
+    }
   };
-  for (const file of named) await add(file);
-  return files;
+  for (const file of named) if (!(await add(file)) && file.importPaths !== undefined) missingProtos.push(file.path);
+  // The plan does not name imported files, so its check cannot know that they were read under their own paths.
+  const readPaths = Object.keys(files).filter((path) => !Object.hasOwn(given, path));
+  return withoutNamesakes(files, [...readPaths, ...missingProtos]);
 }

@@ -139,9 +139,11 @@ function partsOf(body: Buffer, contentType: string): Promise<FormParts> {
         const chunks: Buffer[] = [];
         stream.on('error', refuse).on('data', (chunk: Buffer) => chunks.push(chunk));
         stream.on('end', () => {
-          if (name === 'plan') plan = Buffer.concat(chunks);
-          else if (name === 'passedEnv') passedEnv = Buffer.concat(chunks).toString();
-          else sent.set(fileName, Buffer.concat(chunks));
+          const content = Buffer.concat(chunks);
+          if (name === 'plan') plan = content;
+          else if (name === 'passedEnv') passedEnv = content.toString();
+          else if (sent.get(fileName)?.equals(content) === false) reject(sameName(fileName));
+          else sent.set(fileName, content);
         });
       });
       form.on('partsLimit', () => reject(badRequest(`the form has more than ${maxParts} parts`)));
@@ -153,3 +155,8 @@ function partsOf(body: Buffer, contentType: string): Promise<FormParts> {
     }
   });
 }
+
+const sameName = (fileName: string): Error =>
+  badRequest(
+    `the form has two different files named "${clip(fileName)}"; give each its path in the plan, as in -F 'file=@a/b.csv;filename=a/b.csv'`,
+  );

@@ -5,7 +5,15 @@ import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { readBinaryFile } from '../../lib/text/read-text.ts';
 import { type CheckPlan, collectPlanFiles, type PlanChecker } from '../../load/parsing.ts';
-import { fileAt, isOutside, noFiles, normalized, type PlanFiles, planLimits } from '../../load/plans.ts';
+import {
+  fileAt,
+  isOutside,
+  noFiles,
+  normalized,
+  type PlanFiles,
+  planLimits,
+  withoutNamesakes,
+} from '../../load/plans.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { objectAddress } from '../clients/gcs-access.ts';
 import { LargeFiles } from './large-files.ts';
@@ -48,7 +56,14 @@ export async function openNodeFiles(settings: Settings, filesNamedIn: PlanChecke
     async complete(planText, sent, signal) {
       if (offered.length === 0) return sent;
       return collectPlanFiles(
-        async (known) => (await filesNamedIn(planText, known)).filter(({ path }) => fileAt(sent, path) === null),
+        async (known) => {
+          const named = await filesNamedIn(planText, known);
+          const unambiguous = withoutNamesakes(
+            sent,
+            named.map(({ path }) => path),
+          );
+          return named.filter(({ path }) => fileAt(unambiguous, path) === null);
+        },
         { read: (path) => readOffered(path, signal), summarize: (file) => forClients.summarize(file, signal) },
         sent,
       );

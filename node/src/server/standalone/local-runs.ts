@@ -3,7 +3,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { CheckPlan } from '../../load/parsing.ts';
 import { planHash, type RunControls } from '../../load/running.ts';
-import { fileAt, type PlanFiles } from '../../load/plans.ts';
+import { fileAt, type PlanFiles, withoutNamesakes } from '../../load/plans.ts';
 import { isStoppable, type LiveRun, type RunProgress, type RunReport } from '../../load/results.ts';
 
 export type LocalPlan = Omit<LoadedPlan, 'displayName'>;
@@ -118,8 +118,10 @@ export class LocalRuns implements RunService {
   }
 
   async #check(text: string, fileName: string | undefined, sent: PlanFiles | undefined): Promise<LocalPlan> {
-    const kept = Object.entries(this.#first?.files ?? {}).filter(
-      ([path, file]) => typeof file !== 'string' && fileAt(sent ?? {}, path) === null,
+    const first = this.#first?.files ?? {};
+    const unambiguous = withoutNamesakes(sent ?? {}, Object.keys(first));
+    const kept = Object.entries(first).filter(
+      ([path, file]) => typeof file !== 'string' && fileAt(unambiguous, path) === null,
     );
     const files = kept.length === 0 ? sent : { ...sent, ...Object.fromEntries(kept) };
     const plan = await this.#options.checkPlan(text, fileName, files);

@@ -39,6 +39,14 @@ it('takes a form with a plan and its files, and keeps every byte', async () => {
   expect(submitted).toMatchObject({ planText: 'text: ä', files: { 'data/users.csv': bytes.toString('base64') } });
 });
 
+it('refuses two different files of one name, but not the same file twice', async () => {
+  const body = form({ plan: 'a', users: new Blob(['a']) });
+  body.append('again', new Blob(['a']), 'data/users.csv');
+  expect(await submit(body)).toMatchObject({ status: 202 });
+  body.append('other', new Blob(['b']), 'data/users.csv');
+  expect(await submit(body)).toMatchObject({ status: 400, submitted: undefined });
+});
+
 const brokenForms = [
   '--b\r\nContent-Disposition: form-data; name="plan"; filename="p"\r\n\r\nabc',
   '--b\r\nContent-Disposition: form-data; name="plan"\r\n\r\nabc',

@@ -1,5 +1,5 @@
 import { pack } from '../../../lib/packed.ts';
-import { normalized, type PlanFiles } from '../files/plan-files.ts';
+import { normalized, type PlanFiles, withoutNamesakes } from '../files/plan-files.ts';
 import type { Plan } from '../plan.ts';
 import type { Finding } from '../problems.ts';
 import { allSteps } from '../draft/steps.ts';
@@ -9,7 +9,10 @@ import { type PlanDraft, textsAt } from '../draft/draft.ts';
 /** Reads the modules of a plan. Returns null if it has no valid key `code`. */
 export function moduleGraphOf(plan: PlanDraft, files: PlanFiles): ModuleGraph | null {
   const path = plan.code;
-  return typeof path === 'string' && codePathProblem(path) === null ? new ModuleGraph(normalized(path), files) : null;
+  if (typeof path !== 'string' || codePathProblem(path) !== null) return null;
+  const graph = new ModuleGraph(normalized(path), files);
+  const unambiguous = withoutNamesakes(files, graph.modules.keys());
+  return unambiguous === files ? graph : moduleGraphOf(plan, unambiguous);
 }
 
 /** Turns the code of a plan into the form in which it travels, and checks that each called function exists. */

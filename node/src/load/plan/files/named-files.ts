@@ -23,7 +23,11 @@ export function filesNamedIn(planText: string, files: PlanFiles = noFiles): read
   const repaired = new ResolvedDocument(written, files, true);
   const isHarmed = repaired.files.hasLookAlikes && repaired.inclusionFindings.some(({ code }) => code === undefined);
   const document = isHarmed ? new ResolvedDocument(written, files) : repaired;
-  const modules = moduleGraphOf(document.draft, files)?.named ?? [];
+  return filesNamedBy(document, moduleGraphOf(document.draft, files)?.named);
+}
+
+/** Lists the files that a document names, together with the given `modules` of its code. */
+export function filesNamedBy(document: ResolvedDocument, modules: Iterable<string> = []): readonly NamedFile[] {
   const parts = [...document.files.named, ...modules].map((path): NamedFile => ({
     path,
     formats: [],

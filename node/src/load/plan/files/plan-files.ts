@@ -47,10 +47,7 @@ export class GivenFiles {
     this.#files = files;
   }
 
-  /**
-   * Returns the content of the file that a plan calls `path`, or its summary and its position in `large`, or null. A
-   * file name without its folder matches too, because clients such as curl send only the name.
-   */
+  /** Returns the content of the file that a plan calls `path`, or its summary and its position in `large`, or null. */
   at(path: string): Buffer | (FileSummary & { readonly position: number }) | null {
     const file = fileAt(this.#files, path);
     if (file === null) return null;
@@ -61,11 +58,32 @@ export class GivenFiles {
   }
 }
 
-/** Returns the entry for the file that a plan calls `path`, or null. */
+/**
+ * Returns the entry for the file that a plan calls `path`, or null. A file name without its folder matches too, because
+ * clients such as curl send only the name; see `withoutNamesakes`.
+ */
 export function fileAt(files: PlanFiles, path: string): PlanFiles[string] | null {
   const wanted = normalized(path);
   const found = Object.keys(files).find((name) => normalized(name) === wanted) ?? wanted.split('/').at(-1)!;
   return Object.hasOwn(files, found) ? files[found]! : null;
+}
+
+/**
+ * Keeps one file from standing in for several of the `paths` that a plan names: `a.csv` then becomes `./a.csv`, which
+ * matches only that path. A file from a disk or a store is named under its own path, so it never replaces another.
+ * Returns `files` itself if no name is ambiguous.
+ */
+export function withoutNamesakes(files: PlanFiles, paths: Iterable<string>): PlanFiles {
+  const exact = new Set(Object.keys(files).map(normalized));
+  const [claimed, ambiguous] = [new Set<string>(), new Set<string>()];
+  for (const path of new Set([...paths].map(normalized))) {
+    const name = exact.has(path) ? path : path.split('/').at(-1)!;
+    if (Object.hasOwn(files, name)) (claimed.has(name) ? ambiguous : claimed).add(name);
+  }
+  if (ambiguous.size === 0) return files;
+  return Object.fromEntries(
+    Object.entries(files).map(([name, file]) => [ambiguous.has(name) ? `./${name}` : name, file]),
+  );
 }
 
 /** Returns the text that stands for a file in the hash of a plan. */
