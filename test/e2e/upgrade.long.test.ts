@@ -121,10 +121,10 @@ it('reads the data of the first release, which can read it again until an upgrad
   expect(await restarted({}, released)).toEqual(ofRelease);
   // With these settings the node takes a snapshot only because the format is new.
   await restarted({});
-  expect((await runWhole('two')).run.rules).toBe(4);
+  expect((await runWhole('two')).run.rules).toBe(5);
   await cluster.processes.kill('a', 'SIGTERM');
   cluster.startNode('a', { nodes }, {}, released);
-  expect(await cluster.endOfNode()).toContain('a snapshot of version 24 cannot be read by version 6');
+  expect(await cluster.endOfNode()).toContain('a snapshot of version 25 cannot be read by version 6');
 });
 
 it('nodes of the second release run plans with upgraded ones, whichever leads, and can come back after such a run', async (context) => {
@@ -166,7 +166,7 @@ thresholds: [{ metric: requests, expect: count > 0, from: 1s }]`;
   await replace('b');
   await replace('a');
   const { nodes, totals, run } = await runWhole('three');
-  expect([run.rules, totals.outcomes?.failed.count]).toEqual([4, totals.requests]);
+  expect([run.rules, totals.outcomes?.failed.count]).toEqual([5, totals.requests]);
   expect(nodes.filter(({ usage }) => usage !== undefined && usage.cpuMs > 0)).toHaveLength(3);
   expect(totals.connections?.opened).toBeGreaterThanOrEqual(3);
 });
@@ -252,12 +252,12 @@ it('a cluster of the third release keeps its result and its history, is upgraded
   const newer = await cluster.reportAfter(run.id);
   expect(newer).toMatchObject({ books: { balanced: true }, totals: { failedRequests: 0 } });
   expect(newer.scenarios[0]!.steps[0]!.assertions.passed).toBe(newer.totals.requests);
-  expect([newer.run.rules, newer.totals.duringLoad?.begun]).toEqual([4, expect.any(Number)]);
+  expect([newer.run.rules, newer.totals.duringLoad?.begun]).toEqual([5, expect.any(Number)]);
 
   if (depth !== 'soak') return;
   await cluster.processes.kill('b', 'SIGTERM');
   cluster.startNode('b', flags, {}, released);
-  expect(await cluster.endOfNode()).toContain('format 24; this one reads up to 22');
+  expect(await cluster.endOfNode()).toContain('format 25; this one reads up to 22');
 });
 
 /** Only one scenario takes rows, so each node must know which scenario every other iteration runs. */
@@ -297,7 +297,7 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
     await cluster.runReaches('running', (await cluster.runReaches('running')).elapsedMs + 2_000);
     const report = await cluster.stopRun();
     expect(report.books).toMatchObject({ balanced: true, failed: 0 });
-    expect(report.metrics?.[0]?.count).toBe(report.run.rules === 4 ? report.totals.requests : undefined);
+    expect(report.metrics?.[0]?.count).toBe(report.run.rules === 5 ? report.totals.requests : undefined);
     const rows = (await recorder.hits()).numbers.filter((row) => row >= firstRow && row !== browsed);
     expect(rows.length).toBeGreaterThan(20);
     expect(new Set(rows).size).toBe(rows.length);
@@ -314,5 +314,5 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
   expect(await cluster.report()).toMatchObject({ run: { ...run, rules: 3 }, books });
   expect(await submitNewer('a', plan('2s').replace('model:', 'after: 1s, model:'))).toMatchObject(refusal('b'));
   expect((await runWith({ model: 'concurrent' }, 'b')).run.rules).toBe(3);
-  expect((await runWith({ model: 'concurrent' })).run.rules).toBe(4);
+  expect((await runWith({ model: 'concurrent' })).run.rules).toBe(5);
 });

@@ -39,7 +39,7 @@ scenarios: [{ name: visit, steps: [{ request: { method: GET, path: / } }] }]
 it('a restarted majority knows that the absent member is new', async () => {
   const { client, submit } = await restartWithoutC(() => undefined);
   expect(await submit(thresholds)).not.toHaveProperty('warning');
-  expect((await client.get<RunReport>('/result')).run.rules).toBe(4);
+  expect((await client.get<RunReport>('/result')).run.rules).toBe(5);
 });
 
 it('a majority that has lost its record says that the version is unknown, and warns of the earlier rules', async () => {

@@ -130,6 +130,7 @@ export class RunPreparation {
         ...run.plan,
         ...(this.#files && { largeFiles: this.#files.largeFiles }),
         ...(!rulesOf(run).dealsIterations && { hasEarlierRules: true as const }),
+        ...(!rulesOf(run).spreadsRows && { isBeforeRules5: true as const }),
       },
       passed: this.#context.passedValues.of(run.id),
       seed: seedOf(run.id),

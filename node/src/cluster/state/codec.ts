@@ -81,7 +81,7 @@ export const command = z.discriminatedUnion('kind', [
     source: z.string().min(1).nullable(),
     planText: z.string(),
     plan: planShape,
-    rules: z.literal([2, 3, 4]).exactOptional(),
+    rules: z.literal([2, 3, 4, 5]).exactOptional(),
     hasPassedValues: z.literal(true).exactOptional(),
     planHash: z.string().min(1),
     expected: z.array(agent).min(1),

@@ -43,7 +43,7 @@ export type CommandBody =
        */
       readonly plan: Plan;
       /** The version of the counting rules. Omitted if a member knows only the first version. */
-      readonly rules?: 2 | 3 | 4;
+      readonly rules?: 2 | 3 | 4 | 5;
       readonly hasPassedValues?: true;
       readonly planHash: string;
       readonly expected: readonly AgentRef[];

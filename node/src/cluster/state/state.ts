@@ -93,7 +93,7 @@ export interface Run extends TimeSeries {
   /** The plan as the leader that accepted `planText` parsed it. */
   readonly plan: Plan;
   /** The rules by which the run is counted (`RunReport.run.rules`). Omitted for the first version of the rules. */
-  readonly rules?: 2 | 3 | 4;
+  readonly rules?: 2 | 3 | 4 | 5;
   /** Present if the client has passed values for this run. They are only in the memory of the nodes (ADR 130). */
   readonly hasPassedValues?: true;
   /** Wall-clock times serve only as labels; nothing is computed from them. */

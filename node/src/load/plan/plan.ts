@@ -25,6 +25,8 @@ export interface Plan extends Omit<StoredPlan, 'scenarios' | 'setup' | 'teardown
    * and sessions are shared as that member does it. Only plans that are handed to generators have it.
    */
   readonly hasEarlierRules?: true;
+  /** Likewise for version 5. Rows then follow the numbers of iterations, and equal logins always share a session. */
+  readonly isBeforeRules5?: true;
 }
 
 export interface Scenario extends Omit<StoredPlan['scenarios'][number], 'steps' | 'load' | FlowKey> {

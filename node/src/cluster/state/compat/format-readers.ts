@@ -4,7 +4,7 @@ import type { ClusterState } from '../state.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 
 /** The log format that a run needs in order to be counted by the newest rules. */
-const newestRulesFormat = 24;
+const newestRulesFormat = 25;
 
 export interface FormatReader {
   readonly node: string;
@@ -42,16 +42,17 @@ export function checkAllKnow(
 }
 
 /** Says what a run loses by being counted by earlier rules. */
-export const lossBy = (rules: 2 | 3 | undefined): string => losses[rules ?? 1];
+export const lossBy = (rules: 2 | 3 | 4 | undefined): string => losses[rules ?? 1];
 
 const losses = {
   1: 'its response times leave out requests that got no response',
   2: 'its rates include requests that begin after the end of the load',
   3: 'it draws scenarios at random, keeps all logins of a user in one session, and may run a user twice when the user moves',
+  4: 'it may repeat rows of test data while others stay unused, and gives equal cached logins one session',
 };
 
 /** Warns that a run is counted by earlier rules, and says how to avoid that in the next run. */
-export function earlierRulesWarning(rules: 2 | 3 | undefined, readers: readonly FormatReader[]): string {
+export function earlierRulesWarning(rules: 2 | 3 | 4 | undefined, readers: readonly FormatReader[]): string {
   const effect = `the run is counted by the rules of an earlier release, so ${lossBy(rules)}`;
   const { remedy } = nonReaders(newestRulesFormat, readers);
   return remedy === '' ? effect : `${effect}. Before the next run, ${remedy}`;

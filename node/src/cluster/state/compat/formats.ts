@@ -130,7 +130,11 @@ export const laterFormats: readonly LogFormat[] = [
       command.kind === 'reportVisits' ||
       command.kind === 'giveUpVisits',
   },
-  { number: 25, feature: 'status records', isUsedBy: ({ kind }) => kind === 'changeJournal' },
+  {
+    number: 25,
+    feature: 'status records, the new order of rows, ${scenarioIteration} or cache.session',
+    isUsedBy: (command) => command.kind === 'changeJournal' || (command.kind === 'submitRun' && command.rules === 5),
+  },
 ];
 
 /** With more than 10,000 workers, older nodes would give several iterations the same number. */

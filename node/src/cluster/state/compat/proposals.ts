@@ -37,12 +37,14 @@ export function proposeRun(
   { fileName, forReports, hasWarnings }: RunDetails,
 ): Promise<CommandResult> {
   const named = { ...command, plan: withFileName(command.plan, fileName) };
-  let proposal = propose({ ...named, plan: { ...named.plan, ...forReports }, rules: newestRules });
-  for (const rules of [3, 2, undefined] as const) {
+  const whole = { ...named, plan: { ...named.plan, ...forReports } };
+  const readableUnder = { 4: whole, 3: named, 2: command, 1: command };
+  let proposal = propose({ ...whole, rules: newestRules });
+  for (const rules of [4, 3, 2, undefined] as const) {
     proposal = proposal.catch(async (thrown: unknown) => {
       const { code, message: why } = TuttiError.from(thrown);
       if (code !== 'UPGRADE_NEEDED') throw thrown;
-      const result = await propose({ ...(rules === 3 ? named : command), ...(rules && { rules }) });
+      const result = await propose({ ...readableUnder[rules ?? 1], ...(rules && { rules }) });
       if (result.ok && result.runId === command.runId)
         log.warn({ run: command.runId, why }, `counting the run by the old rules: ${lossBy(rules)}`);
       return result;

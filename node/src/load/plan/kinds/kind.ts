@@ -4,7 +4,16 @@ import type { StoredStep } from '../shape/plan-shape.ts';
 /** The keys that steps of all kinds have. */
 export type StepBase = Pick<
   StoredStep,
-  'name' | 'extract' | 'assertions' | 'thinkTime' | 'cacheMs' | 'timeoutMs' | 'onFailure' | 'record' | 'onMessage'
+  | 'name'
+  | 'extract'
+  | 'assertions'
+  | 'thinkTime'
+  | 'cacheMs'
+  | 'session'
+  | 'timeoutMs'
+  | 'onFailure'
+  | 'record'
+  | 'onMessage'
 >;
 /** The templates for the body of a request or a message. */
 export type BodySpec = Pick<StoredStep, 'body' | 'bodyBytes' | 'content'>;

@@ -110,6 +110,8 @@ export const step = z.strictObject({
   followRedirects: optionalSince(10, z.literal(false)),
   /** How long a user reuses the result of the step instead of sending it again. */
   cacheMs: optionalSince(10, z.number()),
+  /** The name that the plan gives to the session of a cached login. */
+  session: optionalSince(25, z.string()),
   /** From the step or its scenario. Absent if the timeout of the plan applies. */
   timeoutMs: optionalSince(20, z.number()),
   onFailure: optionalSince(20, z.literal('continue')),

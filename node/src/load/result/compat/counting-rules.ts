@@ -1,8 +1,8 @@
 /** The value of `run.rules`. The first version has no number. */
-export type RulesVersion = 2 | 3 | 4 | undefined;
+export type RulesVersion = 2 | 3 | 4 | 5 | undefined;
 
 /** The rules of every run, unless a member of its cluster does not know them. */
-export const newestRules = 4;
+export const newestRules = 5;
 
 /**
  * The version of the rules that added each trait. A run keeps its rules, so that all members count it alike and its
@@ -29,6 +29,8 @@ const addedIn = {
   hasMaxInFlight: 4,
   /** Every member takes a brake from its peers. */
   hasBrakes: 4,
+  /** Rows are spread over users, and differently prepared sessions stay apart (`Plan.isBeforeRules5` otherwise). */
+  spreadsRows: 5,
 };
 
 export type CountingRules = Readonly<Record<keyof typeof addedIn, boolean>>;

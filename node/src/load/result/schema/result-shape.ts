@@ -41,7 +41,7 @@ const run = object({
    * - Before version 3, there is no `duringLoad`, and rates include the requests that began after the end of the load.
    * - Version 4 counts like version 3. It changes how iterations get their scenario, their rows and their session.
    */
-  rules: optional(z.custom<2 | 3 | 4>((value) => amount.safeParse(value).success)),
+  rules: optional(z.custom<2 | 3 | 4 | 5>((value) => amount.safeParse(value).success)),
   /**
    * Whether examples include the start of the response body. `shown` means that the plan has `config.showBodies`.
    * `terminal` marks the report that `tutti run` prints, which has bodies in any case. Omitted whenever `rules` is
