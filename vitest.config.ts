@@ -45,8 +45,7 @@ const common = {
   isolate: false,
   // Node.js loads the modules itself, because Vite takes longer, and its wrappers slow down hot code by a fifth.
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  // The simulations allocate so much that a larger young generation saves them many collections.
-  execArgv: [sourceCondition, '--disable-warning=ExperimentalWarning', '--min-semi-space-size=32'],
+  execArgv: [sourceCondition, '--disable-warning=ExperimentalWarning'],
   // Without the cache, each worker, thread and child process would strip the types of hundreds of modules again.
   env: { NODE_COMPILE_CACHE: compileCache },
   // Each wait within a test ends after two minutes at most, and says what did not happen.

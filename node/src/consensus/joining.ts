@@ -23,7 +23,7 @@ export { PresenceTimer } from './discovery/membership/presence-timer.ts';
 export { otherAddresses, survey } from './discovery/membership/survey.ts';
 export { NodeList } from './discovery/node-list.ts';
 
-// A policy asks who is a member, who may vote, and who was removed.
+// A policy needs to know which nodes are members, may vote, or were removed.
 export { wasRemoved, wasRemovedWhileAway } from './raft/membership/removed-members.ts';
 export { boundIncarnation, mayBeVoter, memberIds } from './raft/state/membership.ts';
 export { majority } from './raft/state/quorum.ts';

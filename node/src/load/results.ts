@@ -1,6 +1,6 @@
 /**
- * Reads the result of a run: what was measured, and what it means. How that is shown is up to report/. The live page
- * loads this in the browser, so it imports no package and no module of Node.js.
+ * Reads and interprets the result of a run, which report/ then renders. The live page loads this file
+ * in the browser, so it imports no package and no module of Node.js.
  */
 
 // A result is a `RunReport`. While the run is in progress, a `LiveRun` adds its progress and its last seconds.
