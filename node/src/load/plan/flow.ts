@@ -114,7 +114,8 @@ export function variablesSetBy(scenario: Scenario, flow: readonly FlowNode[], be
 export function sharedVariables(plan: Plan, sequence: Scenario | undefined): readonly string[] {
   const { setup, variables = [] } = plan;
   const ofSetup = setup === undefined || sequence === setup ? [] : variablesSetIn(plan, setup);
-  return [...builtinVariables, ...variables.map(({ name }) => name), ...ofSetup];
+  const counter = sequence?.hasScenarioIteration ? ['scenarioIteration'] : [];
+  return [...builtinVariables, ...counter, ...variables.map(({ name }) => name), ...ofSetup];
 }
 
 /**

@@ -1,4 +1,4 @@
-import { buildPlan } from './build/build.ts';
+import { buildPlan, withScenarioIteration } from './build/build.ts';
 import { withLiteralText } from './template/literal-text.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from './yaml/look-alikes.ts';
@@ -66,5 +66,6 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Fi
   const rules = ruleFindings(document, data.tables, variables);
   const all = [...ofYaml, ...document.place([...issues, ...data.findings, ...rules])];
   if (!parsed.success || all.length > 0) return all;
-  return document.finish(withLiteralText(buildPlan(parsed.data, document, data, variables.setsOfScenario)));
+  const plan = buildPlan(parsed.data, document, data, variables.setsOfScenario);
+  return document.finish(withLiteralText(variables.hasScenarioIteration ? withScenarioIteration(plan) : plan));
 }

@@ -34,11 +34,40 @@ export class ScenarioDealer {
    */
   ranksAmong(some: readonly number[]): (iteration: number, user: number) => number {
     const { scenarios, workers } = this.#schedule;
-    const hands = [...scenarios.keys()].filter((hand) => some.includes(scenarios[hand]!));
+    const hands = this.#handsOf(some);
     const mix = this.#mix;
-    if (hands.length === scenarios.length) return (iteration) => iteration;
-    if (mix === null) return (iteration) => sumBy(hands, (hand) => this.#deck.countBefore(hand, iteration));
+    if (mix === null || hands.length === scenarios.length) return this.counterOf(some);
     return (_iteration, user) => hands.reduce((sum, hand) => sum + mix.timesOf(user, hand), -1) * workers! + user;
+  }
+
+  /**
+   * Like `ranksAmong`, with the same numbers. But with `iterationsPerUser`, the users take turns instead of each having
+   * a block: the first of five users gets 0, 5, 10. Iterations that only some users have come last.
+   */
+  turnsAmong(some: readonly number[]): (iteration: number, user: number) => number {
+    const { load, workers } = this.#schedule;
+    if (!('iterationsPerUser' in load)) return this.ranksAmong(some);
+    const [users, perUser, before] = [workers!, load.iterationsPerUser, this.counterOf(some)];
+    let fewest = perUser;
+    for (let user = 0; user < users && fewest > 0; user++)
+      fewest = Math.min(fewest, before((user + 1) * perUser) - before(user * perUser));
+    return (iteration, user) => {
+      const rank = before(iteration);
+      const turn = rank - before(user * perUser);
+      return turn < fewest ? turn * users + user : rank + fewest * (users - user - 1);
+    };
+  }
+
+  /** Returns a function that counts the iterations below a number that the deck gives to some scenarios. */
+  counterOf(some: readonly number[]): (end: number) => number {
+    const hands = this.#handsOf(some);
+    if (hands.length === this.#schedule.scenarios.length) return (end) => end;
+    return (end) => sumBy(hands, (hand) => this.#deck.countBefore(hand, end));
+  }
+
+  #handsOf(some: readonly number[]): readonly number[] {
+    const { scenarios } = this.#schedule;
+    return [...scenarios.keys()].filter((hand) => some.includes(scenarios[hand]!));
   }
 }
 

@@ -2,6 +2,7 @@ import type { Plan } from '../plan/plan.ts';
 import { schedulesOf, type Schedule } from '../plan/schedules.ts';
 import { arrivalsBefore, arrivalTimeMs } from './arrivals.ts';
 import { splitBlocks, type Block } from './blocks.ts';
+import { isOpenEnded } from './choose-scenario.ts';
 import { reservedRows, rowSourcesOf } from './row-sources.ts';
 import { nextWithin, type Residues } from './stripes.ts';
 
@@ -15,7 +16,7 @@ export interface Supply {
 
 /**
  * Returns what each pool of a run has at the start (ADR 131). A load with a fixed number of iterations has a pool
- * under its own position, and the pools of unique rows have higher numbers.
+ * under its own position, and the pools of unique rows and of `${scenarioIteration}` have higher numbers.
  */
 export function poolsOf(plan: Plan): ReadonlyMap<number, readonly Block[]> {
   const pools = new Map<number, readonly Block[]>();
@@ -24,7 +25,20 @@ export function poolsOf(plan: Plan): ReadonlyMap<number, readonly Block[]> {
     if (load.iterations !== undefined) pools.set(index, isClosed ? [[0, load.iterations]] : []);
   for (const source of rowSourcesOf(plan).pooled)
     pools.set(source.pool!, splitBlocks([[0, source.rowCount]], reservedRows(source)).rest);
+  for (const { pool } of schedulesOf(plan).flatMap((each) => numberPoolsOf(plan, each)))
+    pools.set(pool, [[0, numbersInPool]]);
   return pools;
+}
+
+/** More values of `${scenarioIteration}` than any run uses. */
+export const numbersInPool = 2 ** 50;
+
+/** Lists the scenarios of a load whose `${scenarioIteration}` comes from a pool, since no other number is without gaps. */
+export function numberPoolsOf(plan: Plan, schedule: Schedule): readonly Record<'scenario' | 'pool', number>[] {
+  const first = schedulesOf(plan).length + plan.scenarios.length + (plan.sets?.length ?? 0);
+  return schedule.scenarios
+    .filter((at) => isOpenEnded(schedule) && plan.scenarios[at]!.hasScenarioIteration)
+    .map((scenario) => ({ scenario, pool: first + scenario }));
 }
 
 export const dealsIterations = ({ isClosed, load }: Schedule): boolean => isClosed && load.iterations !== undefined;

@@ -5,7 +5,7 @@ import { isOpenEnded } from './choose-scenario.ts';
 
 /** A data set or a `dataFile`, with the scenarios that share its rows. */
 export interface RowSource {
-  /** Unique among the sources of a plan. */
+  /** For a `dataFile`, the position of its first scenario. The sets have the numbers after those of all scenarios. */
   readonly id: number;
   readonly rowCount: number;
   readonly strategy: DataStrategy;

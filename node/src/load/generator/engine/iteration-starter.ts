@@ -7,8 +7,9 @@ import { Queue } from '../queue.ts';
 import type { IterationStart } from '../scenario/runner-interface.ts';
 import type { LoadRecorder } from './interval-recorder.ts';
 import type { EngineContext } from './load-model.ts';
-import { RowPicker } from './row-picker.ts';
-import type { RowStock } from './stock/row-stock.ts';
+import { RowPicker } from './rows/row-picker.ts';
+import type { NumberStock } from './stock/number-stock.ts';
+import type { Stock } from './stock/stock.ts';
 
 /** An iteration that a load model has found due, with the numbers within its load. */
 type Due = Pick<IterationStart, 'iteration' | 'user' | 'plannedMs'>;
@@ -38,22 +39,35 @@ export class IterationStarter {
   readonly #recorder: LoadRecorder;
   readonly #dealer: ScenarioDealer;
   readonly #rows: RowPicker;
+  /** For each scenario that reads `${scenarioIteration}`, where its values come from. */
+  readonly #counters = new Map<number, (iteration: number, user: number) => number>();
+  readonly #numberStocks: ReadonlyMap<number, NumberStock>;
   readonly #hasLastingUsers: boolean;
   /** Under a rate: the lasting users of each scenario that are between iterations, the latest last. */
   readonly #free = new Map<number, number[]>();
   #nextYieldMs = 0;
   /** Under a rate: the scenario of each lasting user that is in an iteration. */
   readonly #busy = new Map<number, number>();
-  /** The iterations that wait for a row, by the stock that lacks it. They count as in flight. */
-  readonly #waiting = new Map<RowStock, Queue<Due & { readonly scenario: number }>>();
+  /** The iterations that wait for a row or a number, by the stock that lacks it. They count as in flight. */
+  readonly #waiting = new Map<Stock, Queue<Due & { readonly scenario: number }>>();
 
-  constructor(context: EngineContext, schedule: Schedule, recorder: LoadRecorder) {
-    const { plan, seed } = context;
+  constructor(
+    context: EngineContext,
+    schedule: Schedule,
+    recorder: LoadRecorder,
+    numberStocks: ReadonlyMap<number, NumberStock>,
+  ) {
+    const { plan, round, seed } = context;
     this.#context = context;
     this.#schedule = schedule;
     this.#recorder = recorder;
     this.#dealer = new ScenarioDealer(plan, schedule, seed);
     this.#rows = new RowPicker(context, schedule, this.#dealer);
+    this.#numberStocks = numberStocks;
+    for (const at of schedule.scenarios.filter((each) => plan.scenarios[each]!.hasScenarioIteration)) {
+      const stock = numberStocks.get(at);
+      this.#counters.set(at, stock ? () => stock.take(round.runMs) : this.#dealer.turnsAmong([at]));
+    }
     const lasting = schedule.scenarios.filter((at) => hasLastingUsers(plan, plan.scenarios[at]!));
     this.#hasLastingUsers = lasting.length > 0;
     if (!schedule.isClosed) for (const scenario of lasting) this.#free.set(scenario, []);
@@ -77,7 +91,7 @@ export class IterationStarter {
     this.#rows.setTables(tables);
   }
 
-  waitingFor(stock: RowStock): number {
+  waitingFor(stock: Stock): number {
     return this.#waiting.get(stock)?.length ?? 0;
   }
 
@@ -103,7 +117,7 @@ export class IterationStarter {
     const { runMs } = this.#context.round;
     for (const [stock, queue] of this.#waiting) {
       for (let due = queue.first; due !== undefined; due = queue.first) {
-        if (this.#rows.awaited(due.scenario, due, runMs) === stock) break;
+        if (this.#awaited(due.scenario, due) === stock) break;
         queue.shift();
         const { isClosed } = this.#schedule;
         if (isClosed && !stock.isWanted && stock.size > 0 && runMs - due.plannedMs >= minHeldMs)
@@ -135,9 +149,14 @@ export class IterationStarter {
     });
   }
 
+  #awaited(scenario: number, start: Due): Stock | null {
+    const numbers = this.#numberStocks.get(scenario);
+    return this.#rows.awaited(scenario, start, this.#context.round.runMs) ?? (numbers?.size === 0 ? numbers : null);
+  }
+
   #start(scenario: number, start: Due): void {
     const { numbers, round, runner } = this.#context;
-    const awaited = this.#rows.awaited(scenario, start, round.runMs);
+    const awaited = this.#awaited(scenario, start);
     if (awaited !== null) {
       if (!this.#waiting.has(awaited)) this.#waiting.set(awaited, new Queue());
       return this.#waiting.get(awaited)!.push({ ...start, scenario });
@@ -148,6 +167,7 @@ export class IterationStarter {
       plannedMs: round.nowMs - (round.runMs - start.plannedMs),
       iteration: numbers.iteration(this.#schedule.index, start.iteration),
       user: numbers.user(this.#schedule.index, start.user),
+      scenarioIteration: this.#counters.get(scenario)?.(start.iteration, start.user),
       ...this.#rows.pick(scenario, start, round.runMs),
     });
   }

@@ -125,7 +125,7 @@ export class LoadEngine implements RunnerHost {
 
   /** Adds iterations or rows to the stock of a pool. */
   receiveBlocks(pool: number, blocks: readonly Block[], supply: Supply): void {
-    const stock = this.#group.loads[pool]?.stock ?? this.#group.context.rowStocks.get(pool)!;
+    const stock = this.#group.stocks.get(pool)!;
     stock.receive(blocks, supply);
     if (this.#isOver) stock.close(0);
     else if (blocks.length > 0 && pool < this.#group.loads.length) this.#retryWaiting();

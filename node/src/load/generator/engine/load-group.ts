@@ -10,7 +10,7 @@ import type { EngineContext } from './load-model.ts';
 import type { RunLimits } from './run-limits.ts';
 import { RunningLoad } from './running-load.ts';
 import { RowStock } from './stock/row-stock.ts';
-import type { StockReport } from './stock/stock.ts';
+import type { Stock, StockReport } from './stock/stock.ts';
 import { UserMoves } from './user-moves.ts';
 
 export interface LoadGroupOptions extends Pick<EngineContext, 'clock' | 'plan' | 'seed' | 'share'> {
@@ -24,6 +24,8 @@ export interface LoadGroupOptions extends Pick<EngineContext, 'clock' | 'plan' |
 export class LoadGroup {
   readonly context: EngineContext;
   readonly loads: readonly RunningLoad[];
+  /** By the number of the pool. */
+  readonly stocks: ReadonlyMap<number, Stock>;
   /** The run time up to which all loads have decided everything. */
   settledMs = -Infinity;
   readonly #recorder: IntervalRecorder;
@@ -42,7 +44,8 @@ export class LoadGroup {
     this.#limits = limits;
     const reportOf = (pool: number) => (report: StockReport) => onStock!(pool, report);
     const schedules = schedulesOf(plan);
-    const rowPools = [...poolsOf(plan)].filter(([pool]) => pool >= schedules.length);
+    const rowSources = rowSourcesOf(plan);
+    const rowPools = [...poolsOf(plan)].filter(([at]) => rowSources.pooled.some(({ pool }) => pool === at));
     this.context = {
       clock,
       plan,
@@ -51,11 +54,16 @@ export class LoadGroup {
       round,
       runner,
       numbers: new RunNumbers(schedules),
-      rowSources: rowSourcesOf(plan),
+      rowSources,
       rowStocks: new Map(rowPools.map(([pool, rows]) => [pool, new RowStock(countOf(rows), reportOf(pool))])),
       moves: onVisits !== undefined && awaitsVisits(plan) ? new UserMoves(onVisits) : null,
     };
-    this.loads = schedules.map((each, at) => new RunningLoad(this.context, each, recorder.loads[at]!, reportOf(at)));
+    this.loads = schedules.map((each, at) => new RunningLoad(this.context, each, recorder.loads[at]!, reportOf));
+    this.stocks = new Map<number, Stock>([
+      ...this.loads.flatMap(({ stock }, at) => (stock === null ? [] : [[at, stock] as const])),
+      ...this.context.rowStocks,
+      ...this.loads.flatMap(({ numberStocks }) => [...numberStocks]),
+    ]);
   }
 
   /** Whether no iteration and no `onStop` is in flight. */
@@ -83,11 +91,8 @@ export class LoadGroup {
 
   /** Accounts for what has not started, gives back the stocks, and ends all visits. */
   close(): void {
-    for (const { model, limits, stock } of this.loads) {
-      model.settleRest(limits.endMs);
-      stock?.close(0);
-    }
-    for (const stock of this.context.rowStocks.values()) stock.close();
+    for (const { model, limits } of this.loads) model.settleRest(limits.endMs);
+    for (const stock of this.stocks.values()) stock.close(0);
     this.context.moves?.flush(forGoodMs, Infinity);
   }
 

@@ -1,6 +1,7 @@
+import { sumBy } from '../../../lib/sum.ts';
 import type { Schedule } from '../../plan/schedules.ts';
 import { concurrencyOf, termsAt } from '../../schedule/load-changes.ts';
-import { iterationsPerUser } from '../../schedule/pools.ts';
+import { iterationsPerUser, numberPoolsOf } from '../../schedule/pools.ts';
 import type { RowSource } from '../../schedule/row-sources.ts';
 import { tablesOf } from '../../schedule/schedule-tables.ts';
 import { inFlightShare } from '../../schedule/stripes.ts';
@@ -10,6 +11,7 @@ import type { LoadRecorder } from './interval-recorder.ts';
 import { IterationStarter, type LoadModelHost } from './iteration-starter.ts';
 import type { EngineContext, LoadModel, TimeLimits } from './load-model.ts';
 import { IterationStock } from './stock/iteration-stock.ts';
+import { NumberStock } from './stock/number-stock.ts';
 import { PerUserStock } from './stock/per-user-stock.ts';
 import type { RowDemand, RowStock } from './stock/row-stock.ts';
 import type { StockReport } from './stock/stock.ts';
@@ -23,6 +25,8 @@ export class RunningLoad implements LoadModelHost {
   readonly recorder: LoadRecorder;
   /** Null unless the load has a fixed number of iterations. */
   readonly stock: IterationStock | null;
+  /** By the number of the pool. */
+  readonly numberStocks = new Map<number, NumberStock>();
   /** Set by `begin`. */
   model!: LoadModel;
   /** The limits of the run, with the end of this load. */
@@ -35,14 +39,23 @@ export class RunningLoad implements LoadModelHost {
     context: EngineContext,
     schedule: Schedule,
     recorder: LoadRecorder,
-    report: (report: StockReport) => void,
+    reportOf: (pool: number) => (report: StockReport) => void,
   ) {
     this.context = context;
     this.schedule = schedule;
     this.recorder = recorder;
-    this.starter = new IterationStarter(context, schedule, recorder);
+    const weightOf = (scenario: number): number => context.plan.scenarios[scenario]!.weight;
+    const byScenario = new Map<number, NumberStock>();
+    for (const { scenario, pool } of numberPoolsOf(context.plan, schedule)) {
+      const part = weightOf(scenario) / sumBy(schedule.scenarios, weightOf);
+      const stock = new NumberStock(schedule, context.share, part, reportOf(pool));
+      this.numberStocks.set(pool, stock);
+      byScenario.set(scenario, stock);
+    }
+    this.starter = new IterationStarter(context, schedule, recorder, byScenario);
     const Kind = iterationsPerUser(schedule) === null ? IterationStock : PerUserStock;
-    this.stock = schedule.load.iterations === undefined ? null : new Kind(schedule, context.share, report);
+    this.stock =
+      schedule.load.iterations === undefined ? null : new Kind(schedule, context.share, reportOf(schedule.index));
   }
 
   /** Creates the model. Load that was planned up to `joinedMs` is too late to start. */
@@ -74,6 +87,8 @@ export class RunningLoad implements LoadModelHost {
     this.starter.review(
       hasEnded || (!this.schedule.isClosed && this.settledMs > (this.stock?.lastArrivalMs ?? Infinity)),
     );
+    for (const stock of this.numberStocks.values())
+      stock.review(this.#tables, runMs, this.limits.endMs, this.starter.waitingFor(stock));
     if (runMs >= this.limits.endMs) this.stock?.close(this.recorder.inFlight);
     else this.stock?.review(runMs, this.settledMs, this.recorder.inFlight);
   }

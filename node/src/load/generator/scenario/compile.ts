@@ -24,6 +24,7 @@ export interface CompiledScenario extends UserRules, Readonly<Record<FlowKey, re
   readonly isClosedModel: boolean;
   readonly pacing: Pause | null;
   readonly hasConnectionsPerIteration: boolean;
+  readonly hasScenarioIteration: boolean;
   readonly secrets: RunSecrets;
   readonly metricTypes: ReadonlyMap<string, MetricType>;
 }
@@ -69,6 +70,7 @@ export function compileScenarios(
       hasCache: scenario.steps.some(({ cacheMs }) => cacheMs !== undefined),
       hasNewVisitors: keepsUsers && scenario.cookies === 'perIteration',
       hasConnectionsPerIteration: plan.connections === 'perIteration',
+      hasScenarioIteration: scenario.hasScenarioIteration === true,
       userVariables: isLasting ? [...columnVariables(plan, userSets), ...variablesSetBy(scenario, onStart)] : null,
       accountOf: login ? compileAccount(plan, scenario, login) : null,
       secrets,

@@ -56,7 +56,8 @@ export class Iteration implements IterationState {
     const memory = this.#reset(scenario, start.user, state, start.plannedMs);
     this.segment = this.host.segmentOf(start.plannedMs, nowMs, scenario.index);
     tally(scenario.measured, this.segment, 'begun');
-    this.variables.begin(start.iteration, start.user);
+    const inScenario = scenario.hasScenarioIteration ? (start.scenarioIteration ?? start.iteration) : null;
+    this.variables.begin(start.iteration, start.user, inScenario);
     const noRow = this.#setRows(start);
     if (noRow !== null) return this.#endWithoutData(noRow, nowMs);
     this.#restoreUser();
@@ -71,7 +72,7 @@ export class Iteration implements IterationState {
     const memory = this.#reset(scenario, user, state, nowMs)!;
     this.#onStopped = onStopped;
     this.segment = null;
-    this.variables.begin(memory.lastIteration, user);
+    this.variables.begin(memory.lastIteration, user, memory.lastScenarioIteration);
     this.#restoreUser();
     this.#run('onStop', nowMs, nowMs);
   }
@@ -134,6 +135,7 @@ export class Iteration implements IterationState {
     const memory = this.#memory;
     if (!memory?.values) return;
     memory.lastIteration = this.variables.iteration;
+    memory.lastScenarioIteration = this.variables.scenarioIteration;
     for (const name of this.scenario.userVariables!) {
       const value = this.variables.own(name);
       if (value !== undefined) memory.values.set(name, value);

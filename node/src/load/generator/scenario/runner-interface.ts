@@ -8,6 +8,8 @@ export interface IterationStart {
   readonly plannedMs: number;
   /** No other iteration of the run has this number, on any node. */
   readonly iteration: number;
+  /** Counts the iterations of the scenario, if it reads that number. Outside a load, `iteration` stands for it. */
+  readonly scenarioIteration?: number | undefined;
   /** No other user of the run has this number. Under a rate, only lasting users (plan/flow.ts) come a second time. */
   readonly user: number;
   /** The row of the scenario's data. Null if none is left; absent if the scenario has no data. */
@@ -28,6 +30,8 @@ export interface Runner {
   readonly waitingSinceMs: number;
   /** Whether another virtual user can start without having to wait for the processor. */
   readonly acceptsUsers: boolean;
+  /** Returns whether an iteration that started now would run `onStart`, or find no earlier user to continue. */
+  isNewUser?(scenario: number, user: number): boolean;
   /** Reports that an idle virtual user is no longer needed here. */
   userLeft(user: number): void;
   /**

@@ -108,6 +108,10 @@ export class ScenarioRunner implements Runner, IterationOwner {
     return shortage === 'sockets' || (shortage === null && this.nowMs() - this.waitingSinceMs <= maxBacklogMs);
   }
 
+  isNewUser(scenario: number, user: number): boolean {
+    return this.#users.isNew(this.#scenarios[scenario]!, user);
+  }
+
   userLeft(user: number): void {
     this.#users.disconnect(user);
   }

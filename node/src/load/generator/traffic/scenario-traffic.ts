@@ -90,7 +90,7 @@ export class ScenarioSampler {
     });
     return (iteration) => {
       const variables = new SampleVariables(this.#shared, this.#random);
-      variables.begin(iteration, iteration);
+      variables.begin(iteration, iteration, scenario.hasScenarioIteration ? iteration : null);
       this.#assignRows(scenario, variables);
       return render(scenario, steps, variables);
     };

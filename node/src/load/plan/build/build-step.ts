@@ -28,6 +28,7 @@ export function buildStep(
     })),
     thinkTime: buildThinkTime(input),
     ...(input.cache === undefined ? {} : { cacheMs: input.cache.ttl }),
+    ...(input.cache?.session !== undefined && { session: input.cache.session }),
     ...(timeoutMs !== undefined && { timeoutMs }),
     ...(input.onFailure === 'continue' && { onFailure: 'continue' }),
     ...buildRecord(input.record),

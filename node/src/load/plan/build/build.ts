@@ -7,6 +7,7 @@ import { iterationSources } from '../rules/data-rules.ts';
 import type { AuthInput } from '../schema/auth.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import { buildThresholds } from '../schema/thresholds.ts';
+import { variablesReadBy } from '../template/used-variables.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { buildScenarioSteps, buildSteps } from './build-flow.ts';
 import { buildLoads } from './build-load.ts';
@@ -88,6 +89,22 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
     ...(protos.protos.length > 0 && { protos: protos.protos }),
     ...(sets.length > 0 && { sets }),
     ...(data.code && { code: data.code }),
+  };
+}
+
+/** Marks the scenarios and hooks that read `${scenarioIteration}`. Only they need the number, and newer nodes. */
+export function withScenarioIteration(plan: Plan): Plan {
+  const { setup, scenarios, teardown } = plan;
+  // Parsing the templates of a large plan takes much longer than this search.
+  if (!JSON.stringify([setup, scenarios, teardown, plan.headers, plan.auth, plan.load]).includes('scenarioIteration'))
+    return plan;
+  const marked = (each: Scenario): Scenario =>
+    variablesReadBy(plan, each).has('scenarioIteration') ? { ...each, hasScenarioIteration: true } : each;
+  return {
+    ...plan,
+    scenarios: scenarios.map(marked),
+    ...(setup && { setup: marked(setup) }),
+    ...(teardown && { teardown: marked(teardown) }),
   };
 }
 

@@ -2,7 +2,7 @@ import { formatOf, type PlanTables } from '../files/read-tables.ts';
 import { TableRows } from '../files/table.ts';
 import type { DataTable, NameValue } from '../plan.ts';
 import type { Finding } from '../problems.ts';
-import { scenarioSteps, stepsAt, type StepListKey } from '../draft/steps.ts';
+import { scenarioSteps, sequencesIn, stepsAt, type StepListKey } from '../draft/steps.ts';
 import { textsIn, type PlacedTemplate } from '../raw-values.ts';
 import { builtinVariables } from '../template/template.ts';
 import { branchOf, merge, type Scope, type Sets } from './scope.ts';
@@ -19,6 +19,8 @@ export interface PlanVariables {
   /** All variables of the plan, apart from the columns of its sets. */
   readonly names: ReadonlySet<string>;
   readonly setsOfScenario: UsedSets;
+  /** Whether `scenarioIteration` is built in. It is not if the plan uses that name itself, as older plans may. */
+  readonly hasScenarioIteration: boolean;
 }
 
 /**
@@ -27,11 +29,13 @@ export interface PlanVariables {
  */
 export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariables {
   const checker = new TemplateChecker(setColumns(data), (name) => metricTypeIn(plan, name));
+  const hasScenarioIteration = !ownNames(plan, data).includes('scenarioIteration');
   const constants: readonly Setter[] = [
     ...builtinVariables.map((name): Setter => ({
       name,
       type: name === 'uuid' || name === 'newUuid' ? 'string' : 'int',
     })),
+    ...(hasScenarioIteration ? [{ name: 'scenarioIteration', type: 'int' } as const] : []),
     ...Object.keys(plan.variables ?? {}).map((name) => ({ name, type: null })),
   ];
   const setup = stepsAt(plan, 'setup', []);
@@ -70,8 +74,14 @@ export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariable
     const used = new Set([...sets, ...ofHeaders, ...(hasAuth ? [] : ofAuth)]);
     return data.sets.flatMap(({ name }, position) => (used.has(name) ? [position] : []));
   });
-  return { findings: checker.findings, names: anywhere.known, setsOfScenario };
+  return { findings: checker.findings, names: anywhere.known, setsOfScenario, hasScenarioIteration };
 }
+
+const ownNames = (plan: PlanDraft, { ofScenario, tables }: PlanTables): readonly string[] => [
+  ...Object.keys({ ...plan.variables, ...plan.data }),
+  ...ofScenario.flatMap((table) => (typeof table === 'number' ? tables[table]!.columns : [])),
+  ...settersIn(sequencesIn(plan).flat()).map(({ name }) => name),
+];
 
 /** Checks the four lists of steps of a scenario, and its pacing. `columns` are those of its `dataFile`. */
 function checkScenario(

@@ -48,6 +48,7 @@ export function ruleFindings(
     ...sequencesIn(plan).flatMap((each) => [
       ...stepsByList(each).flatMap(([, list]) => listFindings(list, addedHeaders)),
       ...duplicates(reportedNames(each)),
+      ...sessionFindings(withInnerSteps(each)),
     ]),
     ...steps.flatMap(stepFindings),
     ...headerFindings(Array.isArray(config?.customHeaders) ? [] : customHeaders(config), ['config', 'customHeaders']),
@@ -93,6 +94,15 @@ function listFindings(steps: readonly PlacedStep[], generalHeaders: readonly str
       `may take more than ${planLimits.stepsPerIteration} steps in one iteration; reduce "max" or "times" of their loops`,
     );
   return findings;
+}
+
+function sessionFindings(steps: readonly PlacedStep[]): readonly Finding[] {
+  return steps
+    .filter(({ step }) => step.cache?.session != null)
+    .slice(1)
+    .map(({ path }) =>
+      atKey([...path, 'cache', 'session'], 'a scenario has only one session; name it only in the step that logs in'),
+    );
 }
 
 /** Checks that the `since` of each `receive` names an earlier step. */

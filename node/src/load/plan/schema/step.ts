@@ -163,6 +163,17 @@ const ownKeys = z.strictObject({
   cache: z
     .strictObject({
       ttl: duration('How long the result is reused.', { minMs: 1, maxMs: planLimits.cacheMs }),
+      session: checkedText(
+        {
+          title: 'a name',
+          description: 'Marks the step as a login. Equal logins share a session only if they give it the same name.',
+          mask: 'prose',
+        },
+        (text) =>
+          /^[\p{L}\p{N}_][\p{L}\p{N}_ .-]{0,99}$/u.test(text)
+            ? null
+            : 'is not a valid name for a session; use up to 100 letters, digits, _ and -, without variables',
+      ).optional(),
     })
     .meta({
       title: 'a mapping with ttl',

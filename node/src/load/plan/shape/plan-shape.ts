@@ -147,8 +147,6 @@ export const planShape = z.strictObject({
   auth: optionalSince(20, auth),
   /** Every iteration starts with these. `isJson` marks a number, true or false. */
   variables: optionalSince(20, z.array(z.strictObject({ name: z.string(), text: z.string(), isJson: z.boolean() }))),
-  /** Present if the plan reads `${scenarioIteration}`, and has no variable of its own with that name. */
-  hasScenarioIteration: optionalSince(25, z.literal(true)),
   /** Run once for the whole cluster, before and after the load. They have no data. */
   setup: optionalSince(21, scenario),
   teardown: optionalSince(21, scenario),

@@ -84,5 +84,7 @@ export const scenario = z.strictObject({
   onStart: optionalSince(24, flow),
   finally: optionalSince(24, flow),
   onStop: optionalSince(24, flow),
+  /** Present if it reads `${scenarioIteration}`, and the plan has no variable of its own with that name. */
+  hasScenarioIteration: optionalSince(25, z.literal(true)),
   measured: optionalSince(24, z.literal(false)),
 });

@@ -30,6 +30,20 @@ export function variablesIn(plan: Plan): ReadonlySet<string> {
   return new Set([...templatesIn(plan).flatMap((each) => variablesOf(each, columns)), ...ofExpressions]);
 }
 
+/** Lists the variables that one scenario uses, also through general headers, `auth` and `pacing`. */
+export const variablesReadBy = (
+  { setup: _setup, teardown: _teardown, ...plan }: Plan,
+  scenario: Scenario,
+): ReadonlySet<string> => variablesIn({ ...plan, scenarios: [scenario] });
+
+/** Returns whether a scenario has `onStart`, and reads none of these variables anywhere else. */
+export function isUnreadAfterStart(plan: Plan, { onStart, ...scenario }: Scenario, names: Iterable<string>): boolean {
+  if (onStart === undefined) return false;
+  const rows = nodesOf(onStart).flatMap((node) => ('step' in node ? node.step : []));
+  const later = variablesReadBy(plan, { ...scenario, steps: scenario.steps.filter((_, row) => !rows.includes(row)) });
+  return [...names].every((name) => !later.has(name));
+}
+
 /** Lists the conditions of one node of a flow and the content of each `${...}` in it, without those of its inner nodes. */
 export function placeholdersAt({ steps }: Scenario, node: FlowNode): readonly string[] {
   const step = 'step' in node ? steps[node.step]! : null;

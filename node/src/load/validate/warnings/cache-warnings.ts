@@ -1,22 +1,34 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { columnVariables, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
+import { columnVariables, nodesOf, sequencesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
-import { variablesIn } from '../../plan/template/used-variables.ts';
+import { schedulesOf } from '../../plan/schedules.ts';
+import { variablesReadBy } from '../../plan/template/used-variables.ts';
 
 /** Warns where a cached step makes a run use other test data than the plan suggests, which no figure would reveal. */
 export function cacheWarnings(plan: Plan): readonly string[] {
   return plan.scenarios.flatMap((scenario) => {
     const login = scenario.steps.find(({ cacheMs }) => cacheMs !== undefined);
     if (login === undefined || (scenario.data ?? scenario.sets) === undefined) return [];
-    const ofLogin = variablesOf(plan, cachedPartOf(scenario));
+    const ofLogin = variablesReadBy(plan, cachedPartOf(scenario));
     return [...pinnedColumns(plan, scenario, ofLogin), ...changingRows(plan, scenario, ofLogin)].map(
       (effect) => `"${login.name}" of "${scenario.name}" has a cache, so ${effect}`,
     );
   });
 }
 
-const variablesOf = ({ setup: _setup, teardown: _teardown, ...plan }: Plan, scenario: Scenario): ReadonlySet<string> =>
-  variablesIn({ ...plan, scenarios: [scenario] });
+/** Warns of names that cannot make scenarios share a session or keep it apart. */
+export function idleSessionNames(plan: Plan): readonly string[] {
+  return sequencesOf(plan).flatMap((scenario) => {
+    const login = scenario.steps.find(({ session }) => session !== undefined);
+    if (login === undefined) return [];
+    const load = schedulesOf(plan).find(({ scenarios }) => scenarios.includes(plan.scenarios.indexOf(scenario)));
+    const problem = `the "session" of "${login.name}" in "${scenario.name}" has no effect, because`;
+    if (load?.isClosed !== true || load.scenarios.length === 1)
+      return `${problem} only the scenarios of one "concurrent" load share users; remove it`;
+    if (!nodesOf(scenario.onStart ?? []).some((node) => 'step' in node)) return [];
+    return `${problem} a scenario with requests in "onStart" always has its own session; remove it`;
+  });
+}
 
 /** Keeps the cached steps, and the variables that `set` or `call` may have prepared for them. */
 function cachedPartOf(scenario: Scenario): Scenario {
@@ -31,7 +43,10 @@ function pinnedColumns(plan: Plan, scenario: Scenario, ofLogin: ReadonlySet<stri
   if (scenario.data === undefined) return [];
   const { name, columns, rowCount } = plan.tables![scenario.data.table]!;
   // A column that is only compared with responses, such as the name of the account, does not change the load.
-  const sent = variablesOf(plan, { ...scenario, steps: scenario.steps.map((step) => ({ ...step, assertions: [] })) });
+  const sent = variablesReadBy(plan, {
+    ...scenario,
+    steps: scenario.steps.map((step) => ({ ...step, assertions: [] })),
+  });
   const pinned = columns.find((column) => sent.has(column) && !ofLogin.has(column));
   if (pinned === undefined || rowCount === 1) return [];
   return [

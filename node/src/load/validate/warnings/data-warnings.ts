@@ -1,14 +1,17 @@
 import { sum } from '../../../lib/sum.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { arrivalsBefore } from '../../schedule/arrivals.ts';
+import { isOpenEnded } from '../../schedule/choose-scenario.ts';
 import { totalAt } from '../../schedule/curve.ts';
 import { rowSourcesOf } from '../../schedule/row-sources.ts';
 import { journeyMs } from '../../plan/extent.ts';
 import { TableRows } from '../../plan/files/table.ts';
+import { columnVariables } from '../../plan/flow.ts';
+import { isUnreadAfterStart } from '../../plan/template/used-variables.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { scheduleOf, schedulesOf, type Schedule } from '../../plan/schedules.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
-import { cacheWarnings } from './cache-warnings.ts';
+import { cacheWarnings, idleSessionNames } from './cache-warnings.ts';
 import { oddRows } from './odd-rows.ts';
 import { rowsOf } from './url-warnings.ts';
 import { looksLikeTemplate } from './variable-warnings.ts';
@@ -20,6 +23,7 @@ export const dataWarnings = (plan: Plan): string[] => [
   ...unusedSets(plan),
   ...tooFewRows(plan),
   ...cacheWarnings(plan),
+  ...idleSessionNames(plan),
 ];
 
 function rowsThatAreNoData(plan: Plan): string[] {
@@ -72,9 +76,17 @@ function tooFewRows(plan: Plan): string[] {
     ),
     ...sets.map((set, at) => ({ ...set, table: plan.sets![at]!.table, keepers: set.isPerUser ? set.scenarios : [] })),
   ];
-  return sources.flatMap(({ strategy, rowCount, table, scenarios: takers, keepers }) => {
+  return sources.flatMap(({ id, strategy, rowCount, table, scenarios: takers, keepers }) => {
     const others = takers.filter((at) => !keepers.includes(at));
     const needed = strategy === 'unique' ? usersOf(plan, keepers) + iterationsOf(plan, others) : 0;
+    const isUnbounded = strategy === 'unique' && others.some((at) => isOpenEnded(scheduleOf(plan, at)));
+    if (rowCount >= needed && !isUnbounded) return [];
+    const set = plan.sets?.[id - scenarios.length];
+    const columns = set ? columnVariables(plan, [id - scenarios.length]) : tables[table]!.columns;
+    if (others.length > 0 && others.every((at) => isUnreadAfterStart(plan, scenarios[at]!, columns)))
+      return set
+        ? `only "onStart" reads the set "${clip(set.name)}", but every iteration uses up one of its unique rows; add "per: user" to the set`
+        : `only "onStart" reads ${tables[table]!.name}, but every iteration uses up one of its unique rows; replace "dataFile" with a set under "data" that has "per: user"`;
     if (rowCount >= needed) return [];
     const who = takers.map((at) => `"${scenarios[at]!.name}"`).join(' and ');
     return `${tables[table]!.name} has ${formatCounted(rowCount, 'row')}, but ${who} ${takers.length === 1 ? 'needs' : 'need'} about ${formatCount(needed)}, because none is used twice; add rows, or write "strategy: cycle"`;

@@ -56,7 +56,7 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
 /** Matches `order.times[0]`, without a method that is called on it. */
 const fieldPath = /(?<!has\()\b(?!vars\.)[A-Za-z_]\w*(?:\.\w+\b(?!\()|\[\d+\])+/g;
 const bindings = ['response', 'message', 'event'] as const;
-const builtinNumbers: readonly string[] = ['timestamp', 'iteration', 'user'];
+const builtinNumbers: readonly string[] = ['timestamp', 'iteration', 'scenarioIteration', 'user'];
 
 const dropsSeconds = (source: string): boolean =>
   /-\s*(?:[\w.]+|timestamp\([^()]*\))\s*\)\.getMilliseconds\(/.test(source) && !source.includes('getSeconds');

@@ -24,11 +24,6 @@ export class RowStock extends Stock {
   #missedAtMs = -Infinity;
   #missedBy = -1;
 
-  /** Whether any generator needs rows that idle users hold. */
-  get isWanted(): boolean {
-    return this.supply.isShort;
-  }
-
   /** Returns whether the free users of a scenario should give up their rows, because others need them. */
   isWantedFrom(scenario: number): boolean {
     return this.#shortSinceMs === Infinity ? this.isWanted : this.#missedBy !== scenario;

@@ -6,7 +6,7 @@ export interface StockReport extends BlockRequest {
   readonly received: number;
 }
 
-/** The iterations or rows that a generator holds of one pool. Each subclass decides how many to hold. */
+/** The iterations, rows or numbers that a generator holds of one pool. Each subclass decides how many to hold. */
 export abstract class Stock {
   protected supply: Supply;
   readonly #report: (report: StockReport) => void;
@@ -25,6 +25,11 @@ export abstract class Stock {
 
   get size(): number {
     return this.#size;
+  }
+
+  /** Whether any generator needs rows that idle users hold. */
+  get isWanted(): boolean {
+    return this.supply.isShort;
   }
 
   receive(blocks: readonly Block[], supply: Supply): void {

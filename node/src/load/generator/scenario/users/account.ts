@@ -10,6 +10,8 @@ import { jsonFields } from './request-fields.ts';
 export interface Account {
   /** Equal for the scenarios in which the user sends the same login. */
   readonly key: string;
+  /** Equal for the scenarios that prepare the session alike. Null if any session of the account will do. */
+  readonly preparation: string | null;
   /** By row, a key for each shared step of the login, which is equal in the scenarios that send the same request. */
   readonly stepKeys: ReadonlyMap<number, string>;
   readonly mayUseSharedCookies: boolean;
@@ -17,14 +19,21 @@ export interface Account {
 
 /** Marks a value that is not known before the iteration runs. */
 const unknown = '\0';
+/** Marks an unknown value that also differs each time it is worked out. */
+const changing = '\0changing';
 const changingVariables = ['timestamp', 'iteration', 'uuid', 'newUuid'];
 const maxTextLength = 1_000;
 
 /** Returns a function that finds the account from the variables with which a user first begins the scenario. */
 export function compileAccount(plan: Plan, scenario: Scenario, login: Login): (variables: Variables) => Account {
-  const { accountRows, sharedSteps, mayUseSharedCookies } = login;
+  const { accountRows, session, preparingRows, sharedSteps, mayUseSharedCookies } = login;
   if (accountRows.length === 0) {
-    const own = { key: `scenario ${plan.scenarios.indexOf(scenario)}`, stepKeys: new Map(), mayUseSharedCookies };
+    const own = {
+      key: `scenario ${plan.scenarios.indexOf(scenario)}`,
+      preparation: null,
+      stepKeys: new Map(),
+      mayUseSharedCookies,
+    };
     return () => own;
   }
   const columns = columnVariables(plan);
@@ -36,7 +45,8 @@ export function compileAccount(plan: Plan, scenario: Scenario, login: Login): (v
     const repeatsBefore = (row: number): number =>
       rows.filter((at) => at < row && requests[at] === requests[row]).length;
     return {
-      key: [scenario.cookies, ...accountRows.map((row) => requests[row])].join(),
+      key: [session, scenario.cookies, ...accountRows.map((row) => requests[row])].join(),
+      preparation: preparingRows?.map((row) => requests[row]).join() ?? null,
       stepKeys: new Map(rows.map((row) => [row, `${requests[row]!} ${repeatsBefore(row)}`])),
       mayUseSharedCookies,
     };
@@ -62,7 +72,7 @@ class LoginPreview {
     this.#login = login;
     this.#columns = columns;
     this.#variables = variables;
-    this.#lastRow = Math.max(...login.sharedSteps.keys());
+    this.#lastRow = Math.max(...login.sharedSteps.keys(), ...(login.preparingRows ?? []));
   }
 
   /** `conditions` describes the branches in which the nodes are. */
@@ -90,12 +100,16 @@ class LoginPreview {
 
   #send(row: number, conditions: string): void {
     const { method, path, fields, headers } = this.#login.requests[row]!;
-    // Two scenarios that each invent or fetch a user name get two accounts.
-    const isOwn = this.#fill(fields.filter(({ name }) => accountField.test(name))).includes(unknown);
+    // Two scenarios that each invent or fetch a user name get two accounts, and two random choices get two sessions.
+    const isOwn = this.#login.preparingRows?.includes(row)
+      ? (this.#render(path) + this.#fill(fields)).includes(changing)
+      : this.#fill(fields.filter(({ name }) => accountField.test(name))).includes(unknown);
     const parts = [conditions, method, this.#render(path), this.#fill(fields), this.#fill(headers)];
     const request = (this.requests[row] = digest(JSON.stringify([...parts, isOwn && this.#scenario.name])));
-    for (const { name, ...sought } of this.#scenario.steps[row]!.extract)
-      this.#assign(name, unknown + request + this.#fill(jsonFields(JSON.stringify(sought))), conditions);
+    for (const { name, ...sought } of this.#scenario.steps[row]!.extract) {
+      const mark = 'pick' in sought && sought.pick === 'random' ? changing : unknown;
+      this.#assign(name, mark + request + this.#fill(jsonFields(JSON.stringify(sought))), conditions);
+    }
   }
 
   #assign(name: string, value: string, conditions: string): void {
@@ -115,15 +129,19 @@ class LoginPreview {
   #valueOf(placeholder: string): string {
     if (!isExpression(placeholder) || this.#columns.has(placeholder)) return this.#variable(placeholder);
     const inputs = variablesOf([{ variable: placeholder }], this.#columns).map((name) => this.#variable(name));
-    return [placeholder, ...inputs, /random|fake|pick/.test(placeholder) ? unknown : ''].join();
+    return [placeholder, ...inputs, /random|fake|pick/.test(placeholder) ? changing : ''].join();
   }
 
   #variable(name: string): string {
     const variables = this.#variables;
-    const given = changingVariables.includes(name) ? variables.own(name) : variables.lookUp(name);
-    const text = this.#assigned.get(name) ?? given?.text ?? unknown + name;
+    const isChanging =
+      name === 'scenarioIteration' ? variables.scenarioIteration !== null : changingVariables.includes(name);
+    const given = isChanging ? variables.own(name) : variables.lookUp(name);
+    const text = this.#assigned.get(name) ?? given?.text ?? (isChanging ? changing : unknown) + name;
     // Variables that are built from each other could otherwise double in length at each step.
-    return text.length <= maxTextLength ? text : digest(text) + (text.includes(unknown) ? unknown : '');
+    return text.length <= maxTextLength
+      ? text
+      : digest(text) + ([changing, unknown].find((mark) => text.includes(mark)) ?? '');
   }
 }
 

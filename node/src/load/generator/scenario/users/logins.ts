@@ -1,7 +1,8 @@
 import { nodesOf } from '../../../plan/flow.ts';
 import type { Extraction, NameValue, Plan, Scenario } from '../../../plan/plan.ts';
 import { schedulesOf } from '../../../plan/schedules.ts';
-import { requestFieldsOf, type RequestFields } from './request-fields.ts';
+import { cachedRows, preparesSession, type ScenarioRequests } from './preparation.ts';
+import { isRead, requestFieldsOf, type RequestFields } from './request-fields.ts';
 
 // A user must choose its session before it sends the first step, so logins are recognized from the plan alone.
 
@@ -22,6 +23,10 @@ export interface Login {
   readonly responseVariants: readonly string[];
   /** The steps whose requests determine the account. Empty with `onStart`, whose session no other login shares. */
   readonly accountRows: readonly number[];
+  /** The name that the plan gives to the session, or an empty text. */
+  readonly session: string;
+  /** The cached steps that prepare the session after the login. Null if any session of the account will do. */
+  readonly preparingRows: readonly number[] | null;
   /**
    * The cached steps that another scenario may send instead, with their extractions. An extraction is named after what
    * it looks for, because scenarios may give the same value different names.
@@ -39,10 +44,14 @@ export function findLogins(plan: Plan): ReadonlyMap<Scenario, Login> {
     const scenarios = schedule.scenarios.map((at) => plan.scenarios[at]!);
     if (scenarios.length === 1 || !scenarios.some((each) => sendsOnStart(each) || cachedRows(each).length > 0))
       continue;
-    const found = scenarios.map((scenario) => {
-      const requests = scenario.steps.map((step) => requestFieldsOf(plan, scenario, step));
-      return { scenario, requests, login: loginOf(scenario, requests) };
-    });
+    const all = scenarios.map((scenario) => ({
+      scenario,
+      requests: scenario.steps.map((step) => requestFieldsOf(plan, scenario, step)),
+    }));
+    const found = all.map((own) => ({
+      ...own,
+      login: loginOf(own, (row) => !plan.isBeforeRules5 && preparesSession(own, row, all)),
+    }));
     const mayUseSharedCookies = !found.some(
       ({ scenario, requests, login }) =>
         login === null && scenario.cookies === undefined && requests.some(sendsAccount),
@@ -70,11 +79,25 @@ export function extractionsOfOthers(
   return [...byName.values()].filter(({ name }) => name.startsWith(own.responseVariants[row]!));
 }
 
-function loginOf(scenario: Scenario, requests: readonly RequestFields[]): Omit<Login, 'mayUseSharedCookies'> | null {
-  if (sendsOnStart(scenario)) return { requests: [], responseVariants: [], accountRows: [], sharedSteps: new Map() };
-  const mentions = (row: number, words: RegExp): boolean =>
-    words.test(`${scenario.steps[row]!.name} ${requests[row]!.path}`) || hasField(requests[row]!, passwordField);
+function loginOf(
+  { scenario, requests }: ScenarioRequests,
+  prepares: (row: number) => boolean,
+): Omit<Login, 'mayUseSharedCookies'> | null {
+  if (sendsOnStart(scenario))
+    return {
+      requests: [],
+      responseVariants: [],
+      accountRows: [],
+      session: '',
+      preparingRows: null,
+      sharedSteps: new Map(),
+    };
   const cached = cachedRows(scenario);
+  const named = cached.find((row) => scenario.steps[row]!.session !== undefined);
+  const mentions = (row: number, words: RegExp): boolean =>
+    row === named ||
+    words.test(`${scenario.steps[row]!.name} ${requests[row]!.path}`) ||
+    hasField(requests[row]!, passwordField);
   const aboutSession = cached.filter((row) => mentions(row, sessionWords));
   const posted = aboutSession.filter((row) => !isRead(requests[row]!));
   // A GET beside a POST only loads the form, which other scenarios with the same account may not need.
@@ -107,11 +130,13 @@ function loginOf(scenario: Scenario, requests: readonly RequestFields[]): Omit<L
       };
     });
   const sharedSteps = new Map(cached.filter((row) => row <= lastRow).map((row) => [row, extractionsOf(row)]));
-  return { requests: essential, responseVariants, accountRows, sharedSteps };
+  const preparing = cached.filter((row) => row > logins[0]! && !accountRows.includes(row) && prepares(row));
+  // Scenarios share a user's cookies anyway, but one that takes a token expects nobody else to have prepared it.
+  const takesToken = logins.some((row) => scenario.steps[row]!.extract.length > 0);
+  const preparingRows = named === undefined && (takesToken || preparing.length > 0) ? preparing : null;
+  const session = named === undefined ? '' : scenario.steps[named]!.session!;
+  return { requests: essential, responseVariants, accountRows, session, preparingRows, sharedSteps };
 }
-
-const cachedRows = ({ steps }: Scenario): readonly number[] =>
-  [...steps.keys()].filter((row) => steps[row]!.cacheMs !== undefined);
 
 const sendsOnStart = ({ onStart = [] }: Scenario): boolean => nodesOf(onStart).some((node) => 'step' in node);
 
@@ -119,8 +144,6 @@ const sendsOnStart = ({ onStart = [] }: Scenario): boolean => nodesOf(onStart).s
 export const sendsAccount = (request: RequestFields): boolean =>
   (hasField(request, passwordField) && !isRead(request)) ||
   (loginWords.test(request.path) && request.fields.some(isEssential));
-
-const isRead = ({ method }: RequestFields): boolean => method === 'GET' || method === 'HEAD';
 
 const hasField = ({ fields }: RequestFields, names: RegExp): boolean => fields.some(({ name }) => names.test(name));
 

@@ -23,6 +23,8 @@ export interface RequestFields {
   readonly headers: readonly NameValue[];
 }
 
+export const isRead = ({ method }: RequestFields): boolean => method === 'GET' || method === 'HEAD';
+
 /** Splits what a step sends into fields, so that the requests of two scenarios can be compared. */
 export function requestFieldsOf(plan: Plan, { auth = plan.auth }: Scenario, step: Step): RequestFields {
   const { method = 'GET', path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};

@@ -28,6 +28,7 @@ export class ScenarioMemory {
   /** The cookies of `onStart`, if each iteration starts with them. */
   startCookies: readonly ReceivedCookies[] = [];
   lastIteration = 0;
+  lastScenarioIteration: number | null = null;
 }
 
 /** What a user keeps from one request to the next: sessions, connections and variables. */
@@ -43,7 +44,7 @@ export class UserState {
   #session = this.#shared;
   #stepKeys: Account['stepKeys'] | null = null;
   #userVariables: UserRules['userVariables'] = null;
-  #byAccount: Map<string, Session> | null = null;
+  #logins: { readonly key: string; preparation: Account['preparation']; readonly session: Session }[] | null = null;
   #memories: Map<UserRules, ScenarioMemory> | null = null;
 
   /** The cookies of the current session. Null until a response sets one. */
@@ -81,12 +82,19 @@ export class UserState {
 
   #sessionFor(account: Account | null, isPerIteration: boolean): Session {
     if (account === null) return isPerIteration ? new Session(true) : this.#shared;
-    const byAccount = (this.#byAccount ??= new Map<string, Session>());
+    const { key, preparation, mayUseSharedCookies } = account;
+    const logins = (this.#logins ??= []);
+    const known = logins.find(
+      (each) => each.key === key && (preparation === null || (each.preparation ?? preparation) === preparation),
+    );
+    if (known !== undefined) {
+      known.preparation ??= preparation;
+      return known.session;
+    }
     // The first account takes the shared cookies, so that scenarios without a login run in its session.
-    const takesShared =
-      account.mayUseSharedCookies && !isPerIteration && ![...byAccount.values()].includes(this.#shared);
-    const session = byAccount.get(account.key) ?? (takesShared ? this.#shared : new Session(isPerIteration));
-    byAccount.set(account.key, session);
+    const takesShared = mayUseSharedCookies && !isPerIteration && logins.every((each) => each.session !== this.#shared);
+    const session = takesShared ? this.#shared : new Session(isPerIteration);
+    logins.push({ key, preparation, session });
     return session;
   }
 
@@ -114,7 +122,7 @@ export class UserState {
     this.disconnect();
     this.#shared.clear();
     this.ofCode?.release();
-    this.ofCode = this.#byAccount = this.#memories = null;
+    this.ofCode = this.#logins = this.#memories = null;
   }
 }
 
@@ -138,6 +146,12 @@ export class UserStates {
     let state = this.#byNumber.get(user);
     if (state === undefined) this.#byNumber.set(user, (state = new UserState()));
     return state;
+  }
+
+  /** Returns whether `take` would return a user that has yet to start the scenario. */
+  isNew(scenario: UserRules, user: number): boolean {
+    if (scenario.keepsUsers) return this.#byNumber.get(user)?.hasStarted(scenario) !== true;
+    return (this.#returning.get(scenario)?.length ?? 0) === 0;
   }
 
   /** Closes the connections of a virtual user that this generator no longer runs. */

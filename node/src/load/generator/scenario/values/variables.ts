@@ -49,6 +49,8 @@ const maxDerivedSecrets = 100;
  */
 export class Variables implements Scope {
   iteration = 0;
+  /** Null unless the scenario reads the built-in variable of this name. */
+  scenarioIteration: number | null = null;
   user = 0;
   /** Why the last variable, expression or template that failed has no value. It is not masked yet. */
   problem = '';
@@ -70,7 +72,8 @@ export class Variables implements Scope {
     this.#sources = sources;
   }
 
-  begin(iteration: number, user: number): void {
+  begin(iteration: number, user: number, scenarioIteration: number | null = null): void {
+    this.scenarioIteration = scenarioIteration;
     this.iteration = iteration;
     this.user = user;
     this.#random = this.#derivedSecrets = null;
@@ -121,7 +124,7 @@ export class Variables implements Scope {
   /** Returns a child scope that inherits these variables and their random numbers. Its assignments stay local. */
   fork(): Variables {
     const copy = new Variables(this.#sources);
-    copy.begin(this.iteration, this.user);
+    copy.begin(this.iteration, this.user, this.scenarioIteration);
     copy.#random = this.#randomNumbers();
     copy.#derivedSecrets = this.#derivedSecrets && [...this.#derivedSecrets];
     copy.#outer = { variables: this, read: new Set() };
@@ -233,7 +236,8 @@ export class Variables implements Scope {
   typed(name: string): unknown {
     const value = this.#named(name);
     if (value === undefined) return undefined;
-    const isNumber = (name === 'iteration' || name === 'user' || name === 'timestamp') && !this.own(name);
+    const isCounter = name === 'iteration' || (name === 'scenarioIteration' && this.scenarioIteration !== null);
+    const isNumber = (isCounter || name === 'user' || name === 'timestamp') && !this.own(name);
     return isNumber ? BigInt(value.text) : typedValue(value);
   }
 
@@ -272,6 +276,8 @@ export class Variables implements Scope {
         return { text: String(this.#sources.unixMs()), isJson: false };
       case 'iteration':
         return { text: String(this.iteration), isJson: false };
+      case 'scenarioIteration':
+        return this.scenarioIteration === null ? undefined : { text: String(this.scenarioIteration), isJson: false };
       case 'user':
         return { text: String(this.user), isJson: false };
       case 'uuid':

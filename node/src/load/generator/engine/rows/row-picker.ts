@@ -1,17 +1,21 @@
-import type { Plan } from '../../plan/plan.ts';
-import type { Schedule } from '../../plan/schedules.ts';
-import { hash, type ScenarioDealer } from '../../schedule/choose-scenario.ts';
-import { type IterationOfUser, type RowChooser, rowChoosers } from '../../schedule/compat/earlier-rows.ts';
-import { reservedRows, type RowSource } from '../../schedule/row-sources.ts';
-import type { ScheduleTable } from '../../schedule/types.ts';
-import type { EngineContext } from './load-model.ts';
-import type { IterationStart } from '../scenario/runner-interface.ts';
-import type { RowStock } from './stock/row-stock.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import type { Schedule } from '../../../plan/schedules.ts';
+import { hash, type ScenarioDealer } from '../../../schedule/choose-scenario.ts';
+import { type IterationOfUser, type RowChooser, rowChoosers } from '../../../schedule/compat/earlier-rows.ts';
+import { reservedRows, type RowSource } from '../../../schedule/row-sources.ts';
+import type { ScheduleTable } from '../../../schedule/types.ts';
+import type { EngineContext } from '../load-model.ts';
+import type { IterationStart } from '../../scenario/runner-interface.ts';
+import type { RowStock } from '../stock/row-stock.ts';
+import { RowOrder } from './row-order.ts';
 
 /** How the iterations of one load get their rows from one source. */
 interface Feed {
-  /** Returns the row if it follows from the numbers, null if none is left, or undefined if it must come from `stock`. */
-  readonly rowOf: (start: IterationOfUser, runMs: number) => number | null | undefined;
+  /**
+   * Returns the row, null if none is left, or undefined if it must come from `stock`. Without a stock, each call may
+   * move on to the next row.
+   */
+  readonly rowOf: (start: IterationOfUser, scenario: number, runMs: number) => number | null | undefined;
   readonly stock?: RowStock | undefined;
   /** The rows that users have taken from the stock. Absent if each iteration takes a new row. */
   readonly held?: Map<number, number> | undefined;
@@ -23,22 +27,27 @@ export class RowPicker {
   readonly #feeds = new Map<number, readonly Feed[]>();
   readonly #earlier: readonly (RowChooser | null)[];
   readonly #plan: Plan;
+  readonly #order: RowOrder;
 
-  constructor(
-    context: Pick<EngineContext, 'plan' | 'seed' | 'numbers' | 'rowSources' | 'rowStocks'>,
-    schedule: Schedule,
-    dealer: ScenarioDealer,
-  ) {
+  constructor(context: EngineContext, schedule: Schedule, dealer: ScenarioDealer) {
     const { plan, seed, rowSources, rowStocks } = context;
     this.#plan = plan;
     this.#earlier = plan.hasEarlierRules ? rowChoosers(plan, seed) : [];
+    const ordered = [...rowSources.files, ...rowSources.sets]
+      .filter((source) => source !== null)
+      .filter(
+        ({ schedules, strategy, pool, isPerUser }) =>
+          schedules.includes(schedule) && strategy !== 'random' && pool === null && !(isPerUser && schedule.isClosed),
+      );
+    this.#order = new RowOrder(context, schedule, dealer, ordered);
     const byId = new Map<number, Feed>();
     const feedOf = (source: RowSource): Feed => {
+      if (byId.has(source.id)) return byId.get(source.id)!;
       const isPerUser = source.isPerUser && (schedule.isClosed || rowSources.sets.includes(source));
       const held = isPerUser && source.pool !== null ? new Map<number, number>() : undefined;
-      const numbered = numberedRows(context, schedule, source, dealer);
-      const feed = byId.get(source.id) ?? {
-        rowOf: (start) => held?.get(start.user) ?? numbered(start),
+      const numbered = numberedRows(context, schedule, source, this.#order);
+      const feed: Feed = {
+        rowOf: (start, scenario) => held?.get(start.user) ?? numbered(start, scenario),
         stock: rowStocks.get(source.pool ?? -1),
         held,
       };
@@ -51,19 +60,21 @@ export class RowPicker {
         rowSources.files[at] ?? [],
         (plan.scenarios[at]!.sets ?? []).map((set) => rowSources.sets[set]!),
       ].flat();
-      if (earlier) this.#feeds.set(at, [{ rowOf: (start, runMs) => earlier.choose(start, runMs) }]);
+      if (earlier) this.#feeds.set(at, [{ rowOf: (start, _, runMs) => earlier.choose(start, runMs) }]);
       else if (sources.length > 0) this.#feeds.set(at, sources.map(feedOf));
     }
   }
 
   setTables(tables: readonly ScheduleTable[]): void {
     for (const rows of this.#earlier) rows?.setTables(tables);
+    this.#order.setTables(tables);
   }
 
   /** Returns the stock for which an iteration has to wait, or null if `pick` can be called. */
   awaited(scenario: number, start: IterationOfUser, runMs: number): RowStock | null {
     for (const { rowOf, stock } of this.#feeds.get(scenario) ?? noFeeds)
-      if (stock?.size === 0 && rowOf(start, runMs) === undefined && stock.mustWait(scenario, runMs)) return stock;
+      if (stock?.size === 0 && rowOf(start, scenario, runMs) === undefined && stock.mustWait(scenario, runMs))
+        return stock;
     return null;
   }
 
@@ -72,8 +83,8 @@ export class RowPicker {
     const feeds = this.#feeds.get(scenario);
     if (feeds === undefined) return null;
     const { data, sets } = this.#plan.scenarios[scenario]!;
-    if (sets === undefined) return { row: takeRow(feeds[0]!, start, runMs) };
-    const rows = feeds.map((feed) => takeRow(feed, start, runMs));
+    if (sets === undefined) return { row: takeRow(feeds[0]!, start, scenario, runMs) };
+    const rows = feeds.map((feed) => takeRow(feed, start, scenario, runMs));
     return data === undefined ? { rows } : { row: rows[0] ?? null, rows: rows.slice(1) };
   }
 
@@ -91,6 +102,7 @@ export class RowPicker {
 
   /** Frees the rows of a user that has left. */
   release(user: number): void {
+    this.#order.release(user);
     for (const feeds of this.#feeds.values()) {
       for (const { held, stock } of feeds) {
         const row = held?.get(user);
@@ -102,23 +114,23 @@ export class RowPicker {
 
 const noFeeds: readonly Feed[] = [];
 
-function takeRow({ rowOf, stock, held }: Feed, start: IterationOfUser, runMs: number): number | null {
-  const numbered = rowOf(start, runMs);
+function takeRow({ rowOf, stock, held }: Feed, start: IterationOfUser, scenario: number, runMs: number): number | null {
+  const numbered = rowOf(start, scenario, runMs);
   if (numbered !== undefined) return numbered;
   const row = stock!.take();
   if (row !== null) held?.set(start.user, row);
   return row;
 }
 
-/** Finds rows from the numbers of iterations and users, so that all nodes agree without communicating. */
+/** Finds the rows that a generator can choose without communicating. */
 function numberedRows(
   { seed, numbers }: Pick<EngineContext, 'seed' | 'numbers'>,
   schedule: Schedule,
   source: RowSource,
-  dealer: ScenarioDealer,
-): (start: IterationOfUser) => number | null | undefined {
+  order: RowOrder,
+): (start: IterationOfUser, scenario: number) => number | null | undefined {
   const { index, isClosed, workers } = schedule;
-  const { id, isPerUser, pool, rowCount, schedules, strategy } = source;
+  const { id, isPerUser, pool, rowCount, strategy } = source;
   if (strategy === 'random')
     return ({ iteration, user }) =>
       hash(seed ^ (id + 1), numbers.iteration(index, isPerUser ? user : iteration)) % rowCount;
@@ -129,9 +141,6 @@ function numberedRows(
     return ({ user }) => (pool !== null && user >= workers! ? undefined : within(first + user));
   }
   if (pool !== null) return () => undefined;
-  const rankOf = dealer.ranksAmong(source.scenarios);
-  // Loads that began with the same row would keep asking for what the target has just cached.
-  const first = Math.max(reservedRows(source), Math.floor((rowCount * schedules.indexOf(schedule)) / schedules.length));
-  // Under a rate, a user has the number of its first iteration.
-  return ({ iteration, user }) => within(first + rankOf(isPerUser ? user : iteration, user));
+  const positionOf = order.positionsIn(source);
+  return (start, scenario) => within(positionOf(start, scenario));
 }

@@ -1,0 +1,96 @@
+import { expect, it } from 'vitest';
+import type { IterationStart } from '../../../node/src/load/generator/scenario/runner-interface.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+// Three nodes with two generators each. The target answers one node four times as slowly as the others.
+
+const upTo = (count: number): number[] => [...Array(count).keys()];
+const rows = (count: number) => ({ rows: upTo(count).map((id) => ({ id })) });
+const get = (path: string) => [{ request: { method: 'GET', path } }];
+const users = (count: number, more: object = {}) => ({ model: 'concurrent', users: count, ...more });
+const sorted = (numbers: readonly (number | null | undefined)[]) => numbers.toSorted((one, other) => one! - other!);
+const rowsOf = (starts: readonly IterationStart[], set = 0) => starts.map((each) => each.rows![set]!);
+const firstOfEachUser = (starts: readonly IterationStart[]) =>
+  [...Map.groupBy(starts, ({ user }) => user).values()].map(([first]) => first!);
+
+async function run(plan: object, disturb?: (sim: SimulatedCluster) => void): Promise<readonly IterationStart[]> {
+  const sim = new SimulatedCluster(1, 3, 300);
+  sim.target.iterationMs = (slot) => sim.world.random.between(20, 200) * (slot.startsWith('n1') ? 4 : 1);
+  await sim.untilFormed();
+  const config = { baseUrl: 'http://127.0.0.1:17400', duration: '10s' };
+  await sim.submit(JSON.stringify({ version: '1.0', config, ...plan }));
+  await sim.until(() => (sim.runMs() ?? -1) >= 0);
+  disturb?.(sim);
+  expect(await sim.untilOver()).toBe(true);
+  expect(sim.bugs).toEqual([]);
+  return sim.witness.iterations.map(({ start }) => start);
+}
+
+const counting = (load: object, path = '/${scenarioIteration}') => ({
+  load,
+  scenarios: [
+    { name: 'often', weight: 7, steps: get(path) },
+    { name: 'seldom', weight: 2, steps: get(path) },
+    { name: 'apart', load: users(2), steps: get(path) },
+  ],
+});
+const numbersByScenario = (starts: readonly IterationStart[]) =>
+  upTo(3).map((at) => sorted(starts.filter(({ scenario }) => scenario === at).map((each) => each.scenarioIteration)));
+
+it.each([
+  { model: 'rps', target: 20 },
+  users(7, { iterations: 100 }),
+  users(7, { iterationsPerUser: 11 }),
+  users(7),
+  users(70),
+  users(70, { pacing: '3s' }),
+  { model: 'concurrent', stages: [30, 1, 0].map((target) => ({ target, duration: '3s' })) },
+])('counts the iterations of each scenario without gaps under %j', async (load) => {
+  for (const numbers of numbersByScenario(await run(counting(load)))) {
+    expect(numbers.length).toBeGreaterThan(10);
+    expect(numbers).toEqual(upTo(numbers.length));
+  }
+});
+
+it('hardly slows users down by counting', async () => {
+  const [counted, plain] = [await run(counting(users(30))), await run(counting(users(30), '/'))];
+  expect(counted.length / plain.length).toBeGreaterThan(0.97);
+});
+
+it('gives no number twice when the leader dies', async () => {
+  const starts = await run(counting(users(12)), (sim) => sim.world.after(3_000, () => sim.kill(sim.leader()!.id)));
+  for (const numbers of numbersByScenario(starts)) expect(new Set(numbers).size).toBe(numbers.length);
+});
+
+it.each([{ iterationsPerUser: 12 }, { iterations: 600 }, {}])(
+  'logs each user in with its own row (%o)',
+  async (limit) => {
+    const scenarios = [{ name: 'member', onStart: get('/${account.id}'), steps: get('/') }];
+    const starts = await run({ load: users(11, limit), data: { account: rows(12) }, scenarios });
+    expect(sorted(rowsOf(firstOfEachUser(starts)))).toEqual(upTo(11));
+  },
+);
+
+it('lets users with iterationsPerUser take turns, and keeps the sets aligned', async () => {
+  const data = { item: rows(10), code: { ...rows(60), strategy: 'unique' } };
+  const scenarios = [{ name: 'buy', steps: get('/${item.id}/${code.id}') }];
+  const starts = await run({ load: users(6, { iterationsPerUser: 10 }), data, scenarios });
+  expect(sorted(rowsOf(firstOfEachUser(starts)))).toEqual(upTo(6));
+  expect(sorted(rowsOf(starts, 1))).toEqual(upTo(60));
+  expect(rowsOf(starts)).toEqual(rowsOf(starts, 1).map((row) => row % 10));
+});
+
+it('lets fast generators use the rows of slow ones, and keeps the sets aligned', async () => {
+  const scenarios = [{ name: 'buy', steps: get('/${item.id}/${kind.id}') }];
+  const starts = await run({ load: users(6), data: { item: rows(180), kind: rows(9) }, scenarios });
+  expect(new Set(rowsOf(starts.slice(0, 100))).size).toBe(100);
+  expect(new Set(rowsOf(starts)).size).toBe(180);
+  expect(rowsOf(starts, 1)).toEqual(rowsOf(starts).map((row) => row % 9));
+});
+
+it('divides a set among loads by their iterations', async () => {
+  const scenarios = [{ model: 'rps', target: 7 }, users(2, { iterations: 21 }), users(3, { iterationsPerUser: 3 })].map(
+    (load, at) => ({ name: `load ${at}`, load, steps: get('/${item.id}') }),
+  );
+  expect(sorted(rowsOf(await run({ data: { item: rows(100) }, scenarios })))).toEqual(upTo(100));
+});
