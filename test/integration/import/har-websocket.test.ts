@@ -27,9 +27,11 @@ function acceptSockets(
 ) {
   const sockets = new WebSocketServer({ server });
   const urls: string[] = [];
+  const offered: (string | undefined)[] = [];
   const messages: (Buffer | string)[] = [];
-  sockets.on('connection', (socket, { url }) => {
+  sockets.on('connection', (socket, { url, headers }) => {
     urls.push(url!);
+    offered.push(headers['sec-websocket-protocol']);
     socket.on('message', (data: Buffer, isBinary) => {
       messages.push(isBinary ? data : data.toString());
       const answer = reply(data, socket);
@@ -37,7 +39,7 @@ function acceptSockets(
     });
   });
   onTestFinished(() => sockets.clients.forEach((socket) => socket.terminate()));
-  return { clients: sockets.clients, urls, messages };
+  return { clients: sockets.clients, urls, offered, messages };
 }
 
 describe('a WebSocket of a recording', () => {
@@ -72,6 +74,36 @@ describe('a WebSocket of a recording', () => {
     expect(site.lines()).toEqual(['GET /talk/?transport=polling']);
     expect(sockets.urls).toEqual(['/talk/?transport=websocket&sid=Zt4hW8bN1cYe6JdsBBBC']);
     await vi.waitFor(() => expect(sockets.messages).toEqual(['2probe', '42["wave","all"]']), 10_000);
+  });
+
+  it.each<[string, string, (token: string) => string]>([
+    ['alone', '', (token) => token],
+    ['after a word', '', (token) => `bearer.${token}`],
+    ['percent-encoded', '/=', (token) => `key-${encodeURIComponent(token)}`],
+    ['in Base64', '', (token) => `base64url.bearer.example.${Buffer.from(token).toString('base64url')}`],
+  ])('passes on a token that a subprotocol has %s', async (_, end, carry) => {
+    const [recorded, token] = [`Hs5gK2nD7fXq3Vuo${end}`, `Zt4hW8bN1cYe6Jds${end}`];
+    const site = await openSite(() => ({ answer: JSON.stringify({ token }) }));
+    const { offered, messages } = acceptSockets(site, () => 'welcome');
+    const headers = { 'Sec-WebSocket-Protocol': `${carry(recorded)}, v1.chat.example.org` };
+    const result = await importedHar(
+      [
+        { url: '/ticket', answer: JSON.stringify({ token: recorded }) },
+        socketOf([sent(40, 'hello'), got(50, 'welcome')], { atMs: 30, headers }),
+      ],
+      site.origin,
+    );
+    expect([result.needs, await failuresOf(result, site), messages], result.plan).toEqual([[], [], ['hello']]);
+    expect(offered).toEqual([`${carry(token)}, v1.chat.example.org`]);
+  });
+
+  it('makes a secret of a key in a subprotocol that no response has', async () => {
+    const site = await openSite(() => ({}));
+    const { offered } = acceptSockets(site);
+    const header = 'v1.chat.example.org, actioncable-v1-json, api-key.live_Hs5gK2nD7fXq3Vuo';
+    const result = await importedHar([socketOf([], { headers: { 'Sec-WebSocket-Protocol': header } })], site.origin);
+    expect([result.needs, await failuresOf(result, site), offered]).toEqual([['secret.token'], [], [header]]);
+    expect(result.plan).toContain('api-key.${secret.token}');
   });
 
   it('sends binary messages, and makes the id of its client anew', async () => {

@@ -120,6 +120,18 @@ describe('a replay', () => {
     expect(plan).toMatch(/name: Sea stories \$\{nameMark\}$/m);
   });
 
+  it.each([
+    ['/notes', 403, 'No', null],
+    ['/notes', 403, 'CSRF check failed', 'forgery'],
+    ['/notes', 404, '', null],
+    ['/notes/7', 404, '', 'hard-coded id'],
+    ['/notes', 409, 'Locked', null],
+    ['/notes', 400, 'It already exists', 'only once'],
+  ])('names a cause only with evidence: %s, %i, "%s"', async (url, status, answer, cause) => {
+    const { differing } = await replayed([postForm(url, {})], await openSite(() => ({ status, answer })));
+    expect(differing!.difference.cause).toEqual(cause && expect.stringContaining(cause));
+  });
+
   it('does not repeat a refused login if it has nothing to mend', async () => {
     const library = new Library();
     const recorded = library.record();

@@ -72,11 +72,15 @@ export async function replayImport(
   }
   const { step, difference } = result.differing;
   const details = difference.details.map((detail) => `  ${shown(detail)}`);
+  const cause =
+    difference.cause === null
+      ? 'The replay cannot tell why. Run tutti try to see the responses.'
+      : `Likely cause: ${difference.cause}.`;
   const headline = `${outcome} The first that does not is "${step.name}":`;
   return {
     imported,
     works: false,
-    verdict: [...suspects, '', headline, ...details, `${lack}Likely cause: ${difference.cause}.`],
+    verdict: [...suspects, '', headline, ...details, lack + cause],
   };
 }
 

@@ -1,4 +1,4 @@
-import { changesSomething, type Request, toTemplates, valuesOf } from '../http/request.ts';
+import { changesSomething, type Field, type Request, toTemplates, valuesOf } from '../http/request.ts';
 import { summarize } from '../http/response-summary.ts';
 import { bodyOf, textIn } from '../http/response.ts';
 import type { ReaderParts } from '../reader.ts';
@@ -37,6 +37,7 @@ export function chooseMarks(
     secrets.some((secret) => secret.includes(text) || (looksRandom(secret) && text.includes(secret)));
   const sources = [...all, ...entries.filter(({ request }) => request.base === '')];
   const emptyInputs = new Set<string>();
+  const inAddresses = new Set<string>();
   const seen = new Set(logins.values);
   const isKnown = (text: string): boolean => seen.has(text) || marks.find(text)[0]?.value === text;
   const maxLengths = new Map<string, number>();
@@ -66,9 +67,15 @@ export function chooseMarks(
       for (const each of typed.toSorted((a, b) => +/[ A-Z]/.test(b.text) - +/[ A-Z]/.test(a.text))) add(each);
     }
     // Only a replay can tell a new page's name from a search for a page that exists.
-    for (const [text, field] of lessons.isReplay ? namesInAddress(entry) : []) {
-      const isWritten = writes.some((each) => !(each.startedMs < entry.startedMs) && sends(each.request, text));
-      if (isWritten && isNew(text)) add({ text, field, isIdentifying: true, isFree: true, isTentative: true });
+    for (const { name: field, value: text, isPlainSegment } of lessons.isReplay ? namesInAddress(request) : []) {
+      if (inAddresses.has(`${field} ${text}`)) continue;
+      inAddresses.add(`${field} ${text}`);
+      const pattern = patternOf(text);
+      if (!writes.some((each) => !(each.startedMs < entry.startedMs) && sends(each.request, pattern))) continue;
+      const typed = { text, field, isIdentifying: true, isFree: true };
+      if (lessons.marks.has(text) || (!isPlainSegment && (text.includes(' ') || isTitle(text, entries)))) {
+        if (isNew(text)) add({ ...typed, isTentative: true });
+      } else if (!isKnown(text) && !hasSecret(text) && !isOffered(text, earlier())) marks.possibleNames.push(typed);
     }
     for (const input of bodyOf(response).html?.elements('textarea, input[type=text], input:not([type])') ?? []) {
       const { name, maxlength, value = textIn(input) } = input.attribs;
@@ -93,21 +100,29 @@ function mayBeKeyword({ text, field }: TypedText, entry: Entry, entries: readonl
   );
 }
 
-const sends = (request: Request, text: string): boolean =>
-  valuesOf({ ...request, headers: [] }).some(([value]) => patternOf(text).exec(value)?.[0] === value);
+const sends = (request: Request, pattern: RegExp): boolean =>
+  valuesOf({ ...request, headers: [] }).some(([value]) => value.match(pattern)?.[0] === value);
 
-/** Lists the phrases in an address, and the words of it that the page repeats in its title. */
-function namesInAddress({ request, response }: Entry): readonly (readonly [text: string, field: string])[] {
-  const segments = request.path
+/** Lists the words and phrases in an address. A plain segment of the path, such as `notes`, is usually a route. */
+function namesInAddress({ path, query }: Request): readonly (Field & { readonly isPlainSegment?: boolean })[] {
+  const segments = path
     .split('/')
     .map(percentDecoded)
-    .filter((segment) => /[ _A-Z-]/.test(segment));
-  return [...request.query, ...segments.map((value) => ({ name: 'name', value }))]
+    .map((value) => ({ name: 'name', value, isPlainSegment: !/[ _A-Z-]/.test(value) }))
+    .filter(({ isPlainSegment }, at) => !isPlainSegment || at > 1);
+  return [...query, ...segments]
     .filter(({ name, value }) => /^\p{L}[\p{L}\d _,'-]{1,100}[\p{L}\d]$/u.test(value) && !isSecret(name, value))
-    .filter(({ name }) => !/^(?:scope|response_type|action|do|sort|order.*)$/.test(name))
-    .filter(({ value }) => value.includes(' ') || patternOf(value).test(summarize(response).title))
-    .map(({ name, value }) => [value, name]);
+    .filter(({ name }) => !/^(?:scope|response_type|action|do|sort|order.*)$/.test(name));
 }
+
+/** Returns whether any page repeats a word of its address in its title. The search that leads to that page may not. */
+const isTitle = (word: string, entries: readonly Entry[]): boolean =>
+  entries.some(
+    ({ request, response }) =>
+      namesInAddress(request).some(
+        ({ value, isPlainSegment }) => !isPlainSegment && value.toLowerCase() === word.toLowerCase(),
+      ) && patternOf(word).test(summarize(response).title),
+  );
 
 /** Returns whether a response has the text as a whole value, line or element. */
 function isOffered(text: string, earlier: readonly Entry[]): boolean {

@@ -51,6 +51,8 @@ export interface Place {
   readonly keys?: readonly string[];
 }
 
+export const inSubprotocol: Place = { in: 'header', name: 'subprotocol' };
+
 /** The placeholder for the content of an uploaded file that the import does not have. */
 export const standInContent = 'content of the file';
 export const standInComment = 'The content of this upload is a placeholder. Set your own with `file` or `bodyFile`.';
@@ -93,7 +95,7 @@ export function mapValues(
       ]),
     );
   };
-  const subprotocol = (name: string): string => change(name, { in: 'header', name: 'subprotocol' });
+  const subprotocol = (name: string): string => change(name, inSubprotocol);
   const binaryPart = (part: string | Field): string | Field =>
     typeof part === 'string' ? part : { ...part, value: change(part.value, { in: 'text', name: part.name }) };
   const body = (old: Body): Body => {

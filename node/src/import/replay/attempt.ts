@@ -6,6 +6,7 @@ import type { Heard } from '../reader.ts';
 import { shownAs, showsOwn } from '../values/marks.ts';
 import type { ChangeGuard } from './change-guard.ts';
 import { described, type Difference, differenceOf, type PlayedStep } from './difference.ts';
+import { type GivenMark, marksIn, overwrittenText, writersFor } from './other-users.ts';
 
 /** Runs one iteration of each scenario. Shortens the think times unless `keepsPace` is set. */
 export type Play = (imported: Imported, keepsPace: boolean, watcher: Watcher) => Promise<void>;
@@ -42,6 +43,8 @@ export interface Observations {
   readonly values: Set<string>;
   /** The responses that followed a skipped change. The next response of the same step replaces them. */
   readonly provisional: Set<Response>;
+  /** The marks of the earlier attempts. */
+  readonly givenMarks: GivenMark[];
 }
 
 type Visit = ReadonlyMap<DraftStep, PlayedStep>;
@@ -57,12 +60,17 @@ export async function attempt(
   const steps = stepsOf(imported.scenarios);
   const recorded = steps.flatMap((step) => step.recorded?.responses ?? []);
   const failures: { readonly same: number; readonly differing: Finding }[] = [];
+  /** The variables of each user. */
+  const variables = new Set<PlayedStep['values']>();
+  const marksExcept = (own: PlayedStep['values'] | null): readonly GivenMark[] =>
+    [...variables].flatMap((values) => (values === own ? [] : marksIn(values, imported.marks.all)));
   const visitOnce = async (): Promise<Visit> => {
     const visit = new Map<DraftStep, PlayedStep>();
     const skipped = new Set<DraftStep | undefined>();
     const fail = (differing: Finding): void => void failures.push({ same: countOf(visit.keys()), differing });
     await run({
       skips(step, values) {
+        variables.add(values);
         const difference = guard.objectionTo(step, values, skipped.size > 0);
         if (difference !== null) fail({ step, difference });
         // The attempt goes on to learn about later ids, but does not wait for the answer to a skipped step.
@@ -75,7 +83,13 @@ export async function attempt(
       },
       onStep(step, played) {
         const others = recorded.filter((each) => !step.recorded?.responses.includes(each));
-        const unexpected = differenceOf(step, played, others) ?? lostResults(step, played, imported);
+        const compared = differenceOf(step, played, others) ?? lostResults(step, played, imported);
+        const before = [...visit.values()].flatMap(({ responses }) => responses);
+        const otherMarks = { concurrent: marksExcept(played.values), earlier: seen.givenMarks };
+        // The plan asserts only what all observed responses have, so it must never learn from another user's item.
+        const unexpected = overwrittenText(step, played.responses.at(-1), compared, before, otherMarks) ?? compared;
+        if (unexpected?.isShared)
+          guard.noteShared(writersFor(step, steps).filter((each) => ownIdsOf(each).length === 0));
         for (const response of skipped.size > 0 ? played.responses : []) seen.provisional.add(response);
         if (unexpected === null) observe(step, played, seen);
         const difference = unexpected ?? foreignItem(step, played, imported);
@@ -87,10 +101,9 @@ export async function attempt(
           const details = [`an id is missing, because in "${unread.step.name}" ${unread.difference.details[0]!}`];
           fail({ step, difference: { ...unread.difference, details } });
         } else if (difference !== null) fail({ step, difference });
-        else if (played.failure !== null) {
-          const cause = 'the plan asserts something that has changed since the recording';
-          fail({ step, difference: described(played.failure.reason, cause), isOfPlan: true });
-        } else visit.set(step, played);
+        else if (played.failure !== null)
+          fail({ step, difference: described(played.failure.reason, null), isOfPlan: true });
+        else visit.set(step, played);
         return difference === null && played.failure === null;
       },
     });
@@ -100,9 +113,11 @@ export async function attempt(
   const late = visits.map((visit) => unreadMark(visit, imported)).find(Boolean) ?? sharedItem(visits, seen);
   for (const visit of visits)
     for (const pair of [...visit.values()].at(-1)?.values ?? []) seen.values.add(pair.join(' '));
+  seen.givenMarks.push(...marksExcept(null));
+  const worst = failures.find(({ differing }) => differing.difference.isShared) ?? failures[0];
   return {
     total: countOf(steps),
-    ...(failures[0] ?? { same: countOf(visits[0]!.keys()) - (late ? 1 : 0), differing: late }),
+    ...(worst ?? { same: countOf(visits[0]!.keys()) - (late ? 1 : 0), differing: late }),
   };
 }
 
@@ -149,8 +164,7 @@ function unreadMark(visit: Visit, { marks }: Imported): Finding | null {
       mark.isOn ? showsOwn(response, mark) : marks.shownIn(response.text()).includes(mark);
     if (readers.length === 0 || readers.some(([, { responses }]) => responses.some(isShown))) continue;
     const detail = `the response lacks the text "${mark.text}" that this iteration has sent`;
-    const cause = 'the site has not stored the text, or the step reads another item';
-    return { step: readers[0]![0], difference: described(detail, cause, [mark]), isLate: true };
+    return { step: readers[0]![0], difference: described(detail, null, [mark]), isLate: true };
   }
   return null;
 }
@@ -174,7 +188,9 @@ function foreignItem(step: DraftStep, { responses }: PlayedStep, { marks }: Impo
     );
   // If the request has only its own ids, the site may have cut off the mark.
   const mayBeCut = ownIdsOf(step).length > 0 && !hasDoubt(step);
-  const cause = 'the request has an id that the import cannot find in a response';
+  const cause = mayBeCut
+    ? null
+    : 'the users share one item, because the import has not found the id of their own in a response';
   return foreign === undefined
     ? null
     : described(`it gets the "${foreign.text}" of the recording or of another user`, cause, mayBeCut ? [foreign] : []);
@@ -189,8 +205,9 @@ function sharedItem([one, other]: readonly Visit[], seen: Observations): Finding
     const name = shared.find((each) => !seen.values.has(`${each} ${values.get(each)!}`));
     // Two items with different ids may well have the same version or time.
     if (name === undefined || (shared.length < ownIds.length && !hasDoubt(step))) continue;
-    const cause =
-      'the plan takes the newest row of a list, or the item belongs to the account. Record a journey that gives the item a name, or give each user an account';
+    const cause = hasDoubt(step)
+      ? 'the plan cannot tell which row of a list is its own. Record a journey that gives the item a name'
+      : 'the site gives both users the same item. If it belongs to the account, give each user an account';
     return {
       step,
       difference: described(`two users change the same item, because they get the same ${name}`, cause),

@@ -61,6 +61,11 @@ export class ChangeGuard {
     for (const [key, { isNew }] of recordedValuesOf(step, values)) if (isNew) this.#sent.add(`${keyOf(step)} ${key}`);
   }
 
+  /** Notes the steps that have written to an item that all users share, and that the recording has therefore used too. */
+  noteShared(writers: readonly DraftStep[]): void {
+    for (const step of writers) this.#foreign.add(keyOf(step));
+  }
+
   /** Lists the steps of the final plan with which an attempt may have changed a recorded item. */
   suspectsIn({ scenarios }: Imported): readonly DraftStep[] {
     return stepsOf(scenarios).filter(
@@ -76,7 +81,7 @@ export class ChangeGuard {
 const heldBack = ({ name }: SentValue): Difference =>
   described(
     `the replay holds back the request, because ${name ? `"${name}"` : 'it'} still has the recorded value`,
-    'the journey has more ids to learn than the replay has attempts. Record a shorter journey',
+    'the replay has ended before it could send this request with the new value. Record a shorter journey',
   );
 
 /** Lists the values that a change sends as they were recorded, each after its key. */

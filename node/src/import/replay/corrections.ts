@@ -3,8 +3,10 @@ import { changesSomething, valuesOf } from '../http/request.ts';
 import type { Imported } from '../import-plan.ts';
 import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
 import type { Lessons } from '../reader.ts';
+import { percentDecoded } from '../text/templates.ts';
 import { type TypedText, typedTextsOf } from '../values/typed-texts.ts';
 import type { Finding } from './attempt.ts';
+import { writersFor } from './other-users.ts';
 
 /** What the replay has changed in the plan, besides what earlier responses have shown. */
 export interface Changes extends Pick<Lessons, 'marks' | 'reversed'> {
@@ -19,16 +21,34 @@ export interface Correction {
   readonly marks?: 'added' | 'removed';
 }
 
+const newId = 'generates a new id, or takes it from a response';
+
 /** Lists the corrections that may make a step work, the most likely first. */
 export function correctionsFor(
   { step, difference, isLate }: Finding,
-  { scenarios }: Imported,
+  { scenarios, marks }: Imported,
   base: Changes,
 ): readonly Correction[] {
   const { status, suspects, isDuplicate } = difference;
   const steps = stepsOf(scenarios);
   const reversing = (keys: readonly string[], description: string): readonly Correction[] =>
     keys.length === 0 ? [] : [{ changes: { ...base, reversed: new Set([...base.reversed, ...keys]) }, description }];
+  if (difference.isShared) {
+    // Only another id can help. Longer pauses or fewer marks would merely hide that the users share the item.
+    const involved = [...writersFor(step, steps), step];
+    const kept = involved
+      .flatMap(({ recorded }) => [...recorded!.guesses])
+      .filter(([key, varies]) => !varies && !base.reversed.has(key));
+    const values = involved.flatMap(({ request }) => valuesOf(request).map(([value]) => percentDecoded(value)));
+    const names = marks.possibleNames.filter(({ text }) => values.includes(text));
+    return [
+      ...reversing(
+        kept.map(([key]) => key),
+        newId,
+      ),
+      ...names.toReversed().flatMap((name) => marking([{ ...name, field: name.text }], true, base)),
+    ];
+  }
   const response = step.recorded?.responses[0];
   const listens = stepsOf([step]).some(
     (each) => each.isListening && each.message!.connection.recorded === step.recorded,
@@ -46,10 +66,7 @@ export function correctionsFor(
     .filter(([key]) => !base.reversed.has(key));
   const guessed = (wasVarying: boolean): readonly string[] =>
     guesses.flatMap(([key, varies]) => (varies === wasVarying ? [key] : []));
-  const reversed = [
-    ...reversing(guessed(false), 'generates a new id, or takes it from a response'),
-    ...reversing(guessed(true), 'sends an id as it was recorded'),
-  ];
+  const reversed = [...reversing(guessed(false), newId), ...reversing(guessed(true), 'sends an id as it was recorded')];
   const slower =
     step.isLogin === true || base.keepsPace || step.recorded === undefined
       ? []

@@ -7,13 +7,17 @@ import { recordOf, textOf } from '../text/json.ts';
 import { wordsOf } from '../text/names.ts';
 import { looksLikeId } from '../values/id-names.ts';
 import { type Mark, showsOwn, withoutMarks } from '../values/marks.ts';
+import { causeOfFailure, causeOfResponse } from './causes.ts';
 
 /** What a step did during a replay. */
 export interface PlayedStep {
   /** The response to the request, then those to its redirects. For a `receive`, the message. */
   readonly responses: readonly Response[];
   /** Why the plan counts it as failed, or null. */
-  readonly failure: { readonly kind: 'unbuilt' | 'unanswered' | 'token' | 'judged'; readonly reason: string } | null;
+  readonly failure: {
+    readonly kind: 'unbuilt' | 'unreachable' | 'unanswered' | 'token' | 'judged';
+    readonly reason: string;
+  } | null;
   /** Whether an assertion on the body or the cookies failed, rather than one on the status or the path. */
   readonly failsOnContent?: boolean;
   /** The variables of the iteration so far. */
@@ -24,11 +28,14 @@ export interface PlayedStep {
 export interface Difference {
   /** Sentences that say how the step differs. They may quote the site at any length, and are not masked yet. */
   readonly details: readonly string[];
-  readonly cause: string;
+  /** Null unless something that the replay has seen points to a cause. */
+  readonly cause: string | null;
   /** Whether the site may have counted it as a failed login. */
   readonly isRefusedLogin: boolean;
   /** Whether the site says that such an item already exists. */
   readonly isDuplicate?: boolean;
+  /** Whether the mark of another user shows that the users work on the same item. */
+  readonly isShared?: true;
   /** The marks that may have caused the difference, if they are known. */
   readonly suspects?: readonly Mark[];
   /** Null if there was no response, in which case changing a value in the request cannot help. */
@@ -36,7 +43,7 @@ export interface Difference {
 }
 
 /** Returns a difference that does not come from the status or the form of a response. */
-export const described = (detail: string, cause: string, suspects?: readonly Mark[]): Difference => ({
+export const described = (detail: string, cause: string | null, suspects?: readonly Mark[]): Difference => ({
   details: [detail],
   cause,
   isRefusedLogin: false,
@@ -53,7 +60,7 @@ export function differenceOf(
   const response = responses.at(-1);
   if (failure !== null && failure.kind !== 'judged') {
     const { kind, reason } = failure;
-    const cause = step.message !== undefined && kind === 'unanswered' ? causes.silent : causes[kind];
+    const cause = causeOfFailure(kind, reason);
     return { details: [reason], cause, isRefusedLogin: kind === 'token', status: null };
   }
   const last = step.recorded?.responses.at(-1);
@@ -84,11 +91,13 @@ export function differenceOf(
   const known = recorded === undefined ? [] : summarize(recorded).errors;
   const said =
     played?.errors.find((error) => !known.includes(error)) ?? (response === undefined ? '' : plainTextOf(response));
+  const status = played?.status ?? 0;
+  const isDuplicate = status === 409 || /unique|duplicate|already|taken|exists|in use/i.test(said);
   return {
     details: [...details, ...(said ? [`the site says: ${said}`] : [])],
-    cause: causeOf(step, played?.status ?? 0, isLogin, isLoggedOut),
+    cause: causeOfResponse(step, { status, said, isLoggedOut }),
     isRefusedLogin: isLogin || isLoggedOut,
-    isDuplicate: played?.status === 409 || /unique|duplicate|already|taken|exists|in use/i.test(said),
+    isDuplicate,
     status: played?.status ?? null,
   };
 }
@@ -194,26 +203,4 @@ function isSameTitle(recorded: string, played: string, others: readonly Response
   if (recorded === '' || words(recorded).join() === words(played).join()) return true;
   const isOtherPage = others.some((other) => other.mimeType.includes('html') && summarize(other).title === played);
   return !isOtherPage && words(played).some((word) => words(recorded).includes(word));
-}
-
-const causes = {
-  unbuilt: 'an earlier response lacks a value that this step needs. Run tutti try to see the responses',
-  unanswered: 'the site cannot be reached from here, or is not the site that was recorded',
-  token: 'the server refuses the credentials',
-  silent: 'the site has not acted on an earlier message or request',
-} as const;
-
-function causeOf(step: DraftStep, status: number, isLogin: boolean, isLoggedOut: boolean): string {
-  if (status === 429) return 'the site limits the rate of this request';
-  if (isLogin)
-    return 'the login is refused. The password may have changed, or the site wants a captcha or a one-time code';
-  if (isLoggedOut) return 'the user is not logged in. Record the login too, in a private window, and check the secrets';
-  if (status === 403) return 'the request lacks a token that a script computes, or the user may not do this';
-  if (status === 404 || status === 410) return 'the request has a hard-coded id, and that item no longer exists';
-  if (status >= 500) return 'the site fails on this request; check its log';
-  if (step.recorded?.isChange ?? changesSomething(step.request))
-    return step.recorded === undefined
-      ? 'the site rejects a value in the request, perhaps a generated sample'
-      : 'the site accepts a value in the request only once, or the recording used up something that the step needs';
-  return "the site's data have changed since the recording, or an earlier step had no effect";
 }

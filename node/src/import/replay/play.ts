@@ -84,6 +84,7 @@ export function createPlay(
 
 function kindOf(category: string): NonNullable<PlayedStep['failure']>['kind'] {
   if (category === 'template_error') return 'unbuilt';
+  if (['dns_error', 'connect_error'].includes(category)) return 'unreachable';
   if (category === 'auth_error') return 'token';
   return ['client_error', 'server_error', 'assertion_failed'].includes(category) ? 'judged' : 'unanswered';
 }

@@ -29,7 +29,13 @@ export async function replay(
   play: Play,
   onPlayed: (result: PlayResult, next: string | null) => void,
 ): Promise<Replayed> {
-  const seen: Observations = { responses: new Map(), streams: new Map(), values: new Set(), provisional: new Set() };
+  const seen: Observations = {
+    responses: new Map(),
+    streams: new Map(),
+    values: new Set(),
+    provisional: new Set(),
+    givenMarks: [],
+  };
   const build = (changes: Changes): Imported => importer({ ...changes, ...seen, isReplay: true });
   /** A correction joins these changes only after it has helped. */
   let proven: Changes = { marks: new Map(), reversed: new Set(), keepsPace: false };

@@ -76,6 +76,8 @@ export function withoutMarks(text: string, marks: Response['marks']): string {
 
 /** Gives typed texts a mark of their iteration, by which the iteration recognizes its own work. */
 export class Marks {
+  /** Words in addresses that may name an item. They get a mark only if users turn out to share that item. */
+  readonly possibleNames: TypedText[] = [];
   readonly #names = new Names();
   readonly #patterns = new Map<Mark, RegExp>();
 

@@ -1,6 +1,6 @@
 import { credentialField, credentialHeader } from '../../load/plans.ts';
 import { getOrAdd } from '../../lib/collections.ts';
-import { mapValues, type Place, type Request } from '../http/request.ts';
+import { inSubprotocol, mapValues, type Place, type Request } from '../http/request.ts';
 import { looksRandom, Names, spaced, wordsOf } from '../text/names.ts';
 import {
   escapeRegex,
@@ -13,6 +13,7 @@ import {
   replaceParts,
   substitute,
 } from '../text/templates.ts';
+import { keyIn } from './subprotocols.ts';
 
 // These patterns are for the words of a name, in lower case and separated by spaces.
 const passwordName = /pass ?(?:wo?r?d|phrase|code)|\b(?:pass|pwd?|pin|cvv|cvc)\d*$|\bsecret\b|secret$/;
@@ -115,7 +116,10 @@ export class Secrets {
     return requests.map((request) => mapValues(request, (template) => mapLiterals(template, hide)));
   }
 
-  #hideWhole(value: string, { in: where, name }: Place): string | null {
+  #hideWhole(value: string, place: Place): string | null {
+    const { in: where, name } = place;
+    const key = place === inSubprotocol ? keyIn(value) : undefined;
+    if (key !== undefined) return key.wrap(this.named('token', key.value));
     if (where === 'path') return beforeToken.test(name) && isLongAndRandom(value) ? this.named(name, value) : null;
     const header = where === 'header' ? name.toLowerCase() : '';
     if (header === 'cookie') return this.#hideCookies(value);

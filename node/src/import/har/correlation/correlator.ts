@@ -1,4 +1,11 @@
-import { changesSomething, isCallNumber, mapValues, type Place, type Request } from '../../http/request.ts';
+import {
+  changesSomething,
+  inSubprotocol,
+  isCallNumber,
+  mapValues,
+  type Place,
+  type Request,
+} from '../../http/request.ts';
 import type { DraftStep, Findings } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
 import { Names } from '../../text/names.ts';
@@ -14,6 +21,7 @@ import {
 } from '../../text/templates.ts';
 import { isIdName, looksLikeId, meaningOf, partsOf, subjectOf, subjectOfRequest } from '../../values/id-names.ts';
 import { isPasswordName, isSecret } from '../../values/secrets.ts';
+import { tokensIn } from '../../values/subprotocols.ts';
 import { entriesBefore, type Entry } from '../entries.ts';
 import {
   agrees,
@@ -26,7 +34,7 @@ import {
   type Use,
 } from './choose-source.ts';
 import { couldBeGenerated, isProbablyGenerated, GeneratedValues, startsSignOn } from './generated-values.ts';
-import { guessSource } from './guess-source.ts';
+import { type Guess, guessSource } from './guess-source.ts';
 import type { Logins } from './logins.ts';
 import { isToken, SourceIndex, token } from './source-index.ts';
 import { type Variable, Variables } from './variables.ts';
@@ -53,6 +61,8 @@ export class Correlator {
   readonly #ownValues = new Set<string>();
   /** Those of them that it sent before it had changed anything, which cannot be ids of its own work. */
   readonly #oldValues = new Set<string>();
+  /** The guesses by which short values have become variables. */
+  readonly #passed = new Map<string, Guess>();
 
   constructor(requests: readonly Request[], logins: Logins, all: readonly Entry[], parts: ReaderParts) {
     this.#parts = parts;
@@ -95,6 +105,8 @@ export class Correlator {
   #template(value: string, place: Place, context: Context): string {
     if (value === '' || (place.in === 'header' && browserHeader.test(place.name))) return literal(value);
     if (isCallNumber(context.entry.request, place)) return value;
+    const carried = place === inSubprotocol ? this.#inSubprotocol(value, context) : null;
+    if (carried !== null) return carried;
     // If the field's name marks it as a password, leave the value here: code that all file formats share hides it
     // later.
     if (this.#logins.isPassword(place))
@@ -112,6 +124,15 @@ export class Correlator {
     const whole = this.#find(use, context, true);
     const template = whole ?? (place.in === 'number' ? value : this.#inText(value, place, context));
     return (template === value ? this.#inBase64(value, place, context) : null) ?? template;
+  }
+
+  #inSubprotocol(subprotocol: string, context: Context): string | null {
+    for (const { value, wrap } of tokensIn(subprotocol)) {
+      const use: Use = { role: 'state', subject: 'token', value, place: inSubprotocol, isBare: false };
+      const template = isToken(value) ? this.#find(use, context, false) : null;
+      if (template !== null) return wrap(template);
+    }
+    return null;
   }
 
   /** Replaces the token in the Base64 of `user:token`, unless something follows it that may be a password. */
@@ -142,7 +163,7 @@ export class Correlator {
           ? name !== '' || isKnown || /[[,(]\s?["']?$/.test(rest.slice(Math.max(0, index - 3), index))
           : isKnown && isInAddress;
         if (value === text || !mayBeId) return null;
-        const meaning = meaningOf(name, subjectOf([owner]) || context.subject, isInAddress);
+        const meaning = meaningOf(percentDecoded(name), subjectOf([owner]) || context.subject, isInAddress);
         // In `star(id: 7)`, the word before the id names an operation, and not the kind of thing.
         const isBare = /\(\s*id ?: ?"?$/i.test(rest.slice(Math.max(0, index - 20), index));
         const use: Use = { ...meaning, value, place: { in: isInAddress ? 'path' : 'text', name }, isBare };
@@ -208,9 +229,14 @@ export class Correlator {
     const agreeing = sources.filter((source) => agrees(source, use));
     const named = agreeing.length > 0 ? chooseForShort(use, agreeing) : null;
     if (named !== null || this.#ownValues.has(key)) return named;
-    const guess = guessSource(use, sources, this.#index, context.entry, this.#parts);
+    const fresh = guessSource(use, sources, this.#index, context.entry, this.#parts);
+    // All requests must treat an id alike, or a user would open its own item and then save the recorded one.
+    const earlier = use.subject === '' && use.role !== 'id' ? undefined : this.#passed.get(key);
+    const guess =
+      earlier === undefined ? fresh : { ...(fresh?.isLikely ? fresh : earlier), isLikely: earlier.isLikely };
     if (guess === null) return null;
     const isPassed = this.#guess(guess.isLikely, key, context.guesses);
+    if (isPassed) this.#passed.set(key, guess);
     if (!isPassed && hasChanged(guess.choice) && changesSomething(context.entry.request))
       this.#parts.omissions.note(
         'numbers that stay as recorded, because they probably equal a changing value by chance',

@@ -6,6 +6,11 @@ import type { Entry } from '../entries.ts';
 import { agrees, type Choice, chooseByValue, hasChanged, type Source, type Use } from './choose-source.ts';
 import type { SourceIndex } from './source-index.ts';
 
+export interface Guess {
+  readonly choice: Choice;
+  readonly isLikely: boolean;
+}
+
 /** Looks for the source of a short value whose name has led to none. A replay may reverse `isLikely`. */
 export function guessSource(
   use: Use,
@@ -13,7 +18,7 @@ export function guessSource(
   index: SourceIndex,
   entry: Entry,
   parts: ReaderParts,
-): { readonly choice: Choice; readonly isLikely: boolean } | null {
+): Guess | null {
   const { value, role, isBare } = use;
   const agreeing = sources.filter((source) => agrees(source, use));
   // A field of the same name that has kept the value shows that the value does not depend on the iteration.

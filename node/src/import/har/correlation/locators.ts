@@ -73,7 +73,7 @@ export function narrowed(
   { index, value, name }: Pick<Part, 'index' | 'value' | 'name'>,
 ): Locator {
   const before = text.slice(0, index);
-  const from = /^[A-Za-z_][A-Za-z_.-]*$/.test(name) ? before.lastIndexOf(name) : -1;
+  const from = /^[A-Za-z_][A-Za-z_.[\]-]*$/.test(percentDecoded(name)) ? before.lastIndexOf(name) : -1;
   // Include the separator before the name, so that the search for `id=` does not match `uid=`.
   const start = before.slice(from === -1 ? -1 : Math.max(0, from - (/[/?&#]/.test(before[from - 1] ?? '') ? 1 : 0)));
   const isParameter = /^[?&#].*=$/.test(start);

@@ -177,7 +177,7 @@ class Scan {
   #parts(text: string, found: (part: Part) => Found): void {
     // Skip the host. A query parameter is one part, whatever characters it has.
     const from = /^https?:\/\/[^/]*/.exec(text)?.[0].length ?? 0;
-    const parameters = [...text.matchAll(/(?<=[?&#]([\w.-]{1,40})=)[^&#]+/g)].map(
+    const parameters = [...text.matchAll(/(?<=[?&#]([\w.%[\]-]{1,40})=)[^&#]+/g)].map(
       ({ 0: value, 1: name = '', index }): Part => ({ value, name, index, owner: '', isInAddress: true }),
     );
     const others = [...partsOf(text)].filter(
@@ -188,7 +188,8 @@ class Scan {
       if (!this.#wanted.has(value)) continue;
       const wordsBefore = text.slice(from, part.index).split(/[/?&=]/);
       const owner = subjectOf(wordsBefore.slice(0, -2));
-      this.#add(value, part.name, meaningOf(part.name, owner, part.isInAddress), () => found(part));
+      const name = percentDecoded(part.name);
+      this.#add(value, name, meaningOf(name, owner, part.isInAddress), () => found(part));
     }
   }
 

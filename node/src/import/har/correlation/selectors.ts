@@ -1,7 +1,7 @@
 import type { HtmlElement } from '../../../load/parsing.ts';
 import { looksLikeId, type Part } from '../../values/id-names.ts';
 import { withAncestors, textIn } from '../../http/response.ts';
-import { literal } from '../../text/templates.ts';
+import { literal, percentDecoded } from '../../text/templates.ts';
 
 export const quoted = (text: string): string => `"${text.replace(/["\\]/g, '\\$&').replace(/[\n\r]/g, ' ')}"`;
 const isPlain = (name: string): boolean => /^[A-Za-z][A-Za-z_-]*$/.test(name);
@@ -43,7 +43,9 @@ function ownSelector(element: HtmlElement, attribute: string, part: Part | null)
   if (part === null) return `${start}[${attribute}]`;
   const text = attribs[attribute]!;
   const from =
-    part.name === '' || looksLikeId(part.name) ? part.index - 1 : text.lastIndexOf(part.name, part.index - 1) - 1;
+    part.name === '' || looksLikeId(percentDecoded(part.name))
+      ? part.index - 1
+      : text.lastIndexOf(part.name, part.index - 1) - 1;
   const [before, after] = [text.slice(Math.max(0, from), part.index), text.slice(part.index + part.value.length)];
   const has = (operator: string, piece: string): string =>
     piece === '' ? '' : `[${attribute}${operator}=${quoted(piece)}]`;

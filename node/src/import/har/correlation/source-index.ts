@@ -1,6 +1,6 @@
 import { planLimits } from '../../../load/plans.ts';
 import { getOrAdd } from '../../../lib/collections.ts';
-import { mapValues, maskIds, type Request } from '../../http/request.ts';
+import { inSubprotocol, mapValues, maskIds, type Place, type Request } from '../../http/request.ts';
 import { bodyOf } from '../../http/response.ts';
 import type { DraftStep } from '../../plan/draft-plan.ts';
 import type { Lessons, ReaderParts } from '../../reader.ts';
@@ -8,6 +8,7 @@ import { looksRandom } from '../../text/names.ts';
 import { fromBase64, percentDecoded } from '../../text/templates.ts';
 import { looksLikeId, partsOf } from '../../values/id-names.ts';
 import type { Mark, Marks } from '../../values/marks.ts';
+import { tokensIn } from '../../values/subprotocols.ts';
 import type { Entry } from '../entries.ts';
 import { agrees, type Choice, chooseForRandom, type Producer, type Source, type Use } from './choose-source.ts';
 import { besideMark, byRegex, type Locator } from './locators.ts';
@@ -49,13 +50,14 @@ export class SourceIndex {
   constructor(requests: readonly Request[], { lessons, marks }: ReaderParts) {
     this.#marks = marks;
     this.#lessons = lessons;
-    const add = (text: string): string => {
+    const add = (text: string, place?: Place): string => {
       const parts = [...partsOf(text)].map(({ value }) => value).filter(looksLikeId);
       for (const each of [
         text,
         percentDecoded(text),
         ...(`${text} ${fromBase64(text)?.text ?? ''}`.match(token) ?? []),
         ...parts,
+        ...(place === inSubprotocol ? tokensIn(text).map(({ value }) => value) : []),
       ])
         this.#sent.add(each);
       return text;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { planLimits } from '../../limits.ts';
 import { checkedText, expression, duration } from '../../schema/fields.ts';
+import { sampleText, scanTemplate } from '../../template/template.ts';
 import { pathProblem } from '../../values/addresses.ts';
 import { isHeaderName } from '../../values/headers.ts';
 import { requestSchema } from '../request/schema.ts';
@@ -26,13 +27,15 @@ const websocketSchema = z
     headers,
     subprotocols: z
       .array(
-        checkedText({ title: 'a name', description: 'One subprotocol.' }, (name) =>
-          isHeaderName(name) ? null : "is not the name of a subprotocol; use letters, digits and !#$%&'*+-.^_`|~",
+        checkedText({ title: 'a name', description: 'One subprotocol. Template.' }, (name) =>
+          isHeaderName(sampleText(scanTemplate(name).parts))
+            ? null
+            : "is not the name of a subprotocol; use letters, digits and !#$%&'*+-.^_`|~",
         ),
       )
       .min(1)
       .max(planLimits.itemsPerList)
-      .meta({ title: 'a list of names', description: 'Offered to the server.', mask: 'value' })
+      .meta({ title: 'a list of names', description: 'Offered to the server. Templates.', mask: 'value' })
       .optional(),
     reply: z
       .array(
