@@ -10,7 +10,10 @@ const exclude = { quick: ['test/**/*.{long,soak}.test.ts'], all: ['test/**/*.soa
 /** In a quick run, these share the workers of the unit tests, because new workers would load every module again. */
 const withProcesses = 'test/{integration,e2e}/**/*.test.ts';
 /** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
-const withBrowser = ['test/e2e/{history,import,live-page,reports,standalone-page}.long.test.ts', 'test/apps/*.test.ts'];
+const withBrowser = [
+  'test/e2e/{history,import,live-page,odd-responses,reports,standalone-page}.long.test.ts',
+  'test/apps/*.test.ts',
+];
 /** These replace modules, for which they need Vite's loader. */
 const withMocks = ['test/**/{node-disk,dial,entry-point,start-member,call-back,two-addresses}{,.long}.test.ts'];
 /** These run last, one at a time. */

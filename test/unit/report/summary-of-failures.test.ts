@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { explainErrors } from '../../../node/src/load/judge/findings/errors.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import type { RunReport, Verdict } from '../../../node/src/load/result/schema/report.ts';
 import { renderReport, type TextOptions } from '../../../node/src/report/text/render-report.ts';
@@ -170,4 +171,12 @@ it('the target is named at the top, and stands for a plan without a name', () =>
   expect(renderAs('html', report)).toContain('<title>shop.example · Failed');
   // CI servers follow a test case by its name, which must not change with the target.
   expect(renderAs('xml', report)).toContain('classname="Unnamed plan.');
+});
+
+it('does not count the statuses of gRPC resets among the errors that the target sent', () => {
+  const base = journey(1).scenarios[0]!.steps[0]!;
+  const explained = (statuses: Record<string, number>): string =>
+    explainErrors([{ ...base, kind: 'grpc', statuses, errors: { reset_error: 100, server_error: 8 } }])[1]!.text;
+  expect(explained({ UNAVAILABLE: 108 })).toBe('the target could not carry out the call: UNAVAILABLE (8 times)');
+  expect(explained({ UNAVAILABLE: 103, INTERNAL: 5 })).toBe('the target could not carry out the call');
 });

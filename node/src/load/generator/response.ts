@@ -24,6 +24,6 @@ export interface Response {
   readonly bodyProblem: string | null;
 }
 
-/** Returns whether the target has sent the status of the response. */
-export const hasStatus = (response: Response): boolean =>
-  response.status !== noStatus && response.isStatusAssumed !== true;
+/** Returns the status that reports show for the response, or `noStatus`. */
+export const reportedStatus = ({ status, isStatusAssumed }: Response): number =>
+  isStatusAssumed === true ? noStatus : status;

@@ -21,11 +21,12 @@ export function recordAnswer(
   serviceUs: number,
 ): void {
   into.answers.record(into, kindOf(status, hasFailed), responseUs, serviceUs);
-  if (status !== noStatus) countStatus(into, status);
+  countStatus(into, status);
 }
 
-/** Counts a status without a time. */
+/** Counts a status without a time. Ignores `noStatus`. */
 export function countStatus(into: StepMeasurements, status: number): void {
+  if (status === noStatus) return;
   const name = status < noStatus ? statusName(status) : status;
   into.statuses.set(name, (into.statuses.get(name) ?? 0) + 1);
 }

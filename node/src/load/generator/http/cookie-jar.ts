@@ -65,7 +65,7 @@ export class CookieJar {
   }
 
   #set(header: string, origin: Origin, path: string, unixMs: number): boolean {
-    const cookie = Cookie.parse(header);
+    const cookie = parseCookie(header);
     if (cookie === undefined) return false;
     // The library takes a name without dots, such as `localhost` or that of a container, for a public suffix.
     if (cookie.domain === origin.host && !origin.host.includes('.')) cookie.domain = null;
@@ -144,3 +144,11 @@ const asInRequests = (path: string): string =>
 /** The library decodes the path of a URL but not that of a cookie, so the path is encoded once more. */
 const urlOf = (origin: Origin, path: string): string =>
   `${origin.secure ? 'https' : 'http'}://${origin.authority}${path.replaceAll('%', '%25')}`;
+
+/** The library would trim the byte 0xA0 off a value in UTF-8, so a character that is no byte stands in for it. */
+function parseCookie(header: string): Cookie | undefined {
+  if (!header.includes('\u00a0')) return Cookie.parse(header);
+  const cookie = Cookie.parse(header.replace(/=[^;]*/, (value) => value.replaceAll('\u00a0', '\u0100')));
+  if (cookie !== undefined) cookie.value = cookie.value.replaceAll('\u0100', '\u00a0');
+  return cookie;
+}

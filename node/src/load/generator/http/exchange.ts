@@ -74,6 +74,8 @@ export class Exchange implements Linked<Exchange> {
   refusals = 0;
   /** Why the request failed, in words for the report. Empty if the category says it all. Set for `onError`. */
   failureReason = '';
+  /** The error code with which either side last reset an HTTP/2 stream of this request, or null. */
+  resetCode: number | null = null;
   /**
    * The round-robin index into the addresses of a host. All requests of a user have the same turn, so that they reach
    * the same server, which may hold the user's login session.

@@ -2,6 +2,7 @@ import type { NameValue } from '../../plan/plan.ts';
 import { keptBodyBytes, type Response } from '../response.ts';
 import { decodeBody, type DecodedBody } from './body/decode-body.ts';
 import { KeptBody, reusableBytes } from './body/kept-body.ts';
+import { headOnlyHeaders } from './header-rules.ts';
 import { HeaderSelection } from './header-selection.ts';
 import type { ParseOptions } from './request.ts';
 
@@ -56,6 +57,15 @@ export class KeptResponse implements Response {
       if (options.keepHeaders.has(name) || (keepsBody && bodyHeaders.has(name))) this.fields.push(name, value);
   }
 
+  /** Keeps a selected trailer as a header, and returns whether it did. The name must be in lower case. */
+  addTrailer(name: string, value: string): boolean {
+    if (!this.options.keepHeaders.has(name)) return false;
+    const isAllowed = !headOnlyHeaders.has(name);
+    if (isAllowed) this.fields.push(name, value);
+    else this.noteIgnoredTrailer(name);
+    return isAllowed;
+  }
+
   /** Keeps bytes[start..end) if the body is needed. `expected` is how much of the body is known to follow them. */
   addBody(bytes: Uint8Array, start: number, end: number, expected: number): void {
     if (this.keepsBody)
@@ -77,6 +87,11 @@ export class KeptResponse implements Response {
 
   protected get keepsBody(): boolean {
     return this.options.keepBody || (this.status >= 300 && this.options.keepErrorBody === true);
+  }
+
+  /** Adds a line to the headers that `tutti try` shows. */
+  protected noteIgnoredTrailer(what: string): void {
+    if (this.options.keepHeaders === HeaderSelection.all) this.fields.push('(ignored trailer)', what);
   }
 
   protected clearBody(): void {

@@ -93,9 +93,13 @@ export function failingStatuses(step: StepReport, cause: ErrorCategory): readonl
   const all = Object.entries(step.statuses)
     .filter(([status]) => failureOf(status) === cause)
     .sort(([, one], [, other]) => other - one);
-  if (sumBy(all, ([, count]) => count) <= (step.errors[cause] ?? 0)) return all;
+  const failures = step.errors[cause] ?? 0;
+  if (sumBy(all, ([, count]) => count) <= failures) return all;
   // The step expects some of these statuses, and only its examples tell which of them failed.
   const examples = (step.examples ?? []).filter(({ error }) => error === cause);
   const failed = all.filter(([status]) => examples.some((each) => String(each.grpcStatus ?? each.status) === status));
-  return failed.length > 0 ? failed : all;
+  const likely = failed.length > 0 ? failed : all;
+  if (step.kind !== 'grpc' || sumBy(likely, ([, count]) => count) <= failures) return likely;
+  // Calls that broke off have the same statuses under other causes, so the split between several statuses is unknown.
+  return likely.length === 1 ? [[likely[0]![0], failures]] : [];
 }

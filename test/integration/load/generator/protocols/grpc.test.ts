@@ -111,26 +111,30 @@ it.each<[string, string, Respond]>([
   ],
   [
     'protocol_error: the response is not gRPC; check the URL',
-    '',
+    'UNKNOWN',
     answer([Buffer.from('<html>')], {}, { 'content-type': 'text/html' }),
   ],
-  ['protocol_error: the response has no gRPC status', '', answer([product('p')], {})],
-  ['protocol_error: the response has no message', 'OK', answer([])],
-  ['protocol_error: the response has more than one message', '', answer([product('p'), product('q')])],
-  ['protocol_error: the response ends in the middle of a message', 'OK', answer([product('p').subarray(0, 6)])],
+  ['protocol_error: the response has no gRPC status', 'UNKNOWN', answer([product('p')], {})],
+  ['protocol_error: the response has no message', 'INTERNAL', answer([])],
+  ['protocol_error: the response has more than one message', 'INTERNAL', answer([product('p'), product('q')])],
+  ['protocol_error: the response ends in the middle of a message', 'INTERNAL', answer([product('p').subarray(0, 6)])],
   [
     'protocol_error: the target sent a message that is not a shop.Product; check the .proto file',
-    'OK',
+    'INTERNAL',
     answer([frame(Buffer.from([0x0a, 9]))]),
   ],
-  ['protocol_error: the response ends in the middle of a message', 'OK', answer([Buffer.from([0, 1, 0, 0, 0])])],
+  ['protocol_error: the response ends in the middle of a message', 'INTERNAL', answer([Buffer.from([0, 1, 0, 0, 0])])],
   [
     'protocol_error: the target compressed a message, but not with gzip or deflate',
-    'OK',
+    'INTERNAL',
     compressed('snappy', productBytes('p')),
   ],
-  ['protocol_error: the target sent a message with broken deflate', 'OK', compressed('deflate', productBytes('p'))],
-  ['reset_error: the stream was reset (INTERNAL_ERROR)', '', (stream) => stream.close(2)],
+  [
+    'protocol_error: the target sent a message with broken deflate',
+    'INTERNAL',
+    compressed('deflate', productBytes('p')),
+  ],
+  ['reset_error: the target reset the stream (INTERNAL_ERROR)', 'INTERNAL', (stream) => stream.close(2)],
 ])('a call fails with %s (%s)', async (expected, status, respond) => {
   const { steps, failure } = await iterate(planWith(await serve(respond), call('Get'), '', files));
   expect([failure, [...steps[0]!.statuses.keys()].join()]).toEqual([expected, status]);

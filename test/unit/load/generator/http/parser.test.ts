@@ -164,6 +164,18 @@ describe('response parser (RFC 9112), wherever the bytes are split', () => {
     }
   });
 
+  it('keeps trailers, and tells `tutti try` which ones it ignores', () => {
+    const parser = new ResponseParser();
+    parser.begin({ isHead: false, keepBody: false, keepHeaders: HeaderSelection.all });
+    const bytes = Buffer.from('HTTP/1.1 200\nTransfer-Encoding: chunked\n\n0\nX-Sum: 1\nSet-Cookie: id=1\nnoise\n\n');
+    for (const at of bytes.keys()) parser.push(bytes, at, at + 1);
+    expect(parser.headerLines().slice(1)).toEqual([
+      'x-sum: 1',
+      '(ignored trailer): set-cookie',
+      '(ignored trailer): a header line has no colon',
+    ]);
+  });
+
   it('refuses a head beyond the limit, in one line, many lines or many interim responses', () => {
     const long = 'x'.repeat(httpLimits.headBytes);
     expect(parse(`HTTP/1.1 200 OK\r\nX: ${long}`, [1000, 2000, 30_000])).toBeNull();

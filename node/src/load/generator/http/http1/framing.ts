@@ -1,3 +1,5 @@
+import { readContentLength, trimValue } from '../header-rules.ts';
+
 /** Determines from the headers of a response where its body ends (RFC 9112, section 6.3). */
 export class Framing {
   status = 0;
@@ -92,9 +94,8 @@ export class Framing {
   }
 
   #length(value: string): string | null {
-    const length = /^\d+$/.test(value) ? Number(value) : NaN;
-    if (!Number.isSafeInteger(length)) return 'Content-Length is not a number';
-    if (this.contentLength !== -1 && this.contentLength !== length) return 'there are two different Content-Lengths';
+    const length = readContentLength(value, this.contentLength);
+    if (typeof length === 'string') return length;
     this.contentLength = length;
     return null;
   }
@@ -136,14 +137,12 @@ function framingHeader(bytes: Uint8Array, start: number, colon: number): Framing
 export function textOf(bytes: Uint8Array, start: number, end: number): string {
   // A call into Node.js takes longer than a loop over a short value, such as a Content-Length.
   if (end - start > 16)
-    return Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start)
-      .toString('latin1')
-      .trim();
+    return trimValue(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString('latin1'));
   let text = '';
   for (let at = start; at < end; at++) if (text !== '' || bytes[at] !== space) text += String.fromCharCode(bytes[at]!);
-  return text.trim();
+  return trimValue(text);
 }
 
 /** Appends a folded line to the value of a header. The line on which the header begins may have no value of its own. */
 export const withFoldedLine = (value: string, bytes: Uint8Array, start: number, end: number): string =>
-  `${value} ${textOf(bytes, start, end)}`.trim();
+  trimValue(`${value} ${textOf(bytes, start, end)}`);

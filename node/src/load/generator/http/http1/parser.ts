@@ -1,3 +1,4 @@
+import { describeHeader, headTooLong, unrequestedSwitch } from '../header-rules.ts';
 import { HeaderSelection } from '../header-selection.ts';
 import { bodyHeaders, KeptResponse } from '../kept-response.ts';
 import { httpLimits } from '../limits.ts';
@@ -55,6 +56,7 @@ export class ResponseParser extends KeptResponse {
     this.#onBody = onBody;
     this.#isUpgrade = isUpgrade;
     this.hasContinue = false;
+    this.#isHeaderKept = false;
     this.#state = statusLine;
     this.#headBytes = 0;
     this.#partialLength = 0;
@@ -101,8 +103,7 @@ export class ResponseParser extends KeptResponse {
     let lineFeed = start;
     while (lineFeed < end && bytes[lineFeed] !== 0x0a) lineFeed++;
     this.#headBytes += lineFeed - start + 1;
-    if (this.#headBytes > httpLimits.headBytes)
-      return this.#break(`the headers of the response are longer than ${httpLimits.headBytes / 1024} KiB`);
+    if (this.#headBytes > httpLimits.headBytes) return this.#break(headTooLong);
     if (lineFeed === end) return this.#keepPartial(bytes, start, end);
     let lineStart = start;
     let lineEnd = lineFeed;
@@ -148,6 +149,7 @@ export class ResponseParser extends KeptResponse {
         return start === end ? null : 'a chunk is longer than its size';
       case trailerLine:
         if (start === end) this.#state = done;
+        else this.#trailer(line, start, end);
         return null;
       case fixedBody:
       case chunkData:
@@ -159,14 +161,12 @@ export class ResponseParser extends KeptResponse {
   }
 
   #header(line: Uint8Array, start: number, end: number): string | null {
-    if (line[start] === 0x20 || line[start] === 0x09) {
+    if (this.#unfold(line, start, end)) {
       this.framing.foldedLine(line, start, end);
-      if (this.#isHeaderKept) this.fields.push(withFoldedLine(this.fields.pop()!, line, start, end));
       return null;
     }
-    let colon = start;
-    while (colon < end && isNameByte[line[colon]!] === 1) colon++;
-    if (colon === start || colon === end || line[colon] !== 0x3a) return 'a header line is malformed';
+    const colon = endOfName(line, start, end);
+    if (colon === -1) return whyMalformed(textOf(line, start, end));
     let name = this.options.keepHeaders.selected(line, start, colon);
     if (name === null && this.keepsBody) name = bodyHeaders.selected(line, start, colon);
     this.#isHeaderKept = name !== null;
@@ -174,13 +174,29 @@ export class ResponseParser extends KeptResponse {
     return this.framing.header(line, start, colon, end);
   }
 
+  #trailer(line: Uint8Array, start: number, end: number): void {
+    if (this.#unfold(line, start, end)) return;
+    const colon = endOfName(line, start, end);
+    if (colon === -1) this.noteIgnoredTrailer(whyMalformed(textOf(line, start, end)));
+    const name = colon === -1 ? null : this.options.keepHeaders.selected(line, start, colon);
+    this.#isHeaderKept = name !== null && this.addTrailer(name, textOf(line, colon + 1, end));
+  }
+
+  /** Adds a folded line to the value before it. Returns false for any other line. */
+  #unfold(line: Uint8Array, start: number, end: number): boolean {
+    if (line[start] !== 0x20 && line[start] !== 0x09) return false;
+    if (this.#isHeaderKept) this.fields.push(withFoldedLine(this.fields.pop()!, line, start, end));
+    return true;
+  }
+
   #endOfHead(): string | null {
     const { framing } = this;
+    this.#isHeaderKept = false;
     const error = framing.endHeader();
     if (error !== null) return error;
     const { status } = framing;
     if (status === 101) {
-      if (!this.#isUpgrade) return 'the target switched protocols without being asked';
+      if (!this.#isUpgrade) return unrequestedSwitch;
       this.#state = done;
     } else if (status < 200) {
       this.hasContinue ||= status === 100;
@@ -235,6 +251,18 @@ export class ResponseParser extends KeptResponse {
     this.error = error;
     return -1;
   }
+}
+
+/** Returns the position of the colon after a valid name, or -1. */
+function endOfName(line: Uint8Array, start: number, end: number): number {
+  let colon = start;
+  while (colon < end && isNameByte[line[colon]!] === 1) colon++;
+  return colon === start || colon === end || line[colon] !== 0x3a ? -1 : colon;
+}
+
+function whyMalformed(line: string): string {
+  const colon = line.indexOf(':');
+  return colon === -1 ? 'a header line has no colon' : `${describeHeader(line.slice(0, colon))} has an invalid name`;
 }
 
 /**

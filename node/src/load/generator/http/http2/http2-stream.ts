@@ -114,7 +114,9 @@ export class Http2Stream implements StreamListener {
   }
 
   onTrailers(trailers: readonly Field[]): void {
-    this.#response!.addHeaders(trailers);
+    // The trailers of a gRPC call are metadata, which may have any name.
+    if (this.#exchange?.request!.origin.use === 'http2') this.#response!.addHeaders(trailers);
+    else for (const { name, value } of trailers) this.#response!.addTrailer(name, value);
   }
 
   onEnd(): void {
@@ -129,12 +131,14 @@ export class Http2Stream implements StreamListener {
     this.detach();
   }
 
-  onReset(code: number): void {
+  onReset(code: number, problem: string | null): void {
+    if (this.#exchange !== null) this.#exchange.resetCode = code;
     if (code === errorCode.REFUSED_STREAM)
       this.fail('reset_error', 'the target refused the stream (REFUSED_STREAM)', 'refused');
-    else if (code === errorCode.PROTOCOL_ERROR)
-      this.fail('protocol_error', 'the request or the response violates HTTP/2 (PROTOCOL_ERROR)', null);
-    else this.fail('reset_error', `the stream was reset (${errorName(code)})`, null);
+    else {
+      const category = code === errorCode.PROTOCOL_ERROR ? 'protocol_error' : 'reset_error';
+      this.fail(category, problem ?? `the target reset the stream (${errorName(code)})`, null);
+    }
   }
 
   onDrain(): void {

@@ -1,6 +1,12 @@
+import { trimValue } from '../header-rules.ts';
 import type { HttpRequest } from '../request.ts';
-import { isConnectionHeader } from './framing/stream.ts';
 import type { Field } from './hpack/tables.ts';
+
+/** These headers apply to an HTTP/1.1 connection, and make an HTTP/2 request malformed (RFC 9113, section 8.2.2). */
+const connectionHeaders = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']);
+
+const isConnectionHeader = ({ name, value }: Field): boolean =>
+  connectionHeaders.has(name) || (name === 'te' && value !== 'trailers');
 
 /** A step without variables sends the same request again and again. */
 let last: { readonly request: HttpRequest; readonly fields: readonly Field[] } | null = null;
@@ -18,7 +24,7 @@ export function fieldsOf(request: HttpRequest): readonly Field[] {
   ];
   for (const header of headers) {
     const name = header.name.toLowerCase();
-    const field = { name, value: header.value.trim() };
+    const field = { name, value: trimValue(header.value) };
     if (isConnectionHeader(field) || name === 'http2-settings') continue;
     const earlier = fields.find((each) => each.name === name);
     if (name === 'host') authority.value = field.value;

@@ -7,6 +7,7 @@ import type { Response } from '../../response.ts';
 import { pushbackHeader } from '../../scenario/flow/retry.ts';
 import { Message, type Condition } from '../../scenario/values/expressions.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
+import { isGrpc, statusMessageOf, statusOf, statusOfError } from './call-status.ts';
 import { decodeFrame, type DecodedMessage, type MessageJson } from './decode.ts';
 import { FrameSplitter, type Frame } from './framing.ts';
 import { EventTimes } from '../stream/event-times.ts';
@@ -26,49 +27,10 @@ export const grpcHeaders = ['content-type', 'grpc-status', 'grpc-message', 'grpc
 
 const ok = statusCode('OK');
 
-/** The gRPC status that clients derive from a response with only an HTTP status, such as a proxy sends. */
-const codesOfHttp: Readonly<Record<number, string>> = {
-  400: 'INTERNAL',
-  401: 'UNAUTHENTICATED',
-  403: 'PERMISSION_DENIED',
-  404: 'UNIMPLEMENTED',
-  429: 'UNAVAILABLE',
-  502: 'UNAVAILABLE',
-  503: 'UNAVAILABLE',
-  504: 'UNAVAILABLE',
-};
-
-/** The status of a call, and an explanation unless the target has sent exactly that status. */
-interface CallStatus {
-  readonly status: number;
-  readonly reason?: string;
-}
-
-/**
- * Returns the status that the target has sent, or `noStatus`. An HTTP error and an undefined code get the status that
- * the gRPC specification gives them.
- */
-function statusOf(http: Response): CallStatus {
-  const [text] = http.headers('grpc-status');
-  if (text !== undefined)
-    return /^(?:\d|1[0-6])$/.test(text)
-      ? { status: Number(text) }
-      : {
-          status: statusCode('UNKNOWN'),
-          reason: `the target sent the status ${/^\d{1,10}$/.test(text) ? text : 'as text'}, which gRPC does not define`,
-        };
-  if (http.status !== 200)
-    return {
-      status: statusCode(codesOfHttp[http.status] ?? 'UNKNOWN'),
-      reason: `the target responded with HTTP status ${http.status} and no gRPC status`,
-    };
-  const reason = isGrpc(http) ? 'the response has no gRPC status' : 'the response is not gRPC; check the URL';
-  return { status: noStatus, reason };
-}
-
 /** Reads the messages and the status of one call. */
 export class CallReader implements ResponseReader {
   readonly times: EventTimes;
+  readonly statusOfError = statusOfError;
   readonly #step: CallStep;
   readonly #context: StepContext;
   readonly #frames = new FrameSplitter();
@@ -116,9 +78,11 @@ export class CallReader implements ResponseReader {
   finish(http: Response): Reading {
     if (this.#unaryMessage !== null) this.#decode(this.#unaryMessage, http);
     const reading = this.#read(http);
-    const { status, isStatusAssumed } = reading.response;
-    if (status !== noStatus && isStatusAssumed !== true)
-      this.#step.transcript?.(this.#context, {
+    const { transcript } = this.#step;
+    if (transcript === null || this.#hasMetCondition) return reading;
+    const { status } = statusOf(http);
+    if (status !== noStatus)
+      transcript(this.#context, {
         direction: 'received',
         title: String(statusName(status)),
         ...(status !== ok && { body: statusMessageOf(http) }),
@@ -145,9 +109,17 @@ export class CallReader implements ResponseReader {
     if (this.#hasMetCondition) return { response: new CallResponse(http, ok, () => this.#toJson(), true) };
     const { status, reason } = statusOf(http);
     const response = this.#responseOf(http, status);
-    const broken = (why: string): Reading => ({ response, failure: 'protocol_error', reason: why });
+    // No client reports OK for a response that it cannot read, but an error that the target has sent stands.
+    const broken = (why: string, code = 'INTERNAL'): Reading => ({
+      response:
+        status === ok || status === noStatus
+          ? new CallResponse(http, statusCode(code), () => this.#toJson())
+          : response,
+      failure: 'protocol_error',
+      reason: why,
+    });
     if (this.#problem !== null) return broken(this.#problem);
-    if (status === noStatus) return broken(reason!);
+    if (status === noStatus) return broken(reason!, 'UNKNOWN');
     if (status !== ok) return { response, ...(reason !== undefined && { reason }) };
     if (this.#frames.hasRest) return broken('the response ends in the middle of a message');
     if (!this.#step.isStream && this.#count === 0) return broken('the response has no message');
@@ -195,7 +167,7 @@ export class CallReader implements ResponseReader {
     return this.#latest?.toJson() ?? { text: '', problem: null };
   }
 
-  /** The body is the last message, or the status if the call has failed. */
+  /** The body is the last message, or the status if the target has sent an error. */
   #responseOf(http: Response, status: number): Response {
     if (status === ok || status === noStatus) return new CallResponse(http, status, () => this.#toJson());
     const text = JSON.stringify({ code: statusName(status), message: statusMessageOf(http) });
@@ -229,13 +201,4 @@ class CallResponse implements Response {
   get bodyProblem(): string | null {
     return this.#body().problem;
   }
-}
-
-const isGrpc = (response: Response): boolean =>
-  /^application\/grpc(?:$|[+;])/i.test(response.headers('content-type')[0] ?? '');
-
-/** Returns the `grpc-message` of a response. It is percent-encoded UTF-8, and invalid escapes are left unchanged. */
-export function statusMessageOf(response: Response): string {
-  const [text = ''] = response.headers('grpc-message');
-  return text.replace(/(?:%[\da-f]{2})+/gi, (run) => Buffer.from(run.replaceAll('%', ''), 'hex').toString());
 }

@@ -1,8 +1,9 @@
+import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { noStatus, statusName, countStatus } from '../../../measure/statuses.ts';
 import { grpcStatuses } from '../../../plan/kinds/grpc/statuses.ts';
 import { systemLoop, type EventLoop } from '../../event-loop.ts';
-import type { BodyWriter } from '../../http/exchange.ts';
-import { type Response, hasStatus } from '../../response.ts';
+import type { BodyWriter, Exchange } from '../../http/exchange.ts';
+import { type Response, reportedStatus } from '../../response.ts';
 import type { StartStep, StepContext, StepStart } from '../../scenario/step-protocol.ts';
 import type { ConversationEnd } from '../conversation/conversation.ts';
 import { HttpConversation, type HeldExchange } from '../conversation/http-conversation.ts';
@@ -10,7 +11,8 @@ import type { Payload } from '../conversation/message-text.ts';
 import { MessageWait, type WaitOptions } from '../conversation/message-wait.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import type { Call, Reading, ResponseReader } from '../request/call.ts';
-import { CallReader, type CallStep, statusMessageOf } from './call-reader.ts';
+import { CallReader, type CallStep } from './call-reader.ts';
+import { statusMessageOf, statusOfError } from './call-status.ts';
 import { tally, type Segment } from '../../../measure/during-load.ts';
 import type { MessageJson } from './decode.ts';
 import { ReplayBuffer, type ReplayTotals } from './replay-buffer.ts';
@@ -62,6 +64,7 @@ export function openCallReader(step: OpenCallStep, parts: ProtocolParts, context
     },
     onData: (bytes, response, nowMs) => call.whileReading(() => call.read(bytes, response, nowMs)),
     finish: (response) => ({ response }),
+    statusOfError,
   };
 }
 
@@ -69,6 +72,8 @@ class OpenCall extends HttpConversation {
   cancelOpening = (): void => undefined;
   /** The status and the last message, once the target has ended the call, and when that was. */
   outcome: (Reading & { readonly atMs: number }) | null = null;
+  /** The status that the call counts with, once it has ended or broken off. */
+  status = noStatus;
   /** Whether the call has been counted as a request, or the last part of its step will count it. */
   isCounted: boolean;
   readonly segment: Segment;
@@ -156,16 +161,19 @@ class OpenCall extends HttpConversation {
     // The target has seen this call, although a failed inner step or the end of the run keeps it from being judged.
     this.isCounted = true;
     this.measured.requests++;
-    this.#writeSample(
-      this.outcome !== null && hasStatus(this.outcome.response) ? this.outcome.response.status : undefined,
-    );
+    this.#writeSample(this.status === noStatus ? undefined : this.status);
     for (const key of ['ended', 'succeeded'] as const) tally(this.measured, this.segment, key);
     this.#countStatus();
   }
 
+  override onError(exchange: Exchange, category: ErrorCategory, nowMs: number): void {
+    if (this.isInFlight) this.#setStatus(statusOfError(category, exchange.resetCode));
+    super.onError(exchange, category, nowMs);
+  }
+
   protected finish(http: Response, nowMs: number): void {
     const { response, failure, reason } = (this.outcome = { ...this.#reader.finish(http), atMs: nowMs });
-    if (!this.step.takesStream) this.#countStatus();
+    this.#setStatus(reportedStatus(response));
     if (failure !== undefined) return this.setEnd({ category: failure, reason: reason ?? '' }, nowMs);
     const category = grpcStatuses.failureOf(response.status);
     const message = category === null ? '' : statusMessageOf(http);
@@ -174,10 +182,15 @@ class OpenCall extends HttpConversation {
     this.setEnd(this.#hasEndedRequest ? end : { ...end, byTarget: category === null ? 'normal' : 'abnormal' }, nowMs);
   }
 
+  #setStatus(status: number): void {
+    this.status = status;
+    if (!this.step.takesStream) this.#countStatus();
+  }
+
   #countStatus(): void {
-    if (this.outcome === null || !hasStatus(this.outcome.response)) return;
-    countStatus(this.measured, this.outcome.response.status);
-    tally(this.measured, this.segment, this.outcome.response.status);
+    if (this.status === noStatus) return;
+    countStatus(this.measured, this.status);
+    tally(this.measured, this.segment, this.status);
   }
 }
 
@@ -221,6 +234,10 @@ class CallEnd extends MessageWait {
     const failure = outcome.failure ?? context.judge(response, atMs - this.plannedMs, null, atMs);
     this.recordResponse(response, failure, atMs);
     this.finish(failure, reason, atMs);
+  }
+
+  protected override statusOfError(category: ErrorCategory): number {
+    return category === 'timeout_error' ? statusOfError(category, null) : (this.conversation as OpenCall).status;
   }
 
   override timeOut(nowMs: number): void {

@@ -35,6 +35,8 @@ export interface ResponseReader extends Partial<BodyReader> {
   readonly fedAtMs?: number | null;
   /** Explains a timeout. */
   whyUnfinished?(): string;
+  /** Returns the status of a call that failed without a response, if the protocol defines one. */
+  statusOfError?(category: ErrorCategory, resetCode: number | null): number;
 }
 
 /** What all calls of a step have in common. */
@@ -159,6 +161,10 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     const known = this.context.state.cookies?.find(origin, path, hostOf(this.#request)).find(({ key }) => key === name);
     const received = this.receivedCookies.flatMap(({ headers }) => headers);
     return cookieIn(received, name) ?? known?.value ?? null;
+  }
+
+  protected override statusOfError(category: ErrorCategory): number {
+    return this.#reader?.statusOfError?.(category, this.#exchange.resetCode) ?? super.statusOfError(category);
   }
 
   #send(request: HttpRequest): void {

@@ -7,9 +7,10 @@ import {
   slowestOf,
 } from '../../../measure/examples.ts';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
+import { noStatus } from '../../../measure/statuses.ts';
 import type { RequestExample } from '../../../result/schema/report.ts';
 import type { HttpRequest } from '../../http/request.ts';
-import { hasStatus, type Response } from '../../response.ts';
+import type { Response } from '../../response.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { traceIdOf } from './traceparent.ts';
 
@@ -44,6 +45,8 @@ export interface EndedRequest {
   /** As it was last sent. */
   readonly request: Pick<HttpRequest, 'headers'>;
   readonly response: Response | null;
+  /** May be `noStatus`. A gRPC call has a status even without a response. */
+  readonly status: number;
   readonly failure: ErrorCategory | null;
   readonly ms: number;
   /** Whether it has a time in the percentiles. */
@@ -78,7 +81,7 @@ export class ExamplePicker {
       this.#slowest = slowestOf(this.#slowest, slow);
       this.#slowAboveMs = this.#slowest[maxExamples - 1]?.ms ?? -Infinity;
     }
-    if (failure === null || !addsToFailures(this.#failures, failure, statusOf(response))) return;
+    if (failure === null || !addsToFailures(this.#failures, failure, statusOf(ended))) return;
     if (!this.#source.mayTakeFailure(plannedMs + ms)) return;
     const body = this.#source.hasBodies && response !== null ? bodyOf(context, response) : '';
     const failed = [{ ...this.#exampleOf(ended), ...(body !== '' && { body }) }];
@@ -86,9 +89,10 @@ export class ExamplePicker {
     this.#failures = failuresOf(this.#failures, failed);
   }
 
-  #exampleOf({ context, request, response, failure, ms }: EndedRequest): RequestExample {
+  #exampleOf(ended: EndedRequest): RequestExample {
+    const { context, request, response, failure, ms } = ended;
     const traceId = traceIdOf(request);
-    const status = statusOf(response);
+    const status = statusOf(ended);
     return {
       atMs: Math.max(0, Math.round(this.#source.runMs(context.plannedMs))),
       ms: Math.round(ms * 1_000) / 1_000,
@@ -101,8 +105,7 @@ export class ExamplePicker {
   }
 }
 
-const statusOf = (response: Response | null): number | undefined =>
-  response !== null && hasStatus(response) ? response.status : undefined;
+const statusOf = ({ status }: EndedRequest): number | undefined => (status === noStatus ? undefined : status);
 
 /** Returns the start of the body on one line. */
 function bodyOf(context: StepContext, response: Response): string {

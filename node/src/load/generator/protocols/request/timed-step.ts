@@ -2,10 +2,10 @@ import { createTimes, kindOf } from '../../../measure/answer-times.ts';
 import { tally } from '../../../measure/during-load.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import { SparseHistogram } from '../../../measure/histogram/sparse-histogram.ts';
-import { noStatus, recordAnswer } from '../../../measure/statuses.ts';
+import { countStatus, noStatus, recordAnswer } from '../../../measure/statuses.ts';
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import type { HttpRequest } from '../../http/request.ts';
-import { hasStatus, type Response } from '../../response.ts';
+import { reportedStatus, type Response } from '../../response.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
@@ -51,8 +51,8 @@ export abstract class TimedStep {
     if ((this.fedAtMs ?? -Infinity) > loadEndMs) return tally(measured, segment, 'cutShort');
     if (this.#serviceUs(nowMs) < longWaitMs * 1000) return;
     const failure = plannedMs <= loadEndMs ? 'timeout_error' : null;
-    this.#recordWait(failure, nowMs);
-    this.#offer(null, failure, nowMs);
+    this.#recordWait(failure, noStatus, nowMs);
+    this.#offer(null, noStatus, failure, nowMs);
     this.context.giveUp((nowMs - plannedMs) * 1000, failure !== null);
     if (failure === null) return;
     measured.requests++;
@@ -84,15 +84,23 @@ export abstract class TimedStep {
       const stragglers = this.#countStraggler(failure, nowMs);
       if (stragglers !== null) this.#recordAnswer(stragglers, response, failure !== null, nowMs);
     }
-    this.#offer(response, failure, nowMs);
+    this.#offer(response, reportedStatus(response), failure, nowMs);
   }
 
   /** Records a failure without a response. */
   protected recordError(category: ErrorCategory, nowMs: number): void {
     const hasWaited = category !== 'local_error' && this.#serviceUs(nowMs) >= minBrokenWaitMs * 1000;
     const isTimed = category === 'timeout_error' || hasWaited;
-    if (isTimed) this.#recordWait(category, nowMs);
-    this.#offer(null, category, nowMs, isTimed);
+    const status = this.statusOfError(category);
+    if (isTimed) this.#recordWait(category, status, nowMs);
+    else countStatus(this.context.measured, status);
+    if (status !== noStatus) tally(this.context.measured, this.context.segment, status);
+    this.#offer(null, status, category, nowMs, isTimed);
+  }
+
+  /** Returns the status of a failure without a response. Only gRPC defines one. */
+  protected statusOfError(_category: ErrorCategory): number {
+    return noStatus;
   }
 
   /** Call it before `context.end`. */
@@ -117,8 +125,8 @@ export abstract class TimedStep {
     this.#recordPhases(hasFailed ? into.failedPhasesUs : into.phasesUs);
   }
 
-  /** Records the times of a request without a response. `failure` is null if it was only cut off. */
-  #recordWait(failure: ErrorCategory | null, nowMs: number): void {
+  /** Records the status and times of a request without a response. `failure` is null if it was only cut off. */
+  #recordWait(failure: ErrorCategory | null, status: number, nowMs: number): void {
     const { phases } = this;
     const unfinished = phases.current;
     phases.stop(nowMs);
@@ -126,6 +134,7 @@ export abstract class TimedStep {
     const brokenMs = kind === 'broken' && unfinished >= 0 ? phases.take(unfinished) : null;
     for (const into of [this.context.measured, failure && this.#countStraggler(failure, nowMs)]) {
       if (into === null) continue;
+      countStatus(into, status);
       const { responseUs, serviceUs } = (into[kind] ??= createTimes());
       responseUs.record((nowMs - this.plannedMs) * 1000);
       serviceUs.record(this.#serviceUs(nowMs));
@@ -150,17 +159,23 @@ export abstract class TimedStep {
       if (ms[at]! >= 0) (phasesUs[at] ??= new SparseHistogram()).record(ms[at]! * 1000);
   }
 
-  #offer(response: Response | null, failure: ErrorCategory | null, nowMs: number, isTimed = true): void {
+  #offer(
+    response: Response | null,
+    status: number,
+    failure: ErrorCategory | null,
+    nowMs: number,
+    isTimed = true,
+  ): void {
     const ms = nowMs - this.plannedMs;
     const { sample } = this.context;
     if (sample !== null) {
       sample.plannedMs = this.plannedMs;
       sample.traceId = traceIdOf(this.request);
-      if (response !== null && hasStatus(response)) sample.status = response.status;
+      if (status !== noStatus) sample.status = status;
       if (isTimed) [sample.responseMs, sample.serviceMs] = [ms, nowMs - this.sentAtMs];
     }
     if (this.#picker?.wants(failure, ms))
-      this.#picker.offer({ context: this.context, request: this.request, response, failure, ms, isTimed });
+      this.#picker.offer({ context: this.context, request: this.request, response, status, failure, ms, isTimed });
   }
 }
 

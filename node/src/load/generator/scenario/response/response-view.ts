@@ -2,6 +2,7 @@ import { spendWork } from '../../../../lib/work-limit.ts';
 import { readXml, XmlDocument } from '../../../plan/xml/xml-document.ts';
 import { keptBodyBytes, type Response } from '../../response.ts';
 import { CookieJar, type ReceivedCookies } from '../../http/cookie-jar.ts';
+import { trimValue } from '../../http/header-rules.ts';
 import { HtmlDocument } from './html-document.ts';
 import { JsonDocument } from './json-document.ts';
 import { ScannedJson } from './json-scanner.ts';
@@ -151,7 +152,7 @@ export function cookieIn(headers: readonly string[], name: string): string | nul
   for (const line of headers.toReversed()) {
     const pair = line.split(';', 1)[0]!;
     const at = pair.indexOf('=');
-    if (at !== -1 && pair.slice(0, at).trim() === name) return pair.slice(at + 1).trim();
+    if (at !== -1 && pair.slice(0, at).trim() === name) return trimValue(pair.slice(at + 1));
   }
   return null;
 }

@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { HpackDecoder } from '../../../../../../node/src/load/generator/http/http2/hpack/decoder.ts';
 import { byDepth } from '../../../../../support/depth.ts';
 import { damaged, encodeBlock, rarely, responseFrames, validHeader } from './generated.ts';
 import {
@@ -66,12 +67,24 @@ async function readByNode(method: string, pieces: readonly Buffer[]): Promise<Se
 /** Returns whether the response is complete. */
 async function expectSameAsNode(method: string, pieces: readonly Buffer[]): Promise<boolean> {
   const ours = replay([method], pieces).responses[0]!;
-  // Node.js hides the Content-Length of status 204.
-  if (ours.statuses.includes(204)) ours.headers = ours.headers.filter(([name]) => name !== 'content-length');
   expect(ours.end === 'complete' ? ours : null, pieces.map((piece) => piece.toString('hex')).join(' ')).toEqual(
     await readByNode(method, pieces),
   );
   return ours.end === 'complete';
+}
+
+/** Node.js drops a header with an invalid character or with spaces around its value, so only the others are compared. */
+async function expectSameHead(block: readonly number[]): Promise<void> {
+  const pieces = [frames.settings(), frame(1, 5, 1, block)];
+  const ours = replay(['GET'], pieces).responses[0]!;
+  const fields = ours.end === 'complete' ? new HpackDecoder(Infinity).decode(Buffer.from(block), 0, block.length)! : [];
+  const isValid = fields.map(
+    ({ name, value }) => /^[\w!#$%&'*+.^`|~-]+$/.test(name) && !/^[ \t]|[ \t]$|[^\t -~\u0080-\u00ff]/.test(value),
+  );
+  ours.headers = ours.headers.filter((_, at) => isValid[at + 1]);
+  expect(ours.end === 'complete' ? ours : null, Buffer.from(block).toString('hex')).toEqual(
+    await readByNode('GET', pieces),
+  );
 }
 
 it(
@@ -101,8 +114,7 @@ it(
     const coded = Array.from({ length: 256 }, (_, byte) =>
       [0x88].concat(...encodeBlock([['via', `e${String.fromCharCode(byte)}eeeeeeeee`]])),
     );
-    for (const block of [...indexed, ...coded])
-      await expectSameAsNode('GET', [frames.settings(), frame(1, 5, 1, block)]);
+    for (const block of [...indexed, ...coded]) await expectSameHead(block);
   },
   timeoutMs,
 );
@@ -112,7 +124,7 @@ it(
   async () => {
     const blocks = damaged(fc.array(validHeader, { maxLength: 4 }).map((pairs) => encodeBlock([...pairs, ...pairs])));
     const property = fc.asyncProperty(blocks, async (block) => {
-      await expectSameAsNode('GET', [frames.settings(), frame(1, 5, 1, [0x88, ...block])]);
+      await expectSameHead([0x88, ...block]);
     });
     await fc.assert(property, { numRuns: 2 * numRuns });
   },

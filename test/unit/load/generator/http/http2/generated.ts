@@ -20,11 +20,8 @@ export const validHeader: fc.Arbitrary<Pair> = fc.tuple(
   fc.oneof(fc.constantFrom('', 'no-cache', 'a, b'), value),
 );
 
-const oddHeader = fc.constantFrom<Pair>(
-  ...Object.entries({ ':status': '200', ':path': '/', 'X-Upper': 'a', 'a b': 'c', te: 'gzip', connection: 'close' }),
-  ...[' a', 'a\t', 'a\r\nb', 'a\0', '\u007f'].map((text): Pair => ['x-odd', text]),
-  ['transfer-encoding', 'chunked'],
-);
+/** These make a response malformed for Node.js and tutti alike. odd-responses/http-cases.ts has those that tutti accepts. */
+const oddHeader = fc.constantFrom<Pair>([':status', '200'], [':path', '/'], ['X-Upper', 'a']);
 const headers = fc.array(rarely(validHeader, oddHeader), { maxLength: 3 });
 
 const shape = fc.record({
@@ -77,7 +74,7 @@ export const responseFrames: fc.Arbitrary<Buffer[]> = fc
   .record({
     early: fc.array(rarely(fc.constantFrom('100', '103'), fc.constant('101')), { maxLength: 1 }),
     status: rarely(fc.constantFrom('200', '404', '999'), fc.constantFrom('204', '304', '103', '20', '099', '2e2')),
-    lengths: rarely<string[]>(fc.constantFrom([], ['exact']), fc.constantFrom(['3'], ['-1'], [''], ['exact', 'exact'])),
+    lengths: rarely<string[]>(fc.constantFrom([], ['exact']), fc.constantFrom(['3'], ['-1'], [''], ['exact', '99'])),
     head: headers,
     body: fc.array(fc.uint8Array({ maxLength: 20 }), { maxLength: 3 }),
     trailers: fc.array(headers, { maxLength: 1 }),
@@ -85,7 +82,8 @@ export const responseFrames: fc.Arbitrary<Buffer[]> = fc
   })
   .map(({ early, status, lengths, head, body, trailers, forms }) => {
     const encoder = new HpackEncoder();
-    const stated = lengths.map((text): Pair => [
+    // Only Node.js refuses a length with status 204.
+    const stated = (status === '204' ? [] : lengths).map((text): Pair => [
       'content-length',
       text.replace('exact', `${Buffer.concat(body).length}`),
     ]);

@@ -1,3 +1,4 @@
+import { headTooLong } from '../../header-rules.ts';
 import { httpLimits } from '../../limits.ts';
 import { HpackDecoder, HpackError } from '../hpack/decoder.ts';
 import type { Field } from '../hpack/tables.ts';
@@ -168,7 +169,7 @@ export class Session<Listener extends StreamListener = StreamListener> implement
     else if (type === frameType.windowUpdate) this.#bodies.widen(stream, read31Bits(bytes, start));
     else {
       this.forget(stream);
-      stream.listener.onReset(bytes.readUInt32BE(start));
+      stream.listener.onReset(bytes.readUInt32BE(start), null);
     }
   }
 
@@ -200,10 +201,10 @@ export class Session<Listener extends StreamListener = StreamListener> implement
   }
 
   #onFields(stream: Stream, fields: readonly Field[] | null, isLast: boolean): void {
-    if (fields === null) return this.#reject(stream, errorCode.ENHANCE_YOUR_CALM);
+    if (fields === null) return this.#reject(stream, headTooLong, errorCode.ENHANCE_YOUR_CALM);
     const hasHead = stream.status >= 200;
     const headers = stream.acceptFields(fields, isLast);
-    if (headers === null) return this.#reject(stream, errorCode.PROTOCOL_ERROR);
+    if (typeof headers === 'string') return this.#reject(stream, headers);
     if (stream.status >= 200) this.reads++;
     if (hasHead) stream.listener.onTrailers(headers);
     else stream.listener.onHead(stream.status, headers);
@@ -214,7 +215,8 @@ export class Session<Listener extends StreamListener = StreamListener> implement
     stream.usedWindow += length;
     if (stream.usedWindow > streamWindowBytes)
       throw new ConnectionError('it sends more than flow control allows', errorCode.FLOW_CONTROL_ERROR);
-    if (!stream.acceptData(end - start)) return this.#reject(stream, errorCode.PROTOCOL_ERROR);
+    const problem = stream.acceptData(end - start);
+    if (problem !== null) return this.#reject(stream, problem);
     const paddingBytes = length - (end - start);
     if (paddingBytes > 0) this.consume(stream, paddingBytes);
     if (end > start) {
@@ -226,15 +228,15 @@ export class Session<Listener extends StreamListener = StreamListener> implement
 
   #onEnd(stream: Stream): void {
     if (stream.isClosed) return;
-    if (stream.expectedBytes > 0) return this.#reject(stream, errorCode.PROTOCOL_ERROR);
+    if (stream.expectedBytes > 0) return this.#reject(stream, 'the body is shorter than its Content-Length');
     if (stream.isSent) this.forget(stream);
     else this.reset(stream, errorCode.CANCEL);
     stream.listener.onEnd();
   }
 
-  #reject(stream: Stream, code: number): void {
+  #reject(stream: Stream, problem: string, code: number = errorCode.PROTOCOL_ERROR): void {
     this.reset(stream, code);
-    stream.listener.onReset(code);
+    stream.listener.onReset(code, problem);
   }
 
   #fail(code: number, problem: string): void {

@@ -1,3 +1,4 @@
+import { describeHeader, readContentLength, trimValue, unrequestedSwitch } from '../../header-rules.ts';
 import type { Field } from '../hpack/tables.ts';
 
 /** Counts the bytes of frames. */
@@ -14,19 +15,16 @@ export interface StreamListener {
   onData(bytes: Buffer, start: number, end: number): void;
   onTrailers(trailers: readonly Field[]): void;
   onEnd(): void;
-  /** The server has reset the stream, or the session has because the response is malformed or its head too large. */
-  onReset(code: number): void;
+  /** `problem` says why the session has refused the response. It is null if the server has reset the stream. */
+  onReset(code: number, problem: string | null): void;
   /** The transport has written the bytes for which `Session.write` returned false. */
   onDrain(): void;
 }
 
-/** These headers apply to an HTTP/1.1 connection, and make an HTTP/2 message malformed (RFC 9113, section 8.2.2). */
-const connectionHeaders = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']);
-
-export const isConnectionHeader = ({ name, value }: Field): boolean =>
-  connectionHeaders.has(name) || (name === 'te' && value !== 'trailers');
-
-/** The state of a stream, and the rules for its response (RFC 9113, section 8). Only its session changes it. */
+/**
+ * The state of a stream, and the rules for its response (RFC 9113, section 8). Like browsers, it accepts the harmless
+ * violations that proxies pass on from HTTP/1.1. Only its session changes it.
+ */
 export class Stream<Listener extends StreamListener = StreamListener> {
   readonly id: number;
   readonly listener: Listener;
@@ -52,44 +50,60 @@ export class Stream<Listener extends StreamListener = StreamListener> {
     this.#isHead = isHead;
   }
 
-  /** Returns the headers of a head or of the trailers, or null if the fields make the response malformed. */
-  acceptFields(fields: readonly Field[], isLast: boolean): Field[] | null {
-    if (this.status >= 200) return isLast ? headersOf(fields, 0) : null;
+  /** Returns the headers of a head or of the trailers, or why the response is malformed. */
+  acceptFields(fields: readonly Field[], isLast: boolean): Field[] | string {
+    if (this.status >= 200) return isLast ? headersOf(fields, 0) : 'the trailers do not end the response';
     const first = fields[0];
-    if (first?.name !== ':status' || !/^[1-9]\d\d$/.test(first.value)) return null;
+    if (first?.name !== ':status') return 'the response does not begin with a status';
+    if (!/^[1-9]\d\d$/.test(first.value)) return 'the status is not a number of three digits';
     const status = (this.status = Number(first.value));
+    if (status === 101) return unrequestedSwitch;
+    if (status < 200 && isLast) return `the response ends after the informational status ${status}`;
     const headers = headersOf(fields, 1);
-    if (headers === null || status < 200) return isLast || status === 101 ? null : headers;
+    if (typeof headers === 'string' || status < 200) return headers;
     for (const { name, value } of headers) {
+      if (name === 'transfer-encoding') return `HTTP/2 forbids ${describeHeader(name)} in a response`;
       if (name !== 'content-length') continue;
-      if (this.expectedBytes !== -1 || !/^\d+$/.test(value)) return null;
-      this.expectedBytes = Number(value);
+      const length = readContentLength(value, this.expectedBytes);
+      if (typeof length === 'string') return length;
+      this.expectedBytes = length;
     }
-    if (status === 204 && this.expectedBytes > 0) return null;
-    if (this.#isHead || status === 204 || status === 304) this.expectedBytes = 0;
+    if (this.#isBodiless) this.expectedBytes = 0;
     return headers;
   }
 
-  /** Returns false if this much more of a body makes the response malformed. */
-  acceptData(length: number): boolean {
-    if (this.expectedBytes === -1) return this.status >= 200;
+  /** Returns why this much more of a body makes the response malformed, or null. */
+  acceptData(length: number): string | null {
+    if (this.expectedBytes === -1) return this.status >= 200 ? null : 'the body comes before the headers';
     this.expectedBytes -= length;
-    return this.expectedBytes >= 0;
+    if (this.expectedBytes >= 0) return null;
+    if (!this.#isBodiless) return 'the body is longer than its Content-Length';
+    return `a response ${this.#isHead ? 'to HEAD' : `with status ${this.status}`} must not have a body`;
+  }
+
+  get #isBodiless(): boolean {
+    return this.#isHead || this.status === 204 || this.status === 304;
   }
 }
 
-const invalidInName = /[^a-z\d!#$%&'*+.^_`|~-]|^$/;
-const validValue = /^(?![ \t])[\t -~\u0080-\u00ff]*$(?<![ \t])/;
+const invalidInName = /[^a-z\d!#$%&'*+.^_`|~-]/;
+const cleanValue = /^(?![ \t])[\t -\u00ff]*$(?<![ \t])/;
 
-/** Leaves out a header with an invalid character, because one sloppy header should not fail every request. */
-function headersOf(fields: readonly Field[], start: number): Field[] | null {
+/** Keeps a header with an invalid character, because one sloppy header should not fail every request. */
+function headersOf(fields: readonly Field[], start: number): Field[] | string {
   const headers: Field[] = [];
   for (let at = start; at < fields.length; at++) {
     const field = fields[at]!;
-    if (invalidInName.test(field.name)) {
-      if (field.name.startsWith(':') || /[A-Z]/.test(invalidInName.exec(field.name)![0])) return null;
-    } else if (isConnectionHeader(field)) return null;
-    else if (validValue.test(field.value)) headers.push(field);
+    const { name, value } = field;
+    if (invalidInName.test(name)) {
+      if (name.startsWith(':')) return `${describeHeader(name)} is out of place in the response`;
+      if (/[A-Z]/.test(invalidInName.exec(name)![0]))
+        return `${describeHeader(name)} of the response has capital letters, which HTTP/2 forbids`;
+    }
+    headers.push(cleanValue.test(value) ? field : { name, value: cleaned(value) });
   }
   return headers;
 }
+
+/** Line breaks and NUL become spaces (RFC 9110, section 5.5), because the value may go into a later request. */
+const cleaned = (value: string): string => trimValue(value.replace(/[\r\n]+[ \t]*/g, ' ').replaceAll('\0', ' '));

@@ -1,0 +1,40 @@
+import { httpLimits } from './limits.ts';
+
+/** The rules for headers that HTTP/1.1 and HTTP/2 share, so that a response means the same in both. */
+
+export const headTooLong = `the headers of the response are longer than ${httpLimits.headBytes / 1024} KiB`;
+export const unrequestedSwitch = 'the target switched protocols without being asked';
+
+/** Trims a text of bytes. `String.trim` would also remove 0xA0, which ends characters such as "à" in UTF-8. */
+export function trimValue(value: string): string {
+  let start = 0;
+  let end = value.length;
+  while (start < end && isWhiteSpace(value.charCodeAt(start))) start++;
+  while (start < end && isWhiteSpace(value.charCodeAt(end - 1))) end--;
+  return value.slice(start, end);
+}
+
+const isWhiteSpace = (byte: number): boolean => byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);
+
+/**
+ * Returns the length that a Content-Length states, or an error message. `earlier` is the length from an earlier header,
+ * or -1. Proxies may repeat a length, also as a list (RFC 9110, section 8.6).
+ */
+export function readContentLength(value: string, earlier: number): number | string {
+  const digits = /^\d+$/.test(value) ? value : /^(\d+)(?:[ \t]*,[ \t]*\1)+$/.exec(value)?.[1];
+  const length = Number(digits);
+  if (!Number.isSafeInteger(length)) return 'Content-Length is not a number';
+  return earlier === -1 || earlier === length ? length : 'there are two different Content-Lengths';
+}
+
+/** A client acts on these headers before it reads the body, so they have no effect as trailers (RFC 9110, section 6.5.1). */
+export const headOnlyHeaders: ReadonlySet<string> = new Set([
+  'content-encoding',
+  'content-type',
+  'location',
+  'set-cookie',
+]);
+
+/** Names a header in an error message. Text that does not look like a name may be part of a body, and is not quoted. */
+export const describeHeader = (name: string): string =>
+  /^:?[\w ./()@[\]-]{1,64}$/.test(name) ? `the header "${name}"` : 'a header';
