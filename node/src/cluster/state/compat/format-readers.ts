@@ -48,7 +48,9 @@ const losses = {
   1: 'its response times leave out requests that got no response',
   2: 'its rates include requests that begin after the end of the load',
   3: 'it draws scenarios at random, keeps all logins of a user in one session, and may run a user twice when the user moves',
-  4: 'it may repeat rows of test data while others stay unused, and gives equal cached logins one session',
+  4:
+    'it may repeat rows of test data while others stay unused, and gives equal cached logins one session; ' +
+    'older nodes also drop some response headers and trailers, and give no gRPC status to a call that breaks off',
 };
 
 /** Warns that a run is counted by earlier rules, and says how to avoid that in the next run. */
