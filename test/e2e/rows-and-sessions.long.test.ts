@@ -34,10 +34,10 @@ const shopper = (name: string, login: object = {}) => ({
   steps: [
     post('/login', {
       cache: { ...cache, ...login },
-      extract: [{ type: 'jsonPath', name: 'token', jsonPath: '$.token' }],
+      extract: [{ type: 'jsonPath', name: 'id', jsonPath: '$.token' }],
     }),
-    post(`/store/${name}/\${token}`, { cache }),
-    post(`/order/${name}/\${token}`),
+    post(`/store/${name}/\${id}`, { cache }),
+    post(`/order/${name}/\${id}`),
   ],
 });
 const load = { model: 'concurrent', users: 6, iterationsPerUser: 10 };

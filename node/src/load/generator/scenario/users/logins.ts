@@ -113,6 +113,8 @@ function loginOf(
   const namesAccount = logins.some((row) => hasField(essential[row]!, accountField));
   const accountRows = [...essential.keys()].filter((row) => {
     const request = essential[row]!;
+    // After a named login, only further credentials can make it another account.
+    if (row > (named ?? Infinity) && !sendsAccount(request)) return false;
     if (row > lastRow || !namesAccount) return row <= lastRow;
     if (!isRead(request)) return mentions(row, sessionWords) || hasField(request, accountField);
     return logins.includes(row) || (mentions(row, sessionWords) && request.fields.length > 0);

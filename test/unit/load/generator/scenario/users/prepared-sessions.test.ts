@@ -66,7 +66,7 @@ it.each<[string, number, ...Steps[]]>([
   ['cached steps that only look something up', 1, lookUp('profile'), lookUp('catalog')],
   ['random choices', 2, anyStore, anyStore],
   ['different names', 2, [named('a'), get('/store/north')], [named('b'), order('main')]],
-  ['one name', 1, [named('a'), choose('north'), get('/')], [named('a'), choose('south'), get('/')]],
+  ['one name', 1, [named('a'), choose('north'), get('/')], [named('a'), choose('south/session'), get('/')]],
   ['one name for a login that does not look like one', 1, [named('a', '/x'), get('/')], [named('a', '/x'), get('/')]],
   ['one name for two accounts', 2, [named('a', '/x?user=ann'), get('/')], [named('a', '/x?user=ben'), get('/')]],
 ])('with %s, logs in %i times', (_, logins, ...scenarios) => {
