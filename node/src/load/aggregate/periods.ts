@@ -99,13 +99,18 @@ export function recentPeriod(series: Series, until: number): Period | null {
   return spans.length === 0 ? null : { ...periodOf(mergeSpans(spans)), waiting: spans.at(-1)!.waiting };
 }
 
-/** Like `recentPeriod`, for the series of the whole run. */
-export function recentFigures(series: Series, until: number): RecentFigures | null {
+/** Like `recentPeriod`, for the series of the whole run. `hasLongWaits` says whether the run records them. */
+export function recentFigures(series: Series, until: number, hasLongWaits = true): RecentFigures | null {
   const spans = recentSpans(series, until);
   const last = spans.at(-1);
   if (last === undefined) return null;
   const { waiting, inFlight } = runPeriodOf(last);
-  return { ...runPeriodOf(mergeSpans(spans)), waiting, inFlight, silentMs: silentMs(series, series.lastIndexOf(last)) };
+  return {
+    ...runPeriodOf(mergeSpans(spans)),
+    waiting,
+    inFlight,
+    silentMs: silentMs(series, series.lastIndexOf(last), hasLongWaits),
+  };
 }
 
 function recentSpans(series: Series, until: number): Series {
@@ -115,11 +120,14 @@ function recentSpans(series: Series, until: number): Series {
 /**
  * Returns how long the target has been silent. A second is silent only if requests were waiting both at its start and
  * at its end. Otherwise the load may merely have paused, or the only request was sent just before the end. The events
- * of a stream count as responses.
+ * of a stream count as responses. Generators record no long waits for a quiet feed, or during their own pause.
  */
-function silentMs(series: Series, last: number): number {
+function silentMs(series: Series, last: number, hasLongWaits: boolean): number {
+  const missesResponses = ({ longWaitsUs, errors, excusedTimeouts = 0 }: Span): boolean =>
+    !hasLongWaits || longWaitsUs !== undefined || sum(Object.values(errors)) > excusedTimeouts;
   const isSilent = (at: number): boolean =>
     at > 0 &&
+    missesResponses(series[at]!) &&
     series[at]!.responseUs.counts.length === 0 &&
     series[at]!.events === undefined &&
     series[at]!.waiting > 0 &&

@@ -19,6 +19,7 @@ import { hookReports, hooks, type HookReports } from './setup-teardown.ts';
 import type { RunProgress } from '../result/progress.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { longJourneys } from '../validate/warnings/load-warnings.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 
 /** The state of a run, in the form that standalone runs and clusters share. Reports and progress are built from it. */
 export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'submission' | 'state' | 'ended'> {
@@ -160,7 +161,7 @@ export function progressOf(
     (answered + failed) / (iterations ?? Infinity),
   );
   const stage = ended === null && hooks.find((hook) => tally.hooks[hook]?.state === 'running');
-  const recent = !isOver(tally) && recentFigures(tally.timeline.run, tally.reportedSeconds);
+  const recent = !isOver(tally) && recentFigures(tally.timeline.run, tally.reportedSeconds, rulesOf(tally).hasDetails);
   return {
     runId: tally.id,
     state: tally.state,

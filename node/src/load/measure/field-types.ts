@@ -27,6 +27,13 @@ export const optional = <Value>(type: FieldType<Value>): FieldType<Value | null>
   encode: (value) => (value === null ? undefined : type.encode(value)),
 });
 
+export const plainCount: FieldType<number> = {
+  create: () => 0,
+  add: (into, from) => into + from,
+  encode: (value) => (value === 0 ? undefined : value),
+  decode: count,
+};
+
 function addHistogram<Kind extends { add(other: Kind): void }>(into: Kind, from: Kind): Kind {
   into.add(from);
   return into;

@@ -65,6 +65,7 @@ export function createStep(): StepMeasurements {
     overdue: null,
     stragglers: null,
     longWaitsUs: null,
+    excusedTimeouts: 0,
     examples: noExamples,
     slowest: noExamples,
     // These fields come last, so that V8 stores the fields that every request changes inside the object itself.

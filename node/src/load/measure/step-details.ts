@@ -6,6 +6,7 @@ import {
   type FieldType,
   fineHistogram,
   optional,
+  plainCount,
   sparseHistogram,
   times,
   timesByPhase,
@@ -18,12 +19,14 @@ interface Declaration {
   readonly type: FieldType<unknown>;
 }
 
-/** The histograms and lists of a step that are stored only if they have values, in the order in which they are stored. */
+/** The measurements of a step that are stored only if they have values, in the order in which they are stored. */
 const details = {
   /** Wait times of the requests that timed out, or were still open at the end of the run. */
   unanswered: { storedAs: 'unanswered', format: 18, type: optional(times) },
   /** Wait times of the requests that have been open for more than a second. Only the timeline needs them. */
   longWaitsUs: { storedAs: 'longWaits', format: 18, type: optional(sparseHistogram) },
+  /** The timeouts that are no sign of a stall, because a feed was quiet or tutti had paused. They are still failures. */
+  excusedTimeouts: { storedAs: 'excusedTimeouts', format: 25, type: plainCount },
   /** Wait times of the requests that failed without a response, except timeouts and immediate failures. */
   broken: { storedAs: 'broken', format: 18, type: optional(times) },
   /**

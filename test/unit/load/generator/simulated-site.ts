@@ -37,6 +37,8 @@ export interface Site {
   readonly handshakeCpuMs?: number;
   readonly sendCpuMs?: number;
   readonly maxConnections?: number;
+  /** A time in which the generator gets no processor, or in which its node does not move the horizon. */
+  readonly pause?: { readonly of: 'generator' | 'node'; readonly fromMs: number; readonly toMs: number };
 }
 
 const readCpuMs = 0.01;
@@ -157,8 +159,12 @@ export function runAgainst(
   );
   engine.setTables([{ fromMs: 0, slots: ['a'] }]);
   // As in a real run, a stop takes effect at the horizon.
-  engine.extendHorizon(stops === undefined ? plan.durationMs : 2_000);
+  const horizonMs = stops === undefined ? plan.durationMs : 2_000;
+  const { pause } = site;
+  engine.extendHorizon(pause?.of === 'node' ? pause.fromMs : horizonMs);
   engine.start(0);
+  if (pause?.of === 'node') machine.at(pause.toMs, () => engine.extendHorizon(horizonMs));
+  if (pause?.of === 'generator') machine.at(pause.fromMs, () => machine.clock.pauseUntil(pause.toMs));
   let endMs = plan.durationMs;
   for (let atMs = 1_000; stops !== undefined && atMs + 1_000 < endMs; atMs += 1_000) {
     machine.clock.advanceTo(atMs + 100);

@@ -6,6 +6,7 @@ import type { RunReport } from '../../../../node/src/load/result/schema/report.t
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { runAgainst, type SimulatedRun, type Site } from './simulated-site.ts';
 import { countedUnder } from '../../../../node/src/load/measure/encoding/newer-fields.ts';
+import { recentFigures } from '../../../../node/src/load/aggregate/periods.ts';
 
 const hang = 1e9;
 const get = (path: string, more = ''): string => `{ request: { method: GET, path: "${path}" }, ${more} }`;
@@ -236,6 +237,42 @@ describe('the timeline', () => {
     expect(few.stalls?.filter(({ toMs }) => toMs <= 40_000) ?? []).toEqual([]);
     expect(reportOf({ responseMs: () => 3_000 }, {}).stalls).toBeUndefined();
   });
+});
+
+/** Returns the stalls, and whether the live figures ever said that the target is silent. */
+function blameIn(run: SimulatedRun): unknown {
+  const series = run.reportInput().timeline.run;
+  return [run.report().stalls ?? [], series.some(({ to }) => to <= 10 && recentFigures(series, to)!.silentMs > 0)];
+}
+
+describe.each(['node', 'generator'] as const)('a pause of the %s', (of) => {
+  const pause = { of, fromMs: 3_050, toMs: 5_900 };
+
+  it.each(['30s', '1s'])('is no stall, although some requests are always open (timeout %s)', (timeout) => {
+    let requests = 0;
+    const responseMs = (): number => (++requests % 20 === 0 ? 3_000 : 20);
+    expect(blameIn(runOf({ responseMs, pause }, { config: `timeout: ${timeout}` }))).toEqual([[], false]);
+  });
+
+  it('does not hide a stall that follows it', () => {
+    const run = runOf({ responseMs: (atMs) => (atMs > 7_000 ? 10_500 - atMs : 20), pause }, {});
+    expect(blameIn(run)).toMatchObject([[{ fromMs: near(7_000), toMs: 10_000 }], true]);
+  });
+});
+
+it.each([
+  ['POST', 'is a stall if earlier streams began promptly', 4_000, [[{ toMs: 10_000 }], true]],
+  ['POST', 'is a quiet feed after a single broadcast', 500, [[], false]],
+  ['GET', 'is a quiet feed', 4_000, [[], false]],
+])('a %s stream without a first event %s', (method, _what, quietFromMs, blame) => {
+  const answer = (atMs: number) => ({ status: 200, body: atMs < quietFromMs ? 'tick\n' : '' });
+  const scenarios = [[`{ request: { method: ${method}, path: / }, stream: { format: lines, until: 'true' } }`]];
+  for (const config of ['timeout: 1s', 'timeout: 5s']) {
+    const plan = { scenarios, config, load: 'model: rps, target: 5' };
+    const run = runOf({ responseMs: () => 20, answer, staysOpen: true }, plan);
+    expect(blameIn(run)).toMatchObject(blame);
+    expect(run.steps.errors.get('timeout_error')).toBeGreaterThan(20);
+  }
 });
 
 describe('quick errors', () => {

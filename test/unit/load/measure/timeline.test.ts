@@ -10,6 +10,7 @@ import {
   type Timeline,
 } from '../../../../node/src/load/measure/timeline/timeline.ts';
 import { byDepth } from '../../../support/depth.ts';
+import { SparseHistogram } from '../../../../node/src/load/measure/histogram/sparse-histogram.ts';
 
 interface Given {
   readonly second: number;
@@ -33,6 +34,7 @@ function measured({
   for (const step of measurements.scenarios[0]!.steps) {
     for (const us of responsesUs) step.responseUs.record(us);
     Object.assign(step, { requests: responsesUs.length + timeouts, failed: timeouts, waiting });
+    if (waiting > 0 && responsesUs.length + timeouts === 0) (step.longWaitsUs = new SparseHistogram()).record(1e6);
     if (timeouts > 0) step.errors.set('timeout_error', timeouts);
   }
   return { second, region, measurements, iterations: { started: responsesUs.length, dropped: 0, inFlight: waiting } };

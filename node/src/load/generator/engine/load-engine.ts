@@ -2,7 +2,6 @@ import { invariant } from '../../../lib/invariant.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { Interval, Measurements } from '../../measure/measurements.ts';
-import { lateAboveMs } from '../../measure/usage.ts';
 import { defaultGracefulStopMs, gracefulStopMsOf } from '../../plan/graceful-stop.ts';
 import { scheduleOf } from '../../plan/schedules.ts';
 import type { Block } from '../../schedule/blocks.ts';
@@ -14,6 +13,7 @@ import type { Visits } from '../../schedule/visits.ts';
 import { IntervalRecorder } from './interval-recorder.ts';
 import { LoadGroup, type LoadGroupOptions } from './load-group.ts';
 import type { RoundTime } from './load-model.ts';
+import { PauseWatch } from './pause-watch.ts';
 import { RunLimits } from './run-limits.ts';
 import type { Runner, RunnerHost } from '../scenario/runner-interface.ts';
 import type { RunningLoad } from './running-load.ts';
@@ -65,8 +65,7 @@ export class LoadEngine implements RunnerHost {
   #isOver = false;
   /** Set by `#beginRound`. */
   readonly #round: RoundTime = { nowMs: 0, runMs: 0 };
-  /** The latest span in which this process did not run, on the monotonic clock. */
-  #pause = { fromMs: 0, toMs: 0 };
+  readonly #pauses = new PauseWatch();
   #armedMs = Infinity;
   #disarm: () => void = () => undefined;
 
@@ -75,7 +74,7 @@ export class LoadEngine implements RunnerHost {
     const { plan } = options;
     this.#limits = new RunLimits(plan.durationMs);
     this.#recorder = new IntervalRecorder(plan, options.emit, options.meter ?? null, (endMs) =>
-      this.#noteLongWaits(this.#round.nowMs - Math.max(0, this.#round.runMs - endMs)),
+      this.#noteLongWaits(Math.min(endMs, this.#round.runMs)),
     );
     this.#runner = options.runnerFor(this, this.#recorder.measurements);
     this.#group = new LoadGroup(options, { round: this.#round, runner: this.#runner }, this.#recorder, this.#limits);
@@ -220,19 +219,21 @@ export class LoadEngine implements RunnerHost {
   }
 
   #beginRound(nowMs: number): void {
-    if (nowMs - this.#round.nowMs > lateAboveMs) this.#pause = { fromMs: this.#round.nowMs, toMs: nowMs };
     this.#round.nowMs = nowMs;
     this.#round.runMs = this.#runClock!.runMs(nowMs);
+    const { horizonMs, endMs } = this.#limits;
+    this.#pauses.observe(this.#round.runMs, horizonMs < endMs ? horizonMs : Infinity);
     if (this.#hasStarted || this.#round.runMs < 0) return;
     this.#hasStarted = true;
     this.#options.meter?.begin();
     this.#options.started(this.#round.runMs);
   }
 
-  /** Responses that arrived during a pause are still unread, so that time must not look like a stall of the target. */
-  #noteLongWaits(atMs: number): void {
-    const { fromMs, toMs } = this.#pause;
-    this.#runner.noteLongWaits?.(atMs > fromMs && atMs <= toMs ? fromMs : atMs);
+  /** Records the requests that are still waiting at the end of an interval. */
+  #noteLongWaits(endMs: number): void {
+    const { nowMs, runMs } = this.#round;
+    this.#runner.noteLongWaits?.(nowMs - (runMs - this.#pauses.readUntilMs(endMs)));
+    this.#pauses.endInterval(this.#recorder.measurements, endMs);
   }
 
   /** Returns whether everything planned is decided and nothing is in flight, or the deadline has passed. */

@@ -26,6 +26,7 @@ export interface Waits {
   /** The optional fields are omitted if they are empty. `longWaitsUs` describes the end of the span's last second. */
   readonly unansweredUs?: LogHistogram;
   readonly longWaitsUs?: LogHistogram;
+  readonly excusedTimeouts?: number;
   /** Present only in a span of several seconds, whose merged figures no longer reveal the stall. */
   readonly stall?: SpanStall;
 }
@@ -101,7 +102,8 @@ export function stallIn(span: Waits): SpanStall | undefined {
   const longestWaitMs = Math.max(longWaitsUs.max, timeoutUs) / 1_000;
   const beforeEnd = (us: number): number => Math.max(0, Math.round(to * 1_000 - us / 1_000));
   // If the timeout is longer, the requests that timed out were already counted when they became overdue.
-  const timedOut = timeoutUs < overdueAfterUs(span) + 1e6 ? (span.errors.timeout_error ?? 0) : 0;
+  const timedOut =
+    timeoutUs < overdueAfterUs(span) + 1e6 ? (span.errors.timeout_error ?? 0) - (span.excusedTimeouts ?? 0) : 0;
   const stuck = countIn(fresh) + timedOut;
   const answered = countOf(responseUs);
   if (stuck === 0) {

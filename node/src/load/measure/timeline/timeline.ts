@@ -159,6 +159,7 @@ export function mergeSpans(spans: readonly Span[]): Span {
     ...countsOf(kindCounts, (name) => sum((span) => span[name])),
     ...(unanswered.length > 0 && { unansweredUs: mergeHistograms(unanswered) }),
     ...(longWaits.length > 0 && { longWaitsUs: mergeHistograms(longWaits) }),
+    ...countsOf(['excusedTimeouts'], (name) => sum((span) => span[name])),
     ...(stalls.length > 0 && { stall: stalls.reduce(joinStalls) }),
     ...(spans[0]!.iterations && {
       iterations: {
@@ -183,6 +184,7 @@ function spanOf(step: StepMeasurements, second: number): Span {
     ...(notBuilt > 0 && { notBuilt }),
     ...countsOf(kindCounts, (name) => extraCount(step, name)),
     ...(unanswered !== null && { unansweredUs: coarsen(unanswered.responseUs) }),
+    ...countsOf(['excusedTimeouts'], (name) => step[name]),
     ...(longWaitsUs !== null && { longWaitsUs: longWaitsUs.toLogHistogram() }),
   };
 }

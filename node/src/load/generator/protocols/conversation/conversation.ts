@@ -5,6 +5,7 @@ import type { Scope, StepContext, StepStart } from '../../scenario/step-protocol
 import type { ProtocolParts } from '../protocol-parts.ts';
 import { Inbox, type Cause, type ReceivedMessage } from './inbox.ts';
 import { subjectOf, type Payload } from './message-text.ts';
+import { owesFirstEvent } from '../stream/first-events.ts';
 
 /** Why a conversation carries no more messages. */
 export interface ConversationEnd {
@@ -59,6 +60,7 @@ export abstract class Conversation implements Scope {
   /** Whether a step has sent a message since a step last took one. */
   protected hasUnansweredSend = false;
   protected readonly watcher: ReturnType<StepContext['messageWatcher']>;
+  readonly #opening: Cause;
   readonly #outer: Scope | null;
   /** Tells `tutti try` of an early end. */
   readonly #show: ((title: string) => void) | null;
@@ -77,7 +79,7 @@ export abstract class Conversation implements Scope {
     const { conversations, transcript } = parts;
     this.request = request;
     this.inbox = conversations.keepsMessages ? new Inbox(conversations.inboxTotals) : null;
-    this.cause = { plannedMs: nowMs, sentAtMs: nowMs, readers: [] };
+    this.cause = this.#opening = { plannedMs: nowMs, sentAtMs: nowMs, readers: [] };
     this.measured = context.measured;
     this.watcher = context.messageWatcher();
     this.#outer = context.scope;
@@ -89,6 +91,12 @@ export abstract class Conversation implements Scope {
   /** When the oldest unparsed bytes were read. Infinity if there are none. */
   get unparsedSinceMs(): number {
     return Infinity;
+  }
+
+  /** Whether the user has asked the target for something, and no step has taken a message that arrived since. */
+  get awaitsReply(): boolean {
+    if (this.cause.readers.length > 0) return false;
+    return this.cause !== this.#opening || owesFirstEvent(this.measured, this.request);
   }
 
   /** Writes a message. Returns false if the target has to read some of it first, or else why it cannot be sent. */

@@ -66,6 +66,12 @@ class Receive extends MessageWait {
     return this.conversation.cause.readers.includes(this.#step) ? this.conversation.lastTakenMs : null;
   }
 
+  /** With `since`, the plan says that a message is due, even after an acknowledgement. */
+  protected override get isListening(): boolean {
+    if (this.#step.since === undefined) return !this.conversation.awaitsReply;
+    return (this.fedAtMs ?? -Infinity) > this.plannedMs;
+  }
+
   /** Looks first at the messages that have already arrived. */
   override start(): void {
     super.start();

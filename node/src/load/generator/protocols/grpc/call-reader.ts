@@ -11,6 +11,7 @@ import { isGrpc, statusMessageOf, statusOf, statusOfError } from './call-status.
 import { decodeFrame, type DecodedMessage, type MessageJson } from './decode.ts';
 import { FrameSplitter, type Frame } from './framing.ts';
 import { EventTimes } from '../stream/event-times.ts';
+import { phase } from '../../http/phase-clock.ts';
 
 /** What the calls of one step have in common. */
 export interface CallStep {
@@ -49,6 +50,11 @@ export class CallReader implements ResponseReader {
     this.#step = step;
     this.#context = context;
     this.times = new EventTimes(context);
+  }
+
+  /** Servers send their headers only with their first message, so a stream is open once its request has been sent. */
+  get openFromPhase(): number | null {
+    return this.#step.isStream ? phase.firstByte : null;
   }
 
   get fedAtMs(): number | null {

@@ -220,6 +220,10 @@ class CallEnd extends MessageWait {
   transcript: ProtocolParts['transcript'] = null;
   needsEnd = true;
 
+  protected override get isListening(): boolean {
+    return !this.needsEnd;
+  }
+
   override onEnd(end: ConversationEnd, nowMs: number): void {
     const { context } = this;
     const { outcome } = this.conversation as OpenCall;

@@ -10,6 +10,7 @@ import type { ReceivedCookies } from '../../http/cookie-jar.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { cookieIn, type RequestChain } from '../../scenario/response/response-view.ts';
 import type { ExamplePicker } from './example-picker.ts';
+import { owesFirstEvent } from '../stream/first-events.ts';
 import { followRedirect, maxRedirects, redirectStatuses } from '../../http/redirect.ts';
 import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
@@ -33,6 +34,8 @@ export interface ResponseReader extends Partial<BodyReader> {
   onUnanswered?(nowMs: number): void;
   /** When the latest event or message of a stream arrived. Null before the first. */
   readonly fedAtMs?: number | null;
+  /** If the response is a stream, the phase of the request from which it is open. */
+  readonly openFromPhase?: number | null;
   /** Explains a timeout. */
   whyUnfinished?(): string;
   /** Returns the status of a call that failed without a response, if the protocol defines one. */
@@ -87,6 +90,12 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
 
   protected get fedAtMs(): number | null {
     return this.#reader?.fedAtMs ?? null;
+  }
+
+  protected override get isListening(): boolean {
+    if (this.fedAtMs !== null) return true;
+    const isOpen = this.phases.current >= (this.#reader?.openFromPhase ?? Infinity);
+    return isOpen && !owesFirstEvent(this.context.measured, this.#request);
   }
 
   get lastRequest(): HttpRequest {

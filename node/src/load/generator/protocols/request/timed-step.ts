@@ -42,6 +42,11 @@ export abstract class TimedStep {
   /** When the latest event or message arrived, if the step reads a feed. */
   protected abstract get fedAtMs(): number | null;
 
+  /** Whether the target owes the step nothing, as with a feed that may have no news. Such a wait is never a stall. */
+  protected get isListening(): boolean {
+    return false;
+  }
+
   /**
    * Records a step that the end of the run has cut off. It fails as a timeout if it began before the load ended; a later
    * step only adds its wait time. A step that has waited less than a second is left out, and so is an active feed.
@@ -61,8 +66,7 @@ export abstract class TimedStep {
 
   /** Records how long the step has waited at this instant. */
   noteWait(atMs: number): void {
-    // A stream that has sent events is not waiting for a response, however long it stays open.
-    if ((this.fedAtMs ?? -Infinity) <= this.plannedMs)
+    if (!this.isListening)
       (this.context.measured.longWaitsUs ??= new SparseHistogram()).record((atMs - this.plannedMs) * 1000);
     const earlierUs = this.#notedUs;
     this.#notedUs = Math.max(earlierUs, this.#serviceUs(atMs));
@@ -91,6 +95,7 @@ export abstract class TimedStep {
   protected recordError(category: ErrorCategory, nowMs: number): void {
     const hasWaited = category !== 'local_error' && this.#serviceUs(nowMs) >= minBrokenWaitMs * 1000;
     const isTimed = category === 'timeout_error' || hasWaited;
+    if (category === 'timeout_error' && this.isListening) this.context.measured.excusedTimeouts++;
     const status = this.statusOfError(category);
     if (isTimed) this.#recordWait(category, status, nowMs);
     else countStatus(this.context.measured, status);

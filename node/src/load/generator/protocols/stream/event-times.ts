@@ -1,5 +1,6 @@
 import { countExtra, recordExtra } from '../../../measure/extras.ts';
 import type { StepMeasurements } from '../../../measure/measurements.ts';
+import { noteFirstEvent } from './first-events.ts';
 
 /** Counts the events of one stream, and records the time to the first and the gaps between them. */
 export class EventTimes {
@@ -7,6 +8,7 @@ export class EventTimes {
   firstEventMs: number | null = null;
   readonly #measured: StepMeasurements;
   #plannedMs: number;
+  #hasEvents = false;
   /** When the latest timed event arrived. */
   #latestMs: number | null = null;
 
@@ -18,6 +20,8 @@ export class EventTimes {
   /** `isTimed` is false for an event that does not meet `where`. */
   record(nowMs: number, isTimed = true): void {
     countExtra(this.#measured, 'events');
+    if (!this.#hasEvents) noteFirstEvent(this.#measured, this.#plannedMs, nowMs);
+    this.#hasEvents = true;
     if (!isTimed) return;
     this.firstEventMs ??= nowMs - this.#plannedMs;
     const name = this.#latestMs === null ? 'firstEvent' : 'eventGap';

@@ -9,6 +9,7 @@ import { TextStream } from './text-stream.ts';
 import type { RequestStep } from '../../../plan/kinds/request/request-step.ts';
 import { EventTimes } from './event-times.ts';
 import { formatCounted } from '../../../../lib/text/format-number.ts';
+import { phase } from '../../http/phase-clock.ts';
 
 /** Takes the events of a stream for `tutti try`. */
 export type StreamTranscript = (
@@ -55,6 +56,7 @@ const lineFeed = Buffer.from('\n');
 
 /** Reads one streamed response: times its events as they arrive, and closes it at the first event that meets `until`. */
 class StreamReader implements ResponseReader, EventListener {
+  readonly openFromPhase = phase.download;
   readonly #options: StreamOptions;
   readonly #context: StepContext;
   readonly #parser: EventParser;
