@@ -1,7 +1,10 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { WebSocketServer } from 'ws';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { openTarget } from '../integration/load/run/target.ts';
 import { TestCluster } from './support/cluster.ts';
@@ -42,4 +45,44 @@ thresholds:
     { text: 'requests count >= 1 (from 1s)', passed: true },
     { text: 'requests count < 1 (status 200)', passed: false },
   ]);
+});
+
+it('a cluster tells refused WebSockets from their messages, also in a time window', async () => {
+  const counted = { sockets: 0, messages: 0 };
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0, verifyClient: () => ++counted.sockets % 4 !== 0 });
+  server.on('connection', (socket) => socket.on('message', () => socket.send(String(++counted.messages))));
+  onTestFinished(() => server.close());
+  await once(server, 'listening');
+  const plan = planFile(
+    directory,
+    `version: "1.0"
+config: { baseUrl: "http://127.0.0.1:${(server.address() as AddressInfo).port}", duration: 10m }
+load: { model: concurrent, users: 2, iterations: 120 }
+scenarios:
+  - name: chat
+    steps: [{ websocket: { path: / }, steps: [{ repeat: { times: 2 }, steps: [{ send: { text: hi } }, { receive: {} }] }] }]
+thresholds:
+  - { metric: failedRequests, expect: share < 10%, to: 9m }
+  - { metric: requests, only: sends, expect: count > 0 }
+  - { metric: requests, only: requests, expect: perSecond > 0 }
+`,
+  );
+  const ended = await tutti([
+    'submit',
+    '--wait',
+    plan,
+    '--json',
+    '--quiet',
+    '--node',
+    `http://${cluster.members[0]!.api}`,
+  ]);
+  const { run, totals, thresholds, warnings } = JSON.parse(ended.stdout) as RunReport;
+  expect(counted).toEqual({ sockets: 120, messages: 180 });
+  expect(totals.only).toMatchObject({ requests: { requests: 120, failedRequests: 30 }, receives: { requests: 180 } });
+  expect(thresholds).toMatchObject([
+    { passed: true, actual: 30 / 480, undiluted: { only: 'requests', actual: 0.25 } },
+    { actual: 180 },
+    { actual: expect.closeTo(120_000 / run.durationMs) as number },
+  ]);
+  expect(warnings).toContainEqual(expect.stringContaining('25 % for requests alone'));
 });

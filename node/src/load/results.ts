@@ -53,6 +53,8 @@ export {
   timeNotes,
   type Times,
 } from './judge/figures/times.ts';
+export { failedLabel, type Failures, shareText, worstFailures } from './judge/figures/undiluted.ts';
+export { choosesStep } from './plan/step-classes.ts';
 export { middleOf } from './measure/histogram/histogram.ts';
 
 // The headline and the exit code say how the run went. The verdict says whether its measurement can be trusted.
@@ -65,6 +67,7 @@ export {
   describeActual,
   exactValue,
   failedThresholdCount,
+  isFlattered,
   metricWords,
   outcomeOf,
   thresholdSentence,

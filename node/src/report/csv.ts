@@ -22,7 +22,7 @@ import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 import { unmeasuredColumns } from './compat/figures.ts';
 
-interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response' | 'metrics'>> {
+interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response' | 'metrics' | 'only'>> {
   readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
   readonly outcome?: string;
   readonly measured?: boolean;

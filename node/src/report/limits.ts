@@ -38,8 +38,11 @@ export const isFiltered = ({ status, outcome, error }: ThresholdCondition): bool
 
 /** Returns the limits on a metric that judge exactly what the chart of this scope shows, the failed ones first. */
 export function limitsOn({ thresholds = [] }: RunReport, metric: string, scope: Scope = {}): readonly Limit[] {
-  const fits = ({ scenario = scope.scenario, step, region }: Scope): boolean =>
-    scenario === scope.scenario && step === scope.step && region === scope.region;
+  const fits = ({ scenario = scope.scenario, step, region, only }: ThresholdCondition): boolean =>
+    (only === undefined || step !== undefined) &&
+    scenario === scope.scenario &&
+    step === scope.step &&
+    region === scope.region;
   return thresholds
     .filter(({ condition }) => condition?.metric === metric && !isFiltered(condition) && fits(condition))
     .sort((one, other) => Number(other.passed === false) - Number(one.passed === false))

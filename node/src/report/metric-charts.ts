@@ -1,6 +1,7 @@
 import { capitalized } from '../lib/text/format-number.ts';
 import {
   attemptsOf,
+  choosesStep,
   type MetricPeriod,
   type MetricReport,
   type Period,
@@ -12,7 +13,7 @@ import {
 } from '../load/results.ts';
 import { isServerTiming, serverTimingPrefix } from '../load/plans.ts';
 import { palette } from './activity.ts';
-import { isFiltered, type Limit, limitOf, limitsOn, type Scope } from './limits.ts';
+import { isFiltered, type Limit, limitOf, limitsOn } from './limits.ts';
 import type { Color } from './series-colors.ts';
 import { errorSeries, percentileSeries, series, type Series } from './series.ts';
 import { largestTimings } from './tables/metrics.ts';
@@ -124,10 +125,14 @@ export function thresholdCharts(
   return charts;
 }
 
-function timelineOf(report: RunReport, { scenario, step, region }: Scope): readonly Period[] | undefined {
+function timelineOf(report: RunReport, condition: ThresholdCondition): readonly Period[] | undefined {
+  const { scenario, region, only } = condition;
   const all = stepsOf(report);
   const steps = all.filter(
-    (each) => (scenario ?? each.scenario) === each.scenario && (step ?? each.name) === each.name,
+    (each) =>
+      (scenario ?? each.scenario) === each.scenario &&
+      choosesStep(condition, each) &&
+      (only !== 'measured' || each.measured !== false),
   );
   const isWhole = steps.length === all.length;
   if (region !== undefined && report.regions.some((each) => each.region !== region))

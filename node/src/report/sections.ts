@@ -1,6 +1,6 @@
 import type { RunReport } from '../load/results.ts';
 import { lossList, lostRowList, warningList } from './content/problems.ts';
-import { assertionTable } from './tables/requests.ts';
+import { assertionTable, classTable } from './tables/requests.ts';
 import type { List, Table } from './tables/table.ts';
 
 /** The text report has two layouts, `summary` and `verbose`. `terminal` and `live` show a run in progress. */
@@ -31,6 +31,7 @@ const sections = {
   metrics:    [30,        60,           100,       150,        'kinds',   40],
   loads:      [40,        40,           70,        20,         10,        'metrics'],
   steps:      [50,        50,           110,       160,        'fixed',   60],
+  classes:    [55,        55,           'steps',   'steps',    null,      65,        classTable],
   kinds:      ['steps',   70,           90,        130,        30,        'steps'],
   outcomes:   ['steps',   80,           'steps',   'steps',    null,      'steps'],
   phases:     ['steps',   130,          60,        100,        null,      'steps'],

@@ -1,5 +1,5 @@
 import { sum } from '../../lib/sum.ts';
-import { attemptsOf, type Bins, binStartMs, isLowerBound, type RunPeriod } from '../../load/results.ts';
+import { type Bins, binStartMs, isLowerBound, type RunPeriod, worstFailures } from '../../load/results.ts';
 import { formatCount, formatMs, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
@@ -26,8 +26,8 @@ const rate: BarChart = {
   series: series.requests,
   format: (value) => (value < 99_999.5 ? formatRate(value) : `${formatCount(value / 1_000)}k`),
   styleOf: (period, share, isLowest) => {
-    const { failed } = period;
-    if (failed > 0 && failed / attemptsOf(period) >= share) return 'red';
+    const { failed, attempts } = worstFailures(period);
+    if (failed > 0 && failed / attempts >= share) return 'red';
     return failed > 0 && isLowest ? 'yellow' : 'green';
   },
 };

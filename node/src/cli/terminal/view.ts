@@ -1,6 +1,14 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import { attemptsOf, type LiveRun, type RunProgress, stageText, type TimeName } from '../../load/results.ts';
-import { formatCount, formatCounted, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
+import {
+  type Failures,
+  type LiveRun,
+  type RunProgress,
+  shareText,
+  stageText,
+  type TimeName,
+  worstFailures,
+} from '../../load/results.ts';
+import { formatCount, formatCounted, formatRate, shortTime } from '../../lib/text/format-number.ts';
 import { colorsFor } from '../../report/text/layout.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
 import { clip, shortenAll } from '../../report/text/width.ts';
@@ -124,7 +132,7 @@ function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
     const counts = [cell(started, width >= 79 ? 11 : 9), cell(ended, width >= 79 ? 11 : 10), cell(failed, 7)];
     return [span(name.text.padEnd(9), name.style), ...counts, ...times.map((time) => cell(time, 6))];
   };
-  const share = (failed: number, of: number): Span => span(formatShare(failed, of), failed > 0 ? 'red' : undefined);
+  const share = (failures: Failures): Span => span(shareText(failures), failures.failed > 0 ? 'red' : undefined);
   const rate = (value: number): Span => span(`${formatRate(value)}/s`);
   const now: readonly [Span, Span, Span] =
     recent === undefined
@@ -132,12 +140,12 @@ function figures({ progress, live }: ViewInput, width: number): readonly Row[] {
       : [
           rate(perSecond(recent.started, recent)),
           rate(perSecond(recent.requests, recent)),
-          share(recent.failed, attemptsOf(recent)),
+          share(worstFailures(recent)),
         ];
   const whole = [
     span(formatCount(iterations.fired)),
     span(formatCount(requests)),
-    share(failedRequests, attemptsOf({ ...live?.report.totals, requests })),
+    share(worstFailures({ ...live?.report.totals, requests, failedRequests })),
   ] as const;
   const wholeTime = (name: TimeName): string =>
     live === null

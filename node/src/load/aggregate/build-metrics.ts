@@ -4,7 +4,7 @@ import type { Measurements } from '../measure/measurements.ts';
 import { meanOf, MetricValues, totalOf } from '../measure/metrics/metric-values.ts';
 import { firstByName, scenariosWith, sumOfMetrics } from '../measure/metrics/series.ts';
 import { mergeMetric, metricPeriodOf } from '../measure/timeline/metric-spans.ts';
-import { addsToMetric, isServerTiming, type MetricType } from '../plan/metrics.ts';
+import { addsToMetric, isMeasured, isServerTiming, type MetricType } from '../plan/metrics.ts';
 import { isUpperLimit } from '../plan/thresholds.ts';
 import { activeMs, perSecondOf, type TimeSpan } from '../result/rates.ts';
 import type { MetricReport, RunReport, ScenarioReport } from '../result/schema/report.ts';
@@ -24,15 +24,32 @@ export function withMetrics({ scenarios, regions }: Parts, whole: Measurements, 
   const parts = { scenarios, regions, ...(leftOut > 0 && { serverTimingsLeftOut: leftOut }) };
   if (plan.metrics === undefined && steps.every((step) => metricsOf(step).size === 0)) return parts;
 
-  const loadsWith = (name: string): readonly TimeSpan[] =>
+  const loadsWith = (name: string, onlyMeasured = false): readonly TimeSpan[] =>
     scenariosWith(name, whole)
-      .filter((at) => addsToMetric(plan.scenarios[at], name))
+      .filter((at) => (onlyMeasured ? isMeasured(plan.scenarios[at]!) : addsToMetric(plan.scenarios[at], name)))
       .map((at) => loadOf(input, at));
   const listed = (recorded: Recorded, load?: TimeSpan): Pick<RunReport, 'metrics'> => {
-    const metrics = inOrder(recorded, plan).map(({ name, type }) =>
-      reportOf(name, type, recorded.get(name)!, () => activeMs(load ? [load] : loadsWith(name))),
-    );
+    const metrics = inOrder(recorded, plan).map(({ name, type }) => ({
+      name,
+      type,
+      ...figuresOf(type, recorded.get(name)!, () => activeMs(load ? [load] : loadsWith(name))),
+    }));
     return metrics.length === 0 ? {} : { metrics };
+  };
+  /** Lists the metrics of the run or of a region. A metric that a warm-up records too also has its figures without it. */
+  const listedTotals = (recorded: Recorded, part: Measurements, hasBatches = false): Pick<RunReport, 'metrics'> => {
+    const measured = plan.scenarios.every(isMeasured)
+      ? recorded
+      : sumOfMetrics({ scenarios: part.scenarios.filter((_, at) => isMeasured(plan.scenarios[at]!)) });
+    const metrics = listed(recorded).metrics?.map((metric) => {
+      const { name, type, count } = metric;
+      const values = measured.get(name);
+      if (values === undefined || values.count === 0 || values.count === count) return metric;
+      const loads = loadsWith(name, true);
+      const figures = figuresOf(type, values, () => activeMs(loads));
+      return { ...metric, onlyMeasured: { ...figures, ...(hasBatches && batchesOf(name, loads, input)) } };
+    });
+    return metrics ? { metrics } : {};
   };
   const total = sumOfMetrics(whole, plan.scenarios);
   const totalIn = (part: Measurements): Recorded => (part === whole ? total : sumOfMetrics(part, plan.scenarios));
@@ -49,7 +66,7 @@ export function withMetrics({ scenarios, regions }: Parts, whole: Measurements, 
       })),
     }));
   const empty = (plan.metrics ?? []).map(({ name }) => [name, new MetricValues()] as const);
-  const metrics = listed(new Map([...empty, ...total])).metrics?.map((metric) => ({
+  const metrics = listedTotals(new Map([...empty, ...total]), whole, input.settled).metrics?.map((metric) => ({
     ...metric,
     ...directionOf(metric.name, plan),
     ...(input.settled && batchesOf(metric.name, loadsWith(metric.name), input)),
@@ -62,7 +79,7 @@ export function withMetrics({ scenarios, regions }: Parts, whole: Measurements, 
     scenarios: inScenarios(scenarios, whole),
     regions: ofRegions.map((measurements, at) => ({
       ...regions[at]!,
-      ...listed(totalIn(measurements)),
+      ...listedTotals(totalIn(measurements), measurements),
       scenarios: inScenarios(regions[at]!.scenarios, measurements),
     })),
   };
@@ -88,11 +105,9 @@ function percentilesOf(values: MetricValues): object {
   return figures;
 }
 
-function reportOf(name: string, type: MetricType, values: MetricValues, loadMs: () => number): MetricReport {
+function figuresOf(type: MetricType, values: MetricValues, loadMs: () => number): Omit<MetricReport, 'name' | 'type'> {
   const { count, sum, min, max, distribution, latest, failures } = values;
   return {
-    name,
-    type,
     ...(count === 0 ? noFigures : { count, sum: totalOf(sum), min, mean: meanOf(values), max }),
     ...(distribution && percentilesOf(values)),
     ...(type === 'count' && { perSecond: perSecondOf(values.sumDuringLoad(), { durationMs: loadMs() }) }),
@@ -110,7 +125,9 @@ function batchesOf(name: string, loads: readonly TimeSpan[], { timeline }: Repor
   const fromMs = Math.min(...loads.map((load) => load.fromMs));
   const toMs = Math.max(...loads.map((load) => load.toMs));
   if (toMs <= fromMs) return {};
-  const batches = splitIntoBatches(timeline.run, { fromMs, toMs }).map((spans) => {
+  // The values of a warm-up must not join the first batch.
+  const series = timeline.run.filter(({ to }) => to * 1_000 > fromMs);
+  const batches = splitIntoBatches(series, { fromMs, toMs }).map((spans) => {
     const own = spans.flatMap(({ metrics }) => metrics?.[name] ?? []);
     const times = spans.map(({ from, to }) => ({ fromMs: from * 1_000, toMs: to * 1_000 }));
     const figures = own.length === 0 ? noFigures : metricPeriodOf(own.reduce(mergeMetric));

@@ -1,6 +1,6 @@
 import { type HasTallies, type Progress, talliedIn } from '../measure/during-load.ts';
 import { errorCategories } from '../measure/measurements.ts';
-import type { DuringLoad, RunReport, ScenarioReport } from '../result/schema/report.ts';
+import type { DuringLoad, RunReport, ScenarioReport, Subtotals } from '../result/schema/report.ts';
 import { statusName } from '../measure/statuses.ts';
 import { iterationSteps, loadOf, type ReportInput } from './report-input.ts';
 import { activeMs, requestRateOf } from '../result/rates.ts';
@@ -31,8 +31,12 @@ export function duringLoadOf(measured: HasTallies, group?: number): { readonly d
 }
 
 /** Records the time by which the rates of a row are computed. */
-export const during = <Part extends { readonly duringLoad?: DuringLoad }>(part: Part, durationMs: number): Part =>
-  part.duringLoad === undefined ? part : { ...part, duringLoad: { ...part.duringLoad, durationMs } };
+export function during<Part extends Pick<Subtotals, 'duringLoad' | 'only'>>(part: Part, durationMs: number): Part {
+  const { duringLoad, only } = part;
+  if (duringLoad === undefined) return part;
+  const classes = Object.entries(only ?? {}).map(([name, totals]) => [name, during(totals, durationMs)] as const);
+  return { ...part, duringLoad: { ...duringLoad, durationMs }, ...(only && { only: Object.fromEntries(classes) }) };
+}
 
 type Rated = Pick<RunReport, 'totals' | 'scenarios' | 'regions'>;
 

@@ -16,6 +16,7 @@ import { withMetrics } from './build-metrics.ts';
 import { choosesScenario } from '../judge/thresholds/each.ts';
 import { slowdownsOf } from '../judge/slowdowns.ts';
 import { withWarnings } from './warnings/result-warnings.ts';
+import { choosesStep } from '../plan/step-classes.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -89,13 +90,13 @@ function conditionOf({
 }
 
 function judgesFailures(threshold: Threshold, scenarios: RunReport['scenarios']): boolean {
-  const { metric, status, outcome, error, step } = threshold;
+  const { metric, status, outcome, error } = threshold;
   const chooses = metric === 'requests' && (status ?? outcome ?? error) !== undefined;
   if (!chooses && metric !== 'failedRequests' && metric !== 'failedIterations') return false;
   return scenarios
     .filter((each) => choosesScenario(threshold, each))
     .some(({ steps, groups = [] }) =>
-      [...steps, ...groups].some((each) => each.failed > 0 && (step ?? each.name) === each.name),
+      [...steps, ...(threshold.only ? [] : groups)].some((each) => each.failed > 0 && choosesStep(threshold, each)),
     );
 }
 

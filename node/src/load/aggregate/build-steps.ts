@@ -34,10 +34,20 @@ import { extraCount, extraCounts, extraTimes } from '../measure/extras.ts';
 import { together } from '../measure/histogram/histogram.ts';
 import { featuresOfKinds, reportedKind } from '../measure/kinds/kinds.ts';
 import { mapSteps } from '../judge/figures/steps.ts';
+import type { StepClass } from '../plan/step-classes.ts';
+
+/** The measurements of several steps together. */
+export interface StepSum extends StepMeasurements {
+  /** The sum of each class of step, if there are several. */
+  readonly classes?: readonly (readonly [StepClass, StepMeasurements])[];
+}
+
+const classTotalsOf = ({ classes }: StepSum): Pick<Subtotals, 'only'> =>
+  classes ? { only: Object.fromEntries(classes.map(([name, steps]) => [name, subtotalsOf(steps)])) } : {};
 
 export function totalsOf(
   scenarios: readonly ScenarioReport[],
-  allSteps: StepMeasurements,
+  allSteps: StepSum,
   durationMs: number,
 ): RunReport['totals'] {
   const duringLoad = duringLoadOf(allSteps);
@@ -60,10 +70,11 @@ export function totalsOf(
     histogram: binsOf(coarsen(responseTimesOf(allSteps))),
     ...breakdownOf(allSteps),
     ...featuresOf(allSteps),
+    ...classTotalsOf(allSteps),
   };
 }
 
-export function regionTotals(allSteps: StepMeasurements): NonNullable<RegionReport['totals']> {
+export function regionTotals(allSteps: StepSum): NonNullable<RegionReport['totals']> {
   const { requests, failed } = allSteps;
   const response = percentilesOfStep(allSteps, 'responseUs');
   const { conversations } = featuresOf(allSteps);
@@ -74,10 +85,11 @@ export function regionTotals(allSteps: StepMeasurements): NonNullable<RegionRepo
     ...duringLoadOf(allSteps),
     ...breakdownOf(allSteps),
     ...(conversations && { conversations }),
+    ...classTotalsOf(allSteps),
   };
 }
 
-export const subtotalsOf = (steps: StepMeasurements): Subtotals => ({
+export const subtotalsOf = (steps: StepSum): Subtotals => ({
   ...regionTotals(steps),
   service: percentilesOfStep(steps, 'serviceUs'),
   lateness: percentiles(steps.latenessUs),

@@ -19,6 +19,7 @@ import {
   within,
 } from '../judge/capacity/rule.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
+import { choosesStep } from '../plan/step-classes.ts';
 
 const minWindowSeconds = 5;
 /** These limits bound the work for a long run. */
@@ -132,11 +133,11 @@ const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
  * and on the share of failed requests, so other thresholds never fail here.
  */
 function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: TimeSpan): boolean {
-  const { metric, statistic, limit, step, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
+  const { metric, statistic, limit, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
   if (!isUpperLimit(threshold) || (region ?? status ?? outcome) !== undefined) return false;
   if (window.fromMs < fromMs || window.toMs > toMs) return false;
   const isChosen = plan.scenarios.flatMap((scenario) =>
-    scenario.steps.map((each) => choosesScenario(threshold, scenario) && (step ?? each.name) === each.name),
+    scenario.steps.map((each) => choosesScenario(threshold, scenario) && choosesStep(threshold, each)),
   );
   const period = merged(
     isChosen.includes(false) ? timeline.steps.filter((_, at) => isChosen[at]) : [timeline.run],

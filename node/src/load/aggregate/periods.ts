@@ -42,7 +42,7 @@ export function withTimelines(
 export function periodOf(span: Span): Period {
   const known = periods.get(span);
   if (known !== undefined) return known;
-  const { from, to, requests, errors, waiting, responseUs, notBuilt, metrics } = span;
+  const { from, to, requests, errors, waiting, responseUs, notBuilt, metrics, only } = span;
   const stuckUs = stuckIn(span);
   const period = {
     fromMs: from * 1_000,
@@ -51,6 +51,7 @@ export function periodOf(span: Span): Period {
     failed: sum(Object.values(errors)),
     ...(notBuilt !== undefined && { notBuilt }),
     errors,
+    ...(only && { only }),
     waiting: perSecond(waiting, span),
     ...Object.fromEntries(gauges.flatMap((name) => (span[name] ? [[name, perSecond(span[name], span)] as const] : []))),
     ...countsOf(timelineCounters, (name) => span[name] ?? 0),

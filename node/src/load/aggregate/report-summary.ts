@@ -2,12 +2,13 @@ import { sumBy } from '../../lib/sum.ts';
 import { codeUsageOf } from '../judge/code-limit.ts';
 import { samplesOf } from '../judge/thresholds/windows.ts';
 import type { Measurements, StepMeasurements } from '../measure/measurements.ts';
-import { addMeasurements, createMeasurements, sumOfSteps } from '../measure/merge.ts';
+import { addMeasurements, createMeasurements, createScenario, sumOfSteps } from '../measure/merge.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import type { RegionReport, RunReport, ScenarioReport } from '../result/schema/report.ts';
-import { regionTotals, scenarioOf, subtotalsOf, withExamples } from './build-steps.ts';
+import { regionTotals, scenarioOf, type StepSum, subtotalsOf, withExamples } from './build-steps.ts';
 import type { ReportInput } from './report-input.ts';
+import { type ClassifiedStep, classOf, mixedClasses } from '../plan/step-classes.ts';
 
 /** The parts of a report that depend only on the plan and the measurements. */
 interface Summary extends Pick<RunReport, 'scenarios' | 'regions' | 'code'> {
@@ -15,8 +16,8 @@ interface Summary extends Pick<RunReport, 'scenarios' | 'regions' | 'code'> {
   readonly hasBodies: boolean;
   readonly whole: Measurements;
   /** Leaves out the scenarios with `measured: false`. */
-  readonly allSteps: StepMeasurements;
-  readonly stepsOfLoads: readonly StepMeasurements[];
+  readonly allSteps: StepSum;
+  readonly stepsOfLoads: readonly StepSum[];
   /** The p25 response time of each step. */
   readonly usualMs: readonly number[];
   readonly samples: ReturnType<typeof samplesOf>;
@@ -65,9 +66,13 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
     yield stepCount;
   }
   // A scenario with `measured: false` counts only in a sum that has no other scenarios.
-  const sumOf = (positions: readonly number[], from = whole): StepMeasurements => {
+  const sumOf = (positions: readonly number[], from = whole): StepSum => {
     const measured = positions.filter((at) => isMeasured(plan.scenarios[at]!));
-    return sumOfSteps({ scenarios: (measured.length > 0 ? measured : positions).map((at) => from.scenarios[at]!) });
+    const chosen = measured.length > 0 ? measured : positions;
+    return sumByClass(
+      chosen.flatMap((at) => plan.scenarios[at]!.steps),
+      chosen.flatMap((at) => from.scenarios[at]!.steps),
+    );
   };
   const all = [...plan.scenarios.keys()];
   const allSteps = sumOf(all);
@@ -104,6 +109,15 @@ function* summarize({ plan, regions, run, loads = [] }: ReportInput): Work<Summa
   };
   summaries.set(regions, summary);
   return summary;
+}
+
+function sumByClass(planned: readonly ClassifiedStep[], steps: readonly StepMeasurements[]): StepSum {
+  const sumOf = (chosen: readonly StepMeasurements[]): StepMeasurements =>
+    sumOfSteps({ scenarios: [createScenario([...chosen])] });
+  const classes = mixedClasses(planned).map(
+    (name) => [name, sumOf(steps.filter((_, at) => classOf(planned[at]!) === name))] as const,
+  );
+  return classes.length === 0 ? sumOf(steps) : { ...sumOf(steps), classes };
 }
 
 function* scenariosOf(plan: ReportInput['plan'], measurements: Measurements): Work<readonly ScenarioReport[]> {

@@ -12,6 +12,7 @@ import { scanTemplate, variablesOf } from '../plan/template/template.ts';
 import { type BaselineThreshold, streamMetrics, type Threshold } from '../plan/thresholds.ts';
 import { editable } from '../plan/yaml/edit.ts';
 import { withValue } from './apply-overrides.ts';
+import { choosesStep } from '../plan/step-classes.ts';
 
 /**
  * Returns the text of a valid plan with only the named scenarios, and without all that only the others use. Throws
@@ -79,7 +80,7 @@ function idleThresholds(plan: Plan, isKept: (scenario: number) => boolean, keeps
     .map((each) => (keepsTimes ? each : { ...each, startMs: 0, endMs: Infinity }));
   const runEndMs = Math.max(...schedules.map(({ endMs }) => endMs));
   return written.flatMap((threshold, position) => {
-    const { metric, step, region, fromMs = 0, toMs } = threshold;
+    const { metric, region, fromMs = 0, toMs } = threshold;
     const isDeclared = plan.metrics?.some(({ name }) => name === metric) === true;
     const isOfStreams = streamMetrics.some((each) => each === metric);
     const hasSubject = schedules
@@ -91,7 +92,7 @@ function idleThresholds(plan: Plan, isKept: (scenario: number) => boolean, keeps
       .flatMap(({ scenarios }) => scenarios.filter(isKept).map((index) => plan.scenarios[index]!))
       .filter((each) => choosesScenario(threshold, each) && (!isDeclared || mayRecord(plan, metric, each)))
       .flatMap(({ steps, groups = [] }) => [...steps, ...groups])
-      .some((row) => row.name === (step ?? row.name) && !(isOfStreams && row.kind === 'request' && !row.stream));
+      .some((row) => choosesStep(threshold, row) && !(isOfStreams && row.kind === 'request' && !row.stream));
     if (!hasSubject) return [['thresholds', position]];
     return (toMs ?? 0) > runEndMs ? [['thresholds', position, 'to']] : [];
   });

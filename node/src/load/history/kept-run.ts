@@ -8,6 +8,7 @@ import { headlineOf } from '../judge/findings/headline.ts';
 import { stepsOf } from '../judge/figures/steps.ts';
 import { attemptsOf } from '../judge/figures/times.ts';
 import type { KeptRun } from '../result/schema/kept-run-shape.ts';
+import { worstFailures } from '../judge/figures/undiluted.ts';
 
 export type { KeptRun };
 
@@ -42,6 +43,7 @@ function seriesOf(report: RunReport): string {
 export function summarize(report: RunReport, key: string, fallbackAt: string): KeptRun {
   const { run, totals } = report;
   const { outcome, tone, reason } = headlineOf(report);
+  const { only, ...failures } = worstFailures(totals);
   const isAsPlanned = doubtAbout(report) === null && run.ended === 'completed' && report.loadChanges.length === 0;
   return {
     key,
@@ -56,6 +58,7 @@ export function summarize(report: RunReport, key: string, fallbackAt: string): K
     requestsPerSecond: totals.requestsPerSecond,
     attempts: attemptsOf(totals),
     failed: totals.failedRequests,
+    ...(only !== undefined && { undiluted: { only, ...failures } }),
     response: totals.response,
   };
 }

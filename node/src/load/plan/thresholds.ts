@@ -1,6 +1,7 @@
 import { clip } from '../../lib/text/clip.ts';
 import { formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from '../../lib/text/units.ts';
 import type { ErrorCategory } from './error-categories.ts';
+import type { Selection } from './step-classes.ts';
 import { describeStatus, type ExpectedStatus } from './values/statuses.ts';
 
 /** The types of a plan's own metrics. */
@@ -26,6 +27,7 @@ export interface Threshold extends Condition {
   readonly scenario?: string;
   readonly step?: string;
   readonly region?: string;
+  readonly only?: Selection;
   /** Every such part must meet the condition by itself. */
   readonly each?: (typeof thresholdParts)[number];
   /** At most one of these three filters the requests. threshold-rules.ts says which metrics allow which filter. */
@@ -169,6 +171,7 @@ function limitOf(figure: Figure, written: string): ParseResult<number> {
 export function describeThreshold(threshold: Threshold): string {
   const { metric, statistic, operator, scenario, step, region, status, outcome, error, fromMs, toMs } = threshold;
   const where = [
+    ...(threshold.only === undefined ? [] : [`only ${threshold.only}`]),
     ...(status === undefined ? [] : [`status ${describeStatus(status)}`]),
     ...(outcome === undefined ? [] : [`outcome ${outcome}`]),
     ...(error === undefined ? [] : [error]),

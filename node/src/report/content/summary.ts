@@ -1,5 +1,5 @@
-import { attemptsOf, type RunReport, runTimeText, shortName } from '../../load/results.ts';
-import { capitalized, formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { failedLabel, type RunReport, runTimeText, shareText, shortName, worstFailures } from '../../load/results.ts';
+import { capitalized, formatCount, formatMs, formatRate } from '../../lib/text/format-number.ts';
 import type { Fact } from '../kinds/kind.ts';
 import { kindFacts } from '../kinds/kinds.ts';
 import { connectionsText } from '../tables/usage.ts';
@@ -52,10 +52,11 @@ export interface KeyFigure {
 /** The figures that people look for first. */
 export function keyFigures({ totals }: RunReport): readonly KeyFigure[] {
   const { requests, failedRequests, requestsPerSecond, response } = totals;
+  const failures = worstFailures(totals);
   return [
-    { label: 'Requests', value: formatCount(requests) },
+    { label: totals.only ? 'Steps' : 'Requests', value: formatCount(requests) },
     { label: 'Per second', value: formatRate(requestsPerSecond) },
-    { label: 'Failed', value: formatShare(failedRequests, attemptsOf(totals)), isBad: failedRequests > 0 },
+    { label: failedLabel(failures), value: shareText(failures), isBad: failedRequests > 0 },
     ...(['p50', 'p95', 'p99'] as const).map((label) => ({ label, value: formatTime(response, label) })),
   ];
 }

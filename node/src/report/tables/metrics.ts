@@ -25,8 +25,16 @@ function rankText(metric: MetricReport, rank: (typeof ranks)[keyof typeof ranks]
   return value === undefined || count === 0 || type === 'share' || type === 'count' ? '' : formatMetric(type, value);
 }
 
+/** A metric that a warm-up has recorded too gets a second row. */
+const rowsOf = ({ metrics = [] }: Measured): readonly MetricReport[] =>
+  metrics.flatMap((metric) => {
+    const { name, type, onlyMeasured } = metric;
+    return onlyMeasured ? [metric, { name: `${name} (only measured)`, type, ...onlyMeasured }] : metric;
+  });
+
 /** Omits the columns that no metric fills. */
-export function metricTable({ metrics = [] }: Measured): Table<MetricReport> {
+export function metricTable(measured: Measured): Table<MetricReport> {
+  const metrics = rowsOf(measured);
   const spread = Object.entries(ranks).map(([title, rank]): Column<MetricReport> =>
     figure(title, (metric) => rankText(metric, rank), { id: rank }),
   );
@@ -51,7 +59,7 @@ export const metricProblems = ({ metrics = [], serverTimingsLeftOut }: Measured)
 
 /** Returns a line for each metric and each problem, for a format without tables. */
 export function metricLines(measured: Measured): readonly string[] {
-  const lines = (measured.metrics ?? []).map((metric) => {
+  const lines = rowsOf(measured).map((metric) => {
     const spread = Object.values(ranks).flatMap(
       (rank) => rankText(metric, rank) && `${rank} ${rankText(metric, rank)}`,
     );

@@ -10,7 +10,9 @@ import {
   type RegionReport,
   requestRateOf,
   type RunReport,
+  shareText,
   stepsOf,
+  worstFailures,
 } from '../../load/results.ts';
 import {
   badIfFailed,
@@ -42,14 +44,20 @@ export const requestsColumn = figure<Counts>('Requests', ({ requests }) => forma
   value: ({ requests }) => requests,
 });
 
-export const failedColumn = figure<Counts>(
-  'Failed',
-  (counts) => (counts.failed === 0 ? '0' : `${formatCount(counts.failed)} (${failedShare(counts)})`),
-  { tone: badIfFailed, value: ({ failed }) => failed },
-);
+/** A row that mixes classes of step also names the class that failed most often. */
+function failedText(counts: Counts): string {
+  if (counts.failed === 0) return '0';
+  const worst = worstFailures(counts);
+  return `${formatCount(counts.failed)} (${failedShare(counts)}${worst.only ? `; ${shareText(worst)} of ${worst.only}` : ''})`;
+}
+
+export const failedColumn = figure<Counts>('Failed', failedText, { tone: badIfFailed, value: ({ failed }) => failed });
 
 /** A narrower form of `failedColumn`, for terminals. */
-export const failedShareColumn: Column<Counts> = { ...failedColumn, cell: failedShare };
+export const failedShareColumn: Column<Counts> = {
+  ...failedColumn,
+  cell: (counts) => shareText(worstFailures(counts)),
+};
 
 type Distant = Pick<Requests, 'roundTripMs'>;
 
@@ -105,6 +113,19 @@ export function requestTable<Item extends RequestRow>(
     ...timeColumns(({ response }: RequestRow) => response),
   ]);
 }
+
+/** Returns a row for each class of step, if the totals mix several. */
+export const classRows = ({ totals }: RunReport): readonly (RequestRow & { readonly response: Percentiles })[] =>
+  Object.entries(totals.only ?? {}).map(([name, each]) => ({
+    ...each,
+    title: `all ${name}`,
+    failed: each.failedRequests,
+  }));
+
+export const classTable = (report: RunReport): Table => ({
+  ...requestTable(report, 'Class', classRows(report)),
+  title: 'Totals by class of step',
+});
 
 /** Has no rows if the run has only one region. */
 export function regionTable(report: RunReport): Table<RequestRow> {

@@ -3,6 +3,7 @@ import {
   caveatOf,
   describeActual,
   explainErrors,
+  isFlattered,
   lossCounters,
   type NodeReport,
   outcomeOf,
@@ -30,7 +31,7 @@ export function thresholdTable({ thresholds = [] }: RunReport): Table {
   const failedFirst = thresholds.toSorted((a, b) => Number(b.passed === false) - Number(a.passed === false));
   return tableOf('Thresholds', failedFirst, [
     text('Outcome', (each) => outcomeOf(each) + (each.stoppedRun === true ? ', stopped the run' : ''), {
-      tone: ({ passed, withoutFailed }) => (withoutFailed !== undefined ? 'warning' : passed === false ? 'bad' : null),
+      tone: (each) => (isFlattered(each) ? 'warning' : each.passed === false ? 'bad' : null),
     }),
     text('Threshold', (each) => [each.text, caveatOf(each)].filter((part) => part !== null).join(', ')),
     figure('Measured', describeActual),

@@ -1,6 +1,6 @@
 import { formatCount, formatRate } from '../../lib/text/format-number.ts';
 import { failedShare, perSecondOf, type RunReport, type Times } from '../../load/results.ts';
-import { type Counts, type Requests, requestsOfRun } from './requests.ts';
+import { classRows, type Counts, type Requests, requestsOfRun } from './requests.ts';
 import { badIfFailed, figure, type Table, tableOf, titleColumn } from './table.ts';
 import { scenarioLabel } from './steps.ts';
 import { compactTime, differingOutcomes } from '../content/figures.ts';
@@ -8,8 +8,8 @@ import { compactTime, differingOutcomes } from '../content/figures.ts';
 /** A row of the summary's table. Cells whose field is missing stay empty. */
 interface SummaryRow {
   readonly title: string;
-  /** Set in the main row of a step or of all steps, and in the rows that split it by outcome. */
-  readonly kind?: 'step' | 'total' | 'outcome';
+  /** Set in the main row of a step, a class or all steps, and in the rows that split it by outcome. */
+  readonly kind?: 'step' | 'class' | 'total' | 'outcome';
   readonly counts?: Counts;
   readonly requests?: number;
   /** The requests that began during the load. The rate is computed from this count. */
@@ -21,7 +21,7 @@ interface SummaryRow {
 
 /** Returns the main row, and a row each for the successful and the failed requests if their times differ. */
 function rowsOf(
-  kind: 'step' | 'total',
+  kind: 'step' | 'class' | 'total',
   name: string,
   counts: Requests & { readonly response: Times },
 ): readonly SummaryRow[] {
@@ -51,6 +51,7 @@ export function summaryTable(report: RunReport): Table<SummaryRow> {
       { title: scenarioLabel(scenario) },
       ...scenario.steps.flatMap((step) => rowsOf('step', step.name, step)),
     ]),
+    ...classRows(report).map((row) => rowsOf('class', row.title, row)[0]!),
     ...rowsOf('total', 'all steps', requestsOfRun(report)),
     { title: '  service time', times: totals.service },
     { title: '  sent late by', times: totals.lateness },

@@ -1,10 +1,11 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import { formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import { formatCounted, formatRate } from '../../lib/text/format-number.ts';
 import { colorsFor, toneColors } from './layout.ts';
 import type { TextOptions } from './render-report.ts';
 import { paddingOf, shortenAll, widthOf } from './width.ts';
 import { type KeptRun, nameOf, type Trend, trendsOf } from '../../load/comparisons.ts';
 import { formatTime } from '../content/figures.ts';
+import { shareText } from '../../load/results.ts';
 
 const headings = ['run', 'started (UTC)', 'plan', 'outcome', 'per s', 'p95', 'failed'];
 const planColumn = 2;
@@ -25,7 +26,7 @@ export function renderRuns(all: readonly KeptRun[], limit: number, { color, widt
     run.headline.outcome,
     formatRate(run.requestsPerSecond),
     formatTime(run.response, 'p95'),
-    formatShare(run.failed, run.attempts),
+    shareText(run.undiluted ?? run),
   ]);
   const widths = headings.map((_, at) => Math.max(...[headings, ...rows].map((row) => widthOf(row[at]!))));
   const excess = widths.reduce((sum, each) => sum + each + 2, -2) - width;

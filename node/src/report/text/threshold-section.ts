@@ -1,5 +1,12 @@
 import { formatCount } from '../../lib/text/format-number.ts';
-import { caveatOf, describeActual, outcomeOf, type RunReport, type ThresholdReport } from '../../load/results.ts';
+import {
+  caveatOf,
+  describeActual,
+  isFlattered,
+  outcomeOf,
+  type RunReport,
+  type ThresholdReport,
+} from '../../load/results.ts';
 import { alignColumns, wrap, type Colors, type TextLines } from './layout.ts';
 
 /** Lists the thresholds. If there are more than `maxShown`, it only counts some of those that passed. */
@@ -19,7 +26,7 @@ export function thresholdSection(
     const lines = [rows[index]!, ...[caveatOf(each) ?? []].flat().map((caveat) => `    ${caveat}`)];
     const wrapped = lines.flatMap((line) => wrap(line, width, '    '));
     if (each.passed === false) return wrapped.map(colors.red);
-    return each.withoutFailed === undefined ? wrapped : wrapped.map(colors.yellow);
+    return isFlattered(each) ? wrapped.map(colors.yellow) : wrapped;
   });
   const count = formatCount(hidden.size);
   const more = hidden.size === 0 ? [] : [shown.length === 0 ? `  all ${count} passed` : `  and ${count} more passed`];

@@ -1,7 +1,7 @@
 import { type ComponentChild, type ComponentChildren, Fragment, h } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { type KeptRun, type RunList, trendsOf } from '../../load/comparisons.ts';
-import { formatCounted, formatRate, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
+import { formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { dateText } from '../charts/plot-data.ts';
 import type { Controls } from '../controls/controls.ts';
 import { TableCard } from '../run/table.ts';
@@ -11,6 +11,7 @@ import { Pending, useFetched } from './use-fetched.ts';
 import { badIfFailed, figure, tableOf, text } from '../../report/tables/table.ts';
 import { heading, muted } from '../parts.ts';
 import { formatTime } from '../../report/content/figures.ts';
+import { shareText } from '../../load/results.ts';
 
 const refreshMs = 3_000;
 /** More charts would push the list off the screen. If the user chooses a plan, all its trends are shown. */
@@ -84,7 +85,7 @@ function Runs({ runs, chosenKeys, choose }: RunsProps): ComponentChild {
     text('Plan', (run) => run.plan, { id: 'name' }),
     text('Outcome', (run) => run.headline.outcome, { id: 'outcome' }),
     ...times.map((name) => figure<KeptRun>(name, (run) => formatTime(run.response, name))),
-    figure('Failed', (run) => formatShare(run.failed, run.attempts), { tone: badIfFailed }),
+    figure('Failed', (run) => shareText(run.undiluted ?? run), { tone: badIfFailed }),
     figure('Requests/s', (run) => formatRate(run.requestsPerSecond)),
     figure('Duration', (run) => formatRunTime(run.durationMs)),
   ]);

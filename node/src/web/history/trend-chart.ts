@@ -3,12 +3,12 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import type uPlot from 'uplot';
 import type { Trend } from '../../load/comparisons.ts';
 import { seriesColors } from '../../report/series-colors.ts';
-import { formatShare } from '../../lib/text/format-number.ts';
 import { Chart, type ChartOptions, Key } from '../charts/chart.ts';
 import { axes, color, labelled } from '../charts/drawing.ts';
 import { dateText } from '../charts/plot-data.ts';
 import { shortMs } from '../../report/series.ts';
 import { formatTime } from '../../report/content/figures.ts';
+import { shareText } from '../../load/results.ts';
 
 const percentiles = ['p50', 'p95', 'p99'] as const;
 const runSteps = [1, 2, 5, 10, 20, 50, 100, 200, 500];
@@ -53,7 +53,7 @@ export function TrendChart({ trend }: { readonly trend: Trend }): ComponentChild
     Chart,
     { title: `Trend of ${run.plan}`, note, options, data, onCursor },
     percentiles.map((name) => h(Key, { name, color: seriesColors[name], value: formatTime(run.response, name) })),
-    h('span', null, 'Failed ', h('b', null, formatShare(run.failed, run.attempts))),
+    h('span', null, 'Failed ', h('b', null, shareText(run.undiluted ?? run))),
     h('span', { class: 'shades' }, dateText(run.at)),
   );
 }

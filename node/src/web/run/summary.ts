@@ -1,29 +1,24 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import {
-  attemptsOf,
   caveatOf,
   describeActual,
   eventsOf,
-  failedShare,
+  failedLabel,
   type Headline,
   headlineOf,
   headlineText,
+  isFlattered,
   type LiveRun,
   outcomeOf,
   type RecentFigures,
   type RunReport,
+  shareText,
   type ThresholdReport,
   timeNotes,
   verdictText,
+  worstFailures,
 } from '../../load/results.ts';
-import {
-  capitalized,
-  formatCount,
-  formatCounted,
-  formatRate,
-  formatRunTime,
-  formatShare,
-} from '../../lib/text/format-number.ts';
+import { capitalized, formatCount, formatCounted, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { clockTime, dateText, eventTone } from '../charts/plot-data.ts';
 import { loadText, type ShownRun } from '../status.ts';
 import { perSecond } from '../../report/series.ts';
@@ -52,8 +47,9 @@ export function runFacts({ run, totals }: RunReport, live?: LiveRun): ComponentC
   return [h('span', { class: `state ${state}`, role: 'status' }, state), muted(facts.filter(Boolean).join(' · '))];
 }
 
-function toneOf({ passed, withoutFailed }: ThresholdReport): string {
-  if (withoutFailed !== undefined) return 'warning';
+function toneOf(threshold: ThresholdReport): string {
+  const { passed } = threshold;
+  if (isFlattered(threshold)) return 'warning';
   return passed === null ? '' : passed ? 'good' : 'bad';
 }
 
@@ -131,6 +127,7 @@ function captionOf(recent: RecentFigures | undefined, isStale: boolean): string 
 }
 
 function recentFigures(recent: RecentFigures, { totals, books }: RunReport): readonly Figure[] {
+  const [now, whole] = [worstFailures(recent), worstFailures(totals)];
   const isSilent = recent.silentMs > 0;
   const time = (name: 'p50' | 'p99'): Figure => ({
     name: `Response ${name}`,
@@ -145,7 +142,7 @@ function recentFigures(recent: RecentFigures, { totals, books }: RunReport): rea
       isBad: recent.dropped > 0,
     },
     {
-      name: 'Requests',
+      name: totals.only ? 'Steps' : 'Requests',
       value: `${formatRate(perSecond(recent.requests, recent))}/s`,
       below: `${formatCount(totals.requests)} whole run`,
       isBad: isSilent,
@@ -159,9 +156,9 @@ function recentFigures(recent: RecentFigures, { totals, books }: RunReport): rea
     time('p50'),
     time('p99'),
     {
-      name: 'Failed',
-      value: attemptsOf(recent) === 0 ? '-' : failedShare(recent),
-      below: `${formatShare(totals.failedRequests, attemptsOf(totals))} whole run`,
+      name: failedLabel(now),
+      value: now.attempts === 0 ? '-' : shareText(now),
+      below: `${shareText(whole)}${whole.only && whole.only !== now.only ? ` of ${whole.only},` : ''} whole run`,
       isBad: recent.failed > 0,
     },
   ];
@@ -169,6 +166,7 @@ function recentFigures(recent: RecentFigures, { totals, books }: RunReport): rea
 
 function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
   const { response } = totals;
+  const failures = worstFailures(totals);
   const time = (name: 'p50' | 'p95' | 'p99', other: 'mean' | 'p90' | 'max'): Figure => ({
     name: `Response ${name}`,
     value: formatTime(response, name),
@@ -182,7 +180,7 @@ function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
         books.planned === null ? `${formatCount(books.failed)} failed` : `of ${formatCount(books.planned)} planned`,
     },
     {
-      name: 'Requests',
+      name: totals.only ? 'Steps' : 'Requests',
       value: formatCount(totals.requests),
       below: `${formatRate(totals.requestsPerSecond)} per second`,
     },
@@ -190,9 +188,9 @@ function wholeFigures({ totals, books }: RunReport): readonly Figure[] {
     time('p95', 'p90'),
     time('p99', 'max'),
     {
-      name: 'Failed',
-      value: formatShare(totals.failedRequests, attemptsOf(totals)),
-      below: `${formatCount(totals.failedRequests)} of ${formatCount(attemptsOf(totals))}`,
+      name: failedLabel(failures),
+      value: shareText(failures),
+      below: `${formatCount(failures.failed)} of ${formatCount(failures.attempts)}`,
       isBad: totals.failedRequests > 0,
     },
   ];

@@ -261,7 +261,7 @@ describe.each(['node', 'generator'] as const)('a pause of the %s', (of) => {
 });
 
 it.each([
-  ['POST', 'is a stall if earlier streams began promptly', 4_000, [[{ toMs: 10_000 }], true]],
+  ['POST', 'is a stall if earlier streams began promptly', 4_000, [[{ fromMs: near(4_000, 0.25) }], true]],
   ['POST', 'is a quiet feed after a single broadcast', 500, [[], false]],
   ['GET', 'is a quiet feed', 4_000, [[], false]],
 ])('a %s stream without a first event %s', (method, _what, quietFromMs, blame) => {

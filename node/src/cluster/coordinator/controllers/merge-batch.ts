@@ -17,6 +17,7 @@ import {
 } from '../../../load/accounting.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval } from './interval-collector.ts';
+import { rulesOf } from '../../../load/results.ts';
 
 type CountIntervals = Extract<CommandBody, { kind: 'countIntervals' }>;
 
@@ -55,6 +56,7 @@ export async function mergeBatch(
       if (why === null) intervals.push(each);
       else unreadable.set(key, { of: each, why });
     }
+    if (!rulesOf(run).hasUndilutedWindows) for (const sample of merged.windows ?? []) sample.parts = undefined;
     if (intervals.length > 0) parts.push({ intervals, encoded: await encodeRegion(merged, slices) });
   }
   const steps = sumBy(run.plan.scenarios, (scenario) => scenario.steps.length);

@@ -1,10 +1,11 @@
 import type { RunReport } from '../../result/schema/report.ts';
 import type { ReportInput } from '../report-input.ts';
+import { dilutedThresholds } from './diluted-thresholds.ts';
 
 /** Finds surprising figures in the report of a run that has ended. A warning quotes no value that was sent. */
 type WarningSource = (report: RunReport, input: ReportInput) => readonly string[];
 
-const sources: readonly WarningSource[] = [];
+const sources: readonly WarningSource[] = [dilutedThresholds];
 
 /**
  * Adds the warnings about the result and those about the plan. The former come first, because the summary shows only a

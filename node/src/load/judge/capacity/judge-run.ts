@@ -5,7 +5,7 @@ import type { Overload, Period, RunReport } from '../../result/schema/report.ts'
 import { formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import { teardownFailure } from '../findings/setup-teardown.ts';
 import { describeActual } from '../findings/thresholds.ts';
-import { attemptsOf } from '../figures/times.ts';
+import { worstFailures } from '../figures/undiluted.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
 import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn } from './rule.ts';
 
@@ -26,7 +26,7 @@ const evidentFailedShare = 0.1;
 /** How much response times grow per second if the load is 5 % more than the target can serve. */
 const evidentRiseMs = 50;
 
-type Totals = Pick<RunReport['totals'], 'requests' | 'failedRequests' | 'notBuilt' | 'response' | 'service'>;
+type Totals = Pick<RunReport['totals'], 'requests' | 'failedRequests' | 'notBuilt' | 'response' | 'service' | 'only'>;
 
 /** Returns the figures of the raised load. */
 const totalsOf = ({ loads, totals }: RunReport, { raised }: Criteria): Totals => loads?.[raised]?.totals ?? totals;
@@ -91,7 +91,10 @@ export function judgeRun(
 
 type Result = readonly [result: SearchRun['result'], reason?: string | undefined];
 
-const failedShareOf = (totals: Totals): number => totals.failedRequests / Math.max(1, attemptsOf(totals));
+function failedShareOf(totals: Totals): number {
+  const { failed, attempts } = worstFailures(totals);
+  return failed / Math.max(1, attempts);
+}
 
 /** Returns why a run says nothing about the target, or null. */
 function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
@@ -108,8 +111,9 @@ function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
     [totals, totals.errors.template_error] as const,
   ];
   const [share] = parts.flatMap(([part, notBuilt = 0]) => {
-    const isMainFault = notBuilt > part.failedRequests / 2 && notBuilt > attemptsOf(part) * allowedFailedShare();
-    return isMainFault ? formatShare(notBuilt, attemptsOf(part)) : [];
+    const attempts = Math.max(notBuilt, worstFailures(part).attempts);
+    const isMainFault = notBuilt > part.failedRequests / 2 && notBuilt > attempts * allowedFailedShare();
+    return isMainFault ? formatShare(notBuilt, attempts) : [];
   });
   if (share === undefined) return null;
   if ((totals.errors.code_error ?? 0) > (totals.errors.template_error ?? 0))
@@ -144,10 +148,11 @@ function resultOf(report: RunReport, criteria: Criteria, stoppedFor: Overload | 
   if (verdict.limitedBy === 'stall') return ['failed', reason ?? 'the target stalled'];
   // The target may be to blame even if the verdict says `generator-limited`: an overloaded target fills the limit on
   // iterations in flight, and makes generators open many connections.
-  const targetFailures = totals.failedRequests - (totals.errors.local_error ?? 0);
+  const worst = worstFailures(totals);
+  const targetFailures = worst.failed - (totals.errors.local_error ?? 0);
   const usualMs = criteria.usual?.service.p95 ?? Infinity;
   // Subtract the lateness, because a generator that sends requests late may read responses just as late.
   const isSlow = isSlowerThan(totalsOf(report, criteria).service.p90 - totals.lateness.max, usualMs);
-  if (reason !== undefined && (isSlow || targetFailures > attemptsOf(totals) * allowed)) return ['failed', reason];
+  if (reason !== undefined && (isSlow || targetFailures > worst.attempts * allowed)) return ['failed', reason];
   return [verdict.limitedBy === undefined ? 'generators' : 'workers', verdict.reasons[0]];
 }

@@ -5,6 +5,8 @@ import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema
 import { formatShare } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../figures/times.ts';
 import { isMeasured } from '../../plan/metrics.ts';
+import { sumOfClasses } from '../../measure/timeline/class-counts.ts';
+import { failuresByClass, shareText } from '../figures/undiluted.ts';
 
 // Decides whether the target sustains ("holds") a rate, as described in docs/reference/capacity.md. The capacity search
 // and runs with a growing load share this rule.
@@ -37,6 +39,7 @@ export function allowedFailedShare(thresholds: readonly Threshold[] = []): numbe
       (each.metric === 'failedRequests' || each.metric === 'failedIterations') &&
       each.statistic === 'share' &&
       isUpperLimit(each) &&
+      (each.only ?? 'requests') === 'requests' &&
       (each.scenario ?? each.step ?? each.region) === undefined,
   );
   return own.length === 0 ? defaultFailedShare : Math.min(...own.map(({ limit }) => limit));
@@ -48,11 +51,13 @@ export function overloadIn(run: Timelines, window: TimeSpan, failedShare: number
   return failuresIn(periods, failedShare) ?? growthIn(run.scenarios, run.timeline, window) ?? dropsIn(periods);
 }
 
-/** Returns an overload if too many requests failed. A single failure among several requests is not enough. */
+/** Returns an overload if too many steps of one class failed. A single failure among several steps is not enough. */
 export function failuresIn(periods: readonly Period[], allowedShare: number): Overload | null {
-  const [failed, attempts] = [sumBy(periods, (period) => period.failed), sumBy(periods, attemptsOf)];
-  if (failed <= attempts * allowedShare || (failed === 1 && attempts > 1)) return null;
-  return { cause: 'failures', text: `${formatShare(failed, attempts)} of the requests failed` };
+  const all = { failed: sumBy(periods, (period) => period.failed), requests: sumBy(periods, attemptsOf) };
+  const worst = failuresByClass({ ...all, ...sumOfClasses(periods) }).find(
+    ({ failed, attempts }) => failed > attempts * allowedShare && (failed > 1 || all.requests === 1),
+  );
+  return worst ? { cause: 'failures', text: `${shareText(worst)} of the ${worst.only ?? 'requests'} failed` } : null;
 }
 
 /** Returns an overload if too many iterations could not start. */

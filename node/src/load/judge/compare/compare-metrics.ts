@@ -13,6 +13,7 @@ import {
   minChangeInShare,
 } from './judge-change.ts';
 import { criticalT, standardError } from './statistics.ts';
+import { isRecordedUnmeasured } from '../figures/undiluted.ts';
 
 type Statistic = ComparedMetric['statistic'];
 type Batch = NonNullable<MetricReport['batches']>[number];
@@ -40,10 +41,17 @@ export function estimateMetrics(runs: Both<RunReport>): readonly MetricEstimate[
     if (before === undefined) return [];
     // Nobody has asked for a server timing without a threshold, so it must not fail a pipeline.
     const better = after.better ?? (type === 'time' && !isServerTiming(name) ? 'lower' : undefined);
+    // A result of an earlier release may include its warm-up, and lack the figures without it.
+    const canLeaveOut = (side: keyof Both<unknown>, { onlyMeasured }: MetricReport): boolean =>
+      onlyMeasured !== undefined || !isRecordedUnmeasured(runs[side], name);
+    const compared =
+      canLeaveOut('before', before) && canLeaveOut('after', after)
+        ? { before: { ...before, ...before.onlyMeasured }, after: { ...after, ...after.onlyMeasured } }
+        : { before, after };
     return (statistics.get(type) ?? []).map((statistic) => ({
       figure: { name, type, statistic },
       decides: better !== undefined,
-      ...estimate({ before, after }, statistic, better, drift),
+      ...estimate(compared, statistic, better, drift),
     }));
   });
 }

@@ -1,10 +1,11 @@
 import type { RunReport } from '../../result/schema/report.ts';
 import { isTotalFailure } from '../total-failure.ts';
-import { formatCount, formatCounted, formatShare } from '../../../lib/text/format-number.ts';
+import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { mainCause } from './causes.ts';
 import { attemptNoun, countsByKind } from '../figures/steps.ts';
 import { attemptsOf, splitNotBuilt } from '../figures/times.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
+import { failuresByClass, shareText } from '../figures/undiluted.ts';
 
 /** A threshold may allow more failed requests than this, but a green headline above them would mislead. */
 const maxAcceptedShare = 0.01;
@@ -20,12 +21,16 @@ export interface FailedRequests {
 export function failedRequests(report: RunReport): FailedRequests | null {
   const failed = report.totals.failedRequests;
   if (failed === 0) return null;
-  const attempts = attemptsOf(report.totals);
+  const classes = failuresByClass(report.totals);
+  // If all failures belong to one class of step, the other classes would only dilute their share.
+  const { attempts, only } =
+    classes.length === 1 ? classes[0]! : { attempts: attemptsOf(report.totals), only: undefined };
+  const noun = only?.replace(/s$/, '') ?? (report.totals.notBuilt ? 'step' : attemptNoun(report));
   const isJudged = areFailuresJudged(report);
   const isUnjudged = isJudged === false && !isTotalFailure(report);
   const { notBuilt, closed, rejected, calls } = splitNotBuilt(report);
   const share = [
-    formatShare(failed, attempts),
+    classes.map((each) => shareText(each) + (classes.length > 1 ? ` of the ${each.only!}` : '')).join(', '),
     ...(notBuilt > 0 ? [`${formatCount(notBuilt)} not built`] : []),
     ...(closed > 0 ? [`${formatCount(closed)} closed by the target`] : []),
     ...(calls > 0 ? [`${formatCount(calls)} in calls of code`] : []),
@@ -34,11 +39,14 @@ export function failedRequests(report: RunReport): FailedRequests | null {
   // The sentence on a total failure has already named the cause.
   const cause = isTotalFailure(report) ? null : mainCause(report);
   const parts = [
-    `${formatCount(failed)} of ${formatCounted(attempts, report.totals.notBuilt ? 'step' : attemptNoun(report))} failed (${share})`,
+    `${formatCount(failed)} of ${formatCounted(attempts, noun)} failed (${share})`,
     ...(cause === null ? [] : [`${cause.isOnly ? 'all' : 'most often'} with ${cause.text}`]),
     ...(isUnjudged ? ['and no threshold judges that'] : []),
   ];
-  return { text: parts.join(', '), isAccepted: isJudged === true && failed < attempts * maxAcceptedShare };
+  return {
+    text: parts.join(', '),
+    isAccepted: isJudged === true && classes.every((each) => each.failed < each.attempts * maxAcceptedShare),
+  };
 }
 
 /** Says how many users lost a conversation early, and of which kinds, even if nothing failed. Null if none did. */

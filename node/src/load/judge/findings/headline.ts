@@ -27,7 +27,7 @@ export interface Headline {
 /** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
 export function headlineOf(report: RunReport): Headline {
   const headline = withUnfinishedStops(
-    withLostConnections(withMissingValues(outcomeOf(report), report), report),
+    withLostConnections(withMissingValues(withDilution(outcomeOf(report), report), report), report),
     report,
   );
   const { baseline } = report.run;
@@ -73,6 +73,17 @@ const unmeasuredFailures = ({ scenarios }: RunReport): readonly string[] =>
     .filter(({ measured, failed }) => measured === false && failed > 0)
     .slice(0, maxScenariosNamed)
     .map(({ name, failed }) => `"${clip(name)}" counts in no total, but failed ${formatCounted(failed, 'time')}`);
+
+/** The exit code stays 0 if a threshold would fail with `only`, but the headline is not green. */
+function withDilution(headline: Headline, { thresholds = [] }: RunReport): Headline {
+  const count = thresholds.filter(({ undiluted }) => undiluted !== undefined).length;
+  if (count === 0 || (headline.tone !== 'good' && headline.tone !== 'neutral')) return headline;
+  return {
+    ...headline,
+    tone: 'warning',
+    reason: `${headline.reason}, but ${formatCounted(count, 'threshold')} judged a diluted figure`,
+  };
+}
 
 /** The missing values may be the very ones that would fail a threshold, so the headline is never green. */
 function withMissingValues(headline: Headline, report: RunReport): Headline {

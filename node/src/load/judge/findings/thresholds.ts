@@ -79,11 +79,12 @@ export const metricWords = (name: string): string =>
   nouns.get(name) ?? `"${name}"`.replace(/^"serverTiming\./, 'server timing "');
 
 function subjectOf(condition: ThresholdCondition): string {
-  const { metric, statistic, status, outcome, error, scenario, step, region, fromMs, toMs } = condition;
+  const { metric, statistic, status, outcome, error, scenario, step, region, only, fromMs, toMs } = condition;
   const filter = (status && `with status ${status}`) ?? (outcome && `that ${outcome}`) ?? (error && `with ${error}`);
   const parts = [
     `the ${statistics.get(statistic) ?? statistic} ${metricWords(metric)}`,
     filter && (metric === 'requests' ? filter : `of requests ${filter}`),
+    only && `(only ${only})`,
     ...Object.entries({ step, scenario, region }).map(([kind, name]) => name && `in ${kind} "${name}"`),
     fromMs && `${toMs ? 'from' : 'after the first'} ${formatRunTime(fromMs)}`,
     toMs && `until ${formatRunTime(toMs)}`,
@@ -106,16 +107,29 @@ export function flatteredThresholds({ thresholds = [] }: RunReport): string | nu
   return `${formatCounted(count, 'threshold')} ${count === 1 ? 'passes' : 'pass'} only thanks to failed requests`;
 }
 
+/** Returns whether a threshold passes only thanks to failed requests, or to steps or scenarios that dilute its figure. */
+export const isFlattered = ({ withoutFailed, undiluted }: ThresholdReport): boolean =>
+  withoutFailed !== undefined || undiluted !== undefined;
+
+/** Returns, for example, "25 % for requests alone". Null unless the threshold would fail with `only`. */
+export function undilutedText({ undiluted, unit }: ThresholdReport): string | null {
+  if (undiluted === undefined) return null;
+  const part = undiluted.only === 'measured' ? 'measured scenarios' : undiluted.only;
+  return `${describeActual({ ...undiluted, unit, passed: false })} for ${part} alone`;
+}
+
 /** Lists what a threshold's metric could not record in the steps, the scenario or the region that it judges. */
 function gapsOf(
-  { metric, scenario, step, region }: ThresholdCondition,
+  { metric, scenario, step, region, only }: ThresholdCondition,
   report: RunReport,
 ): readonly NonNullable<MetricReport['notRecorded']>[] {
   const gapsIn = (parts: readonly Pick<RunReport, 'metrics'>[]): ReturnType<typeof gapsOf> =>
     parts.flatMap(({ metrics }) => metrics?.find(({ name }) => name === metric)?.notRecorded ?? []);
   const all = gapsIn(region === undefined ? [report] : report.regions.filter((each) => each.region === region));
-  if (all.length === 0 || (scenario ?? step) === undefined) return all;
-  const scenarios = report.scenarios.filter(({ name }) => name === (scenario ?? name));
+  if (all.length === 0 || (scenario ?? step ?? only) === undefined) return all;
+  const scenarios = report.scenarios.filter(
+    ({ name, measured }) => name === (scenario ?? name) && (only === undefined || measured !== false),
+  );
   return gapsIn(
     step === undefined ? scenarios : scenarios.flatMap(({ steps }) => steps.filter(({ name }) => name === step)),
   );
@@ -152,9 +166,10 @@ export function partlyJudged(report: RunReport): Readonly<Record<'summary' | 'ca
 }
 
 /** Explains a threshold's outcome if the measured value alone does not. Returns null otherwise. */
-export function caveatOf({ withoutFailed, atLeast, actual, unit, limit, passed }: ThresholdReport): string | null {
+export function caveatOf(threshold: ThresholdReport): string | null {
+  const { withoutFailed, undiluted, atLeast, actual, unit, limit, passed } = threshold;
   if (atLeast && passed === false && actual !== null && actual <= limit) return 'because requests got no response';
-  if (withoutFailed === undefined) return null;
+  if (withoutFailed === undefined) return undiluted ? `but diluted: ${undilutedText(threshold)!}` : null;
   const alone = describeActual({ unit, passed, actual: withoutFailed });
   return `only thanks to failed requests: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;
 }

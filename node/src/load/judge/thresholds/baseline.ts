@@ -25,6 +25,8 @@ import { formatCounted } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../figures/times.ts';
 import { choosesScenario, covers } from './each.ts';
 import { baselineRatesProblem } from '../../result/compat/notes.ts';
+import { choosesStep, type StepClass } from '../../plan/step-classes.ts';
+import { isRecordedUnmeasured } from '../figures/undiluted.ts';
 
 /** The value that a threshold would have measured in an earlier run, in the unit of its limit. */
 export interface BaselineValue {
@@ -70,7 +72,9 @@ export function baselineValue(threshold: BaselineThreshold, report: RunReport): 
       threshold.scenario === undefined || scenarios.length === inRegion.scenarios.length
         ? inRegion
         : (scenarios[0] ?? {});
-    return timeIn(chosenTimes(threshold, scenarios, threshold.step === undefined ? totals : undefined), statistic);
+    const isOfAll = scenarios.every(({ steps }) => steps.every((step) => choosesStep(threshold, step)));
+    const chosen = isOfAll ? totals : totals?.only?.[threshold.only as StepClass];
+    return timeIn(chosenTimes(threshold, scenarios, threshold.step === undefined ? chosen : undefined), statistic);
   }
   const problem = statistic === 'perSecond' ? baselineRatesProblem(report.run) : null;
   if (problem !== null) return problem;
@@ -92,11 +96,13 @@ const nothing = 'the baseline has not measured this';
 
 function metricIn(
   threshold: BaselineThreshold,
-  whole: Pick<RunReport, 'metrics'>,
+  whole: Pick<RunReport, 'metrics' | 'scenarios'>,
   scenarios: readonly ScenarioReport[],
 ): BaselineValue | string {
-  const { metric, type, statistic, scenario, step } = threshold;
-  const withoutStep = scenario === undefined ? [whole] : scenarios;
+  const { metric, type, statistic, scenario, step, only } = threshold;
+  const undiluted = whole.metrics?.flatMap((each) => (each.onlyMeasured ? { ...each, ...each.onlyMeasured } : []));
+  const isDiluted = only !== undefined && isRecordedUnmeasured(whole, metric);
+  const withoutStep = scenario === undefined ? [isDiluted ? { metrics: undiluted } : whole] : scenarios;
   const parts = step === undefined ? withoutStep : scenarios.flatMap((each) => namedSteps(threshold, each));
   const [found, other] = parts.flatMap(({ metrics = [] }) =>
     metrics.filter((each) => each.name === metric && each.type === type && each.count > 0),
@@ -200,8 +206,8 @@ const withStatus = (status: ExpectedStatus, statuses: StepReport['statuses']): n
     .filter(([name]) => acceptsStatus(status, statusCode(Number(name) || name)))
     .reduce((sum, [, count]) => sum + count, 0);
 
-const namedSteps = ({ step }: BaselineThreshold, { steps }: ScenarioReport): ScenarioReport['steps'] =>
-  steps.filter(({ name }) => (step ?? name) === name);
+const namedSteps = (threshold: BaselineThreshold, { steps }: ScenarioReport): ScenarioReport['steps'] =>
+  steps.filter((step) => choosesStep(threshold, step));
 
 /** A step takes precedence over a group of the same name. */
 const namedGroups = (threshold: BaselineThreshold, scenario: ScenarioReport): NonNullable<ScenarioReport['groups']> =>

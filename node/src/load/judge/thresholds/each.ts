@@ -1,25 +1,29 @@
-import type { Threshold } from '../../plan/thresholds.ts';
+import { isCountStatistic, isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
 import type { JudgedPlan } from './sample.ts';
 import { addsToMetric, isMeasured, type MeasuredScenario } from '../../plan/metrics.ts';
+import { choosesStep, metricsOfClasses, mixedClasses, type Selection } from '../../plan/step-classes.ts';
 
 // A threshold with `each` stands for several ordinary thresholds. The plan names its steps and scenarios, but the
 // regions are known only once they have reported.
 
-type Scope = Pick<Threshold, 'each' | 'scenario' | 'step' | 'region' | 'metric' | 'type'>;
+type Scope = Pick<Threshold, 'each' | 'scenario' | 'step' | 'region' | 'metric' | 'type' | 'only'>;
 
 /**
  * Returns whether a threshold includes a scenario. With `measured: false`, a scenario counts only if the threshold names
- * it, or judges one of the plan's own metrics.
+ * it, or judges one of the plan's own metrics without `only: measured`.
  */
-export function choosesScenario({ scenario, metric, type }: Scope, planned: MeasuredScenario): boolean {
+export function choosesScenario({ scenario, metric, type, only }: Scope, planned: MeasuredScenario): boolean {
   if (scenario !== undefined) return scenario === planned.name;
-  return type === undefined ? isMeasured(planned) : addsToMetric(planned, metric);
+  return type === undefined || only === 'measured' ? isMeasured(planned) : addsToMetric(planned, metric);
 }
 
 /** Returns whether a threshold applies to this scenario, or to any of its steps or groups. */
 export function covers(threshold: Scope, scenario: JudgedPlan['scenarios'][number]): boolean {
-  const [{ step }, { steps, groups = [] }] = [threshold, scenario];
-  const hasStep = step === undefined || [...steps, ...groups].some(({ name }) => name === step);
+  const [{ step, only }, { steps, groups = [] }] = [threshold, scenario];
+  const hasStep =
+    (step ?? only) === undefined ||
+    steps.some((each) => choosesStep(threshold, each)) ||
+    groups.some(({ name }) => name === step);
   return hasStep && choosesScenario(threshold, scenario);
 }
 
@@ -34,7 +38,7 @@ export function splitByPlan<Of extends Scope>(
     .filter((scenario) => covers(threshold, scenario))
     .flatMap(({ name: scenario, steps }) => {
       if (each === 'scenario') return [{ ...rest, scenario } as Of];
-      const names = new Set(steps.map(({ name }) => name));
+      const names = new Set(steps.filter((step) => choosesStep(threshold, step)).map(({ name }) => name));
       return [...names].map((step) => ({ ...rest, ...(scenarios.length > 1 && { scenario }), step }) as Of);
     });
 }
@@ -48,4 +52,23 @@ export function splitByRegion<Of extends Scope>(
   return each === 'region' && regions.length > 0
     ? regions.map(({ region }) => ({ ...rest, region }) as Of)
     : [threshold];
+}
+
+/** Lists the values of `only` with which a threshold might fail, although it passes as it is written. */
+export function dilutedSelections(
+  threshold: Threshold,
+  { scenarios }: Pick<JudgedPlan, 'scenarios'>,
+): readonly Selection[] {
+  const { only, type, metric, statistic, status } = threshold;
+  if (only !== undefined) return [];
+  const covered = scenarios.filter((scenario) => covers(threshold, scenario));
+  if (type !== undefined) return covered.some(isMeasured) && !covered.every(isMeasured) ? ['measured'] : [];
+  if (!metricsOfClasses.includes(metric)) return [];
+  const classes = mixedClasses(covered.flatMap(({ steps }) => steps.filter((step) => choosesStep(threshold, step))));
+  // Nobody expects each class to reach a minimum by itself, except for a share of successes. Only requests have a status.
+  const isOfAll =
+    status === undefined && (isUpperLimit(threshold) || (statistic === 'share' && threshold.outcome === 'succeeded'));
+  return classes.filter(
+    (each) => each === 'requests' || (isOfAll && (each !== 'sends' || isCountStatistic(statistic))),
+  );
 }

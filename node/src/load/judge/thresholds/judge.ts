@@ -20,6 +20,7 @@ import { schedulesOf, type Schedule } from '../../plan/schedules.ts';
 import { activeMs, type TimeSpan } from '../../result/rates.ts';
 import { covers } from './each.ts';
 import { metricValueOf } from './measure-metric.ts';
+import { selections } from '../../plan/step-classes.ts';
 
 /** A threshold cannot stop a run sooner, because the first seconds mostly show the cost of opening connections. */
 const minMeasuredMs = 5_000;
@@ -66,10 +67,26 @@ export function judgeThresholds(
       const { threshold, sample, lengthMs, actual, isExcused } = part;
       const isKnown = durationMs >= (threshold.toMs ?? Infinity) || !isKnownOnlyAtEnd(threshold);
       const isJudged = settled ? !isExcused : actual !== null && isKnown && !isUndecided(threshold, sample, lengthMs);
-      return judged(part, actual, isJudged ? passes(threshold, sample, actual) : null);
+      const result = judged(part, actual, isJudged ? passes(threshold, sample, actual) : null);
+      if (result.report.passed !== true) return result;
+      return { ...result, report: { ...result.report, ...undilutedOf(part, plan, run) } };
     });
     return index === stoppedBy ? withStop(written, parts) : parts;
   });
+}
+
+/** Returns the field `undiluted` if the threshold would fail with `only`. Requests take precedence over other classes. */
+function undilutedOf(whole: SampledThreshold, plan: JudgedPlan, run: JudgedRun): Pick<ThresholdReport, 'undiluted'> {
+  for (const only of selections) {
+    const part = whole.sample.parts?.[only];
+    if (part === undefined) continue;
+    const threshold = { ...whole.threshold, only };
+    const { sample, actual, lengthMs } = valuesOf(threshold, [{ ...whole, threshold, sample: part }], plan, run)[0]!;
+    if (actual === null || passes(threshold, sample, actual)) continue;
+    if (run.settled || !isUndecided(threshold, sample, lengthMs))
+      return { undiluted: { only, actual, ...(isAtLeast(threshold, sample) && { atLeast: true }) } };
+  }
+  return {};
 }
 
 function judged(

@@ -4,6 +4,7 @@ import { type Progress, type Tally, talliedIn } from '../../measure/during-load.
 import type { Measurements } from '../../measure/measurements.ts';
 import type { JudgedPlan, Sample } from './sample.ts';
 import { choosesScenario } from './each.ts';
+import { choosesStep } from '../../plan/step-classes.ts';
 
 /**
  * Returns whether the threshold counts requests or iterations by when they began, instead of when they ended. Rates do
@@ -25,7 +26,7 @@ export function measureRate(
     const counts = talliedIn(scenario, threshold);
     if (threshold.metric === 'iterations' || threshold.metric === 'failedIterations')
       return add(into, threshold, counts);
-    const named = scenario.steps.filter((_, at) => (threshold.step ?? steps[at]!.name) === steps[at]!.name);
+    const named = scenario.steps.filter((_, at) => choosesStep(threshold, steps[at]!));
     for (const step of named) add(into, threshold, talliedIn(step, threshold));
     // A step takes precedence over a group of the same name.
     const group = named.length > 0 ? -1 : groups.findIndex((each) => each.name === threshold.step);

@@ -12,6 +12,7 @@ import { phases } from '../../measure/phases.ts';
 import { statusCode } from '../../measure/statuses.ts';
 import type { JudgedPlan, Sample } from './sample.ts';
 import { choosesScenario } from './each.ts';
+import { choosesStep } from '../../plan/step-classes.ts';
 
 /** Adds the measurements that the threshold selects to a sample. The caller filters by region and time window. */
 export function measure(
@@ -25,7 +26,7 @@ export function measure(
     if (!choosesScenario(threshold, scenarios[index]!)) return;
     if (addIterations(into, threshold, scenario)) return;
     scenario.steps.forEach((step, position) => {
-      if (threshold.step === undefined || threshold.step === steps[position]!.name) addRequests(into, threshold, step);
+      if (choosesStep(threshold, steps[position]!)) addRequests(into, threshold, step);
     });
     // A step takes precedence over a group of the same name.
     if (steps.some((step) => step.name === threshold.step)) return;

@@ -3,6 +3,7 @@ import { encodeHistogram } from '../../measure/encoding/encode-histogram.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
 import { count, histogram, list, unreadable } from '../../measure/encoding/unchecked.ts';
 import { MetricValues, type EncodedMetric } from '../../measure/metrics/metric-values.ts';
+import { type ClassifiedStep, type Selection, selections } from '../../plan/step-classes.ts';
 
 /**
  * The data by which a threshold is judged. Like measurements, samples can be added up, so the result of a cluster does
@@ -33,11 +34,13 @@ export interface Sample {
   pending: number;
   /** For a threshold on one of the plan's metrics or on a server timing. Absent until that has been recorded. */
   values?: MetricValues;
+  /** The samples that the threshold would have with `only`. Absent if it judges a single class of steps anyway. */
+  parts?: Partial<Record<Selection, Sample>> | undefined;
 }
 
 /**
  * The JSON form of a sample. Equal samples have equal text. The optional elements are omitted if they are all empty,
- * and `pending` is also omitted if it is 0.
+ * and `pending` is also omitted if it is 0. `parts` has the order of `selections`.
  */
 export type EncodedSample = readonly [
   matching: number,
@@ -48,7 +51,8 @@ export type EncodedSample = readonly [
   brokenUs?: string,
   overdue?: number,
   pending?: number,
-  values?: EncodedMetric,
+  values?: EncodedMetric | null,
+  parts?: readonly (EncodedSample | null)[],
 ];
 
 /** The parts of a plan that thresholds refer to. A `Plan` has this shape. */
@@ -56,7 +60,7 @@ export interface JudgedPlan {
   readonly scenarios: readonly {
     readonly name: string;
     readonly measured?: false;
-    readonly steps: readonly { readonly name: string }[];
+    readonly steps: readonly (ClassifiedStep & { readonly name: string })[];
     readonly groups?: readonly { readonly name: string }[];
   }[];
   readonly thresholds?: readonly Threshold[];
@@ -73,6 +77,9 @@ export const createSample = (): Sample => ({
   pending: 0,
 });
 
+/** Returns a part of a sample, and creates it if there is none yet. */
+export const partOf = (sample: Sample, only: Selection): Sample => ((sample.parts ??= {})[only] ??= createSample());
+
 /** Adds `from` to `into`, and leaves `from` unchanged. */
 export function addSample(into: Sample, from: Sample): void {
   into.matching += from.matching;
@@ -84,13 +91,21 @@ export function addSample(into: Sample, from: Sample): void {
   into.overdue += from.overdue;
   into.pending += from.pending;
   if (from.values !== undefined) (into.values ??= new MetricValues()).add(from.values);
+  for (const only of selections) if (from.parts?.[only]) addSample(partOf(into, only), from.parts[only]);
 }
 
 export function encodeSample(sample: Sample): EncodedSample {
-  const { matching, all, timesUs, unanswered, failedUs, brokenUs, overdue, pending, values } = sample;
+  const { matching, all, timesUs, unanswered, failedUs, brokenUs, overdue, pending, values, parts } = sample;
   const common = [matching, all, encodeHistogram(timesUs)] as const;
-  if (unanswered + failedUs.count + brokenUs.count + overdue === 0 && pending === 0 && !values) return common;
+  if (unanswered + failedUs.count + brokenUs.count + overdue === 0 && pending === 0 && !values && !parts) return common;
   const longer = [...common, unanswered, encodeHistogram(failedUs), encodeHistogram(brokenUs), overdue] as const;
+  if (parts !== undefined)
+    return [
+      ...longer,
+      pending,
+      values?.encode() ?? null,
+      selections.map((only) => (parts[only] ? encodeSample(parts[only]) : null)),
+    ];
   if (values !== undefined) return [...longer, pending, values.encode()];
   return pending === 0 ? longer : [...longer, pending];
 }
@@ -98,11 +113,20 @@ export function encodeSample(sample: Sample): EncodedSample {
 /** Decodes what `encodeSample` returned. Throws INTERNAL for invalid input, which may come from the network. */
 export function decodeSample(encoded: unknown): Sample {
   const at = 'the sample of a threshold';
-  const parts = list(encoded, at);
-  const [matching, all, timesUs, unanswered = 0, failedUs = '', brokenUs = '', overdue = 0, pending = 0, values] =
-    parts;
+  const [
+    matching,
+    all,
+    timesUs,
+    unanswered = 0,
+    failedUs = '',
+    brokenUs = '',
+    overdue = 0,
+    pending = 0,
+    values,
+    parts,
+  ] = list(encoded, at);
   if (!Number.isSafeInteger(pending)) throw unreadable(at, '`pending` is not an integer');
-  return {
+  const sample: Sample = {
     matching: count(matching, at),
     all: count(all, at),
     timesUs: histogram(timesUs, at),
@@ -111,6 +135,11 @@ export function decodeSample(encoded: unknown): Sample {
     brokenUs: histogram(brokenUs, at),
     overdue: count(overdue, at),
     pending: Number(pending),
-    ...(values !== undefined && { values: MetricValues.decode(values, at) }),
+    ...(values != null && { values: MetricValues.decode(values, at) }),
   };
+  selections.forEach((only, position) => {
+    const part = list(parts ?? [], at)[position];
+    if (part != null) (sample.parts ??= {})[only] = decodeSample(part);
+  });
+  return sample;
 }

@@ -1,9 +1,9 @@
 import type { Threshold } from '../../plan/thresholds.ts';
 import type { Measurements } from '../../measure/measurements.ts';
-import { splitByPlan, splitByRegion } from './each.ts';
+import { dilutedSelections, splitByPlan, splitByRegion } from './each.ts';
 import { countsBeginnings, measureRate } from './measure-rate.ts';
 import { measure, measureStragglers } from './measure.ts';
-import { addSample, createSample, type JudgedPlan, type Sample } from './sample.ts';
+import { addSample, createSample, type JudgedPlan, partOf, type Sample } from './sample.ts';
 import { measureMetric } from './measure-metric.ts';
 import { scenariosWith } from '../../measure/metrics/series.ts';
 
@@ -45,13 +45,26 @@ export function addToWindows(
     const isInside = second * 1_000 >= fromMs && second * 1_000 < toMs;
     if (isInside || countsBeginnings(threshold, measurements)) addTo(windows[index]!, threshold, plan, measurements);
     else if (second * 1_000 >= toMs && threshold.type === undefined)
-      measureStragglers(windows[index]!, threshold, plan, measurements);
+      addTo(windows[index]!, threshold, plan, measurements, measureStragglers);
   });
 }
 
-function addTo(sample: Sample, threshold: Threshold, plan: JudgedPlan, measurements: Measurements): void {
-  if (threshold.type !== undefined) measureMetric(sample, threshold, plan, measurements);
-  else (countsBeginnings(threshold, measurements) ? measureRate : measure)(sample, threshold, plan, measurements);
+function measureFor(threshold: Threshold, measurements: Measurements): typeof measure {
+  if (threshold.type !== undefined) return measureMetric;
+  return countsBeginnings(threshold, measurements) ? measureRate : measure;
+}
+
+/** Adds measurements to a sample and to its parts. */
+function addTo(
+  sample: Sample,
+  threshold: Threshold,
+  plan: JudgedPlan,
+  measurements: Measurements,
+  add = measureFor(threshold, measurements),
+): void {
+  add(sample, threshold, plan, measurements);
+  for (const only of dilutedSelections(threshold, plan))
+    add(partOf(sample, only), { ...threshold, only }, plan, measurements);
 }
 
 /** A threshold, or one part of a threshold with `each`, and the sample by which it is judged. */

@@ -12,7 +12,10 @@ import { joinStalls, stallIn, type Waits } from './stalls.ts';
 import { gauges, timelineCounters, type TimelineCounter } from '../kinds/kinds.ts';
 import { sumOfMetrics } from '../metrics/series.ts';
 import type { MeasuredScenario } from '../../plan/metrics.ts';
+import type { Period } from '../../result/schema/report.ts';
 import { mergeMetrics, metricSpansOf, type HasMetrics } from './metric-spans.ts';
+import { type ClassifiedStep, classOf, mixedClasses } from '../../plan/step-classes.ts';
+import { sumOfClasses } from './class-counts.ts';
 
 /** The most spans in a series. A run of up to ten minutes keeps every second. */
 const maxSpans = 600;
@@ -32,6 +35,7 @@ export interface Span extends Waits, HasMetrics, Readonly<KindCounts> {
   readonly requests: number;
   /** Omitted if it is 0. */
   readonly notBuilt?: number;
+  readonly only?: NonNullable<Period['only']>;
   /** Only in the series of the whole run. */
   readonly iterations?: SpanIterations;
 }
@@ -77,7 +81,7 @@ export interface MeasuredSecond {
   readonly measurements: Measurements;
   readonly iterations: SpanIterations;
   /** The scenarios of the plan. Without them, all count as measured. */
-  readonly scenarios?: readonly MeasuredScenario[] | undefined;
+  readonly scenarios?: readonly (MeasuredScenario & { readonly steps?: readonly ClassifiedStep[] })[] | undefined;
   /** The part of each load, if the plan `countsByLoad`. */
   readonly loads?: readonly LoadCounts[] | undefined;
 }
@@ -85,10 +89,14 @@ export interface MeasuredSecond {
 /** Returns a new timeline that includes these measurements. Keeps no reference to them. */
 export function withSecond(timeline: Timeline, measured: MeasuredSecond): Timeline {
   const { second, region, measurements, iterations, loads = [], scenarios = [] } = measured;
-  const byScenario = measurements.scenarios.map(({ steps }) => steps.map((step) => spanOf(step, second)));
+  const plain = measurements.scenarios.map(({ steps }) => steps.map((step) => spanOf(step, second)));
   const ofSteps = measurements.scenarios.flatMap(({ steps }, at) =>
-    steps.map((step, row): Span => ({ ...byScenario[at]![row]!, ...metricSpansOf(metricsOf(step), false) })),
+    steps.map((step, row): Span => ({ ...plain[at]![row]!, ...metricSpansOf(metricsOf(step), false) })),
   );
+  const isMixed = mixedClasses(scenarios.flatMap(({ steps = [] }) => steps)).length > 0;
+  const byScenario = isMixed
+    ? plain.map((spans, at) => spans.map((span, row) => withClass(span, scenarios[at]!.steps![row]!)))
+    : plain;
   const whole = mergeSpans(byScenario.filter((_, at) => scenarios[at]?.measured !== false).flat());
   const ofRun = { ...whole, iterations, ...metricSpansOf(sumOfMetrics(measurements, scenarios), true) };
   const seconds = Math.max(second + 1, timeline.run.at(-1)?.to ?? 0);
@@ -122,6 +130,12 @@ export function withSecond(timeline: Timeline, measured: MeasuredSecond): Timeli
       scenarios: extend(timeline.scenarios, byScenario.map(mergeSpans), sharedLoadSpans, mergeSpans),
     }),
   };
+}
+
+function withClass(span: Span, step: ClassifiedStep): Span {
+  const { requests, notBuilt = 0, failedByClose = 0, errors } = span;
+  const failed = sumBy(Object.values(errors), (count) => count);
+  return { ...span, only: { [classOf(step)]: { attempts: requests + notBuilt - failedByClose, failed } } };
 }
 
 function loadSpanOf({ books, inFlight, users }: LoadCounts, second: number): LoadSpan {
@@ -168,6 +182,7 @@ export function mergeSpans(spans: readonly Span[]): Span {
         inFlight: sum(({ iterations }) => iterations?.inFlight),
       },
     }),
+    ...sumOfClasses(spans),
     ...mergeMetrics(spans),
   };
 }

@@ -1,7 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { formatDurationMs } from '../../../lib/text/units.ts';
 import { type Finding, type Path, didYouMean, atKey } from '../problems.ts';
-import { reportedNames, scenarioSteps } from '../draft/steps.ts';
+import { kindsIn, reportedNames, scenarioSteps } from '../draft/steps.ts';
 import {
   builtinMetrics,
   isCountMetric,
@@ -15,6 +15,7 @@ import { metricTypeIn, unknownMetric, isDeclared } from './metric-rules.ts';
 import { type PlanDraft, type ScenarioDraft, type ThresholdDraft, keysIn } from '../draft/draft.ts';
 import { endMsOf } from '../build/build-load.ts';
 import { sumBy } from '../../../lib/sum.ts';
+import { classOf, metricsOfClasses } from '../step-classes.ts';
 
 /** Checks the rules for thresholds that involve several fields. */
 export function thresholdFindings(plan: PlanDraft): readonly Finding[] {
@@ -30,7 +31,9 @@ export function thresholdFindings(plan: PlanDraft): readonly Finding[] {
     const withStep = scenariosOf(threshold, scenarios).filter(
       ({ reported }) => threshold.step === undefined || reported.some(({ name }) => name === threshold.step),
     );
+    const ofOnly = onlyProblem(threshold, plan, withStep);
     return [
+      ...(ofOnly === null ? [] : [{ path: [...path, 'only'], message: ofOnly }]),
       ...filterFindings(threshold, path, plan),
       ...conditionFindings(threshold, path, plan),
       ...(isDeclared(plan, threshold.metric) ? [] : unmeasuredFindings(threshold, path, withStep)),
@@ -104,6 +107,25 @@ function filterFindings(threshold: ThresholdDraft, path: Path, plan: PlanDraft):
   else if (typeof each === 'string' && threshold[each] !== undefined)
     findings.push({ path: [...path, 'each'], message: `cannot be combined with ${each}; remove one of them` });
   return findings;
+}
+
+/** Returns why `only` does not fit the metric, or leaves nothing to judge. */
+function onlyProblem(threshold: ThresholdDraft, plan: PlanDraft, withStep: Scenarios): string | null {
+  const { only, metric, scenario, step, status } = threshold;
+  if (only == null || metric == null || withStep.length === 0) return null;
+  const measured = withStep.filter((each) => each.measured !== false);
+  if (only === 'measured') {
+    if (!isDeclared(plan, metric))
+      return 'applies only to your own metrics, because the others always leave out scenarios with "measured: false"; remove it';
+    return measured.length > 0 ? null : 'leaves nothing to judge in a scenario with "measured: false"; remove it';
+  }
+  if (!metricsOfClasses.includes(metric)) return `applies only to ${metricsOfClasses.join(', ')}; remove it`;
+  if (only !== 'requests' && status !== undefined) return `${only} have no status; use outcome instead of status`;
+  if (only === 'sends' && !isCountMetric(metric)) return 'sends have no time; write "only: receives"';
+  const hasStep = (scenario === undefined ? measured : withStep)
+    .flatMap(({ reported }) => reported)
+    .some((row) => !row.isGroup && (step ?? row.name) === row.name && classOf({ kind: kindsIn(row.step)[0] }) === only);
+  return hasStep ? null : `leaves nothing to judge, because the threshold covers no ${only}; remove it`;
 }
 
 /** Finds a step that the threshold would not reach, because its scenario has `measured: false`. */

@@ -16,6 +16,7 @@ import {
 import { checkedText, duration, plainText, valueOrIssue } from './fields.ts';
 import { invariant } from '../../../lib/invariant.ts';
 import type { MetricType } from '../metrics.ts';
+import { selections } from '../step-classes.ts';
 
 const windowBounds = { minMs: 0, maxMs: planLimits.durationMs };
 
@@ -38,6 +39,14 @@ const threshold = z
     scenario: plainText('text', 'Only this scenario.').optional(),
     step: plainText('text', 'Only steps of this name, or the total time of a group.').optional(),
     region: plainText('text', 'Only nodes of this region. The region of `tutti run` is `local`.').optional(),
+    only: z
+      .enum(selections)
+      .meta({
+        title: `one of ${selections.join(', ')}`,
+        description:
+          'Only steps of this class, so that messages do not dilute a figure of requests. For your own metrics, `measured` leaves out the scenarios with `measured: false`.',
+      })
+      .optional(),
     each: z
       .enum(thresholdParts)
       .meta({

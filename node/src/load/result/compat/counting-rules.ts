@@ -31,6 +31,8 @@ const addedIn = {
   hasBrakes: 4,
   /** Rows are spread over users, and differently prepared sessions stay apart (`Plan.isBeforeRules5` otherwise). */
   spreadsRows: 5,
+  /** The sample of a threshold with a time window has `parts`, which older nodes cannot read. */
+  hasUndilutedWindows: 5,
 };
 
 export type CountingRules = Readonly<Record<keyof typeof addedIn, boolean>>;

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { amount, each, object, percentiles, text, type TypeOf } from './values.ts';
+import { amount, each, object, optional, percentiles, text, type TypeOf } from './values.ts';
 
 export const keptRunShape = object({
   /** Identifies the result even if a plan gives several runs the same id. In a bucket, this is the gs:// name. */
@@ -17,6 +17,8 @@ export const keptRunShape = object({
   /** The requests, plus the steps that could not be built. */
   attempts: amount,
   failed: amount,
+  /** The class of step that failed most often, if the run has failures and several classes. */
+  undiluted: optional(object({ only: text, ...each(amount, 'attempts', 'failed') })),
   response: percentiles,
 });
 /** The summary of a run in a list of runs. Times are in milliseconds. */

@@ -16,7 +16,7 @@ export const metricPeriod = object({
 /** The values of a metric that were recorded in a period. */
 export type MetricPeriod = TypeOf<typeof metricPeriod>;
 
-export const metric = object({
+const metricFigures = object({
   /** As thresholds name it. A timing from the Server-Timing header has a name such as `serverTiming.db`. */
   name: text,
   type: openEnum<MetricType>(),
@@ -33,6 +33,11 @@ export const metric = object({
   better: optional(z.enum(['lower', 'higher'])),
   /** The eight equal parts of a run that has ended, for comparisons. */
   batches: optional(list(metricPeriod.extend({ durationMs: amount })).max(100)),
+});
+
+export const metric = metricFigures.extend({
+  /** The figures without the scenarios with `measured: false`. Present if both they and others recorded values. */
+  onlyMeasured: optional(metricFigures.omit({ name: true, type: true, better: true })),
 });
 /** A metric of the run, or of one of its regions, scenarios or steps. */
 export type MetricReport = TypeOf<typeof metric>;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import type { ReportedKind } from '../../plan/kinds/kinds.ts';
 import type { phaseMetrics } from '../../plan/thresholds.ts';
+import type { StepClass } from '../../plan/step-classes.ts';
 import type { ErrorCategory } from '../../plan/error-categories.ts';
 import {
   amount,
@@ -28,6 +29,8 @@ export const period = object({
   /** As in `Breakdown`. */
   notBuilt: optional(amount),
   errors: errorCounts,
+  /** The counts of each class of step, if the plan has several classes. Not in the timeline of a step. */
+  only: optional(z.partialRecord(openEnum<StepClass>(), object(each(amount, 'attempts', 'failed')))),
   /** The requests that were waiting for a response at the end of a second, averaged over the period. */
   waiting: amount,
   /** Averaged like `waiting`. Omitted if there are none. */
@@ -245,11 +248,16 @@ const group = passes.extend({
 /** A group or a repeated step. */
 export type GroupReport = TypeOf<typeof group>;
 
-const regionTotals = object({
+const stepTotals = object({
   ...each(amount, 'requests', 'failedRequests'),
   response: percentiles,
   ...breakdown.shape,
   conversations: features.shape.conversations,
+});
+
+const regionTotals = stepTotals.extend({
+  /** The totals count messages and calls of code as requests. If they mix such classes, this has each by itself. */
+  only: optional(z.partialRecord(openEnum<StepClass>(), stepTotals.extend(each(percentiles, 'service', 'lateness')))),
 });
 
 export const subtotals = regionTotals.extend(each(percentiles, 'service', 'lateness'));

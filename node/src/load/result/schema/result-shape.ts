@@ -114,6 +114,7 @@ export const resultShape = object({
     /** The requests that began while the load was on, divided by that time. */
     requestsPerSecond: amount,
     ...each(amount, 'iterations', 'failedIterations', 'bytesSent', 'bytesReceived'),
+    only: subtotals.shape.only,
     /** The distribution of all response times. */
     histogram: optional(bins),
     /** The connections of all nodes that report their `usage`. Omitted if none does. */

@@ -24,7 +24,7 @@ export type Verdict = TypeOf<typeof verdict>;
 
 const condition = object({
   ...each(text, 'metric', 'statistic', 'operator'),
-  ...each(optional(text), 'type', 'scenario', 'step', 'region', 'status', 'outcome', 'error'),
+  ...each(optional(text), 'type', 'scenario', 'step', 'region', 'only', 'status', 'outcome', 'error'),
   ...each(optional(runMs), 'fromMs', 'toMs'),
 });
 /** What a threshold judges, in the terms of the plan. */
@@ -50,6 +50,8 @@ export const threshold = object({
    * alone, or null if none succeeded.
    */
   withoutFailed: optional(z.number().nullable()),
+  /** Present if the threshold passes, but would fail with this value of `only`. */
+  undiluted: optional(object({ only: text, actual: z.number(), atLeast: optional(z.literal(true)) })),
   /** Null if there is nothing to judge, because the run has not reached the time window or ended before it. */
   passed: z.boolean().nullable(),
   /** Present if the threshold counts failures, and covers a step that has failures. */

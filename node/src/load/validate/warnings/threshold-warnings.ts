@@ -4,7 +4,7 @@ import { schedulesOf } from '../../plan/schedules.ts';
 import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
 import { acceptsStatus } from '../../plan/values/statuses.ts';
 import { originsOf } from './config-warnings.ts';
-import { isServerTiming, mayRecord, metricsRecordedIn } from '../../plan/metrics.ts';
+import { isMeasured, isServerTiming, mayRecord, metricsRecordedIn } from '../../plan/metrics.ts';
 
 /** Warns of thresholds and assertions that pass although the target does what they are meant to catch. */
 export const thresholdWarnings = (plan: Plan): readonly string[] => [
@@ -16,8 +16,18 @@ export const thresholdWarnings = (plan: Plan): readonly string[] => [
 
 function unrecordedMetrics(plan: Plan): readonly string[] {
   const { metrics = [], thresholds = [], scenarios, setup, teardown } = plan;
-  const isRecorded = ({ metric, scenario, step }: Pick<Threshold, 'metric' | 'scenario' | 'step'>): boolean =>
-    scenarios.some((each) => (scenario ?? each.name) === each.name && mayRecord(plan, metric, each, step));
+  const isRecorded = ({
+    metric,
+    scenario,
+    step,
+    only,
+  }: Pick<Threshold, 'metric' | 'scenario' | 'step' | 'only'>): boolean =>
+    scenarios.some(
+      (each) =>
+        (scenario ?? each.name) === each.name &&
+        (only === undefined || isMeasured(each)) &&
+        mayRecord(plan, metric, each, step),
+    );
   const ofHooks = [setup ?? [], teardown ?? []].flat().flatMap((hook) => metricsRecordedIn(hook));
   return [
     ...metrics
@@ -29,9 +39,10 @@ function unrecordedMetrics(plan: Plan): readonly string[] {
     ...thresholds
       .filter(({ type, metric }) => type !== undefined && !isServerTiming(metric) && isRecorded({ metric }))
       .filter((each) => !isRecorded(each))
-      .map(
-        ({ metric, scenario, step }) =>
-          `the threshold on ${metric} will fail, because "${step ?? scenario!}" does not record it; name a step that does`,
+      .map(({ metric, scenario, step }) =>
+        (step ?? scenario) === undefined
+          ? `the threshold on ${metric} will fail, because no measured scenario records it; remove "only"`
+          : `the threshold on ${metric} will fail, because "${step ?? scenario!}" does not record it; name a step that does`,
       ),
   ];
 }
