@@ -9,3 +9,6 @@ export { planShape, type StoredPlan } from './plan/shape/plan-shape.ts';
 
 // Version 0.1.0 takes some fields literally that are templates today.
 export { fromLiteralFields, hasTemplatesInLenientFields, toLiteralFields } from './plan/compat/literal-fields.ts';
+
+// Versions up to 0.5 cannot write a variable such as `True` into JSON.
+export { withJsonSpelling } from './plan/compat/spelled-variables.ts';

@@ -79,7 +79,9 @@ function discriminatorOf(branch: JsonSchema): string {
 function* mappings(schema: JsonSchema, place: string): IterableIterator<Mapping> {
   if (schema.oneOf !== undefined || schema.properties !== undefined) yield { place, schema };
   if (schema.items !== undefined) yield* mappings(schema.items, `${place}[]`);
-  if (typeof schema.additionalProperties === 'object') yield* mappings(schema.additionalProperties, `${place}.NAME`);
+  // A field of a form may be a mapping with `each`, which the description of the form explains.
+  if (typeof schema.additionalProperties === 'object' && schema.additionalProperties.anyOf === undefined)
+    yield* mappings(schema.additionalProperties, `${place}.NAME`);
   for (const branch of schema.anyOf ?? []) yield* mappings(branch, place);
   for (const { properties = {} } of schema.oneOf ?? [schema])
     for (const [key, child] of Object.entries(properties))

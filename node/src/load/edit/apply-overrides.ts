@@ -4,6 +4,7 @@ import type { PlanProblem } from '../plan/plan.ts';
 import { fieldOf, type Path } from '../plan/problems.ts';
 import { at, entriesAt } from '../plan/raw-values.ts';
 import { ResolvedDocument } from '../plan/resolve/resolve.ts';
+import { spellsBoolean, spellsQuantity } from '../plan/values/spelling.ts';
 import { type Edit, editable, editAt, edited } from '../plan/yaml/edit.ts';
 import { LineIndex } from '../plan/yaml/line-index.ts';
 import { type Change, loadChanges, type PlanOverrides } from './load-overrides.ts';
@@ -91,8 +92,8 @@ function changesOf(root: unknown, overrides: PlanOverrides): readonly Change[] {
 
 /** Returns whether an option's text has the type of the number or boolean that it replaces, and so needs no quotes. */
 function hasSameType(own: unknown, text: string): boolean {
-  if (typeof own === 'boolean') return text === 'true' || text === 'false';
-  return typeof own === 'number' && /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/.test(text);
+  if (typeof own === 'boolean') return spellsBoolean(text);
+  return typeof own === 'number' && spellsQuantity(text);
 }
 
 function editFor(text: string, { option, path, value, isBare = false }: Change): Edit | null {

@@ -1,4 +1,5 @@
 import { buildPlan, withScenarioIteration } from './build/build.ts';
+import { withRespelledNumbers } from './build/respelled-numbers.ts';
 import { withLiteralText } from './template/literal-text.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from './yaml/look-alikes.ts';
@@ -66,6 +67,7 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Fi
   const rules = ruleFindings(document, data.tables, variables);
   const all = [...ofYaml, ...document.place([...issues, ...data.findings, ...rules])];
   if (!parsed.success || all.length > 0) return all;
-  const plan = buildPlan(parsed.data, document, data, variables.setsOfScenario);
-  return document.finish(withLiteralText(variables.hasScenarioIteration ? withScenarioIteration(plan) : plan));
+  const built = buildPlan(parsed.data, document, data, variables.setsOfScenario);
+  const plan = withLiteralText(variables.hasScenarioIteration ? withScenarioIteration(built) : built);
+  return document.finish(withRespelledNumbers(plan, document));
 }

@@ -72,8 +72,7 @@ export interface RateChange {
 export type Auth = NonNullable<Plan['auth']>;
 
 /** Lists the further fields of the request for a token. */
-export const formOf = (auth: Auth | undefined): readonly NameValue[] =>
-  auth?.type === 'oauth2' ? (auth.form ?? []) : [];
+export const formOf = (auth: Auth | undefined): readonly Field[] => (auth?.type === 'oauth2' ? (auth.form ?? []) : []);
 export type Group = NonNullable<Scenario['groups']>[number];
 export type BodyFile = NonNullable<Plan['files']>[number];
 export type DataTable = NonNullable<Plan['tables']>[number];
@@ -84,6 +83,7 @@ export type CurvePoint = LoadCurve['points'][number];
 export type DataStrategy = NonNullable<Scenario['data']>['strategy'];
 export type Method = RequestSpec['method'];
 export type NameValue = RequestSpec['headers'][number];
+export type Field = RequestSpec['queryParams'][number];
 export type RequestContent = NonNullable<RequestSpec['content']>;
 export type Part = Extract<RequestContent, { type: 'multipart' }>['parts'][number];
 export type Extraction = Step['extract'][number];

@@ -34,9 +34,54 @@ const oauth = (value: string): Parts => ({
 const create = "{request: {method: POST, path: /orders, json: {id: '${uuid}'}}}";
 const noRedirect = 'assertions: [{type: statusCode, expected: 302, not: true}]';
 const quickSuccess = '{metric: responseTime, outcome: succeeded, expect: p95 < 1s}';
+const posting = (keys: string): string => `{request: {method: POST, path: /, ${keys}}}`;
+const withIds = (keys: string): Parts => ({
+  steps: `${get('/', 'extract: [{type: css, name: ids, css: a, pick: all}]')}, ${posting(keys)}`,
+});
+const guarded = (value: string, condition = 'on != true'): Parts => ({
+  top: `variables: {on: ${value}}`,
+  steps: get('/', `if: '${condition}'`),
+});
 
 /** Each row has a part of the warning, a plan that gets it, and changes that each make the plan sound. */
 const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: Parts[]])[] = [
+  [
+    'sends the list ${ids} as one text',
+    withIds("form: {id: '${ids}'}"),
+    withIds("form: {id: {each: '${ids}'}}"),
+    withIds(`form: {a: '\${toJson(ids)}', b: '\${ids.join(",")}', c: '{"ids": \${ids}}'}`),
+    withIds("multipart: [{name: a, value: '${ids}', contentType: application/json}]"),
+  ],
+  [
+    'sends the list ${tags}',
+    { scenario: 'dataFile: {format: json, content: \'[{"tags": [1]}]\'}', steps: get('/${tags}') },
+  ],
+  [
+    'with true or false, but it is text',
+    guarded('yes'),
+    guarded('True'),
+    guarded('"true"', 'bool(on) != true'),
+    guarded('yes', 'on == true || on == "yes"'),
+  ],
+  ['with true or false, but it is a number', guarded('1'), guarded('1', '0 < on == true')],
+  ['with text, but it is true or false', guarded('True', '"True" != vars.on'), guarded('"True"', 'on != "True"')],
+  [
+    '"zip" begins with 0 or +',
+    { steps: posting('json: {zip: [01234]}') },
+    { steps: posting('form: {json: 01234}') },
+    { steps: posting('json: ["01234", 0, 0.5]') },
+  ],
+  [
+    'takes the column zip as a number',
+    { scenario: 'dataFile: {rows: [{zip: 01234}]}', steps: posting("json: ['${zip}']") },
+    { steps: get('/${zip}') },
+  ],
+  [
+    'loses the spelling',
+    { top: 'variables: {v: 1.10}', steps: get('/${urlEncode(v)}') },
+    { top: 'variables: {v: "1.10"}' },
+  ],
+  ['the names in "queryParams"', { steps: posting("queryParams: {'a${user}': 1}") }],
   [
     'cookies do not reach the scenarios',
     { top: `setup: [${logIn()}]` },
@@ -224,6 +269,18 @@ it.each([
   const values = plan.scenarios[0]!.flow!.flatMap((node) => (node.type === 'set' ? node.values : []));
   expect(compileSet(values)(someVariables({}))).toBe(isNumber);
   expect(planWarnings(plan)).toHaveLength(isNumber ? 0 : 1);
+});
+
+it.each([
+  ['TRUE False', '${a}', ['have capitals']],
+  ['01234 12345', '${a}', ['as text in some rows']],
+  ['01234 12345', "'${a}'", []],
+  ['1 2.5 null', '${a}', []],
+  ['True Smith', '${a}', []],
+])('checks the CSV values %s in JSON as %s', (values, template, expected) => {
+  const data = `    dataFile: {content: "a\\n${values.replaceAll(' ', '\\n')}"}`;
+  const plan = planOf(`${minimal}      - set:\n          b: ${template}\n${data}\n`);
+  expect(planWarnings(plan)).toEqual(expected.map((part): unknown => expect.stringContaining(part)));
 });
 
 it('has nothing to say against the plans of the manual', () => {

@@ -132,7 +132,8 @@ export const laterFormats: readonly LogFormat[] = [
   },
   {
     number: 25,
-    feature: 'status records, thresholds with only, the new order of rows, ${scenarioIteration} or cache.session',
+    feature:
+      'status records, "each" in queries and forms, thresholds with only, the new order of rows, ${scenarioIteration} or cache.session',
     isUsedBy: (command) => command.kind === 'changeJournal' || (command.kind === 'submitRun' && command.rules === 5),
   },
 ];

@@ -1,7 +1,7 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { withoutNewerFields } from '../../../load/accounting.ts';
 import { type Plan, withFileName } from '../../../load/plans.ts';
-import { toLiteralFields } from '../../../load/stored-plans.ts';
+import { toLiteralFields, withJsonSpelling } from '../../../load/stored-plans.ts';
 import type { CommandBody, CommandResult } from '../commands.ts';
 import { formatOf } from './formats.ts';
 import { templatesFormat } from './literal-fields.ts';
@@ -44,7 +44,8 @@ export function proposeRun(
     proposal = proposal.catch(async (thrown: unknown) => {
       const { code, message: why } = TuttiError.from(thrown);
       if (code !== 'UPGRADE_NEEDED') throw thrown;
-      const result = await propose({ ...readableUnder[rules ?? 1], ...(rules && { rules }) });
+      const readable = readableUnder[rules ?? 1];
+      const result = await propose({ ...readable, plan: withJsonSpelling(readable.plan), ...(rules && { rules }) });
       if (result.ok && result.runId === command.runId)
         log.warn({ run: command.runId, why }, `counting the run by the old rules: ${lossBy(rules)}`);
       return result;

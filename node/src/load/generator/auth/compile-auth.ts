@@ -2,6 +2,7 @@ import { columnVariables, variablesUnsetAt } from '../../plan/flow.ts';
 import { formOf, type Auth, type NameValue, type Plan, type Scenario, type Step } from '../../plan/plan.ts';
 import { isSecretName, parseTemplate, variablesOf, type Template } from '../../plan/template/template.ts';
 import type { Authorizer, Credentials } from '../scenario/flow/actions.ts';
+import { FieldValues } from '../scenario/values/field-values.ts';
 import type { Variables } from '../scenario/values/variables.ts';
 import type { TokenCache, TokenRequest, TokenResult } from './token-cache.ts';
 import { requestOf } from '../../plan/kinds/kinds.ts';
@@ -59,15 +60,16 @@ class AuthTemplate {
   readonly variables: readonly string[];
   readonly #auth: Auth;
   readonly #fields: readonly (readonly [name: string, value: Template])[];
-  readonly #form: readonly (readonly [name: string, value: Template])[];
+  readonly #form: readonly (readonly [name: string, values: FieldValues])[];
 
   constructor(auth: Auth, columns: ReadonlySet<string>) {
     this.#auth = auth;
     this.#fields = Object.entries<unknown>(auth).flatMap(([name, text]) =>
       typeof text === 'string' && text.includes('${') ? [[name, parseTemplate(text)] as const] : [],
     );
-    this.#form = formOf(auth).map(({ name, value }) => [name, parseTemplate(value)]);
-    this.variables = [...this.#fields, ...this.#form].flatMap(([, value]) => variablesOf(value, columns));
+    this.#form = formOf(auth).map((field) => [field.name, new FieldValues(field)]);
+    const templates = [...this.#fields.map(([, value]) => value), ...this.#form.map(([, { template }]) => template)];
+    this.variables = templates.flatMap((each) => variablesOf(each, columns));
   }
 
   /** Fills in the variables. Returns null if a template cannot be rendered. `variables.problem` then says why. */
@@ -76,10 +78,10 @@ class AuthTemplate {
     for (const [name, value] of this.#fields) if ((filled[name] = variables.render(value)) === null) return null;
     if (this.#form.length === 0) return filled as Auth;
     const form: NameValue[] = [];
-    for (const [name, template] of this.#form) {
-      const value = variables.render(template);
-      if (value === null) return null;
-      form.push({ name, value });
+    for (const [name, values] of this.#form) {
+      const rendered = values.render(variables);
+      if (rendered === null) return null;
+      for (const value of rendered) form.push({ name, value });
     }
     filled['form'] = form;
     return filled as Auth;

@@ -23,7 +23,7 @@ export class SampleVariables extends Variables {
   }
 
   standIn(bytes = assumedValueBytes): Value {
-    return { text: alphanumericBytes(bytes, this.#random).toString(), isJson: false, isSecret: true };
+    return { text: alphanumericBytes(bytes, this.#random).toString(), isJson: false, isSecret: true, isStandIn: true };
   }
 
   override lookUp(text: string): Value {

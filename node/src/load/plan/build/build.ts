@@ -11,7 +11,7 @@ import { variablesReadBy } from '../template/used-variables.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { buildScenarioSteps, buildSteps } from './build-flow.ts';
 import { buildLoads } from './build-load.ts';
-import { formFields, jsonOf, pairs, textOf } from './values.ts';
+import { formFields, pairs, textOf, variableValue } from './values.ts';
 import { metricTypeIn } from '../rules/metric-rules.ts';
 import { buildMetrics } from '../schema/metrics.ts';
 import type { UsedSets } from '../rules/plan-variables.ts';
@@ -136,10 +136,9 @@ function buildAuth(input: AuthInput, path: Path, document: PlanDocument): Auth {
 }
 
 function buildVariables(input: NonNullable<PlanInput['variables']>, document: PlanDocument): Pick<Plan, 'variables'> {
-  const variables = Object.entries(input).map(([name, value]) => {
-    const text = textOf(value, ['variables', name], document);
-    // A number such as 007 keeps its spelling, and so is text.
-    return { name, text, isJson: typeof value !== 'string' && jsonOf(value, ['variables', name], document) === text };
-  });
+  const variables = Object.entries(input).map(([name, value]) => ({
+    name,
+    ...variableValue(value, ['variables', name], document),
+  }));
   return variables.length === 0 ? {} : { variables };
 }

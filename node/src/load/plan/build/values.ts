@@ -1,12 +1,15 @@
 import { isSecretName, isVariableName, splitColumnName } from '../template/template.ts';
-import type { NameValue } from '../plan.ts';
+import type { Value } from '../expression/values.ts';
+import type { FieldInput } from '../schema/form-fields.ts';
+import { jsonSpelling, spellsQuantity } from '../values/spelling.ts';
+import type { Field, NameValue } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 
 type Scalar = string | number | boolean;
 
-/** Writes a value of the document as JSON. Numbers keep their spelling, and a variable without quotes gets none. */
+/** Writes a value of the document as JSON. Numbers keep their digits, and a variable without quotes gets none. */
 export function jsonOf(value: unknown, path: Path, document: PlanDocument): string {
   if (typeof value === 'string') {
     const [, name = ''] = /^\$\{([^}]*)\}$/.exec(value) ?? [];
@@ -15,10 +18,7 @@ export function jsonOf(value: unknown, path: Path, document: PlanDocument): stri
       ? value
       : JSON.stringify(value);
   }
-  if (typeof value === 'number') {
-    const source = document.sourceOf(path) ?? '';
-    return /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/.test(source) ? source : JSON.stringify(value);
-  }
+  if (typeof value === 'number') return jsonSpelling(textOf(value, path, document));
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   if (Array.isArray(value))
     return `[${value.map((each, index) => jsonOf(each, [...path, index], document)).join(',')}]`;
@@ -28,14 +28,25 @@ export function jsonOf(value: unknown, path: Path, document: PlanDocument): stri
   return `{${fields.join(',')}}`;
 }
 
-/** Lists the fields of a form. A list of values repeats its name. */
+/** Returns a value of `variables`, which keeps its spelling. A code that only looks like a number, such as 007, is text. */
+export function variableValue(value: unknown, path: Path, document: PlanDocument): Value {
+  if (typeof value === 'string') return { text: value, isJson: false };
+  const text = document.sourceOf(path) ?? '';
+  return {
+    text,
+    isJson: typeof value === 'number' ? spellsQuantity(text) : typeof value === 'boolean' || value === null,
+  };
+}
+
+/** Lists the fields of a query or a form. A list of values repeats its name. */
 export function formFields(
-  form: Readonly<Record<string, Scalar | Scalar[]>>,
+  form: Readonly<Record<string, FieldInput>>,
   path: Path,
   document: PlanDocument,
-): readonly NameValue[] {
-  return Object.entries(form).flatMap(([name, value]) => {
-    if (!Array.isArray(value)) return [{ name, value: textOf(value, [...path, name], document) }];
+): readonly Field[] {
+  return Object.entries(form).flatMap(([name, value]): readonly Field[] => {
+    if (typeof value !== 'object') return [{ name, value: textOf(value, [...path, name], document) }];
+    if (!Array.isArray(value)) return [{ name, value: value.each, each: true }];
     return value.map((each, index) => ({ name, value: textOf(each, [...path, name, index], document) }));
   });
 }

@@ -6,13 +6,20 @@ import { Boxed, checkDepth, fromJson, keysOf, lookUp, numberOf, typeOf, type Cel
 /** The value of a variable, as plain data. */
 export interface Value {
   readonly text: string;
-  /** Whether `text` is JSON for a number, true, false, null, a list or a map. False means a plain string. */
+  /**
+   * Whether the value is a number, true, false, null, a list or a map. False means a plain string. A value from the plan
+   * may have a spelling that JSON lacks, such as `True` (values/spelling.ts).
+   */
   readonly isJson: boolean;
   /** Present if the value is a secret or was computed from a secret, so it must be masked. */
   readonly isSecret?: true;
   /** Present if a function has returned bytes. `text` is then hexadecimal. */
   readonly isBytes?: true;
+  /** Present if an estimate of the traffic has made the value up, so that its type is unknown. */
+  readonly isStandIn?: true;
 }
+
+export const isList = ({ text, isJson }: Value): boolean => isJson && text[0] === '[';
 
 /** Returns whether the JSON may hold an integer that JavaScript would round. Such an integer has at least 16 digits. */
 export const hasLongNumber = (json: string): boolean => /\d{16}/.test(json);
@@ -48,7 +55,7 @@ export function bytesIn({ text }: Value): Buffer {
   return Buffer.from(text, 'hex');
 }
 
-/** Inline data rows keep their YAML spelling, such as 007, so the text may not be valid JSON. */
+/** Values from the plan keep their YAML spelling, such as True or 007, so the text may not be valid JSON. */
 function scalarOf(text: string): unknown {
   if (/^[+-]?\d{1,100}$/.test(text)) return BigInt(text);
   if (/^(?:true|false)$/i.test(text)) return text.length === 4;

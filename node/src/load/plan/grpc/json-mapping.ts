@@ -2,6 +2,7 @@ import { LosslessNumber } from 'lossless-json';
 import type { Field, Message, Root, Type } from 'protobufjs';
 import { spendWork } from '../../../lib/work-limit.ts';
 import { protobuf, protoJson } from './protobuf.ts';
+import { spellsBoolean } from '../values/spelling.ts';
 
 type JsonObject = Record<string, unknown>;
 
@@ -125,7 +126,8 @@ function fitValue(field: Field, value: unknown): unknown {
   const type = messageTypeOf(field);
   if (type !== null) return fitMessage(type, value);
   spendWork(valueUnits, subject);
-  if (field.type === 'bool') return value === 'true' || value === 'false' ? value === 'true' : withPlainNumbers(value);
+  if (field.type === 'bool')
+    return typeof value === 'string' && spellsBoolean(value) ? /^t/i.test(value) : withPlainNumbers(value);
   const isEnum = field.resolvedType !== null;
   if (value instanceof LosslessNumber && !isEnum) return value.value;
   return typeof value === 'boolean' && field.type === 'string' ? String(value) : withPlainNumbers(value);

@@ -1,6 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { jsonOf } from '../build/values.ts';
-import type { Value } from '../expression/values.ts';
+import { variableValue } from '../build/values.ts';
 import { fieldOf, type Finding, type Path } from '../problems.ts';
 import { allSteps } from '../draft/steps.ts';
 import { at, entriesAt, valueAt } from '../raw-values.ts';
@@ -39,7 +38,7 @@ export class FigureFiller {
     const ofProfiles = entriesAt(root, 'profiles').flatMap(([name]) => entriesAt(at(root, 'profiles'), name));
     this.#constants = new Constants(new Set(ofProfiles.map(([name]) => name)));
     for (const [name, value] of entriesAt(root, 'variables'))
-      this.#constants.values.set(name, this.#literal(value, ['variables', name]));
+      this.#constants.values.set(name, variableValue(value, ['variables', name], document));
     const ofSteps = allSteps(document.draft).flatMap(({ step, path }) => [
       ...(step.extract ?? []).map(({ name }) => name),
       step.forEach?.as,
@@ -107,19 +106,13 @@ export class FigureFiller {
     const { values } = this.#constants;
     values.delete(name);
     if (typeof value !== 'string') {
-      if (!isContainer(value)) values.set(name, this.#literal(value, path));
+      if (!isContainer(value)) values.set(name, variableValue(value, path, this.#document));
       return;
     }
     if (variablesIn(value).some((each) => this.#changing.has(each) || !values.has(each))) return;
     // The rules report what is wrong with the template, as in any other `set`.
     const computed = this.#constants.render(value);
     if (computed.ok) values.set(name, computed.value);
-  }
-
-  #literal(value: unknown, path: Path): Value {
-    if (typeof value === 'string') return { text: value, isJson: false };
-    const text = this.#document.sourceOf(path) ?? '';
-    return { text, isJson: jsonOf(value, path, this.#document) === text };
   }
 }
 

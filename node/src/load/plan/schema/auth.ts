@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { planLimits } from '../limits.ts';
 import { pathProblem } from '../values/addresses.ts';
 import { checkedText, plainText, scalarText } from './fields.ts';
+import { fieldsSchema } from './form-fields.ts';
 
 const named = (description: string): ReturnType<typeof scalarText> =>
   scalarText(`${description} Template.`).meta({ mask: 'value' });
@@ -28,18 +28,9 @@ export const authSchema = z
         scope: plainText('text', 'Scopes, separated by spaces. Template.').optional(),
         user: named('With `password`: each user gets a token of its own.').optional(),
         password: secret('The password of `user`.').optional(),
-        form: z
-          .record(
-            z.string(),
-            z.union([scalarText('The value.'), z.array(scalarText('One value.')).max(planLimits.itemsPerList)]),
-          )
-          .meta({
-            title: 'a mapping of names to values',
-            description:
-              'Further fields of the request for a token, such as `audience`. A list of values repeats the name. The values are templates.',
-            mask: 'value',
-          })
-          .optional(),
+        form: fieldsSchema(
+          'Further fields of the request for a token, such as `audience`. The values are templates.',
+        ).optional(),
       })
       .meta({ description: 'Fetches a token, and renews it before it expires. These requests are not measured.' }),
     z

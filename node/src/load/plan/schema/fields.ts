@@ -114,12 +114,14 @@ export function expression(description: string): z.ZodType<string, string> {
   return checkedText({ title: 'an expression', description, mask: 'expression' }, () => null);
 }
 
+export const anyValue = 'any value';
+
 /** A value that is written in YAML and used as JSON. */
 export function jsonValue(description: string): z.ZodType {
   return z
     .unknown()
     .refine(isJson, 'contains a number that JSON does not have, such as .inf; put it in quotes')
-    .meta({ title: 'any value', description, mask: 'value' });
+    .meta({ title: anyValue, description, mask: 'value' });
 }
 
 function isJson(value: unknown): boolean {

@@ -60,11 +60,14 @@ function unionFindings(
   }
   // The branch of the union that fits the type of the value gives the best explanation of what is wrong inside it.
   const fitting = issue.errors.find((issues) =>
-    issues.every((inner) => inner.code === 'custom' || inner.path.length > 0),
+    issues.every((inner) => isAboutContent(inner) || inner.path.length > 0),
   );
   if (fitting === undefined) return [mismatch(path, root, issue.input)];
   return fitting.flatMap((inner) => findingsOf(inner, root, path));
 }
+
+const isAboutContent = (issue: Issue): boolean =>
+  issue.code === 'custom' || (issue.code === 'too_big' && issue.origin === 'array');
 
 function wrongOption(discriminator: string, path: Path, root: unknown, input: unknown): Finding {
   const options = optionsOf(schemaAt(path.slice(0, -1), root), discriminator);

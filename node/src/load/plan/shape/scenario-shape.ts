@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { FlowNode } from '../flow-node.ts';
 import { load, pause } from './load-shape.ts';
-import { call, nameValues, step, textOrNone } from './step-shape.ts';
+import { call, fields, nameValues, step, textOrNone } from './step-shape.ts';
 import { optionalSince } from './log-format.ts';
 
 export type StoredFlowNode = FlowNode<'websocket' | 'request' | 'grpc'>;
@@ -50,7 +50,7 @@ export const auth = z.discriminatedUnion('type', [
     user: textOrNone,
     password: textOrNone,
     /** Further fields of the request for a token. Their names are not templates. */
-    form: optionalSince(23, nameValues),
+    form: optionalSince(23, fields),
   }),
 ]);
 

@@ -4,6 +4,9 @@ import { since, optionalSince } from './log-format.ts';
 
 const nameValue = z.strictObject({ name: z.string(), value: z.string() });
 export const nameValues = z.array(nameValue);
+/** A field of a query or a form. With `each`, the value is a single `${...}`, and the name repeats for each element. */
+const field = nameValue.extend({ each: optionalSince(25, z.literal(true)) });
+export const fields = z.array(field);
 export const textOrNone = z.string().nullable();
 
 const statusRanges = z.array(z.strictObject({ from: z.number(), to: z.number() }));
@@ -57,7 +60,7 @@ const extraction = z.discriminatedUnion('type', [
 ]);
 
 /** A part of a multipart form. All texts but the content type are templates. */
-const part = nameValue.extend({
+const part = field.extend({
   /** Makes the part a file. */
   filename: optionalSince(10, z.string()),
   contentType: optionalSince(10, z.string()),
@@ -69,7 +72,7 @@ const content = z.discriminatedUnion('type', [
   // Its texts are templates, and `${name}` can also stand in place of a value, without quotes.
   z.strictObject({ type: z.literal('json'), text: z.string() }),
   // URL-encoded. Names and values are templates.
-  z.strictObject({ type: z.literal('form'), fields: nameValues }),
+  z.strictObject({ type: z.literal('form'), fields }),
   z.strictObject({ type: z.literal('multipart'), parts: z.array(part) }),
   // The position of the file in `files` of the plan.
   z.strictObject({ type: z.literal('file'), file: z.number() }),
@@ -92,7 +95,7 @@ export const step = z.strictObject({
   /** A template. Either relative to baseUrl or a complete http(s) URL. */
   path: z.string(),
   /** Values are templates, percent-encoded after substitution. */
-  queryParams: nameValues,
+  queryParams: fields,
   /** Values are templates. */
   headers: nameValues,
   /** General and default headers that the step does not send, in lower case. */

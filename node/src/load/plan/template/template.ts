@@ -131,3 +131,9 @@ export function scanRegexTemplate(text: string): ScannedTemplate {
     .map((piece) => (piece.startsWith('\\') ? { parts: [piece], problems: [] } : scanTemplate(piece)));
   return { parts: pieces.flatMap(({ parts }) => parts), problems: pieces.flatMap(({ problems }) => problems) };
 }
+
+/** Returns the name or expression of a template that is just one `${...}`, and null for any other template. */
+export function solePlaceholder(template: Template): string | null {
+  const [first] = template;
+  return template.length === 1 && typeof first === 'object' ? first.variable : null;
+}

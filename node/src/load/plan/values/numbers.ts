@@ -1,3 +1,9 @@
+import { spellsBoolean } from './spelling.ts';
+
+/** Returns whether a number or a boolean of a response is the one that a plan expects, in any spelling. */
+export const isSameScalar = (found: string, expected: string): boolean =>
+  spellsBoolean(expected) ? found === expected.toLowerCase() : isSameNumber(found, expected);
+
 /**
  * Returns whether two texts are the same number, however they write it: `10.5` and `10.50`, `1e3` and `1000`. Compares
  * all digits, because a number in JSON may have more of them than a JavaScript number can hold.

@@ -1,4 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
+import type { Cell } from '../../plan/files/table.ts';
 import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
 import { rowsOf } from './url-warnings.ts';
 import type { SequenceUses } from './variable-uses.ts';
@@ -12,14 +13,9 @@ const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 
 /** Warns of CSV columns with numbers that are compared or added as text, which is no type error. */
 export function columnWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly string[] {
-  const numeric = new Map<DataTable, readonly string[]>();
-  const holdsNumbers = ({ data }: Scenario, name: string): boolean => {
-    const set = plan.sets?.find((each) => name.startsWith(`${each.name}.`));
-    const table = plan.tables?.[(set ?? data)?.table ?? -1];
-    const column = set === undefined ? name : name.slice(set.name.length + 1);
-    if (table?.columns.includes(column) !== true) return false;
-    if (!numeric.has(table)) numeric.set(table, numbersAsText(table, plan));
-    return numeric.get(table)!.includes(column);
+  const holdsNumbers = (sequence: Scenario, name: string): boolean => {
+    const cells = sampleOf(plan, sequence, name, { readsLargeFiles: true });
+    return cells.length > 0 && cells.every(({ text, isJson }) => !isJson && number.test(text));
   };
   return uses.flatMap(({ sequence, all }) => {
     const written = new Set(all.flatMap(({ writes }) => writes));
@@ -34,10 +30,26 @@ export function columnWarnings(plan: Plan, uses: readonly SequenceUses[]): reado
   });
 }
 
-/** Lists the columns whose first rows all have text that looks like a number. */
-function numbersAsText(table: DataTable, plan: Plan): readonly string[] {
-  const rows = rowsOf(table, plan);
-  if (rows === null) return [];
-  const sample = Array.from({ length: Math.min(table.rowCount, sampledRows) }, (_, index) => rows.row(index));
-  return table.columns.filter((_, at) => sample.every((row) => row[at]?.isJson === false && number.test(row[at].text)));
+const samples = new WeakMap<DataTable, readonly (readonly Cell[])[]>();
+
+/** Returns the first values of a column, or none if `name` is no column. Reading a large file takes seconds. */
+export function sampleOf(
+  plan: Plan,
+  { data }: Scenario,
+  name: string,
+  { readsLargeFiles = false } = {},
+): readonly Cell[] {
+  const set = plan.sets?.find((each) => name.startsWith(`${each.name}.`));
+  const table = plan.tables?.[(set ?? data)?.table ?? -1];
+  const column = table?.columns.indexOf(set === undefined ? name : name.slice(set.name.length + 1)) ?? -1;
+  if (table === undefined || column === -1 || (table.large !== undefined && !readsLargeFiles)) return [];
+  if (!samples.has(table)) {
+    const rows = rowsOf(table, plan);
+    if (rows === null) return [];
+    samples.set(
+      table,
+      Array.from({ length: Math.min(table.rowCount, sampledRows) }, (_, index) => rows.row(index)),
+    );
+  }
+  return samples.get(table)!.flatMap((row) => row[column] ?? []);
 }

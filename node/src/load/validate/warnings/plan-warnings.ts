@@ -12,6 +12,7 @@ import { sessionWarnings } from './session-warnings.ts';
 import { thresholdWarnings } from './threshold-warnings.ts';
 import { typeWarnings } from './type-warnings.ts';
 import { urlWarnings } from './url-warnings.ts';
+import { valueWarnings } from './value-warnings.ts';
 import { variableUses } from './variable-uses.ts';
 import { variableWarnings } from './variable-warnings.ts';
 
@@ -28,6 +29,7 @@ export function planWarnings(plan: Plan, maxCells = 2_000_000): readonly string[
     ...schedulesOf(plan).flatMap((schedule) => loadWarnings(plan, schedule)),
     ...sessionWarnings(plan, uses),
     ...typeWarnings(plan, uses),
+    ...valueWarnings(plan, uses),
     ...columnWarnings(plan, uses),
     ...variableWarnings(plan, uses),
     ...configWarnings(plan),

@@ -1,8 +1,9 @@
 import { unpack } from '../../../../lib/packed.ts';
 import { convertInPieces, spend, utf8InPieces } from '../../../plan/expression/budget.ts';
-import type { NameValue, Part, Plan } from '../../../plan/plan.ts';
+import type { Field, Part, Plan } from '../../../plan/plan.ts';
 import { parseTemplate, type Template } from '../../../plan/template/template.ts';
 import type { StreamedBody } from '../../http/request.ts';
+import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { JsonTemplate } from '../../scenario/values/json-template.ts';
 import { alphanumericBytes, type Random } from '../../scenario/values/random.ts';
 import { joined, streamedFile } from './streamed-body.ts';
@@ -57,20 +58,23 @@ function textBody(template: Template): RequestBody {
   };
 }
 
-function formBody(fields: readonly NameValue[]): RequestBody {
-  const templates = fields.map(({ name, value }) => [parseTemplate(name), parseTemplate(value)] as const);
+function formBody(fields: readonly Field[]): RequestBody {
+  const compiled = fields.map((field) => ({ name: parseTemplate(field.name), values: new FieldValues(field) }));
   return {
-    isFixed: templates.flat().every(isStatic),
+    isFixed: compiled.every(({ name, values }) => isStatic(name) && isStatic(values.template)),
     contentType: 'application/x-www-form-urlencoded',
     render: bounded((variables) => {
       const pieces: string[] = [];
       let length = 0;
-      for (const pair of templates) {
-        const [name, value] = pair.map((template) => renderWith(variables, template, maxBodyLength));
-        if (typeof name !== 'string' || typeof value !== 'string') return null;
-        const field = `${convertInPieces(name, formEncoded)}=${convertInPieces(value, formEncoded)}`;
-        checkLength((length += field.length), maxBodyLength);
-        pieces.push(field);
+      for (const field of compiled) {
+        const name = renderWith(variables, field.name, maxBodyLength);
+        const values = field.values.render(variables, maxBodyLength);
+        if (name === null || values === null) return null;
+        for (const value of values) {
+          const pair = `${convertInPieces(name, formEncoded)}=${convertInPieces(value, formEncoded)}`;
+          checkLength((length += pair.length), maxBodyLength);
+          pieces.push(pair);
+        }
       }
       return utf8InPieces(pieces.join('&'));
     }),
@@ -93,9 +97,10 @@ const boundary = 'tutti-end-of-part-5d1f0a7c93e84b62';
 
 /** A form with files (RFC 7578), written as browsers do. */
 function multipartBody(parts: readonly Part[], files: Files): RequestBody {
-  const compiled = parts.map(({ name, value, file, filename, contentType }) => ({
+  const compiled = parts.map(({ name, value, each, file, filename, contentType }) => ({
     name: parseTemplate(name),
     value: parseTemplate(value),
+    elements: each && new FieldValues({ name, value, each }),
     content: file === undefined ? null : contentOf(files, file),
     filename: filename === undefined ? null : parseTemplate(filename),
     contentType,
@@ -108,25 +113,34 @@ function multipartBody(parts: readonly Part[], files: Files): RequestBody {
       let length = 0;
       for (const part of compiled) {
         const name = renderWith(variables, part.name);
-        const value = part.content ?? renderBytes(variables, part.value);
+        const values = part.elements
+          ? (part.elements.render(variables)?.map(bytesOf) ?? [null])
+          : [part.content ?? renderBytes(variables, part.value)];
         const filename = part.filename === null ? undefined : renderWith(variables, part.filename);
-        if (name === null || value === null || filename === null) return null;
-        if (Buffer.isBuffer(value) && value.includes(boundary))
-          return variables === null
-            ? null
-            : variables.refuse(part.value, 'contains the boundary of the multipart form');
-        const file = filename === undefined ? '' : `; filename="${inQuotes(filename)}"`;
-        const type = part.contentType ?? (filename === undefined ? undefined : fileType);
-        const head = `--${boundary}\r\nContent-Disposition: form-data; name="${inQuotes(name)}"${file}\r\n`;
-        const typeLine = type === undefined ? '' : `Content-Type: ${type}\r\n`;
-        checkLength((length += head.length + (part.content === null ? value.length : 0)), maxBodyLength);
-        pieces.push(Buffer.from(`${head}${typeLine}\r\n`), value, Buffer.from('\r\n'));
+        if (name === null || filename === null) return null;
+        const head = partHead(name, filename, part.contentType);
+        for (const value of values) {
+          if (value === null) return null;
+          if (Buffer.isBuffer(value) && value.includes(boundary))
+            return variables && variables.refuse(part.value, 'contains the boundary of the multipart form');
+          checkLength((length += head.length + (part.content === null ? value.length : 0)), maxBodyLength);
+          pieces.push(head, value, lineEnd);
+        }
       }
       return joined([...pieces, Buffer.from(`--${boundary}--\r\n`)]);
     }),
   };
 }
 
+function partHead(name: string, filename: string | undefined, contentType: string | undefined): Buffer {
+  const file = filename === undefined ? '' : `; filename="${inQuotes(filename)}"`;
+  const type = contentType ?? (filename === undefined ? undefined : fileType);
+  const disposition = `Content-Disposition: form-data; name="${inQuotes(name)}"${file}\r\n`;
+  const typeLine = type === undefined ? '' : `Content-Type: ${type}\r\n`;
+  return Buffer.from(`--${boundary}\r\n${disposition}${typeLine}\r\n`);
+}
+
+const lineEnd = Buffer.from('\r\n');
 const fileType = 'application/octet-stream';
 
 function contentOf({ files, largeFiles }: Files, position: number): Buffer | StreamedBody {
@@ -149,12 +163,4 @@ function renderBytes(variables: Variables | null, template: Template): Buffer | 
   if (value === undefined) return null;
   spend(value.text.length);
   return value.isBytes ? bytesIn(value) : bytesOf(value.text);
-}
-
-/** Renders a template. `variables` may be null if it has none. */
-export function renderWith(variables: Variables | null, template: Template, maxLength?: number): string | null {
-  if (template.length === 0) return '';
-  const [first] = template;
-  if (template.length === 1 && typeof first === 'string') return first;
-  return variables === null ? null : variables.render(template, undefined, maxLength);
 }

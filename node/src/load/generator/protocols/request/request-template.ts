@@ -1,8 +1,9 @@
 import type { NameValue, Plan, Step } from '../../../plan/plan.ts';
 import { isClientHeader, withClientBehaviour } from '../../http/client-headers.ts';
 import type { HttpRequest, ParseOptions } from '../../http/request.ts';
+import { renderWith } from '../../scenario/values/field-values.ts';
 import type { Random } from '../../scenario/values/random.ts';
-import { compileBody, renderWith, type RequestBody } from './request-body.ts';
+import { compileBody, type RequestBody } from './request-body.ts';
 import { compileHeaders, type HeaderTemplate } from './request-headers.ts';
 import { compileTarget, type Target } from './target.ts';
 import type { OriginOf } from '../../http/origin.ts';

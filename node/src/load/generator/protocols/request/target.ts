@@ -1,6 +1,7 @@
 import { convertInPieces, spend } from '../../../plan/expression/budget.ts';
-import { parseTemplate, type Template } from '../../../plan/template/template.ts';
+import { parseTemplate } from '../../../plan/template/template.ts';
 import type { Origin, OriginOf } from '../../http/origin.ts';
+import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { checkLength, isStatic, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
 import type { RequestSpec } from '../../../plan/kinds/kind.ts';
 
@@ -20,18 +21,18 @@ export interface Target {
  */
 export function compileTarget(baseUrl: string, step: RequestSpec, originOf: OriginOf): Target {
   const path = parseTemplate(step.path);
-  const query = step.queryParams.map(({ name, value }) => ({
-    name: encodeURIComponent(name.toWellFormed()),
-    value: parseTemplate(value),
+  const query = step.queryParams.map((field) => ({
+    name: encodeURIComponent(field.name.toWellFormed()),
+    values: new FieldValues(field),
   }));
   const base = new URL(baseUrl);
   const baseOrigin = originOf(base, false);
   const basePath = base.pathname.replace(/\/+$/, '');
-  const isFixed = isStatic(path) && query.every(({ value }) => isStatic(value));
+  const isFixed = isStatic(path) && query.every(({ values }) => isStatic(values.template));
   return {
     isFixed,
     render(variables) {
-      const text = renderTemplate(variables, path);
+      const text = renderWith(variables, path);
       const queryText = text === null ? null : renderQuery(variables, query, text.includes('?'));
       if (text === null || queryText === null) return null;
       if (!isWholeUrl(text)) {
@@ -47,22 +48,19 @@ export function compileTarget(baseUrl: string, step: RequestSpec, originOf: Orig
 
 const isWholeUrl = (text: string): boolean => /^https?:\/\//i.test(text);
 
-function renderTemplate(variables: Variables | null, template: Template): string | null {
-  if (variables !== null) return variables.render(template);
-  return template.every((part) => typeof part === 'string') ? template.join('') : null;
-}
-
 function renderQuery(
   variables: Variables | null,
-  query: readonly { readonly name: string; readonly value: Template }[],
+  query: readonly { readonly name: string; readonly values: FieldValues }[],
   hasQuery: boolean,
 ): string | null {
   let text = '';
-  for (const { name, value } of query) {
-    const rendered = renderTemplate(variables, value);
+  for (const { name, values } of query) {
+    const rendered = values.render(variables);
     if (rendered === null) return null;
-    text += `${text === '' && !hasQuery ? '?' : '&'}${name}=${convertInPieces(rendered.toWellFormed(), encodeURIComponent)}`;
-    checkLength(text.length, maxTextLength);
+    for (const value of rendered) {
+      text += `${text === '' && !hasQuery ? '?' : '&'}${name}=${convertInPieces(value.toWellFormed(), encodeURIComponent)}`;
+      checkLength(text.length, maxTextLength);
+    }
   }
   return text;
 }

@@ -1,7 +1,7 @@
 import { clip } from '../../../../lib/text/clip.ts';
 import { find } from '../../../plan/expression/text.ts';
 import { responseFieldsIn } from '../../../plan/template/expression-text.ts';
-import { isSameNumber } from '../../../plan/values/numbers.ts';
+import { isSameScalar } from '../../../plan/values/numbers.ts';
 import type { Assertion } from '../../../plan/plan.ts';
 import { acceptsStatus, describeStatus } from '../../../plan/values/statuses.ts';
 import { parseTemplate } from '../../../plan/template/template.ts';
@@ -174,7 +174,7 @@ function compileJsonCheck(path: string, expected: string | null): Check {
       if (wanted === null) return null;
       if (Number.isSafeInteger(node.value) && wanted === String(node.value)) return true;
       const text = found.json.textOf(node);
-      return text === wanted || (typeof node.value === 'number' && isSameNumber(text, wanted));
+      return text === wanted || (typeof node.value !== 'string' && isSameScalar(text, wanted));
     },
     found: (view, shorten) => {
       const { variables } = view;
@@ -202,7 +202,7 @@ function compileXmlCheck(path: string, expected: string | null): Check {
       if (template === null) return found.isTrue;
       const wanted = view.variables.render(template);
       if (wanted === null || found.matches.length > 1) return null;
-      return found.matches.some(({ text }) => text === wanted || (found.isJson && isSameNumber(text, wanted)));
+      return found.matches.some(({ text }) => text === wanted || (found.isJson && isSameScalar(text, wanted)));
     },
     found: (view, shorten) => {
       const found = find(view);

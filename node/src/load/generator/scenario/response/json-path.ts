@@ -2,6 +2,7 @@ import { unicodeEscape } from '../../../../lib/escape/terminal.ts';
 import { spendWork, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { parseTemplate, type Template } from '../../../plan/template/template.ts';
 import { JsonPathSyntaxError, parseSegments, type Segment } from '../../../plan/values/json-path-parser.ts';
+import { jsonSpelling, spellsBoolean, spellsQuantity } from '../../../plan/values/spelling.ts';
 import { queryJson } from './json-query.ts';
 import { isStatic, type Variables } from '../values/variables.ts';
 
@@ -77,7 +78,8 @@ function render(template: Template, variables: Variables): string | null {
     spendWork(value.length * parsingUnits, 'a JSONPath');
     if (typeof part === 'string') text += value;
     else if (endsInQuotes(text)) text += value.toWellFormed().replace(/['"\\\u0000-\u001f]/g, unicodeEscape);
-    else if (/^(?:-?\d+(?:\.\d+)?|true|false|null)$/.test(value)) text += value;
+    else if (spellsBoolean(value) || spellsQuantity(value)) text += jsonSpelling(value);
+    else if (/^(?:-?\d+(?:\.\d+)?|null)$/.test(value)) text += value;
     else return variables.refuse([part], 'is not a number, so the JSONPath needs it in quotes');
   }
   return text;

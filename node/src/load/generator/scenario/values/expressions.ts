@@ -75,11 +75,17 @@ export function compileList(source: string, max = Infinity): (variables: Variabl
 /** Compiles a JSON template for one value. The compiled function returns null if it fails. */
 export function compileValue(json: string): (variables: Variables) => Value | null {
   const template = new JsonTemplate(json);
+  const [, copied] = /^"?\$\{([\w.-]+)\}"?$/.exec(json) ?? [];
   return (variables) => {
     const reads = variables.secretReads;
     const text = template.render(variables, maxValueLength);
     if (text === null) return null;
-    const value = text.startsWith('"') ? { text: JSON.parse(text) as string, isJson: false } : { text, isJson: true };
+    // A copy of a variable keeps its spelling, such as True.
+    const original = copied === undefined || /^["[{]/.test(text) ? undefined : variables.lookUp(copied);
+    const spelled = original?.isJson === true ? original.text : text;
+    const value = text.startsWith('"')
+      ? { text: JSON.parse(text) as string, isJson: false }
+      : { text: spelled, isJson: true };
     return reads === variables.secretReads ? value : variables.asSecret(value);
   };
 }

@@ -1,6 +1,7 @@
 import { spend } from '../../../plan/expression/budget.ts';
 import { parseTemplate } from '../../../plan/template/template.ts';
 import { jsonTemplateToken } from '../../../plan/template/used-variables.ts';
+import { isJsonScalar, jsonSpelling } from '../../../plan/values/spelling.ts';
 import { checkLength, maxBodyLength, type Value, type Variables } from './variables.ts';
 
 /** How a value is written into JSON. */
@@ -68,8 +69,8 @@ function written(value: Value | undefined, place: Place): string | null {
   if (value === undefined) return null;
   const { text, isJson } = value;
   if (place === 'inText') return escaped(text);
-  return isJson || (place === 'value' && isScalar.test(text)) ? text : JSON.stringify(text);
+  if (isJson) return jsonSpelling(text);
+  return place === 'value' && isJsonScalar(text) ? text : JSON.stringify(text);
 }
 
 const escaped = (text: string): string => JSON.stringify(text).slice(1, -1);
-const isScalar = /^(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)$/;

@@ -16,7 +16,7 @@ export function buildTarget(
 ): TargetSpec {
   return {
     path: input.path,
-    queryParams: pairs(input.queryParams, [...path, 'queryParams'], document),
+    queryParams: formFields(input.queryParams ?? {}, [...path, 'queryParams'], document),
     ...buildHeaders(input.headers, [...path, 'headers'], document),
   };
 }
@@ -47,7 +47,7 @@ function buildContent(
   if (json !== undefined) return { content: { type: 'json', text: jsonOf(json, [...path, 'json'], document) } };
   if (form !== undefined) return { content: { type: 'form', fields: formFields(form, [...path, 'form'], document) } };
   if (multipart === undefined) return {};
-  const parts = multipart.map(({ name, value = '', file, filename, contentType }, index) => {
+  const parts = multipart.map(({ name, each, value = each ?? '', file, filename, contentType }, index) => {
     const position = file === undefined ? undefined : positions.get(file)!;
     // The name of a file on disk is not a template, so escape any `${` in it.
     const shown =
@@ -55,6 +55,7 @@ function buildContent(
     return {
       name,
       value: textOf(value, [...path, 'multipart', index, 'value'], document),
+      ...(each === undefined ? {} : { each: true as const }),
       ...(shown === undefined ? {} : { filename: shown }),
       ...(contentType === undefined ? {} : { contentType }),
       ...(position === undefined ? {} : { file: position }),

@@ -15,9 +15,12 @@ export function requestFindings(
   const [first, ...others] = keysIn(request, bodies);
   const findings = others.map((key) => atKey([...path, key], `cannot be combined with ${first!}; remove one of them`));
   (request?.multipart ?? []).forEach((part, index) => {
-    const hasFile = part.file !== undefined;
-    if (hasFile !== (part.value !== undefined)) return;
-    const message = hasFile ? 'has both a value and a file; remove one of them' : 'needs a "value" or a "file"';
+    const sources = keysIn(part, ['value', 'each', 'file']).map((key) => (key === 'each' ? '"each"' : `a ${key}`));
+    if (sources.length === 1) return;
+    const message =
+      sources.length === 0
+        ? 'needs a "value" or a "file"'
+        : `has both ${sources[0]!} and ${sources[1]!}; remove one of them`;
     findings.push({ path: [...path, 'multipart', index], message });
   });
   const entries = Object.entries(request?.headers ?? {});
@@ -59,7 +62,7 @@ export function requestTemplates(request: StepDraft['request'], path: Path): rea
     ...textsAt(request, path, ['path', 'body', 'queryParams', 'headers']),
     ...textsAt(request, path, ['json', 'form'], true),
     ...(request?.multipart ?? []).flatMap((part, index) =>
-      textsAt(part, [...path, 'multipart', index], ['name', 'value', 'filename']),
+      textsAt(part, [...path, 'multipart', index], ['name', 'value', 'each', 'filename']),
     ),
   ];
 }

@@ -12,6 +12,7 @@ import {
   size,
   type FieldTexts,
 } from '../../schema/fields.ts';
+import { eachSchema, fieldsSchema } from '../../schema/form-fields.ts';
 import { onMessageSchema } from '../../schema/metrics.ts';
 
 const methodTexts: FieldTexts = {
@@ -32,6 +33,7 @@ const part = z
   .strictObject({
     name: plainText('text', 'Name of the field. Template.', 'prose'),
     value: scalarText('The value, or the content of a file. Template.').meta({ mask: 'value' }).optional(),
+    each: eachSchema('Instead of `value`: sends one part for each element of this list.').optional(),
     file: filePath('Instead of `value`: the path of a file, relative to the plan, that is sent as it is.').optional(),
     filename: plainText(
       'text',
@@ -51,9 +53,6 @@ const part = z
   })
   .meta({ title: 'a mapping with name and value, or name and file', description: 'A field or a file of the form.' });
 
-const scalarMap = (texts: FieldTexts): z.ZodRecord<z.ZodString, ReturnType<typeof scalarText>> =>
-  z.record(z.string(), scalarText('The value.')).meta({ ...texts });
-
 export const requestSchema = z
   .strictObject({
     method,
@@ -66,11 +65,7 @@ export const requestSchema = z
       },
       pathProblem,
     ),
-    queryParams: scalarMap({
-      title: 'a mapping of names to values',
-      description: 'Appended to the path, percent-encoded. Templates.',
-      mask: 'value',
-    }).optional(),
+    queryParams: fieldsSchema('Appended to the path, percent-encoded. The values are templates.').optional(),
     headers: z
       .record(z.string(), scalarText('The value.').nullable().meta({ title: 'text, a number, true, false or null' }))
       .meta({
@@ -95,17 +90,7 @@ export const requestSchema = z
     json: jsonValue(
       'Instead of `body`: a value written in YAML and sent as JSON. Names and texts in it are templates.',
     ).optional(),
-    form: z
-      .record(
-        z.string(),
-        z.union([scalarText('The value.'), z.array(scalarText('One value.')).max(planLimits.itemsPerList)]),
-      )
-      .meta({
-        title: 'a mapping of names to values',
-        description: 'Instead of `body`: a URL-encoded form. A list of values repeats the name. Templates.',
-        mask: 'value',
-      })
-      .optional(),
+    form: fieldsSchema('Instead of `body`: a URL-encoded form. Templates.').optional(),
     multipart: z
       .array(part)
       .min(1)

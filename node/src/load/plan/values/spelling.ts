@@ -1,0 +1,24 @@
+/** YAML has more spellings for a number or a boolean than JSON. A value keeps its spelling until it goes into JSON. */
+
+const jsonScalar = /^(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)$/;
+
+/** Returns whether a text is a number, true, false or null in JSON. */
+export const isJsonScalar = (text: string): boolean => jsonScalar.test(text);
+
+/** Returns whether YAML 1.2 reads a text as true or false. */
+export const spellsBoolean = (text: string): boolean => /^(?:[tT]rue|TRUE|[fF]alse|FALSE)$/.test(text);
+
+/** Returns whether a text is a number such as 7, 1e3 or .5, and not a code such as 007, +4930123 or 0x1F. */
+export const spellsQuantity = (text: string): boolean =>
+  /^-?(?:(?:0|[1-9]\d*)(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(text);
+
+/**
+ * Rewrites a number or a boolean of YAML as JSON, such as `True` as `true` and `007` as `7`. JSON stays as it is, and
+ * `.inf` and `.nan` become strings.
+ */
+export function jsonSpelling(text: string): string {
+  if (text[0] === '[' || text[0] === '{' || isJsonScalar(text)) return text;
+  if (spellsBoolean(text)) return text.toLowerCase();
+  if (/^(?:[+-]?\d{1,100}|0x[\da-fA-F]{1,100}|0o[0-7]{1,100})$/.test(text)) return String(BigInt(text));
+  return JSON.stringify(Number.isFinite(Number(text)) ? Number(text) : text);
+}

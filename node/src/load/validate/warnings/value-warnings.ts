@@ -1,0 +1,123 @@
+import { clip } from '../../../lib/text/clip.ts';
+import { plainValue, typedValue, type Value } from '../../plan/expression/values.ts';
+import { requestOf } from '../../plan/kinds/kinds.ts';
+import { formOf, type Plan } from '../../plan/plan.ts';
+import { withWrittenNames } from '../../plan/resolve/parameters.ts';
+import { celString } from '../../plan/template/expression-text.ts';
+import { jsonValuesAt, listRemedy, textValuesAt, textValuesOf } from '../../plan/template/sent-values.ts';
+import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../plan/values/spelling.ts';
+import { sampleOf } from './column-warnings.ts';
+import { isText, type ValueTypes, valueTypes } from './value-types.ts';
+import type { SequenceUses } from './variable-uses.ts';
+
+/** Warns of values that arrive, or are compared, with another type or spelling than the plan suggests. */
+export function valueWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly string[] {
+  return uses.flatMap((each) => {
+    const types = valueTypes(plan, each, uses);
+    return [
+      ...listsAsText(plan, each, types),
+      ...neverEqual(each, types),
+      ...columnsInJson(plan, each),
+      ...lostSpellings(plan, each),
+      ...templatesInNames(each),
+    ];
+  });
+}
+
+const shown = (name: string): string => clip(withWrittenNames(name));
+
+function listsAsText(plan: Plan, { sequence }: SequenceUses, types: ValueTypes): readonly string[] {
+  const senders = [
+    ...sequence.steps.map((step) => [step.name, textValuesAt(step)] as const),
+    ['auth', textValuesOf(formOf(sequence.auth ?? plan.auth))] as const,
+  ];
+  return senders.flatMap(([sender, names]) =>
+    names
+      .filter((name) => types.get(name) === 'list')
+      .map((name) => `"${sender}" sends the list \${${shown(name)}} as one text in JSON; ${listRemedy(shown(name))}`),
+  );
+}
+
+/** Matches `a == b` and `a != b`, if nothing else binds to either side. An empty string stands for any string. */
+const equality = /(?<=^|[(,?:&|])([\w.]+|"")[=!]=([\w.]+|"")(?=$|[),?:&|])/g;
+const typeNames = { boolean: 'true or false', number: 'a number', text: 'text' } as const;
+
+/** In CEL, values of different types are simply unequal, so `readOnly != true` holds for "yes", "true" and 1. */
+function neverEqual({ sequence, all }: SequenceUses, types: ValueTypes): readonly string[] {
+  const typeOf = (operand: string): keyof typeof typeNames | null => {
+    if (operand === 'true' || operand === 'false') return 'boolean';
+    const type = /^\d/.test(operand) ? 'number' : types.get(operand);
+    if (operand === '""' || isText(type)) return 'text';
+    return type === 'boolean' || type === 'number' ? type : null;
+  };
+  const sources = new Set(all.flatMap(({ placeholders }) => placeholders).filter((each) => /[=!]=/.test(each)));
+  return [...sources].flatMap((source) => {
+    const code = source.replace(new RegExp(celString, 'g'), '""').replace(/\s|(?<![\w.])vars\./g, '');
+    const comparisons = [...code.matchAll(equality)].map(([, left = '', right = '']) => {
+      const [name, other] = types.has(left) ? [left, right] : [right, left];
+      return { name, has: typeOf(name), wanted: typeOf(other) };
+    });
+    return comparisons.flatMap(({ name, has, wanted }) => {
+      // Text that is used as a number has a warning of its own (type-warnings.ts).
+      if (has === null || wanted === null || !types.has(name) || (has === 'text' && wanted === 'number')) return [];
+      // `on == true || on == "yes"` is prepared for several types, and the variable of a loop hides that of the plan.
+      if (comparisons.some((each) => each.name === name && each.wanted === has) || code.includes(`(${name},`))
+        return [];
+      const remedy = {
+        boolean: 'give it the value true or false, without quotes',
+        number: 'compare it with true or false',
+        text: 'remove the quotes in the expression, or put the value in quotes',
+      }[wanted];
+      const conversion = has === 'text' ? `, or write bool(${shown(name)})` : '';
+      return `an expression in "${sequence.name}" compares ${shown(name)} with ${typeNames[wanted]}, but it is ${typeNames[has]}, so the two are never equal; ${remedy}${conversion}`;
+    });
+  });
+}
+
+function columnsInJson(plan: Plan, { sequence, all }: SequenceUses): readonly string[] {
+  if (plan.tables === undefined) return [];
+  const written = new Set(all.flatMap(({ writes }) => writes));
+  return all.flatMap(({ node, step }) =>
+    jsonValuesAt(sequence, node).flatMap(({ placeholder, isQuoted }) => {
+      const cells = written.has(placeholder) ? [] : sampleOf(plan, sequence, placeholder);
+      const problem = problemInJson(shown(placeholder), cells, isQuoted);
+      return problem === null ? [] : `"${(step ?? sequence).name}" takes the column ${shown(placeholder)} ${problem}`;
+    }),
+  );
+}
+
+function problemInJson(column: string, cells: readonly Value[], isQuoted: boolean): string | null {
+  if (cells.some(({ text, isJson }) => isJson && /^[+\d]/.test(text) && !spellsQuantity(text)))
+    return 'as a number, so a value such as 01234 becomes 1234; put such values in quotes in the rows';
+  const texts = cells.filter(({ isJson }) => !isJson).map(({ text }) => text);
+  if (isQuoted || texts.every(isJsonScalar)) return null;
+  if (texts.every(spellsBoolean))
+    return `as text, because its true and false have capitals; write '\${bool(${column})}', or '\${${column}}' in quotes if you mean text`;
+  if (!texts.some((text) => text !== 'null' && isJsonScalar(text))) return null;
+  return `as text in some rows, and as a number or a boolean in others; for text, write '\${${column}}' in quotes`;
+}
+
+const encodedName = /\b(urlEncode|xmlEscape|base64|base64Url|hex|sha256|string)\(\s*(\w+)\s*\)/g;
+
+/** An expression sees only the value, so `urlEncode(version)` makes 1.1 of 1.10. */
+function lostSpellings({ variables = [] }: Plan, { sequence, all }: SequenceUses): readonly string[] {
+  const written = new Set(all.flatMap(({ writes }) => writes));
+  const calls = all.flatMap(({ placeholders }) => [...placeholders.join().matchAll(encodedName)]);
+  const functions = new Map(calls.map(([, call, name]) => [name, call]));
+  return variables
+    .filter(({ name, isJson }) => isJson && functions.has(name) && !written.has(name))
+    .filter((value) => plainValue(typedValue(value)).text !== value.text)
+    .map(
+      ({ name }) =>
+        `${functions.get(name)!}(${shown(name)}) in "${sequence.name}" loses the spelling of the variable, so 1.10 becomes 1.1, and True becomes true; to keep it, put the value in quotes`,
+    );
+}
+
+function templatesInNames({ sequence }: SequenceUses): readonly string[] {
+  return sequence.steps
+    .filter((step) => requestOf(step)?.queryParams.some(({ name }) => name.includes('${')))
+    .map(
+      ({ name }) =>
+        `the names in "queryParams" are not templates, so "${name}" sends a \${...} as text; move that parameter to "path", with urlEncode()`,
+    );
+}

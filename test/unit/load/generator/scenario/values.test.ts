@@ -1,0 +1,94 @@
+import { expect, it } from 'vitest';
+import type { CommandBody } from '../../../../../node/src/cluster/state/commands.ts';
+import { formatOf } from '../../../../../node/src/cluster/state/compat/formats.ts';
+import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
+import { proposeRun } from '../../../../../node/src/cluster/state/compat/proposals.ts';
+import { TuttiError } from '../../../../../node/src/lib/errors.ts';
+import type { Log } from '../../../../../node/src/lib/log.ts';
+import { FieldValues } from '../../../../../node/src/load/generator/scenario/values/field-values.ts';
+import { minimal, planOf, problemsOf } from '../../plan/a-plan.ts';
+import { someVariables } from './a-response.ts';
+import { get, runFlow } from './flow/run-flow.ts';
+
+// test/apps/values.long.test.ts sends the whole table of values to a real server.
+
+const posting = (keys: string): string =>
+  `${minimal}      - request: {method: POST, path: /, ${keys}}\nvariables: {on: True, off: False}\n`;
+const answer = (): { body: string } => ({
+  body: '{"ids": [4, 5], "next": null, "all": [{"on": true, "name": "true"}]}',
+});
+const extracting = get('/', {
+  extract: ['ids', 'next'].map((name) => ({ type: 'jsonPath', name, jsonPath: `$.${name}` })),
+});
+const sending = (keys: object): object => ({ name: 'send', request: { method: 'POST', path: '/', ...keys } });
+
+it('"each" repeats a name, and sends nothing if its value is no list', () => {
+  const steps = ['${ids}', '${[]}', '${toJson(ids)}'].map((each) => ({
+    ...sending({ queryParams: { id: { each } } }),
+    name: undefined,
+  }));
+  const run = runFlow({ steps: [extracting, ...steps] }, answer);
+  expect(run.paths).toEqual(['/', '/?id=4&id=5', '/']);
+  expect(JSON.stringify(run.report())).toContain('the value of ${toJson(ids)} is not a list');
+});
+
+it('the elements of a secret list are secrets', () => {
+  const variables = someVariables({});
+  variables.assign('keys', { text: '["hunter2"]', isJson: true, isSecret: true });
+  new FieldValues({ name: 'key', value: '${keys}', each: true }).render(variables);
+  expect(variables.secrets()).toContain('hunter2');
+});
+
+it.each([
+  [`form: {a: [${'1,'.repeat(101)}]}`, 'has more than 100 elements'],
+  ['queryParams: {a: {each: ids}}', 'must be a single ${...}'],
+  ["queryParams: {a: {each: '${ids}'}}", 'ids'],
+  ["multipart: [{name: a, each: '${ids}'}]", 'ids'],
+  ["multipart: [{name: a, value: b, each: '${on}'}]", 'has both a value and "each"'],
+  ['form: {a: {b: c}}', 'a list of these, or { each: ... }, found a mapping'],
+])('explains a wrong field (%#)', (keys, problem) => {
+  expect(problemsOf(posting(keys))).toEqual([expect.stringContaining(problem)]);
+});
+
+it.each([
+  ['$.all[0].on', 'True', 0],
+  ['$.all[0].on', 'False', 1],
+  ['$.all[0].name', 'True', 1],
+  ['$.all[?@.on == ${on}].name', 'true', 0],
+])('an assertion that %s is %s fails %i times', (path, expected, failures) => {
+  const steps = [{ set: { on: 'TRUE' } }, get('/', { assertions: [{ type: 'jsonPath', path, expected }] })];
+  expect(runFlow({ steps }, answer).report().totals.failedRequests).toBe(failures);
+});
+
+it('only "each" needs a new log format', () => {
+  expect(formatOfPlan(planOf(posting("queryParams: {a: [1, '${on}']}")))).toBe(20);
+  expect(formatOfPlan(planOf(posting("queryParams: {a: {each: '${[1]}'}}")))).toBe(25);
+});
+
+it.each([
+  [25, 'True'],
+  [24, 'true'],
+  [22, 'true'],
+])('nodes of log format %i get a True for JSON as %s', async (format, text) => {
+  const plan = planOf(posting("json: {a: '${on}', b: 'is ${off}'}"));
+  const submission = { kind: 'submitRun', plan } as Parameters<typeof proposeRun>[1];
+  let accepted: CommandBody | undefined;
+  const propose: Parameters<typeof proposeRun>[0]['propose'] = (command) => {
+    if (formatOf(command)!.number > format) return Promise.reject(new TuttiError('UPGRADE_NEEDED', 'too new'));
+    accepted = command;
+    return Promise.resolve({ ok: true, runId: 'a' });
+  };
+  await proposeRun({ log: {} as Log, propose }, submission, {
+    fileName: undefined,
+    forReports: {},
+    hasWarnings: false,
+  });
+  expect(accepted).toMatchObject({
+    plan: {
+      variables: [
+        { text, isJson: true },
+        { text: 'False', isJson: true },
+      ],
+    },
+  });
+});
