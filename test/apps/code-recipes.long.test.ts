@@ -18,6 +18,7 @@ import { endWithUs } from '../support/end-with-us.ts';
 import { freePorts } from '../support/ports.ts';
 import { PostgresServer } from '../support/postgres/server.ts';
 import { condaProgram, copyWithPackages, outputOf } from './support/install.ts';
+import { expectSentAsPlanned } from '../support/sent-warnings.ts';
 
 // Runs each plan of examples/code against a verifier that others wrote.
 
@@ -55,6 +56,7 @@ async function run(name: string, site: string, secrets = {}): Promise<RunReport>
     await start(['run', '--json', '--metrics-addr', 'none', '--generators', '2'], name, site, secrets),
   );
   expect(report.books.answered).toBe(iterations);
+  expectSentAsPlanned(report);
   return report;
 }
 

@@ -31,14 +31,17 @@ export async function releaseOrSkip(context: TestContext, release: Release): Pro
 }
 
 /** Returns it from the cache, after installing it from git's history if it is missing there. @throws Unavailable */
-export async function findRelease(release: Release): Promise<string> {
-  const commit = releases[release];
+export const findRelease = (release: Release): Promise<string> =>
+  findCommit(releases[release], `the ${release} release`);
+
+/** Like `findRelease`, for the full hash of any commit. */
+export async function findCommit(commit: string, name = `commit ${commit.slice(0, 8)}`): Promise<string> {
   const directory = join(homedir(), '.cache/tutti/releases', commit);
   const program = join(directory, 'node/bin/tutti');
   if (await exists(program)) return program;
-  if (!(await hasCommit(commit))) throw new Unavailable(`the ${release} release is not in this clone (${commit})`);
+  if (!(await hasCommit(commit))) throw new Unavailable(`${name} is not in this clone (${commit})`);
   // Another process must not find a half-finished installation under the final name.
-  process.stderr.write(`Installing the ${release} release. This happens once and takes up to a few minutes.\n`);
+  process.stderr.write(`Installing ${name}. This happens once and takes up to a few minutes.\n`);
   const unfinished = `${directory}.${process.pid}`;
   await mkdir(unfinished, { recursive: true });
   try {
@@ -46,7 +49,7 @@ export async function findRelease(release: Release): Promise<string> {
     await rename(unfinished, directory);
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
-    if (!(await exists(program))) throw new Unavailable(`the ${release} release cannot be installed: ${String(error)}`);
+    if (!(await exists(program))) throw new Unavailable(`${name} cannot be installed: ${String(error)}`);
   }
   return program;
 }

@@ -55,6 +55,8 @@ export interface NodeRuntimeOptions
     readonly electionTimeoutMaxMs: () => number;
   };
   readonly newRunId: () => string;
+  /** Returns a text that nobody can guess. */
+  readonly newDigestKey: () => string;
   readonly outputs?: readonly Output[];
 }
 
@@ -64,6 +66,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
   const outputs = new ClusterOutputs({ outputs: [], ...options, isLeader: () => consensus.status().leading });
   const unsubscribe = consensus.subscribe(() => outputs.reconcile());
   const passedValues = new PassedValueStore(options);
+  const digestKeys = new PassedValueStore(options, 'digestKey');
   const runMs = (runId: string): number | null => agent.runMs(runId);
   const brake: Brake = new Brake({
     ...options,
@@ -78,6 +81,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
   const agent = new Agent({
     ...options,
     passedValues,
+    digestKeys,
     isBraked,
     onSamples: () => outputs.onSamples(),
     prepareTimeoutMs: ownShareOfTimeout * settings.configTimeoutMs,
@@ -91,6 +95,8 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     brake: (runId, threshold) => brake.apply(runId, threshold),
     brakeOf: (runId) => brake.of(runId),
     shareValues: (...given) => passedValues.share(...given),
+    shareDigestKey: (runId, peers) =>
+      digestKeys.share(runId, digestKeys.of(runId) ?? { key: options.newDigestKey() }, peers),
   });
   const leading = (): LeaderContext | null => coordinator.leading;
   const calls = createLeaderCalls({ consensus, leading, clock });
@@ -120,6 +126,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
       coordinator.close();
       await agent.close();
       passedValues.close();
+      digestKeys.close();
       unsubscribe();
       await outputs.close();
     },

@@ -1,5 +1,5 @@
 import { csvLine } from '../lib/escape/csv.ts';
-import { sumBy } from '../lib/sum.ts';
+import { sum, sumBy } from '../lib/sum.ts';
 import { errorCategories } from '../load/accounting.ts';
 import { phases } from '../load/plans.ts';
 import {
@@ -22,7 +22,10 @@ import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 import { unmeasuredColumns } from './compat/figures.ts';
 
-interface CsvRow extends Breakdown, Features, Partial<Omit<Period, 'response' | 'metrics' | 'only'>> {
+type SentFigure = 'distinctRequests' | 'neverRan' | 'redirectedToGet' | 'cutOff';
+
+interface CsvRow
+  extends Breakdown, Features, Pick<StepReport, SentFigure>, Partial<Omit<Period, 'response' | 'metrics' | 'only'>> {
   readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
   readonly outcome?: string;
   readonly measured?: boolean;
@@ -70,7 +73,7 @@ function rateOf(row: CsvRow, run: RunReport['run']): number | null {
   return durationMs > 0 ? rounded(requestRateOf(row, { durationMs })) : null;
 }
 
-/** Add new columns after those of the metrics, so that the existing columns keep their positions. */
+/** Add new columns to `laterColumns`, so that the existing columns keep their positions. */
 const columns: readonly Column[] = [
   ['run_id', (_row, { id }) => id],
   ['scope', ({ scope }) => scope],
@@ -126,7 +129,16 @@ const metricFields = [
   'last',
 ] as const;
 const metricColumns = [...metricFields, 'per_second', 'not_recorded'].map((field) => `metric_${field}`);
-const header = [...columns.map(([name]) => name), ...metricColumns];
+/** The columns after those of the metrics. */
+const laterColumns: readonly Column[] = [
+  ['distinct_requests', ({ distinctRequests }) => distinctRequests?.count],
+  ['distinct_is_lower_bound', ({ distinctRequests }) => distinctRequests?.isLowerBound && 'true'],
+  ['never_ran', ({ neverRan }) => neverRan && 'true'],
+  ['redirected_to_get', ({ redirectedToGet }) => redirectedToGet],
+  ['cut_off', ({ cutOff }) => cutOff && sum(Object.values(cutOff))],
+];
+const allColumns = [...columns, ...metricColumns.map((name): Column => [name, () => null]), ...laterColumns];
+const header = allColumns.map(([name]) => name);
 /** The row of a metric repeats these cells of the row that it belongs to. */
 const placeColumns = ['run_id', 'region', 'scenario', 'step', 'from_ms', 'to_ms', 'target', 'profile'];
 
@@ -138,7 +150,9 @@ function metricCells(metric: MetricReport, row: CsvRow, run: RunReport['run']): 
   );
   const known: Partial<MetricReport> = metric.count > 0 ? metric : { name: metric.name, type: metric.type, count: 0 };
   const own = [...metricFields.map((field) => known[field]), known.perSecond, metric.notRecorded?.count];
-  return [...place, ...own].map((cell) => (typeof cell === 'number' ? Number(cell.toPrecision(15)) : (cell ?? null)));
+  return [...place, ...own, ...laterColumns.map(() => null)].map((cell) =>
+    typeof cell === 'number' ? Number(cell.toPrecision(15)) : (cell ?? null),
+  );
 }
 
 /** Every CSV report starts with this text, after a byte-order mark if it has one. */
@@ -150,7 +164,7 @@ export function renderCsv(report: RunReport): string {
     row.scenario === undefined ? row : { ...row, ...timeOfScenario(report, row.scenario) },
   );
   const unmeasured = unmeasuredColumns(report.run);
-  const cells = columns.map(([name, cellOf]) => (unmeasured.includes(name) ? null : cellOf));
+  const cells = allColumns.map(([name, cellOf]) => (unmeasured.includes(name) ? null : cellOf));
   const lines = [
     header,
     ...rows.map((row) => header.map((_, at) => cells[at]?.(row, report.run) ?? null)),

@@ -2,6 +2,7 @@ import type { RunReport } from '../load/results.ts';
 import { lossList, lostRowList, warningList } from './content/problems.ts';
 import { assertionTable, classTable } from './tables/requests.ts';
 import type { List, Table } from './tables/table.ts';
+import { dataTable, sentTable } from './tables/sent.ts';
 
 /** The text report has two layouts, `summary` and `verbose`. `terminal` and `live` show a run in progress. */
 const columns = { html: 0, markdown: 1, summary: 2, verbose: 3, terminal: 4, live: 5 } as const;
@@ -40,6 +41,8 @@ const sections = {
   errors:     [60,        90,           130,       120,        50,        70],
   losses:     ['errors',  'errors',     'errors',  'errors',   60,        80,        lossList],
   assertions: [70,        100,          'errors',  'failures', null,      90,        assertionTable],
+  sent:       [84,        155,          null,      94,         null,      94,        sentTable],
+  data:       [86,        157,          null,      96,         null,      96,        dataTable],
   slowest:    [80,        140,          null,      90,         null,      'steps'],
   charts:     [90,        null,         null,      10,         'fixed',   50],
   events:     [100,       170,          50,        80,         70,        'fixed'],

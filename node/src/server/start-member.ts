@@ -64,6 +64,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     checkPlan,
     rememberedFormat: (id) => memberFormats.formatOf(id, consensus.status().membership),
     newRunId,
+    newDigestKey: () => randomBytes(16).toString('hex'),
     log,
     clock: systemClock,
     unixMs: Date.now,

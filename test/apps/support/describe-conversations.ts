@@ -12,6 +12,7 @@ import { buildTimeoutMs } from '../../support/go-build.ts';
 import { freePorts } from '../../support/ports.ts';
 import { type Counts, Sandbox } from './application.ts';
 import { copyWithPackages, pythonFor } from './install.ts';
+import { expectSentAsPlanned } from '../../support/sent-warnings.ts';
 
 export interface Size {
   readonly users: number;
@@ -160,6 +161,7 @@ export function describeConversations(size: Size): void {
     expect(totals.errors, JSON.stringify(totals.errorReasons)).toEqual({});
     expect(totals.iterations).toBe(users);
     expect(totals.conversations).toBeUndefined();
+    expectSentAsPlanned(ended.stdout);
     return expectCompleted(ended);
   }
 }

@@ -11,6 +11,7 @@ import { buildTimeoutMs } from '../../support/go-build.ts';
 import { freePorts } from '../../support/ports.ts';
 import { account, type Application, type Counts, Sandbox } from './application.ts';
 import { type Load, runPlan, supplySecrets } from './imported-plan.ts';
+import { expectSentAsPlanned } from '../../support/sent-warnings.ts';
 
 const loads: Readonly<Record<string, Load>> = {
   'at a rate': { iterations: 3, options: ['--rate', '1'] },
@@ -66,6 +67,7 @@ export function describeImport(name: string, application: Application): void {
           expect(failedSteps(ended)).toEqual([]);
           // A busy machine may drop arrivals, so the report says how many iterations there were.
           const { iterations } = expectCompleted(ended).totals;
+          expectSentAsPlanned(reportOf(ended));
           expect(iterations).toBeGreaterThan(0);
           expect(await count()).toEqual(raised(before, iterations));
         });

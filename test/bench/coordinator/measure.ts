@@ -130,6 +130,7 @@ class BusyLeader {
       clock: this.#clock,
       log: silentLog,
       unixMs: Date.now,
+      newDigestKey: () => 'key',
       newRunId: () => 'run',
       writeUnsent: () => Promise.reject(new Error('nothing is unsent')),
       checkPlan: () => Promise.resolve(plan),

@@ -54,7 +54,7 @@ export async function measure(client: Client, load: Load): Promise<Measurement> 
   const sampleAt = async (share: number) => {
     await sleep(Math.max(0, firstRequestMs + share * load.seconds * 1_000 - Date.now()));
     const { requests } = await site.counts();
-    return { requests, atMs: performance.now(), cpuMs: totalOf(child.pid!, cpuMsOf), siteCpuMs: cpuMsOf(site.pid) };
+    return { requests, atMs: performance.now(), cpuMs: cpuMsOfTree(child.pid!), siteCpuMs: cpuMsOf(site.pid) };
   };
   const [from, to] = [await sampleAt(0.6), await sampleAt(0.9)];
   const memoryMib = totalOf(child.pid!, memoryMibOf);
@@ -87,6 +87,7 @@ function timeMsAt(pid: number | 'self', field: number): number {
 }
 
 const cpuMsOf = (pid: number): number => timeMsAt(pid, 11);
+export const cpuMsOfTree = (pid: number): number => totalOf(pid, cpuMsOf);
 const endedChildrenCpuMs = (): number => timeMsAt('self', 13);
 const memoryMibOf = (pid: number): number => Number(/^Pss:\s*(\d+)/m.exec(fromProc(pid, 'smaps_rollup'))?.[1]) / 1_024;
 

@@ -5,6 +5,7 @@ import { delimiter, join, resolve } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { withoutSettings } from '../../../scripts/lib/processes.ts';
+import { expectSentAsPlanned } from '../../support/sent-warnings.ts';
 
 export const readGuide = (guide: string): string => readFileSync(join('docs/guides', guide), 'utf8');
 
@@ -68,6 +69,7 @@ export async function follow(script: string, cwd: string, environment: Record<st
   for (const stream of [shell.stdout, shell.stderr]) stream.on('data', (chunk: Buffer) => (printed += String(chunk)));
   const [code] = (await once(shell, 'close')) as [number | null];
   expect(code, printed).toBe(0);
+  expectSentAsPlanned(printed);
   return printed;
 }
 

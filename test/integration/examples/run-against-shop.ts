@@ -11,6 +11,10 @@ import type { Measurements, ScenarioMeasurements } from '../../../node/src/load/
 import { NodeTokens } from '../../../node/src/load/run/node-tokens.ts';
 import { loopWith } from '../../support/loop-with.ts';
 import { planOf } from '../../unit/load/plan/a-plan.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
+import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
+import { StandaloneResult } from '../../../node/src/load/run/standalone-result.ts';
+import { expectSentAsPlanned } from '../../support/sent-warnings.ts';
 
 /** The address in the example plans. */
 const shopUrl = 'http://127.0.0.1:18080';
@@ -87,6 +91,7 @@ function hurried(plan: Plan, load: Load, amount: Pick<Plan, 'durationMs' | 'work
 /** Runs a plan to its end, or until `onDrain` calls the function that it receives. */
 async function run(plan: Plan, onDrain?: (drain: () => void) => void): Promise<Measurements> {
   const measurements = createMeasurements(plan);
+  const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
   const tokens = new NodeTokens(plan, {});
   const startMs = monotonicMs();
   // An engine that is behind for two seconds drops arrivals, so time passes slowly once all of them are due.
@@ -97,10 +102,12 @@ async function run(plan: Plan, onDrain?: (drain: () => void) => void): Promise<M
         plan,
         tokens: tokens.get,
         seed: 1,
+        digestKey: 'key',
         share: { node: 'a', index: 0, of: 1 },
         started: () => undefined,
         emit(interval) {
           addMeasurements(measurements, interval.measurements);
+          result.add(intervalToJson(interval));
           if (interval.final) resolve(client);
         },
       },
@@ -114,5 +121,7 @@ async function run(plan: Plan, onDrain?: (drain: () => void) => void): Promise<M
   });
   client.close();
   tokens.close();
+  const endMs = Math.min(plan.durationMs, nowMs() - startMs);
+  expectSentAsPlanned(buildReport(result.reportInput({ state: 'finished', ended: 'completed', endMs })));
   return measurements;
 }

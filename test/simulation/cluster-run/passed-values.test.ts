@@ -102,3 +102,24 @@ it('an older member or leader is named, and no node keeps the values', async () 
   refuse(sim, [leader], 'run.submitWithValues');
   await expect(sim.submit(plan, other, passed)).rejects.toThrow(`node ${leader}, is too old for --pass-env`);
 });
+
+it('all nodes get the key for digests without asking for it', async () => {
+  const { sim, leader } = await formed();
+  refuse(sim, [...sim.nodes.keys()], agentMethods.digestKey);
+  await sim.submit(plan, leader);
+  await sim.until(() => sim.jobs.length === 3);
+  expect(sim.jobs.map(({ digestKey }) => digestKey)).toEqual(Array(3).fill(`key of ${leader}`));
+});
+
+it.each([1, 2, 3])('a restarted node asks for the key for digests, which nothing stores (%i)', async (seed) => {
+  const { sim, leader } = await formed(seed);
+  const [restarted, other] = others(sim, leader);
+  await sim.submit(planText(10, 10), leader);
+  await sim.until(() => (sim.runMs() ?? 0) > 1_000);
+  sim.kill(restarted!);
+  sim.boot(restarted!);
+  await sim.until(() => sim.jobs.length === 4);
+  expect(sim.jobs.map(({ digestKey }) => digestKey)).toEqual(Array(4).fill(`key of ${leader}`));
+  const snapshot = Buffer.from(encodeSnapshot(sim.nodes.get(other!)!.consensus.replicated.state())).toString();
+  expect(snapshot + JSON.stringify(sim.lines)).not.toContain(`key of ${leader}`);
+});

@@ -111,6 +111,7 @@ export class SimulatedCluster {
       unixMs: () => this.world.nowMs + this.wallClockErrorMs,
       resumeWithinMs: this.#resumeWithinMs,
       savesAtShutdown: this.#savesAtShutdown,
+      newDigestKey: () => `key of ${id}`,
       newRunId: () => (this.lastRunId = `run-${random.next()}`),
       writeUnsent: (_runId, text) => {
         this.unsent.push({ node: id, text });

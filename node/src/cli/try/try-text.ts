@@ -65,7 +65,10 @@ export function summarizeStep(
   const { steps } = scenario;
   const name = visibleText(mask.text(step.name));
   const nameWidth = Math.min(maxNameWidth, Math.max(...steps.map((each) => widthOf(each.name))));
-  const redirects = exchanges.slice(0, -1).flatMap(({ response }) => response?.status ?? []);
+  const redirects = exchanges.slice(0, -1).flatMap(({ request, response }, at) => {
+    const { method } = exchanges[at + 1]!.request;
+    return response ? [response.status, ...(method === request.method ? [] : [method])] : [];
+  });
   // A stream or a call that stays open has a response, but no status yet in its measurements.
   const last =
     status ?? exchanges.at(-1)?.response?.status ?? (failure ? 'failed' : wordsOfStep(scenario, row).succeeded);

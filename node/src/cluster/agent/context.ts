@@ -26,7 +26,7 @@ export type ProvideFiles = (
   onProgress?: () => void,
 ) => Promise<ProvidedFiles>;
 
-/** The values that clients have passed for their runs. */
+/** Values of runs that stay out of the log, such as those that clients have passed. */
 export interface PassedValues {
   /** Returns the values of the run, if this node has them. */
   of(runId: string): SecretValues | undefined;
@@ -45,6 +45,8 @@ export interface AgentContext {
   readonly onSamples?: () => RunOutput['onSamples'];
   readonly provideFiles: ProvideFiles;
   readonly passedValues: PassedValues;
+  /** Has one value for each run, named `key`. */
+  readonly digestKeys: PassedValues;
   /** Returns whether this node has heard that the run is stopped, even if the log does not show it yet. */
   readonly isBraked: (runId: string) => boolean;
   /** Rehearses what this process does in each second of a run, so that V8 has compiled it (../warm-up.ts). */

@@ -13,22 +13,30 @@ const unclaimedMs = 60_000;
 
 type Context = Pick<AgentContext, 'consensus' | 'state' | 'clock' | 'log'>;
 
-/** Keeps the values of `--pass-env` in memory until their run has ended, and gives them to other nodes (ADR 130). */
+/** What a store holds, with the methods by which nodes ask each other for it and send it. */
+const kinds = {
+  passed: { what: 'the values of --pass-env', ask: agentMethods.passedValues, keep: agentMethods.keepPassedValues },
+  digestKey: { what: 'the key for digests', ask: agentMethods.digestKey, keep: agentMethods.keepDigestKey },
+} as const;
+
+/** Keeps secret values in memory until their run has ended, and gives them to other nodes (ADR 130 and 137). */
 export class PassedValueStore implements PassedValues {
   readonly #context: Context;
+  readonly #kind: (typeof kinds)[keyof typeof kinds];
   readonly #unsubscribe: () => void;
   readonly #unclaimed = new Map<string, { readonly values: SecretValues; readonly cancelExpiry: () => void }>();
   #current: { readonly runId: string; readonly values: SecretValues } | null = null;
 
-  constructor(context: Context) {
+  constructor(context: Context, kind: keyof typeof kinds = 'passed') {
+    this.#kind = kinds[kind];
     this.#context = context;
     const { consensus } = context;
-    consensus.handle(agentMethods.keepPassedValues, async (body) => {
+    consensus.handle(this.#kind.keep, async (body) => {
       const { runId, values } = await Promise.resolve(body).then(decodePassedValues);
       this.#keep(runId, values);
       return new Uint8Array();
     });
-    consensus.handle(agentMethods.passedValues, async (body) => {
+    consensus.handle(this.#kind.ask, async (body) => {
       const { runId } = await Promise.resolve(body).then(decodeRunQuestion);
       const values = this.of(runId);
       if (values === undefined) throw new TuttiError('RUN_NOT_FOUND', `this node does not have the values of ${runId}`);
@@ -43,7 +51,7 @@ export class PassedValueStore implements PassedValues {
 
   async fetch(runId: string): Promise<void> {
     const first = this.#context.consensus.status().leaderId;
-    const question = { runId, method: agentMethods.passedValues, decode: decodePassedValues, first };
+    const question = { runId, method: this.#kind.ask, decode: decodePassedValues, first };
     const answer = await askPeers(this.#context, question);
     if (answer !== null) this.#keep(runId, answer.values);
   }
@@ -56,10 +64,10 @@ export class PassedValueStore implements PassedValues {
     this.#keep(runId, values);
     const body = encodePassedValues({ runId, values });
     const answers = await Promise.allSettled(
-      peers.map((peer) => this.#context.consensus.request(peer, agentMethods.keepPassedValues, body, shareTimeoutMs)),
+      peers.map((peer) => this.#context.consensus.request(peer, this.#kind.keep, body, shareTimeoutMs)),
     );
     if (peers.length > 0 && answers.every(({ status }) => status === 'rejected'))
-      throw new TuttiError('BUSY', `no other node has confirmed the values of --pass-env; check ${peers.join(', ')}`);
+      throw new TuttiError('BUSY', `no other node has confirmed ${this.#kind.what}; check ${peers.join(', ')}`);
   }
 
   close(): void {

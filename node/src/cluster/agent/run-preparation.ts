@@ -69,7 +69,7 @@ export class RunPreparation {
   }
 
   prepare(run: Run): void {
-    const { clock, prepareAttemptMs } = this.#context;
+    const { clock, digestKeys, passedValues, prepareAttemptMs } = this.#context;
     if (this.#isUnderWay) {
       // If the preparation takes so long that the leader begins another attempt, its outcome also counts for that
       // attempt.
@@ -81,7 +81,11 @@ export class RunPreparation {
     this.#sinceMs = clock.nowMs();
     this.#attempt = run.attempt;
     this.#outcome = null;
-    if (this.#lacksPassedValues(run)) void this.#context.passedValues.fetch(run.id).then(() => this.#begin(run));
+    const lacking = [
+      ...(this.#lacksPassedValues(run) ? [passedValues] : []),
+      ...(rulesOf(run).recordsSent && digestKeys.of(run.id) === undefined ? [digestKeys] : []),
+    ];
+    if (lacking.length > 0) void Promise.all(lacking.map((store) => store.fetch(run.id))).then(() => this.#begin(run));
     else this.#begin(run);
   }
 
@@ -134,6 +138,7 @@ export class RunPreparation {
       },
       passed: this.#context.passedValues.of(run.id),
       seed: seedOf(run.id),
+      digestKey: this.#context.digestKeys.of(run.id)?.['key'],
       slot: agentKey(self),
       prepareTimeoutMs,
       nodes: Math.max(1, run.expected.length),

@@ -46,6 +46,8 @@ export interface LeaderContext {
   readonly checkPlan: CheckSubmission;
   /** Gives the passed values of a run to this node and to the peers. Rejects with BUSY if no peer confirms them. */
   readonly shareValues: (runId: string, values: SecretValues, peers: readonly string[]) => Promise<void>;
+  /** Likewise creates and shares the key for the digests of the run's requests. */
+  readonly shareDigestKey: (runId: string, peers: readonly string[]) => Promise<void>;
   /** Returns the round-trip time to the slowest connected member. */
   readonly slowestRoundTripMs: () => number;
   readonly clock: Clock;

@@ -26,7 +26,7 @@ import { horizonLengthMs, memberWaitMs } from './timings.ts';
 
 export interface CoordinatorOptions extends Pick<
   LeaderContext,
-  'checkPlan' | 'shareValues' | 'brake' | 'brakeOf' | 'resumeWithinMs' | 'savesAtShutdown'
+  'checkPlan' | 'shareValues' | 'shareDigestKey' | 'brake' | 'brakeOf' | 'resumeWithinMs' | 'savesAtShutdown'
 > {
   readonly consensus: Consensus<CommandResult>;
   readonly self: AgentRef;
@@ -143,6 +143,7 @@ export class Coordinator {
       brake: this.#options.brake,
       brakeOf: this.#options.brakeOf,
       shareValues: this.#options.shareValues,
+      shareDigestKey: this.#options.shareDigestKey,
       slowestRoundTripMs: () =>
         Math.max(0, ...this.#presence.connected().map(({ node }) => consensus.clockOffset(node)?.roundTripMs ?? 0)),
       clock,

@@ -71,6 +71,7 @@ export async function submitAsLeader(
     const earlier = await decideWithoutPlan(context, command);
     if (earlier !== null) return { runId: earlier, created: earlier === runId, missing: [] };
   }
+  shareDigestKey(context, runId);
   const advice = context.timingsAdvice();
   const allWarnings = advice === null ? warnings : [advice, ...(warnings ?? [])];
   const forReports = { ...(allWarnings && { warnings: allWarnings }), ...(shownTarget && { shownTarget }) };
@@ -100,9 +101,18 @@ async function decideWithoutPlan(
 /** The members get the values before the run is proposed, so that an accepted run survives the death of this leader. */
 async function sharePassedValues(context: LeaderContext, runId: string, passed: SecretValues): Promise<void> {
   checkAllKnow({ number: passedValuesFormat, feature: 'a run with --pass-env' }, context.state(), context.readers);
-  const peers = context.members().flatMap(({ node }) => (node === context.self.node ? [] : [node]));
-  await context.shareValues(runId, passed, peers);
+  await context.shareValues(runId, passed, peersOf(context));
 }
+
+/** The key travels while the run is being committed, so nothing waits for it. Older nodes refuse it, and need none. */
+function shareDigestKey(context: LeaderContext, runId: string): void {
+  context.shareDigestKey(runId, peersOf(context)).catch((thrown: unknown) => {
+    context.log.debug({ run: runId, why: TuttiError.from(thrown).message }, 'nodes that need the key will ask for it');
+  });
+}
+
+const peersOf = (context: LeaderContext): readonly string[] =>
+  context.members().flatMap(({ node }) => (node === context.self.node ? [] : [node]));
 
 /**
  * Gives the current run the load of this plan. Returns null if the plan differs in more than its load, or if the run

@@ -30,6 +30,8 @@ export const agentMethods = {
   setupValues: 'agent.setupValues',
   passedValues: 'agent.passedValues',
   keepPassedValues: 'agent.keepPassedValues',
+  digestKey: 'agent.digestKey',
+  keepDigestKey: 'agent.keepDigestKey',
   brake: 'agent.brake',
 } as const;
 

@@ -17,6 +17,7 @@ import { choosesScenario } from '../judge/thresholds/each.ts';
 import { slowdownsOf } from '../judge/slowdowns.ts';
 import { withWarnings } from './warnings/result-warnings.ts';
 import { choosesStep } from '../plan/step-classes.ts';
+import { withSent } from './build-sent.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -70,7 +71,7 @@ export function buildReport(input: ReportInput): RunReport {
     ...(stalls.length > 0 && { stalls }),
     ...(outages.length > 0 && { outages }),
   };
-  return withWarnings(report, input);
+  return withWarnings(withSent(report, summary.whole, input), input);
 }
 
 /** Like `buildReport`, but awaits `pause` between slices of the work. The measurements must not change meanwhile. */

@@ -20,6 +20,8 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
       readonly scenarios: readonly ReportedScenario[];
       readonly tables?: readonly DataTable[];
     };
+  /** The whole plan, if the run records what it really sends. */
+  readonly observedPlan?: Plan;
   /** The plan's warnings that only estimate what `tooShortFor` measures. */
   readonly tooShortWarnings?: readonly string[];
   /** The most connections that several nodes had open in the same second. */

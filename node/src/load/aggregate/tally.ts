@@ -119,6 +119,7 @@ export function reportInputOf(
     },
     plan,
     ...(plan.warnings && { tooShortWarnings: schedulesOf(plan).flatMap((each) => longJourneys(plan, each)) }),
+    ...(rulesOf(tally).recordsSent && { observedPlan: plan }),
     settled: isOver(tally),
     ...hookReports(plan, tally.hooks, ended),
     planned: planned.includes(null) ? null : sumOfKnown(planned),

@@ -13,6 +13,7 @@ import { schedulesOf } from '../plan/schedules.ts';
 import { hash } from '../schedule/choose-scenario.ts';
 import { RunContext, type RunInputs } from './run-context.ts';
 import { SampleRecorder, type SampleRecorderOptions } from './sample-recorder.ts';
+import { createRecorders } from './scenario/sent/scenario-recorder.ts';
 
 /**
  * Creates an engine, by default with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation
@@ -21,6 +22,8 @@ import { SampleRecorder, type SampleRecorderOptions } from './sample-recorder.ts
 export function createEngine(
   parts: Pick<LoadEngineOptions, 'plan' | 'share' | 'started' | 'emit' | 'onStock' | 'onVisits'> &
     RunInputs & {
+      /** Without it, requests are not compared with each other. */
+      readonly digestKey?: string | undefined;
       /** From `loadProtocols`. A plan that only sends requests needs none. */
       readonly modules?: ProtocolModules;
       /** Present if the run writes a row for each request. The rows of an interval are emitted before the interval. */
@@ -64,7 +67,8 @@ export function createEngine(
       protocols['call']?.countInto?.(measurements.scenarios[0]!);
       const clocks = { nowMs, runMs, unixMs: sources.unixMs, cpuMs: () => loop.cpuMs() };
       if (parts.samples) samples = new SampleRecorder(plan, measurements, { ...parts.samples, ...clocks, node });
-      const recording = { measurements, samples, runMs };
+      const recorders = plan.isBeforeRules5 ? [] : createRecorders(plan, data, measurements, parts.digestKey);
+      const recording = { measurements, recorders, samples, runMs };
       return new ScenarioRunner({ scenarios, data, protocols, random, sources, nowMs, ...recording }, host);
     },
   });

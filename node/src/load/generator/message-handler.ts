@@ -119,6 +119,7 @@ export class MessageHandler {
         {
           plan,
           seed,
+          digestKey: message.digestKey,
           share,
           code,
           ...(secrets !== undefined && { secrets }),

@@ -23,6 +23,7 @@ export type ToGenerator =
       /** The secrets and environment variables that the plan reads from this machine. Absent if it reads none. */
       readonly secrets?: SecretValues;
       readonly seed: number;
+      readonly digestKey?: string | undefined;
       readonly share: GeneratorShare;
       /** The number of nodes that are expected to share the load. */
       readonly nodes?: number;

@@ -164,6 +164,7 @@ function fire(plan: Plan, withinMs: number): Promise<number> {
     const { engine } = createEngine({
       plan,
       seed: 0,
+      digestKey: name,
       share: { node: name, index: 0, of: 1 },
       started: () => undefined,
       emit: (interval) => {

@@ -68,6 +68,7 @@ export function createStep(): StepMeasurements {
     excusedTimeouts: 0,
     examples: noExamples,
     slowest: noExamples,
+    sent: null,
     // These fields come last, so that V8 stores the fields that every request changes inside the object itself.
     ...noCounts,
     extras: undefined,

@@ -11,6 +11,7 @@ import {
   times,
   timesByPhase,
 } from './field-types.ts';
+import { sentValues } from './sent.ts';
 
 interface Declaration {
   readonly storedAs: string;
@@ -46,6 +47,7 @@ const details = {
   brokenPhasesUs: { storedAs: 'brokenPhases', format: 18, type: timesByPhase },
   examples: { storedAs: 'examples', format: 18, type: exampleList(failuresOf, maxExamples * errorCategories.length) },
   slowest: { storedAs: 'slowest', format: 18, type: exampleList(slowestOf, maxExamples) },
+  sent: { storedAs: 'sent', format: 25, type: optional(sentValues) },
 } satisfies Record<string, Declaration>;
 
 export type StepDetails = { [Name in keyof typeof details]: ReturnType<(typeof details)[Name]['type']['create']> };

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { deferred } from '../../lib/async/deferred.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
@@ -70,6 +71,7 @@ export class StandaloneLoad {
       // Always collect bodies, because the terminal shows them even without `config.showBodies`.
       plan: { ...plan, showBodies: true } as const,
       seed: seedOf(this.#runId),
+      digestKey: randomUUID(),
       slot: standaloneNode,
       prepareTimeoutMs: prepareTimeoutMs + readingTimeMs(plan),
       ...(onSamples && { samples: { runId: this.#runId, onSamples } }),

@@ -89,6 +89,7 @@ export function endRecord(run: string, report: RunReport | null, reports: readon
     verdict: report.verdict.kind,
     exitCode: exitCodeOf(report),
     ...(reports.length > 0 && { reports }),
+    ...(report.warnings && { warnings: report.warnings }),
     message: [`${outcome}: ${reason}`, ...causes, figures.join(', ')].join('\n'),
   };
 }

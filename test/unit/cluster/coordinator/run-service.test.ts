@@ -256,6 +256,7 @@ it.each([
       state: () => ({ run: null, submissions: [], sources: [] }),
       timingsAdvice: () => null,
       waitForMembers: () => [],
+      shareDigestKey: () => Promise.resolve(),
       members: () => [],
       unixMs: () => 0,
       log: { warn: () => undefined },

@@ -144,6 +144,7 @@ export function runAgainst(
     {
       plan,
       seed: 1,
+      digestKey: 'key',
       share: { node: 'a', index: 0, of: 1 },
       started: () => undefined,
       onStock: () => undefined,

@@ -67,7 +67,8 @@ describe('the result', () => {
 
   it('has no server timings if an older member would refuse them', () => {
     const site = { responseMs: () => 1, answer: () => ({ status: 200, headers: ['server-timing: db;dur=1'] }) };
-    const formatOf = (plan: Plan): number => formatOfMeasurements(runAgainst(site, plan).encoded);
+    const formatOf = (plan: Plan): number =>
+      formatOfMeasurements(runAgainst(site, { ...plan, isBeforeRules5: true }).encoded);
     expect(formatOf(oneIteration(get))).toBe(24);
     expect(formatOf({ ...oneIteration(get), hasEarlierRules: true })).toBe(23);
   });

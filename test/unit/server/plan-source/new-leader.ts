@@ -19,6 +19,7 @@ export function newLeader(): {
     checkPlan: () => Promise.resolve(aPlan({})),
     exclusively: (step: () => unknown) => step(),
     timingsAdvice: () => null,
+    shareDigestKey: () => Promise.resolve(),
     waitForMembers: () => Promise.resolve([]),
     members: () => [],
     clock: new ManualClock(),

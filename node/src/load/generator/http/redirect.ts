@@ -53,6 +53,20 @@ export function followRedirect(
   return request.closesConnection === true || request.expectsContinue === true ? withClientBehaviour(next) : next;
 }
 
+/**
+ * Returns whether a redirect only corrects the address, so that the target has probably not acted on the request. A
+ * site that has handled a form also redirects, but to another page or to the very same one.
+ */
+export function correctsAddress(status: number, from: HttpRequest, to: HttpRequest): boolean {
+  if (status !== 302) return status === 301;
+  const [before, after] = [pathOf(from), pathOf(to)];
+  if (before === after) return from.origin !== to.origin && siteOf(from) === siteOf(to);
+  return `${before}/` === after || before === `${after}/`;
+}
+
+const pathOf = ({ path }: HttpRequest): string => path.split('?', 1)[0]!;
+const siteOf = ({ origin }: HttpRequest): string => origin.host.replace(/^www\./, '');
+
 /** Returns whether `to` is the https origin of the same host as the http origin `from`. */
 function isSecureVersion(from: Origin, to: Origin): boolean {
   return from.host === to.host && !from.secure && from.port === 80 && to.secure && to.port === 443;

@@ -16,6 +16,8 @@ export interface ParseOptions {
 /** A body that is too large to hold in memory. */
 export interface StreamedBody {
   readonly length: number;
+  /** The pieces between its files, if it is a form. */
+  readonly inMemory?: readonly Buffer[];
   /** Starts to read it, each time the request is sent. If this fails, so does the request, with `local_error`. */
   chunks(): AsyncIterable<Buffer>;
 }

@@ -10,6 +10,7 @@ import { Strand } from './flow/strand.ts';
 import { skippedThinkMs } from './flow/think-time.ts';
 import type { ScenarioMemory, UserState } from './users/user-state.ts';
 import { Variables } from './values/variables.ts';
+import { RowReads } from './sent/scenario-recorder.ts';
 
 export interface IterationOwner extends FlowHost {
   /** `pauseMs` is the think time that the user still has to wait. */
@@ -32,6 +33,8 @@ export class Iteration implements IterationState {
   scenario!: RunnableScenario;
   state!: UserState;
   readonly #strand: Strand;
+  /** Null until it runs a scenario with data. */
+  #rowReads: RowReads | null = null;
   #leftOutUntilMs = -Infinity;
   #memory: ScenarioMemory | null = null;
   /** The list that the strand is running. */
@@ -58,9 +61,14 @@ export class Iteration implements IterationState {
     tally(scenario.measured, this.segment, 'begun');
     const inScenario = scenario.hasScenarioIteration ? (start.scenarioIteration ?? start.iteration) : null;
     this.variables.begin(start.iteration, start.user, inScenario);
+    const { recorder } = scenario;
+    if (recorder?.sources.size) this.#rowReads ??= new RowReads();
+    this.#rowReads?.begin(recorder, start.user);
     const noRow = this.#setRows(start);
     if (noRow !== null) return this.#endWithoutData(noRow, nowMs);
     this.#restoreUser();
+    // Finding the user's session has read variables too, but that uses no row.
+    this.variables.listener = this.#rowReads;
     const isNew = scenario.userVariables !== null && memory!.values === null;
     if (isNew) state.received = [];
     this.#run(isNew ? 'onStart' : 'flow', start.plannedMs, nowMs);
@@ -105,12 +113,14 @@ export class Iteration implements IterationState {
       const row = hasCache && !isClosedModel ? (this.#memory!.row ??= start.row ?? null) : start.row;
       if (row == null) return data.file.noRow;
       data.file.setRow(row, this.variables);
+      this.#rowReads?.setRow(data.file, row);
     }
     for (let at = 0; at < data.sets.length; at++) {
       const set = data.sets[at]!;
       const row = start.rows?.[at];
       if (row == null) return set.noRow;
       set.setRow(row, this.variables);
+      this.#rowReads?.setRow(set, row);
       this.host.observer?.decided({ type: 'row', set: set.name, names: set.variables }, this.variables);
     }
     return null;
@@ -189,6 +199,7 @@ export class Iteration implements IterationState {
     const { measured, pacing, isClosedModel } = this.scenario;
     const pacingMs = pacing?.drawMs(this.#strand);
     if (pacingMs === null && this.#failure === null) this.#fail(`pacing: ${this.variables.problem}`, nowMs);
+    this.scenario.recorder?.ended(this.variables, this.host.sources.shared);
     const failure = this.#failure;
     const durationUs = (nowMs - this.startedMs) * 1000;
     measured.durationUs.record(durationUs);

@@ -29,6 +29,8 @@ export interface ScenarioRunnerParts {
   readonly runMs?: (atMs: number) => number;
   /** Where the results are recorded. Must come from the same plan as `scenarios`. */
   readonly measurements: Measurements;
+  /** By scenario. Absent if what is sent is not recorded. */
+  readonly recorders?: readonly RunnableScenario['recorder'][];
   readonly observer?: FlowObserver | null;
   readonly samples?: SampleWriter | null;
   /** Called after each iteration and each `onStop`. The iteration is valid only during the call. */
@@ -68,6 +70,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
       index,
       data: parts.data?.[index] ?? { file: null, sets: [] },
       measured: parts.measurements.scenarios[index]!,
+      recorder: parts.recorders?.[index] ?? null,
       slowestUs: parts.measurements.scenarios[index]!.steps.map(() => 0),
     }));
     this.#protocols = [...new Set(Object.values(parts.protocols))].filter((each) => each !== undefined);

@@ -13,6 +13,7 @@ import type { Subject } from '../../plan/expression/subject.ts';
 import type { MetricSink } from './metrics/metric-sink.ts';
 import type { HasExtras } from '../../measure/extras.ts';
 import type { Call } from '../../plan/flow-node.ts';
+import type { StepRecorder } from './sent/step-recorder.ts';
 
 /** When a step was meant to begin, and when it did, on the monotonic clock. */
 export interface StepStart {
@@ -75,6 +76,8 @@ export interface StepContext {
   /** The planned start of the iteration. */
   readonly startedMs: number;
   readonly measured: StepMeasurements;
+  /** Records what the step really sends. Null outside the load, and before version 5 of the rules. */
+  readonly recorder: StepRecorder | null;
   /** How many failed attempts this one follows. */
   readonly retries: number;
   /** The segment of the load in which the attempt began. */

@@ -156,7 +156,8 @@ function jsonTexts(json: string): readonly string[] {
     .map((token) => (token.startsWith('"') ? (JSON.parse(token) as string) : token));
 }
 
-function sentTemplates(step: Step): readonly Template[] {
+/** Lists the templates of a step's own URL, headers and bodies. */
+export function sentTemplates(step: Step): readonly Template[] {
   const { path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
   const bodies = bodiesOf(step).flatMap(({ body, content }) => [body ?? '', ...textsOf(content)]);
   const values = [...queryParams, ...headers].map(({ value }) => value);

@@ -33,6 +33,8 @@ const addedIn = {
   spreadsRows: 5,
   /** The sample of a threshold with a time window has `parts`, which older nodes cannot read. */
   hasUndilutedWindows: 5,
+  /** Generators record what they really send (measure/sent.ts). */
+  recordsSent: 5,
 };
 
 export type CountingRules = Readonly<Record<keyof typeof addedIn, boolean>>;

@@ -20,6 +20,7 @@ import {
   type TypeOf,
 } from './values.ts';
 import { metric, metricPeriod } from './metric-shapes.ts';
+import { sentFigures } from './sent-shapes.ts';
 
 // The parts of a result that describe requests: by period, by step, by scenario and by region.
 
@@ -212,6 +213,7 @@ const step = object({
   extractionsFailed: amount,
   /** Cookies that were not stored, because a browser would refuse them. Release 0.1.0 lacks this field. */
   cookiesRefused: amount.default(0),
+  ...sentFigures,
   /** Responses by their HTTP status, or by the name of their gRPC status. */
   statuses: counts,
   assertions: object({

@@ -5,6 +5,7 @@ import { metric } from './metric-shapes.ts';
 import { connections, iterations, node, withoutMajority } from './node-shapes.ts';
 import { event, loadPeriod, outage, runPeriod, slowdown, stall } from './timeline-shapes.ts';
 import { held, threshold, verdict } from './verdict-shapes.ts';
+import { dataUse } from './sent-shapes.ts';
 
 const run = object({
   ...each(text, 'id', 'planHash'),
@@ -93,7 +94,7 @@ export const resultShape = object({
   schema: z.literal('tutti.report/1'),
   run,
   verdict,
-  /** What `tutti validate` warns of in the plan as it was submitted. Omitted if there is nothing. */
+  /** The surprising figures of the run, and then the warnings about its plan. Omitted if there is nothing. */
   warnings: optional(list(text)),
   /** Omitted if the plan has no such hook. The requests of hooks count in none of the figures. */
   ...each(optional(hook), 'setup', 'teardown'),
@@ -125,6 +126,8 @@ export const resultShape = object({
   /** How many of the server's timings were left out, because their step had too many names. Omitted if none was. */
   serverTimingsLeftOut: optional(amount),
   scenarios: list(scenario),
+  /** How each `dataFile` and data set was used. Omitted if the plan has none. */
+  data: optional(list(dataUse)),
   /** The same measurements by region. The list has one element if all nodes share a region. */
   regions: list(region),
   books: iterations,

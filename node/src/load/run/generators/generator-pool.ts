@@ -211,11 +211,21 @@ class GeneratorPool implements Generators {
     });
     this.#processes[index] = child;
     const share = { node: this.#job.slot, index, of: this.#options.count };
-    const { seed, nodes = 1, openWithinMs = defaultOpenWithinMs, samples } = this.#job;
+    const { seed, digestKey, nodes = 1, openWithinMs = defaultOpenWithinMs, samples } = this.#job;
     const { sourceAddresses = [], allowMetadataAddresses = false, allowCode = false } = this.#options;
     const network = { sourceAddresses, allowMetadataAddresses, openWithinMs };
     const sampling = samples && { sampledRunId: samples.runId };
-    child.send({ kind: 'prepare', ...this.#resolved, ...network, ...sampling, seed, share, nodes, allowCode });
+    child.send({
+      kind: 'prepare',
+      ...this.#resolved,
+      ...network,
+      ...sampling,
+      seed,
+      digestKey,
+      share,
+      nodes,
+      allowCode,
+    });
   }
 
   #onMessage(index: number, message: FromGenerator): void {

@@ -52,6 +52,8 @@ export interface GeneratorsJob {
   readonly passed?: SecretValues | undefined;
   /** The same on all nodes of a run, because it determines the random rows. */
   readonly seed: number;
+  /** The key for the digests of requests, which is the same on all nodes (ADR 137). Absent if it was lost. */
+  readonly digestKey?: string | undefined;
   /** The slot of this node in the stripe tables. */
   readonly slot: string;
   readonly prepareTimeoutMs: number;

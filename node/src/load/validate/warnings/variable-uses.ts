@@ -25,21 +25,23 @@ export interface SequenceUses {
 /** Finds where the setup, the scenarios and the teardown read and write variables. */
 export function variableUses(plan: Plan): readonly SequenceUses[] {
   const columns = columnVariables(plan);
-  return sequencesOf(plan).map((sequence) => {
-    const usesIn = (flow: readonly FlowNode[] = [], isInLoop = false): readonly Use[] =>
-      flow.flatMap(splitSet).flatMap((node) => {
-        const step = 'step' in node ? sequence.steps[node.step]! : null;
-        const placeholders = placeholdersAt(sequence, node);
-        const reads = variablesOf(
-          placeholders.map((variable) => ({ variable })),
-          columns,
-        );
-        const inner = usesIn(childrenOf(node), isInLoop || node.type === 'repeat' || node.type === 'forEach');
-        return [{ node, step, placeholders, reads, writes: writesOf(node, step), isInLoop }, ...inner];
-      });
-    const [onStart, iteration] = [usesIn(sequence.onStart), usesIn(iterationFlowOf(sequence))];
-    return { sequence, onStart, iteration, all: [...onStart, ...iteration, ...usesIn(sequence.onStop)] };
-  });
+  return sequencesOf(plan).map((sequence) => usesOf(plan, sequence, columns));
+}
+
+export function usesOf(plan: Plan, sequence: Scenario, columns = columnVariables(plan)): SequenceUses {
+  const usesIn = (flow: readonly FlowNode[] = [], isInLoop = false): readonly Use[] =>
+    flow.flatMap(splitSet).flatMap((node) => {
+      const step = 'step' in node ? sequence.steps[node.step]! : null;
+      const placeholders = placeholdersAt(sequence, node);
+      const reads = variablesOf(
+        placeholders.map((variable) => ({ variable })),
+        columns,
+      );
+      const inner = usesIn(childrenOf(node), isInLoop || node.type === 'repeat' || node.type === 'forEach');
+      return [{ node, step, placeholders, reads, writes: writesOf(node, step), isInLoop }, ...inner];
+    });
+  const [onStart, iteration] = [usesIn(sequence.onStart), usesIn(iterationFlowOf(sequence))];
+  return { sequence, onStart, iteration, all: [...onStart, ...iteration, ...usesIn(sequence.onStop)] };
 }
 
 export const readsIn = (uses: readonly Use[]): ReadonlySet<string> => new Set(uses.flatMap(({ reads }) => reads));

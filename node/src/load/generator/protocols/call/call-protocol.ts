@@ -56,6 +56,7 @@ class CallProtocol implements Protocol {
       const input = render(context);
       if (input === null) return context.end('template_error', context.variables.problem, nowMs);
       transcript?.(context, { direction: 'sent', title: `call ${call.function}`, body: input.text });
+      context.recorder?.request({ path: input.text, headers: [], body: null });
       const measured = new MeasuredCall(context, this.#watch, picker);
       const onEnd = (outcome: CallOutcome, endedMs: number): void => {
         if ('value' in outcome && (needs.body || call.as !== undefined))

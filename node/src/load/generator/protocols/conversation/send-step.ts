@@ -58,6 +58,7 @@ export function compileSend(step: SendStep, parts: ProtocolParts, options: WaitO
     const sentAtMs = loop.nowMs();
     const isAccepted = conversation.write(message);
     if (typeof isAccepted === 'string') return context.end('template_error', isAccepted, nowMs);
+    context.recorder?.request({ path: '', headers: [], body: message.data });
     parts.transcript?.(context, entryOf('sent', message));
     conversation.noteSend({ plannedMs, sentAtMs });
     if (!isAccepted) return new BlockedSend(context, conversation, conversation.cause, options, nowMs).start();

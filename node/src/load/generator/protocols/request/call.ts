@@ -11,7 +11,7 @@ import type { StepContext } from '../../scenario/step-protocol.ts';
 import { cookieIn, type RequestChain } from '../../scenario/response/response-view.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import { owesFirstEvent } from '../stream/first-events.ts';
-import { followRedirect, maxRedirects, redirectStatuses } from '../../http/redirect.ts';
+import { correctsAddress, followRedirect, maxRedirects, redirectStatuses } from '../../http/redirect.ts';
 import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { TimedStep } from './timed-step.ts';
@@ -115,7 +115,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     if (context.sample !== null) context.sample.request = request;
     this.#exchange.turn = context.user;
     if (this.#client.isPerUser) this.#exchange.userConnections = context.state.connections ??= [];
-    this.#send(request);
+    this.#send(request, true);
   }
 
   onResponse(exchange: Exchange, response: Response, nowMs: number): void {
@@ -132,7 +132,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     if (status >= 300 && this.#options.followsRedirects && redirectStatuses.includes(status)) {
       const next = this.#afterRedirect(response);
       if (typeof next === 'string') this.#complete(response, 'protocol_error', next, nowMs);
-      else this.#redirect(next, nowMs);
+      else this.#redirect(status, next, nowMs);
     } else if (status === 417 && this.#request.expectsContinue === true && this.#options.resendsAfter417 === true) {
       measured.resent++;
       this.#sendNext(withoutExpectation(this.#request), nowMs);
@@ -176,7 +176,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     return this.#reader?.statusOfError?.(category, this.#exchange.resetCode) ?? super.statusOfError(category);
   }
 
-  #send(request: HttpRequest): void {
+  #send(request: HttpRequest, isFirst = false): void {
     this.#request = request;
     const { authorization, state } = this.context;
     const { origin, path } = request;
@@ -187,6 +187,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
       complete = { ...complete, headers, http1: null };
     }
     this.context.sent = complete;
+    if (isFirst) this.context.recorder?.request(complete);
     this.#client.send(this.#exchange, complete);
   }
 
@@ -198,7 +199,11 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     return followRedirect(this.#request, response.status, location, (url) => this.#client.origin(url, true, use));
   }
 
-  #redirect(next: HttpRequest, nowMs: number): void {
+  #redirect(status: number, next: HttpRequest, nowMs: number): void {
+    if (next.method !== this.#request.method) {
+      this.context.recorder?.count('redirectedToGet');
+      if (correctsAddress(status, this.#request, next)) this.context.recorder?.count('movedToGet');
+    }
     this.#redirects++;
     this.context.measured.redirects++;
     this.#sendNext(next, nowMs);

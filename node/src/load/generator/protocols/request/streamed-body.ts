@@ -39,6 +39,7 @@ export function joined(pieces: readonly (Buffer | StreamedBody)[]): Buffer | Str
   if (pieces.every((piece) => Buffer.isBuffer(piece))) return Buffer.concat(pieces);
   return {
     length: sumBy(pieces, ({ length }) => length),
+    inMemory: pieces.filter((piece) => Buffer.isBuffer(piece)),
     async *chunks() {
       for (const piece of pieces) yield* Buffer.isBuffer(piece) ? [piece] : piece.chunks();
     },

@@ -7,6 +7,7 @@ import type { UserState } from '../users/user-state.ts';
 import type { Variables, VariableSources } from '../values/variables.ts';
 import type { FlowObserver } from './observer.ts';
 import type { SampleWriter, StepStart } from '../step-protocol.ts';
+import type { ScenarioRecorder } from '../sent/scenario-recorder.ts';
 
 export interface Sleeper {
   resume(nowMs: number): void;
@@ -33,6 +34,7 @@ export interface RunnableScenario extends CompiledScenario {
   readonly index: number;
   readonly data: ScenarioData;
   readonly measured: ScenarioMeasurements;
+  readonly recorder: ScenarioRecorder | null;
   /** For each step, the time of its slowest response in the earlier intervals. */
   readonly slowestUs: number[];
 }

@@ -45,6 +45,8 @@ export class ResponseJudge {
       return checker.failureOf(response.status, 1);
     } finally {
       records?.run(this.#context.metricSink(), variables, view, earlier);
+      if (view.hasReadCutBody) this.#context.recorder?.count('cutBodies');
+      else if (view.isPageCut) this.#context.recorder?.count('cutPages');
     }
   }
 

@@ -27,6 +27,7 @@ export abstract class StepRunner implements StepContext {
   /** The planned start of the current attempt, or of the next step if none is running. */
   plannedMs = 0;
   measured!: StepMeasurements;
+  recorder: StepContext['recorder'] = null;
   segment: Segment = null;
   authorization: string | null = null;
   scope: Scope | null = null;
@@ -213,6 +214,7 @@ export abstract class StepRunner implements StepContext {
     if (credentials instanceof Promise) return void this.#waitFor(credentials, nowMs);
     const { host, scenario } = this.iteration;
     this.measured = scenario.measured.steps[step.row]!;
+    this.recorder = scenario.recorder?.steps[step.row] ?? null;
     if (host.samples !== null) this.sample = {};
     this.#hasBegun = step.part === 'end';
     this.segment = this.#hasBegun ? this.scope!.segment! : host.segmentOf(this.plannedMs, nowMs, scenario.index);

@@ -6,7 +6,7 @@ import type { Value } from '../values/variables.ts';
 import { type Fork, runBranches, runRounds } from './branches.ts';
 import type { IterationState } from './iteration-state.ts';
 import type { Decision, Failure } from './observer.ts';
-import { beginGroup, endGroup } from './recording.ts';
+import { beginGroup, countCutList, endGroup } from './recording.ts';
 import { whyUnmet } from './response-judge.ts';
 import { StepRunner } from './step-runner.ts';
 import { laterRoundsMs, skippedThinkMs } from './think-time.ts';
@@ -155,12 +155,9 @@ export class Strand extends StepRunner {
         const list = evaluateBetweenSteps(action.list, this.variables);
         if (list === null) return this.#failToEvaluate(action, nowMs);
         const elements = list.slice(0, action.max);
-        this.#decided({
-          type: 'forEach',
-          source: action.source,
-          rounds: elements.length,
-          isCut: list.length > action.max,
-        });
+        const isCut = list.length > action.max;
+        if (isCut) countCutList(this.iteration, action.row, action.max);
+        this.#decided({ type: 'forEach', source: action.source, rounds: elements.length, isCut });
         if (action.parallel > 1 && elements.length > 1) {
           this.#decided({ type: 'parallel', branches: Math.min(action.parallel, elements.length) });
           return runRounds(this.#fork(null, nowMs), action, elements, nowMs);

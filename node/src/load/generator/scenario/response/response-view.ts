@@ -68,6 +68,11 @@ export class ResponseView {
     return found.length > 0 ? found : (this.#html ??= new HtmlDocument(this.body)).find(selector, attribute, takesAll);
   }
 
+  /** Whether the body has been read, but only up to the size limit. Asking does not decode an unread body. */
+  get hasReadCutBody(): boolean {
+    return (this.#body !== null || this.#json === null) && this.response.isBodyCut;
+  }
+
   /** Whether `select` has searched only the first elements of the page. */
   get isPageCut(): boolean {
     return this.#html?.isCut === true && this.#selectableXml === null;

@@ -58,6 +58,8 @@ export class Variables implements Scope {
   expressionProblem = '';
   /** Counts the reads of secrets. If it grows while a value is computed, that value is a secret too. */
   secretReads = 0;
+  /** Hears of each variable that is read, until the next `begin`. */
+  listener: { onRead(name: string): void } | null = null;
   readonly #sources: VariableSources;
   readonly #values = new Map<string, Value>();
   #shared: ReadonlyMap<string, Value> | null = null;
@@ -76,7 +78,7 @@ export class Variables implements Scope {
     this.scenarioIteration = scenarioIteration;
     this.iteration = iteration;
     this.user = user;
-    this.#random = this.#derivedSecrets = null;
+    this.listener = this.#random = this.#derivedSecrets = null;
     if (this.#values.size > 0) this.#values.clear();
     if (this.#problems.size > 0) this.#problems.clear();
     const { shared } = this.#sources;
@@ -125,6 +127,7 @@ export class Variables implements Scope {
   fork(): Variables {
     const copy = new Variables(this.#sources);
     copy.begin(this.iteration, this.user, this.scenarioIteration);
+    copy.listener = this.listener;
     copy.#random = this.#randomNumbers();
     copy.#derivedSecrets = this.#derivedSecrets && [...this.#derivedSecrets];
     copy.#outer = { variables: this, read: new Set() };
@@ -255,6 +258,7 @@ export class Variables implements Scope {
   }
 
   #named(name: string): Value | undefined {
+    this.listener?.onRead(name);
     const value = this.#read(name) ?? this.#shared?.get(name) ?? this.#builtin(name);
     if (value !== undefined && (value.isSecret || this.#sources.runSecrets?.holdsSecret(name))) this.secretReads++;
     return value;

@@ -1,0 +1,132 @@
+import type { Measurements, StepMeasurements } from '../../../measure/measurements.ts';
+import type { SentCount } from '../../../measure/sent.ts';
+import { nodesOf, wholeFlowOf } from '../../../plan/flow.ts';
+import type { Plan, Scenario } from '../../../plan/plan.ts';
+import { placeholdersAt } from '../../../plan/template/used-variables.ts';
+import { rowSourcesOf } from '../../../schedule/row-sources.ts';
+import type { DataSource, ScenarioData } from '../values/data-source.ts';
+import type { NamedValue, Value, Variables } from '../values/variables.ts';
+import { DistinctRecorder, StepRecorder } from './step-recorder.ts';
+
+/** Returns a recorder for each scenario that has steps. `digestKey` is the run's, if this node has it. */
+export function createRecorders(
+  plan: Plan,
+  data: readonly ScenarioData[],
+  { scenarios }: Measurements,
+  digestKey: string | undefined,
+): readonly (ScenarioRecorder | null)[] {
+  const { files, sets } = rowSourcesOf(plan);
+  return plan.scenarios.map((scenario, at) => {
+    const { file, sets: own } = data[at]!;
+    const ids = new Map(own.map((set, position) => [set, sets[scenario.sets![position]!]!.id]));
+    if (file !== null) ids.set(file, files[at]!.id);
+    const { steps } = scenarios[at]!;
+    // Each step has its own key, so that the log does not even show whether two steps sent the same.
+    const recorders = steps.map(
+      (step, row) => new StepRecorder(step, digestKey === undefined ? null : `${digestKey} ${at} ${row}`),
+    );
+    return steps.length === 0 ? null : new ScenarioRecorder(scenario, recorders, steps[0]!, ids);
+  });
+}
+
+interface RecordedSource {
+  /** Its place in `RowReads`. */
+  readonly position: number;
+  readonly rows: DistinctRecorder;
+  readonly users: DistinctRecorder;
+  readonly reads: SentCount;
+}
+
+/** Matches `iteration % 10`, `iteration % count`, `iteration % size(list)` and `iteration % list.size()`. */
+const remainder = /(?<![\w.])iteration\)?\s*%\s*(?:size\(\s*)?(\w+)/g;
+
+/** Records what the iterations of one scenario use and send. */
+export class ScenarioRecorder {
+  readonly steps: readonly StepRecorder[];
+  readonly sources = new Map<DataSource, RecordedSource>();
+  readonly sourcesByVariable = new Map<string, RecordedSource>();
+  readonly #measured: StepMeasurements;
+  /** The divisors, as the plan writes them, whose values are not known yet. */
+  readonly #unresolved: Set<string>;
+  readonly #remainders = new Map<number, { readonly values: DistinctRecorder; readonly count: SentCount }>();
+
+  constructor(
+    scenario: Scenario,
+    steps: readonly StepRecorder[],
+    measured: StepMeasurements,
+    ids: ReadonlyMap<DataSource, number>,
+  ) {
+    this.steps = steps;
+    this.#measured = measured;
+    for (const [source, id] of ids) {
+      const recorded: RecordedSource = {
+        position: this.sources.size,
+        rows: new DistinctRecorder(measured, `rows${id}`),
+        users: new DistinctRecorder(measured, `users${id}`),
+        reads: `reads${id}`,
+      };
+      this.sources.set(source, recorded);
+      for (const name of source.variables) this.sourcesByVariable.set(name, recorded);
+    }
+    const divisors = nodesOf(wholeFlowOf(scenario))
+      .flatMap((node) => placeholdersAt(scenario, node))
+      .flatMap((text) => [...text.matchAll(remainder)].map((match) => match[1]!));
+    this.#unresolved = new Set(divisors);
+  }
+
+  /** Records the remainders of an iteration that has ended. A divisor keeps the first value that its variable had. */
+  ended(variables: Variables, shared: readonly NamedValue[] | undefined): void {
+    if (this.#unresolved.size + this.#remainders.size === 0) return;
+    for (const text of this.#unresolved) {
+      const value = /^\d/.test(text)
+        ? { text, isJson: false }
+        : (variables.own(text) ?? shared?.findLast(({ name }) => name === text));
+      if (value === undefined) continue;
+      this.#unresolved.delete(text);
+      const divisor = divisorOf(value);
+      if (Number.isSafeInteger(divisor) && divisor > 1)
+        this.#remainders.set(divisor, {
+          values: new DistinctRecorder(this.#measured, `remainders${divisor}`),
+          count: `divided${divisor}`,
+        });
+    }
+    for (const [divisor, { values, count }] of this.#remainders) {
+      values.add(variables.iteration % divisor);
+      this.steps[0]!.count(count);
+    }
+  }
+}
+
+/** Returns the size of a list, a number that is no secret, or NaN. */
+function divisorOf(value: Value): number {
+  if (value.isJson && value.text.startsWith('[')) return (JSON.parse(value.text) as readonly unknown[]).length;
+  return value.isSecret ? NaN : Number(value.text);
+}
+
+const nothingToRecord = -1;
+
+/** The rows of one iteration. A row counts as used only once a column is read, since a branch may never read it. */
+export class RowReads {
+  #recorder: ScenarioRecorder | null = null;
+  #user = 0;
+  readonly #rows: number[] = [];
+
+  begin(recorder: ScenarioRecorder | null, user: number): void {
+    this.#recorder = recorder;
+    this.#user = user;
+    for (let at = 0; at < (recorder?.sources.size ?? 0); at++) this.#rows[at] = nothingToRecord;
+  }
+
+  setRow(source: DataSource, row: number): void {
+    if (this.#recorder !== null) this.#rows[this.#recorder.sources.get(source)!.position] = row;
+  }
+
+  onRead(variable: string): void {
+    const source = this.#recorder?.sourcesByVariable.get(variable);
+    if (source === undefined || this.#rows[source.position] === nothingToRecord) return;
+    source.rows.add(this.#rows[source.position]!);
+    source.users.add(this.#user);
+    this.#recorder!.steps[0]!.count(source.reads);
+    this.#rows[source.position] = nothingToRecord;
+  }
+}

@@ -1,0 +1,36 @@
+import { formatCount } from '../../lib/text/format-number.ts';
+import { type NamedStep, type RunReport, stepsOf } from '../../load/results.ts';
+import { figure, stepColumn, type Table, tableOf, text } from './table.ts';
+
+// The tables of what a run really sent.
+
+const distinctText = (distinct: NamedStep['distinctRequests']): string =>
+  distinct === undefined ? '' : `${distinct.count}${distinct.isLowerBound ? '+' : ''}`;
+
+const notesOf = ({ neverRan, redirectedToGet, cutOff = {} }: NamedStep): string =>
+  [
+    ...(neverRan ? ['never ran'] : []),
+    ...(redirectedToGet ? [`${formatCount(redirectedToGet)} redirected to GET`] : []),
+    ...Object.entries(cutOff).map(
+      ([what, count]) => `${what === 'serverTimings' ? 'timings' : what} cut off: ${formatCount(count)}`,
+    ),
+  ].join(', ');
+
+export function sentTable(report: RunReport): Table {
+  const steps = stepsOf(report).filter((step) => step.distinctRequests ?? notesOf(step));
+  return tableOf('What was sent', steps, [
+    stepColumn,
+    figure('Sent', ({ requests }) => formatCount(requests)),
+    figure('Different', ({ distinctRequests }) => distinctText(distinctRequests)),
+    ...(steps.some(notesOf) ? [text('Notes', notesOf)] : []),
+  ]);
+}
+
+export const dataTable = ({ data = [] }: RunReport): Table =>
+  tableOf('Test data', data, [
+    text('Data', ({ name }) => name),
+    text('Scenarios', ({ scenarios }) => scenarios.join(', ')),
+    figure('Iterations', ({ iterations }) => formatCount(iterations)),
+    figure('Rows', ({ rows }) => formatCount(rows)),
+    figure('Used', ({ usedRows }) => distinctText(usedRows)),
+  ]);

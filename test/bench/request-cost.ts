@@ -1,0 +1,87 @@
+// Compares the processor time that a request costs in this clone and in a commit, in about three minutes:
+//   scripts/with-node test/bench/request-cost.ts COMMIT [--seconds 8] [--rounds 3]
+// Both versions run at the same time on one core, so that a machine whose speed drifts affects them alike. Their sites
+// share another core, and count the requests. Needs Linux, Go and openssl.
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { endWithUs, exitOnSignals } from '../support/end-with-us.ts';
+import { median } from '../support/quantile.ts';
+import { findCommit } from '../support/releases.ts';
+import { journey } from './site-runs/loads.ts';
+import { cpuMsOfTree } from './site-runs/measure.ts';
+import { directory } from './site-runs/package.ts';
+import { startSite } from './site-runs/sites.ts';
+import { missedTargets } from './targets.ts';
+
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { seconds: { type: 'string', default: '8' }, rounds: { type: 'string', default: '3' } },
+});
+const [seconds, rounds] = [Number(options.seconds), Number(options.rounds)];
+const warmUpSeconds = 5;
+
+/** With fewer than 100 rows and users, tutti never stops comparing the requests, which is the costliest case. */
+const plans: Readonly<Record<string, { readonly steps: readonly object[]; readonly data?: object }>> = {
+  fixed: { steps: [{ request: { method: 'GET', path: '/' } }] },
+  rows: {
+    data: { item: { rows: Array.from({ length: 90 }, (_, at) => ({ name: `product-${at}` })) } },
+    steps: [{ request: { method: 'GET', path: '/', headers: { 'X-Product': '${item.name}' } } }],
+  },
+  journey: { steps: journey.steps! },
+};
+
+async function start(program: string, name: string, site: Awaited<ReturnType<typeof startSite>>) {
+  const { steps, data } = plans[name]!;
+  const file = join(directory, `plan-${site.pid}.json`);
+  const config = { baseUrl: site.url, duration: seconds + 120, workers: 50, skipTlsVerify: true };
+  writeFileSync(
+    file,
+    JSON.stringify({ version: '1.0', config, load: { model: 'concurrent' }, data, scenarios: [{ name, steps }] }),
+  );
+  const command = [program, 'run', file, '--quiet', '--no-history', '--metrics-addr', 'none'];
+  const child = endWithUs(
+    spawn('taskset', ['--cpu-list', '1', ...command], { stdio: ['ignore', 'ignore', 'inherit'] }),
+  );
+  const exited = once(child, 'exit');
+  if (typeof (await Promise.race([site.firstRequestMs(), exited])) !== 'number')
+    throw new Error(`${program} sent no request`);
+  return {
+    sample: async () => ({ requests: (await site.counts()).requests, cpuMs: cpuMsOfTree(child.pid!) }),
+    async stop() {
+      child.kill('SIGTERM');
+      await exited;
+      await site.stop();
+    },
+  };
+}
+
+/** Returns the microseconds per request of each program. */
+async function costsOf(programs: readonly string[], name: string): Promise<readonly number[]> {
+  const load = { seconds, isSecure: true };
+  const sites = [await startSite(load), await startSite(load)];
+  const runs = await Promise.all(programs.map((program, at) => start(program, name, sites[at]!)));
+  const sampleAfter = (wait: number) => sleep(wait * 1_000).then(() => Promise.all(runs.map((run) => run.sample())));
+  const [from, to] = [await sampleAfter(warmUpSeconds), await sampleAfter(seconds)];
+  await Promise.all(runs.map((run) => run.stop()));
+  return to.map(({ cpuMs, requests }, at) => ((cpuMs - from[at]!.cpuMs) * 1_000) / (requests - from[at]!.requests));
+}
+
+if (positionals.length !== 1) throw new Error('name the commit to compare with');
+exitOnSignals();
+const commit = execFileSync('git', ['rev-parse', '--verify', positionals[0]!], { encoding: 'utf8' }).trim();
+const programs = [await findCommit(commit), resolve('node/bin/tutti')];
+const targets = [];
+for (const name of Object.keys(plans)) {
+  const percents = [];
+  for (let round = 0; round < rounds; round++) {
+    const [before = NaN, now = NaN] = await costsOf(programs, name);
+    process.stderr.write(`${name}: ${before.toFixed(2)} µs before, ${now.toFixed(2)} µs now\n`);
+    percents.push((now / before - 1) * 100);
+  }
+  targets.push({ what: `${name}: more time per request, in %`, is: Number(median(percents).toFixed(1)), atMost: 3 });
+}
+process.stdout.write(`${JSON.stringify({ commit, targets, missed: missedTargets(targets) }, null, 2)}\n`);

@@ -1,0 +1,152 @@
+import { parse } from 'csv-parse/sync';
+import { describe, expect, it } from 'vitest';
+import { StepRecorder } from '../../../../node/src/load/generator/scenario/sent/step-recorder.ts';
+import { createStep } from '../../../../node/src/load/measure/merge.ts';
+import { distinctCount, sentCount, sentValues, type SentValues } from '../../../../node/src/load/measure/sent.ts';
+import type { Plan } from '../../../../node/src/load/plan/plan.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { withWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
+import { renderCsv } from '../../../../node/src/report/csv.ts';
+import { dataTable, sentTable } from '../../../../node/src/report/tables/sent.ts';
+import { sentWarning } from '../../../support/sent-warnings.ts';
+import { planOf } from '../plan/a-plan.ts';
+import { runAgainst, type Site } from './simulated-site.ts';
+
+const numbers = (length: number, from = 0): number[] => Array.from({ length }, (_, at) => from + at);
+const data = (rows: number, keys = ''): string =>
+  `data: { item: { rows: ${JSON.stringify(numbers(rows).map((id) => ({ id })))}, ${keys} } }`;
+const get = (path: string, keys = ''): string => `{ name: ask, request: { method: GET, path: '${path}' }, ${keys} }`;
+const post = '{ name: ask, request: { method: POST, path: /orders, body: x } }';
+const readItem = get('/${item.id}');
+const when = (condition: string, step: string): string => `{ if: '${condition}', steps: [${step}] }`;
+const eachOf = (length: number, keys = '', step = get('/')): string =>
+  `{ set: { all: [${numbers(length).join()}] } }, { forEach: { in: all, as: one, ${keys} }, steps: [${step}] }`;
+
+const planWith = (steps: string, top = '', iterations = 20, other = ''): Plan =>
+  planOf(`version: '1.0'
+config: { baseUrl: 'https://127.0.0.1', duration: 1s, traceparent: true }
+load: { model: rps, target: ${iterations} }
+${top}
+scenarios: [{ name: visit, steps: [${steps}] }, ${other}]`);
+
+const reportOf = (plan: Plan, answer?: Site['answer']): RunReport =>
+  runAgainst({ responseMs: () => 1, ...(answer && { answer }) }, plan).report();
+
+function expectWarning({ warnings = [] }: RunReport, expected: string | null): void {
+  expect(warnings).toEqual(expected === null ? [] : [expect.stringContaining(expected)]);
+  for (const warning of warnings) expect(warning).toMatch(sentWarning);
+}
+
+it.each<[string, string | null, ...Parameters<typeof planWith>]>([
+  ['rows in turn', null, readItem, data(10)],
+  ['random rows', null, readItem, data(20, 'strategy: random')],
+  ['two reads of one row', null, when('iteration % 10 == 0', readItem), data(10)],
+  [
+    'rows that a branch skips',
+    '5 iterations used only 1 of the 4 rows of the set "item"',
+    when('iteration % 4 == 0', readItem),
+    data(4),
+  ],
+  ['a large set', '8 iterations used only 4 of the 120 rows', when('iteration % 30 == 0', readItem), data(120), 240],
+  [
+    'a unique row in a loop',
+    'ran 6 times with only 2 of the unique rows of the set "item"',
+    get('/${item.id}', 'repeat: { times: 3 }'),
+    data(9, 'strategy: unique'),
+    2,
+  ],
+  ['a unique row for each element', null, eachOf(3, '', get('/${item.id}/${one}')), data(9, 'strategy: unique'), 2],
+  [
+    'numbers with gaps',
+    'iteration % 10 had only 5 of its 10 values in "visit"',
+    get('/${iteration % 10 == 1}'),
+    '',
+    20,
+    `{ name: other, load: { model: rps, target: 1 }, steps: [${get('/')}] }`,
+  ],
+  [
+    'a list that gaps skip',
+    'iteration % 2 had only 1',
+    `{ set: { names: [a, b] } }, ${get('/${names[iteration % size(names)]}')}`,
+    '',
+    20,
+    `{ name: other, load: { model: rps, target: 1 }, steps: [${get('/')}] }`,
+  ],
+  [
+    'a value without effect',
+    'sent the same request 20 times, although it uses ${item.id}',
+    get('/${item.id > 99}'),
+    data(10),
+  ],
+  [
+    'a branch that no row takes',
+    '"ask" of "visit" never ran in 20 iterations, because its condition on ${item.id}',
+    when('item.id > 99', post),
+    data(10),
+  ],
+  ['a branch that is switched off', null, when('writes', post), 'variables: { writes: false }'],
+  ['an empty list', 'was always empty', eachOf(0)],
+  ['a max that the plan has chosen', null, eachOf(3, 'max: 2'), '', 1],
+])('the warning for %s is %s', (_case, expected, ...plan) => {
+  expectWarning(reportOf(planWith(...plan)), expected);
+});
+
+it.each([
+  [301, '/v2/orders', true],
+  [302, '/orders/', true],
+  [302, 'https://127.0.0.1:8443/orders', true],
+  [302, '/orders?saved', false],
+  [302, '/orders/7', false],
+  [303, '/orders/', false],
+])('a POST that gets %i to %s counts as redirected, with a warning: %s', (status, location, warns) => {
+  const report = reportOf(planWith(post, '', 2), (_, request) =>
+    request.startsWith('POST') ? { status, headers: [`Location: ${location}`] } : { status: 200 },
+  );
+  expect(sentTable(report).rows[0]!.cells).toEqual(['ask', '2', '1', '2 redirected to GET']);
+  expectWarning(report, warns ? 'turned 2 requests of "ask" of "visit" into a GET' : null);
+});
+
+it('tables and CSV show the figures, which stop at 100', () => {
+  const report = reportOf(planWith(readItem, data(200), 101));
+  expect(dataTable(report).rows[0]!.cells).toEqual(['item', 'visit', '101', '200', '100+']);
+  const [, step] = parse<object>(renderCsv(report), { columns: true });
+  expect(step).toMatchObject({ distinct_requests: '100', distinct_is_lower_bound: 'true', never_ran: '' });
+});
+
+it('a warning about the plan is not repeated by one about the run', () => {
+  const plan = planWith(when('iteration % 4 == 0', readItem), data(4));
+  const warnings = withWarnings(
+    planWith(`${get('/${item.id}', 'cache: { ttl: 1h }')}, ${post.replace('ask', 'order')}`, data(4)),
+  ).warnings!;
+  expect(reportOf({ ...plan, warnings }).warnings).toEqual([expect.stringContaining('has a cache')]);
+});
+
+it('a generator records nothing that an older member would lose', () => {
+  const { encoded } = runAgainst({ responseMs: () => 1 }, { ...planWith(readItem, data(2), 2), isBeforeRules5: true });
+  expect(encoded[0]!.steps[0]).not.toHaveProperty('sent');
+});
+
+describe('the digests of requests', () => {
+  function recorded(key: string | null, values: readonly number[], bytes = 200): SentValues {
+    const step = createStep();
+    const recorder = new StepRecorder(step, key);
+    for (const value of values)
+      recorder.request({ path: '/', headers: [], body: Buffer.alloc(bytes).fill(value, 150, 151) });
+    return sentValues.decode(sentValues.encode(step.sent!), 'step');
+  }
+  const together = (one: SentValues, other: SentValues): number =>
+    distinctCount(sentValues.add(one, other), 'requests');
+
+  it('match only under the same key', () => {
+    expect(together(recorded('a', numbers(70)), recorded('a', numbers(70, 30)))).toBe(100);
+    expect(together(recorded('a', numbers(30)), recorded('b', numbers(30)))).toBe(60);
+    expect(sentValues.encode(recorded(null, [1, 2]))).toEqual({ uncompared: 2 });
+  });
+
+  it('take bounded room and work', () => {
+    const sum = sentValues.add(recorded('a', numbers(70)), recorded('a', numbers(70, 31)));
+    expect(sentValues.encode(sum)).toEqual({ requests: 'many' });
+    const large = recorded('a', numbers(3), 9 * 1024 * 1024);
+    expect([distinctCount(large, 'requests'), sentCount(large, 'uncompared')]).toEqual([2, 1]);
+  });
+});
