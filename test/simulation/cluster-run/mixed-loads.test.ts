@@ -46,6 +46,9 @@ async function checked(sim: SimulatedCluster) {
   for (const used of [
     iterations.map(({ number }) => number),
     iterations.flatMap(({ start }) => rowOf('voucher', start) ?? []),
+    iterations.flatMap(({ start: { scenario, scenarioIteration } }) =>
+      scenarioIteration === undefined ? [] : scenarioIteration * 10 + scenario,
+    ),
   ])
     expect(new Set(used).size, 'an iteration or a row was used twice').toBe(used.length);
   const unreachable = (input.possibleOverlaps ?? []).map(({ node }) => node);
@@ -110,7 +113,9 @@ function drawPlan({ random }: World): string {
       ...(random.chance(0.5) && { after: `${whole(1, 5_000)}ms` }),
       ...(random.chance(0.4) && { regions: { north: whole(1, 9), south: whole(1, 9) } }),
     },
-    ...(at === 0 ? member : random.pick([member, { steps: voucher }, { steps: get('/') }])),
+    ...(at === 0
+      ? member
+      : random.pick([member, { steps: get('/${voucher.id}/${scenarioIteration}') }, { steps: get('/') }])),
   }));
   return textOf({ data: { ...data, voucher: unique(600, 'iteration') }, scenarios });
 }

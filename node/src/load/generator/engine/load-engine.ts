@@ -158,7 +158,7 @@ export class LoadEngine implements RunnerHost {
       this.wakeSooner(nowMs + Math.max(resolutionMs, load.model.nextDueMs(load.limits) - runMs));
     if (this.#isPumping) return;
     if (isDue) this.#pump(load);
-    if ((this.#limits.drain !== null && load.recorder.inFlight === 0) || (isDue && load.stock?.isEmpty === true))
+    if ((this.#limits.drain !== null && load.recorder.inFlight === 0) || (isDue && load.needsBlocks))
       this.wakeSooner(nowMs);
   }
 

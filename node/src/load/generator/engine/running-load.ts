@@ -58,6 +58,12 @@ export class RunningLoad implements LoadModelHost {
       schedule.load.iterations === undefined ? null : new Kind(schedule, context.share, reportOf(schedule.index));
   }
 
+  /** Whether users wait for iterations or numbers, so that `review` should ask for them at once. */
+  get needsBlocks(): boolean {
+    if (this.numberStocks.size === 0) return this.stock?.isEmpty === true;
+    return [...this.numberStocks.values()].some((stock) => this.starter.waitingFor(stock) > 0);
+  }
+
   /** Creates the model. Load that was planned up to `joinedMs` is too late to start. */
   begin(joinedMs: number): void {
     this.model = this.schedule.isClosed
