@@ -40,12 +40,16 @@ it.each(
     ['interrupted', ['node/bin/tutti'], 'SIGINT'],
     ['left by npx', ['npx', 'tutti'], 'SIGTERM'],
   ] as const),
-)('submit --wait, %s, warns that the cluster continues to send load', async (_how, program, signal) => {
-  const command = new Started([...program, 'submit', 'examples/minimal.yaml', '--wait', '--node', node]);
-  onTestFinished(() => command.killGroup());
-  await command.says('running');
-  command.child.kill(signal);
-  const code = await command.closed;
-  expect(command.stderr).toMatch(new RegExp(`run-1 .*: tutti stop --node ${node}\n`));
-  if (signal === 'SIGINT') expect(code).toBe(130);
-});
+)(
+  'submit --wait, %s, warns that the cluster continues to send load',
+  { tags: 'long' },
+  async (_how, program, signal) => {
+    const command = new Started([...program, 'submit', 'examples/minimal.yaml', '--wait', '--node', node]);
+    onTestFinished(() => command.killGroup());
+    await command.says('running');
+    command.child.kill(signal);
+    const code = await command.closed;
+    expect(command.stderr).toMatch(new RegExp(`run-1 .*: tutti stop --node ${node}\n`));
+    if (signal === 'SIGINT') expect(code).toBe(130);
+  },
+);

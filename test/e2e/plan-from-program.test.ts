@@ -15,7 +15,7 @@ it.each(
     ['a redirected file', 'node/bin/tutti validate /dev/stdin < "$0"'],
     ['a process substitution', 'node/bin/tutti validate <(cat "$0")'],
   ]),
-)('a plan can come from %s', async (_, command) => {
+)('a plan can come from %s', { tags: 'long' }, async (_, command) => {
   const ended = await run('bash', ['-c', command, planFile(directory, smallPlan)]);
   expect(ended).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining(': valid. ') as string });
 });

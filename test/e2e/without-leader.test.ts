@@ -36,7 +36,7 @@ describe('a cluster without a leader', () => {
     server.close();
   });
 
-  it('is shown by `tutti status` with the problems that keep it from forming', async () => {
+  it('is shown by `tutti status` with the problems that keep it from forming', { tags: 'long' }, async () => {
     const ended = await tutti(['status', '--node', node]);
     expect(ended.stderr).toBe('');
     expect(ended.stdout).toContain('forming, leader unknown');

@@ -25,6 +25,7 @@ describe('a leader whose process ends', () => {
 
   it.each([3, 5])(
     'is also replaced quickly among %i if a hop takes longer than a step, and so does a write',
+    { tags: 'long' },
     (size) => {
       const slow = { ...quiet(size), network: { ...quiet(size).network, maxDelayMs: 8 }, maxSyncMs: 8 };
       const sorted = seeds.map((seed) => failoverMs(seed, slow)).sort((a, b) => a - b);

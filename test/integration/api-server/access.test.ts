@@ -33,7 +33,7 @@ describe('the API of the api-server', () => {
     expect((await server.call('GET', '/current_hosts', undefined, token)).body).toHaveLength(3);
   });
 
-  it('changes the desired state, and refuses what is none', async () => {
+  it('changes the desired state, and refuses what is none', { tags: 'long' }, async () => {
     await server.start();
     expect((await server.call('GET', '/desired_state')).body).toEqual({ numberReplicas: 3, runningSince: null });
     const beforeMs = Date.now();

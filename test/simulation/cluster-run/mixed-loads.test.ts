@@ -238,7 +238,7 @@ it.each([
   { model: 'rps', target: 20 },
   { model: 'concurrent', users: 2 },
   { model: 'concurrent', users: 2, iterations: 200 },
-])('gives each of two nodes both of two equal scenarios: %j', async (load) => {
+])('gives each of two nodes both of two equal scenarios: %j', { tags: 'long' }, async (load) => {
   const sim = await started(
     textOf({ load, scenarios: ['a', 'b'].map((name) => ({ name, steps: get('/') })) }, '10s'),
     1,
@@ -252,7 +252,7 @@ it.each([
     expect(Math.abs(own.filter(({ start }) => start.scenario === 0).length - own.length / 2)).toBeLessThan(3);
 });
 
-it('uses every unique row before it gives up, wherever the users are', async () => {
+it('uses every unique row before it gives up, wherever the users are', { tags: 'long' }, async () => {
   const load = {
     model: 'concurrent',
     start: 1,
@@ -269,7 +269,7 @@ it('uses every unique row before it gives up, wherever the users are', async () 
   expect(sent[0]!.findIndex(({ start }) => rowOf('voucher', start) === null)).toBe(150);
 });
 
-it('passes the accounts of idle users to the generators that have none', async () => {
+it('passes the accounts of idle users to the generators that have none', { tags: 'long' }, async () => {
   const plan = {
     load: { model: 'rps', target: 2 },
     data: { ...data, account: unique(1, 'user') },
@@ -284,7 +284,7 @@ it('passes the accounts of idle users to the generators that have none', async (
 it.each([
   { users: 6, iterationsPerUser: 2 },
   { users: 1, iterations: 2 },
-])('ends although the generator of some users dies before their load begins: %j', async (amount) => {
+])('ends although the generator of some users dies before their load begins: %j', { tags: 'long' }, async (amount) => {
   const sim = await started(
     textOf({ load: { model: 'concurrent', ...amount, after: '8s' }, scenarios: [{ name: 'a', steps: get('/') }] }),
   );

@@ -42,6 +42,7 @@ describe('a leader that is killed during a run', () => {
 describe('a majority that is lost during a run', () => {
   it.each(seeds)(
     'is reported with its start, its end and the number of arrivals that were due (seed %i)',
+    { tags: 'long' },
     async (seed) => {
       const sim = await runningAt(3_000, { seed, seconds: 14 });
       for (const id of sim.nodes.keys()) sim.cluster.cutOff(id);
@@ -252,6 +253,7 @@ describe('a node that restarts during a run', () => {
 describe('a quorum that returns long after the end of the plan', () => {
   it.each(seeds)(
     'completes the run: what the nodes kept is counted, and what is unknown is named (seed %i)',
+    { tags: 'long' },
     async (seed) => {
       const sim = await runningAt(3_000, { seed, seconds: 6 });
       const ids = [...sim.nodes.keys()];

@@ -100,12 +100,16 @@ describe('a fixed number of iterations', () => {
     expect([run.durationMs, run.plannedIterations]).toEqual([3_000, 5_000]);
   });
 
-  it.each([300, 5_000])('loses none when the leader shuts down, with elections of %i ms', async (electionMs) => {
-    const sim = await submitted(fixed(closedPlanText(6, 1), 400), 1, electionMs);
-    await runningAt(sim, 1_500);
-    void sim.end(sim.leader()!.id);
-    expect((await ended(sim)).books).toMatchObject({ planned: 400, answered: 400, lost: 0 });
-  });
+  it.each([300, 5_000])(
+    'loses none when the leader shuts down, with elections of %i ms',
+    { tags: 'long' },
+    async (electionMs) => {
+      const sim = await submitted(fixed(closedPlanText(6, 1), 400), 1, electionMs);
+      await runningAt(sim, 1_500);
+      void sim.end(sim.leader()!.id);
+      expect((await ended(sim)).books).toMatchObject({ planned: 400, answered: 400, lost: 0 });
+    },
+  );
 
   it('names the node that took some with it', async () => {
     const sim = await submitted(fixed(closedPlanText(6, 1), 400));
@@ -132,7 +136,7 @@ describe('config.gracefulStop', () => {
   it.each([
     [50_000, '1m', { answered: 6, unanswered: 0 }],
     [20_000, '10s', { answered: 0, unanswered: 6 }],
-  ])('lets iterations of %i ms go on for %s', async (iterationMs, gracefulStop, books) => {
+  ])('lets iterations of %i ms go on for %s', { tags: 'long' }, async (iterationMs, gracefulStop, books) => {
     expect((await ended(await withIterationsOf(iterationMs, gracefulStop))).books).toMatchObject(books);
   });
 

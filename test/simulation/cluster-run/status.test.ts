@@ -164,14 +164,18 @@ describe('a stop request', () => {
       'ignored, started 1, ended 1',
     ],
     ['a client', (cluster: SourcedCluster) => cluster.sim.submit(plan('a', 20)), 'ignored, ended'],
-  ])('that is still unread does not stop the later run of %s, under any leader', async (_, start, expected) => {
-    const cluster = await idle();
-    cluster.source.stop();
-    await start(cluster);
-    await pass(cluster, 5_000);
-    cluster.sim.cluster.depose();
-    expect(await story(cluster)).toBe(expected);
-  });
+  ])(
+    'that is still unread does not stop the later run of %s, under any leader',
+    { tags: 'long' },
+    async (_, start, expected) => {
+      const cluster = await idle();
+      cluster.source.stop();
+      await start(cluster);
+      await pass(cluster, 5_000);
+      cluster.sim.cluster.depose();
+      expect(await story(cluster)).toBe(expected);
+    },
+  );
 
   it('that is followed by another load ends the run, and that load starts the next', async () => {
     const cluster = await running({ onReload: 'refuse' });

@@ -42,34 +42,38 @@ describe('the thresholds of a cluster', () => {
     },
   );
 
-  it.each([1, 2, 3, 4, 5, 6])('see each value of a metric once, whoever dies (seed %i)', async (seed) => {
-    const sim = await started(
-      seed,
-      '{ metric: total, expect: count > 0, from: 4s, to: 8s }, { metric: level, expect: last < 8, to: 8s }',
-      'total: { type: count }, level: { type: gauge }, wait: { type: time }',
-    );
-    await sim.until(() => (sim.runMs() ?? 0) >= 5_000 + 170 * seed);
-    sim.kill([...sim.nodes.keys()].find((id) => (id === sim.leader()!.id) === seed % 3 > 0)!);
-    expect(await sim.untilOver()).toBe(true);
-    const { run, report } = checkFinished(sim);
-    const values = run.agents
-      .flatMap(({ agent, lastInterval }) =>
-        sim.witness.cuts.get(agentKey(agent))!.filter(({ number }) => number <= lastInterval),
-      )
-      .flatMap(({ number, books }) => Array.from({ length: books.answered }, () => number))
-      .sort((one, other) => one - other);
-    const sum = (some: readonly number[]): number => some.reduce((total, each) => total + each, 0);
-    expect(report.metrics).toMatchObject([
-      { count: values.length, sum: sum(values) },
-      { last: values.at(-1) },
-      { p50: values[Math.ceil(values.length / 2) - 1] },
-    ]);
-    expect(sum(report.timeline!.map(({ metrics }) => metrics?.['total']?.sum ?? 0))).toBe(sum(values));
-    expect(report.thresholds).toMatchObject([
-      { actual: sum(values.filter((each) => each >= 4 && each < 8)) },
-      { actual: 7 },
-    ]);
-  });
+  it.each([1, 2, 3, 4, 5, 6])(
+    'see each value of a metric once, whoever dies (seed %i)',
+    { tags: 'long' },
+    async (seed) => {
+      const sim = await started(
+        seed,
+        '{ metric: total, expect: count > 0, from: 4s, to: 8s }, { metric: level, expect: last < 8, to: 8s }',
+        'total: { type: count }, level: { type: gauge }, wait: { type: time }',
+      );
+      await sim.until(() => (sim.runMs() ?? 0) >= 5_000 + 170 * seed);
+      sim.kill([...sim.nodes.keys()].find((id) => (id === sim.leader()!.id) === seed % 3 > 0)!);
+      expect(await sim.untilOver()).toBe(true);
+      const { run, report } = checkFinished(sim);
+      const values = run.agents
+        .flatMap(({ agent, lastInterval }) =>
+          sim.witness.cuts.get(agentKey(agent))!.filter(({ number }) => number <= lastInterval),
+        )
+        .flatMap(({ number, books }) => Array.from({ length: books.answered }, () => number))
+        .sort((one, other) => one - other);
+      const sum = (some: readonly number[]): number => some.reduce((total, each) => total + each, 0);
+      expect(report.metrics).toMatchObject([
+        { count: values.length, sum: sum(values) },
+        { last: values.at(-1) },
+        { p50: values[Math.ceil(values.length / 2) - 1] },
+      ]);
+      expect(sum(report.timeline!.map(({ metrics }) => metrics?.['total']?.sum ?? 0))).toBe(sum(values));
+      expect(report.thresholds).toMatchObject([
+        { actual: sum(values.filter((each) => each >= 4 && each < 8)) },
+        { actual: 7 },
+      ]);
+    },
+  );
 
   it.each([1, 2, 3])('stop the run if one with abortOnFail fails, whoever leads then (seed %i)', async (seed) => {
     const sim = await started(

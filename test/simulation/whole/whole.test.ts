@@ -4,7 +4,7 @@ import { runWholeSeeds } from './run-seeds.ts';
 import { byDepth } from '../../support/depth.ts';
 
 /** A second each on a slow core; `npm run simulate -- --whole` runs more. */
-const seedCount = byDepth({ quick: 4, all: 16, soak: 200 });
+const seedCount = byDepth({ all: 16, soak: 200 });
 
 /**
  * How often each event must have happened for a run to prove anything. Most members with a full disk end before there
@@ -36,10 +36,14 @@ const leastOften = {
 };
 
 describe('members as in production, on a simulated disk, network and clock', () => {
-  it(`lose nothing they acknowledged, apply the same everywhere, and recover, for ${seedCount} seeds`, async () => {
-    const seen = await runWholeSeeds(1, seedCount);
-    for (const [what, times] of Object.entries(leastOften)) expect(seen[what], what).toBeGreaterThanOrEqual(times);
-  });
+  it(
+    `lose nothing they acknowledged, apply the same everywhere, and recover, for ${seedCount} seeds`,
+    { tags: 'long' },
+    async () => {
+      const seen = await runWholeSeeds(1, seedCount);
+      for (const [what, times] of Object.entries(leastOften)) expect(seen[what], what).toBeGreaterThanOrEqual(times);
+    },
+  );
 
   it.each(knownWholeSeeds)('survives known seed $seed: $showed', { tags: 'long' }, async ({ seed }) => {
     const { acknowledged } = await runWholeSeeds(seed, 1);

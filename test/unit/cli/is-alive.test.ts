@@ -31,7 +31,7 @@ describe('the health check of the container image', () => {
   it.each([
     [200, 0],
     [503, 1],
-  ])('turns status %i into exit code %i', async (status, exitCode) => {
+  ])('turns status %i into exit code %i', { tags: 'long' }, async (status, exitCode) => {
     const server = createServer((_request, response) => response.writeHead(status).end('{}'));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { port } = server.address() as AddressInfo;

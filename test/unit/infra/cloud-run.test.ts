@@ -113,10 +113,14 @@ describe('a stack on Cloud Run', () => {
     ]);
   });
 
-  it('asks for a new cluster when its instances are replaced, but not for another time limit', async () => {
-    const revisionOf = ({ resources }: Graph): unknown =>
-      resources.find(({ name }) => name === 'tutti-dev-nodes-revision')!.inputs.name;
-    expect(revisionOf(await onCloudRun({ maxRunHours: 2 }))).toBe(revisionOf(graph));
-    expect(revisionOf(await onCloudRun({ generation: 2 }))).not.toBe(revisionOf(graph));
-  });
+  it(
+    'asks for a new cluster when its instances are replaced, but not for another time limit',
+    { tags: 'long' },
+    async () => {
+      const revisionOf = ({ resources }: Graph): unknown =>
+        resources.find(({ name }) => name === 'tutti-dev-nodes-revision')!.inputs.name;
+      expect(revisionOf(await onCloudRun({ maxRunHours: 2 }))).toBe(revisionOf(graph));
+      expect(revisionOf(await onCloudRun({ generation: 2 }))).not.toBe(revisionOf(graph));
+    },
+  );
 });

@@ -222,7 +222,7 @@ describe('the buckets', () => {
 });
 
 describe('a fourth region', () => {
-  it('changes only the metadata of existing machines and the firewall', async () => {
+  it('changes only the metadata of existing machines and the firewall', { tags: 'long' }, async () => {
     const mayChange = (one: Registered): object => {
       const { metadata, sourceServiceAccounts, ...inputs } = one.inputs;
       // The real engine ignores changes to the founders (see below), but the mock does not.
@@ -280,7 +280,7 @@ describe('the founders', () => {
 });
 
 describe('load-only nodes', () => {
-  it('have everything that a node has, and each firewall rule admits ten accounts', async () => {
+  it('have everything that a node has, and each firewall rule admits ten accounts', { tags: 'long' }, async () => {
     const graph = await stackOf({ ...valuesOf(three), loadNodesPerRegion: '3' });
     const rules = ofType(graph, 'compute/firewall:Firewall').flatMap(({ name, inputs }) =>
       inputs.sourceServiceAccounts === undefined ? [] : [[name, (inputs.sourceServiceAccounts as string[]).length]],

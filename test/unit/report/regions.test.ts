@@ -151,7 +151,7 @@ it.each<[string, Site]>(
     ['is always slow', { responseMs: () => 2_000 + random() * 6_000 }],
     ['becomes slow', { responseMs: (atMs) => (atMs < 40_000 ? 50 : 3_000 + random() * 3_000) }],
   ]),
-)('no region is blamed for a target that %s everywhere', (_, site) => {
+)('no region is blamed for a target that %s everywhere', { tags: 'long' }, (_, site) => {
   for (const rate of [1, 10]) {
     const options = { duration: '2m', config: 'workers: 10', load: `model: rps, target: ${rate}` };
     expect(reportOf({ asia: site, eu: site, us: site }, options).outages).toBeUndefined();

@@ -230,7 +230,7 @@ describe('the verbose text report', () => {
     expect(colored.replace(/\u001b\[\d+m/g, '')).toBe(text(degradedInput()));
   });
 
-  it.each([60, 70, 80])('fits into %d columns, even with long and wide names', (width) => {
+  it.each([60, 70, 80])('fits into %d columns, even with long and wide names', { tags: 'long' }, (width) => {
     const plan = {
       scenarios: input().plan.scenarios.map((each) => ({
         ...each,

@@ -141,7 +141,7 @@ it.each<[Partial<Verdict>, readonly string[]]>([
   [{ kind: 'degraded' }, ['iterations by outcome', 'nodes']],
   [{ kind: 'generator-limited' }, ['iterations by outcome', 'usage', '  sent late by']],
   [{ kind: 'generator-limited', limitedBy: 'inFlight' }, ['iterations by outcome', 'time by phase', '  sent late by']],
-])('the verdict %j is explained by %j, and --verbose shows every section', (verdict, expected) => {
+])('the verdict %j is explained by %j, and --verbose shows every section', { tags: 'long' }, (verdict, expected) => {
   const explained = explainedReport();
   const nodes = explained.nodes.map((node) => ({ ...node, lost: null, usage: usageReport(asNodeUsage(noUsage)) }));
   const report = { ...explained, nodes, verdict: { kind: 'valid' as const, reasons: [], ...verdict } };

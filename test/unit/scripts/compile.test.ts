@@ -28,7 +28,7 @@ it('npx does not compile a clone again', () => {
   expect(existsSync(main())).toBe(true);
 });
 
-it.each(['exec', 'ci', 'pack'])('npm %s compiles a clone that is not compiled', (command) => {
+it.each(['exec', 'ci', 'pack'])('npm %s compiles a clone that is not compiled', { tags: 'long' }, (command) => {
   expect(compiles(command)).toBe(true);
 });
 

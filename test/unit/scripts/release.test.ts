@@ -70,7 +70,7 @@ it.each([
   ['a malformed version', 'v9.8.7', notes, 'is not a version'],
   ['a version that the changelog lacks', '9.9.0', notes, '"## 9.9.0"'],
   ['an empty section', '9.9.0', `## 9.9.0\n\n${notes}`, '"## 9.9.0"'],
-])('refuses %s, and changes nothing', (_, wanted, sections, message) => {
+])('refuses %s, and changes nothing', { tags: 'long' }, (_, wanted, sections, message) => {
   const { status, stderr } = release(wanted, sections);
   expect([status, stderr]).toEqual([1, expect.stringContaining(message)]);
   expect(read('package.json')).toBe(readFileSync('package.json', 'utf8'));

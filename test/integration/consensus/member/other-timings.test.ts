@@ -9,6 +9,7 @@ closeMembersAfterEach();
 
 it.each(['grpc', 'tcp'] as const)(
   'members with incompatible timings report each other, in one line of the log, over %s',
+  { tags: 'long' },
   async (wire) => {
     const list = await freeNodes('a', 'b');
     const logged: string[] = [];

@@ -25,7 +25,7 @@ describe.each(pairs)('%s transport: limits', (_, connect) => {
     await atB.until(() => atB.frames.length === 1);
   });
 
-  it('limits the bytes queued for a slow peer, and continues when it reads again', async () => {
+  it('limits the bytes queued for a slow peer, and continues when it reads again', { tags: 'long' }, async () => {
     const { a, atA, atB } = pair;
     const size = 1024 * 1024;
     let accepted = 0;

@@ -301,7 +301,7 @@ describe('a redirect', () => {
   it.each([
     ['followRedirects: false', 'the step says so'],
     ['assertions: [{ type: statusCode, expected: [200, 302] }]', 'an assertion accepts its status'],
-  ])('is not followed with %s, because %s', async (key) => {
+  ])('is not followed with %s, because %s', { tags: 'long' }, async (key) => {
     const baseUrl = await target(always(302, { location: '/next', 'set-cookie': 'a=1' }));
     const { steps, succeeded } = await runIterations(planOf(baseUrl, get(`  ${key}`)), [[0]]);
     expect(steps[0]).toMatchObject({ requests: 1, redirects: 0, statuses: new Map([[302, 1]]) });

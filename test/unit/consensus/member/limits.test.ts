@@ -53,7 +53,7 @@ it.each([0, 300, NaN])('a member with a removeDeadAfterMs of %d is not opened', 
   );
 });
 
-it('the largest possible command reaches every member, among others', async () => {
+it('the largest possible command reaches every member, among others', { tags: 'long' }, async () => {
   const limits = { ...defaultRaftLimits, maxProposalBytes: mebibytes(8), maxAppendBytes: mebibytes(8) };
   const { cluster, leader } = await openTrio({ limits });
   const texts = ['x', 'y'.repeat(mebibytes(8)), 'z'];

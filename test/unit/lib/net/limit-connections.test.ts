@@ -49,7 +49,7 @@ it('closes the connection that has been idle for the longest time, not the oldes
   expect(first.readyState).toBe('open');
 });
 
-it('closes the slowest reader if no connection is idle', async () => {
+it('closes the slowest reader if no connection is idle', { tags: 'long' }, async () => {
   const answer = Buffer.alloc(64 * 1024 * 1024);
   const ended = [Promise.withResolvers<undefined>(), Promise.withResolvers<undefined>()];
   let answers = 0;
@@ -70,7 +70,7 @@ it('closes the slowest reader if no connection is idle', async () => {
   expect(slow.readyState).toBe('open');
 });
 
-it('closes the slowest readers if too many bytes are unread', async () => {
+it('closes the slowest readers if too many bytes are unread', { tags: 'long' }, async () => {
   const answer = Buffer.alloc(64 * 1024 * 1024);
   const { port } = await listen((_request, response) => response.end(answer), {
     connections: 100,

@@ -43,7 +43,7 @@ describe('when an HTTPS target stalls', () => {
     [3_400, 4_400],
     [3_800, 4_800],
     [3_050, 5_000],
-  ])('from %i to %i ms, the late requests are a note, and the rate holds', async (fromMs, toMs) => {
+  ])('from %i to %i ms, the late requests are a note, and the rate holds', { tags: 'long' }, async (fromMs, toMs) => {
     const report = await reportOf(stalling(fromMs, toMs));
     expect(report.totals.lateness.p99).toBeGreaterThan(100);
     expect(report.verdict).toEqual({ kind: 'valid', reasons: [], notes: [stallFirst] });

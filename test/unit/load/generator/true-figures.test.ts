@@ -83,15 +83,19 @@ describe('a request without an answer', () => {
     ['has only just sent a request', 200, 'thinkTime: 30s', '', 0],
     ['waits for a slow target, which a short gracefulStop does not fail', 3_000, '', 'gracefulStop: 0s', 0],
     ['waits for a target that hangs from 32 s on', -1, 'thinkTime: 25s', '', 150],
-  ])('leaves its iteration unanswered, unlike the end of the run while a user %s', (_, ms, think, config, left) => {
-    const { books, verdict, totals } = reportOf(
-      { responseMs: (atMs) => (ms > 0 ? ms : atMs < 32_010 ? 20 : hang) },
-      { scenarios: [[get('/', think), get('/')]], config: `workers: 1000, ${config}` },
-    );
-    expect(books.unanswered).toBeGreaterThan(0);
-    expect([books.unanswered - books.cutShort!, books.balanced, totals.failedRequests]).toEqual([left, true, 0]);
-    expect(verdict.kind).toBe(left === 0 ? 'valid' : 'degraded');
-  });
+  ])(
+    'leaves its iteration unanswered, unlike the end of the run while a user %s',
+    { tags: 'long' },
+    (_, ms, think, config, left) => {
+      const { books, verdict, totals } = reportOf(
+        { responseMs: (atMs) => (ms > 0 ? ms : atMs < 32_010 ? 20 : hang) },
+        { scenarios: [[get('/', think), get('/')]], config: `workers: 1000, ${config}` },
+      );
+      expect(books.unanswered).toBeGreaterThan(0);
+      expect([books.unanswered - books.cutShort!, books.balanced, totals.failedRequests]).toEqual([left, true, 0]);
+      expect(verdict.kind).toBe(left === 0 ? 'valid' : 'degraded');
+    },
+  );
 
   it('is not what fails a limit on failed iterations, if all of them are only cut short', () => {
     const scenarios = [[get('/', 'thinkTime: 1m')]];

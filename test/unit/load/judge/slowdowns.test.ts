@@ -63,14 +63,18 @@ it.for<[string, ReturnType<typeof between>]>([
   ['a few milliseconds', between(20, 30, { pool: 4 })],
 ])('says nothing about %s', ([, timesAt]) => expect(slowdownsWith(timesAt)).toEqual([]));
 
-it.for([1, 3, 10])('takes no streak of cache misses for a slowdown, at %i requests per second', (count) => {
-  for (let run = 0; run < 20; run++) {
-    const misses = (second: number): number =>
-      createHash('sha256')
-        .update(`${run} ${second}`)
-        .digest()
-        .subarray(0, count)
-        .filter((byte) => byte < 100).length;
-    expect(slowdownsWith((second) => ({ query: (200 * misses(second)) / count }), count, 600)).toEqual([]);
-  }
-});
+it.for([1, 3, 10])(
+  'takes no streak of cache misses for a slowdown, at %i requests per second',
+  { tags: 'long' },
+  (count) => {
+    for (let run = 0; run < 20; run++) {
+      const misses = (second: number): number =>
+        createHash('sha256')
+          .update(`${run} ${second}`)
+          .digest()
+          .subarray(0, count)
+          .filter((byte) => byte < 100).length;
+      expect(slowdownsWith((second) => ({ query: (200 * misses(second)) / count }), count, 600)).toEqual([]);
+    }
+  },
+);

@@ -112,7 +112,7 @@ describe('the timeline', () => {
     expect(periods.every(({ fromMs }, at) => at === 0 || periods[at - 1]!.toMs <= fromMs)).toBe(true);
   });
 
-  it('keeps fewer periods for each step and region if there are many', () => {
+  it('keeps fewer periods for each step and region if there are many', { tags: 'long' }, () => {
     const timeline = timelineOf(
       Array.from({ length: 200 }, (_, second) => ({ second, region: `r${second % 40}`, steps: 100, responsesUs: [9] })),
     );

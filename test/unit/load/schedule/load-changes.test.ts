@@ -98,7 +98,7 @@ describe('tables that change the load', () => {
       });
     });
 
-  it('give every arrival exactly one node and one generator, whatever their limits', () => {
+  it('give every arrival exactly one node and one generator, whatever their limits', { tags: 'long' }, () => {
     fc.assert(
       fc.property(tableLists, loads, fc.integer({ min: 1, max: 4 }), (tables, first, of) => {
         const plan = { load: first, workers: null, durationMs: 10_000 };

@@ -96,7 +96,7 @@ describe('with HEALTH_AUTH_ENABLED', slow, () => {
     },
   );
 
-  it('health checks learn nothing, the token shows all, and a wrong one is refused', async () => {
+  it('health checks learn nothing, the token shows all, and a wrong one is refused', { tags: 'long' }, async () => {
     const server = await startNode(true);
     expect(await call(server, 'GET', '/ready')).toEqual({ status: 200, body: '{"ready":true}' });
     for (const path of ['/health', '/health/cluster']) {

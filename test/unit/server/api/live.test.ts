@@ -67,7 +67,7 @@ describe('POST /load', () => {
   );
 });
 
-it('POST /validate needs the token, and names the problems of a plan at their lines', async () => {
+it('POST /validate needs the token, and names the problems of a plan at their lines', { tags: 'long' }, async () => {
   const validate = async (plan: { planText: string; fileName?: string }) => {
     await checkPlanHere(plan.planText, plan.fileName);
     return ['too few workers'];

@@ -32,7 +32,7 @@ describe('a download', slow, () => {
     expect([status, body]).toEqual([404, expect.stringContaining('RUN_NOT_FOUND')]);
   });
 
-  it('has the content, the type and the name of its format, and needs no token', async () => {
+  it('has the content, the type and the name of its format, and needs no token', { tags: 'long' }, async () => {
     const { address } = await start(backend(), 'right');
     for (const [format, type] of [
       ['csv', 'text/csv'],
@@ -46,17 +46,23 @@ describe('a download', slow, () => {
     }
   });
 
-  it('includes the plan only for a request with the token, even if others ask at the same time', async () => {
-    const server = await start(backend(), 'right');
-    const [trusted, anyone, wrong] = await Promise.all(
-      [withToken, {}, { authorization: 'Bearer wrong' }].map((headers) => call(server, 'GET', '/result.html', headers)),
-    );
-    expect(trusted!.body).toContain('internal.example');
-    expect(trusted!.body).not.toContain('hunter2');
-    expect(anyone!.body).toContain('The plan is not included: this report was requested without the API token.');
-    expect(anyone!.body).not.toContain('internal.example');
-    expect(wrong!.status).toBe(401);
-  });
+  it(
+    'includes the plan only for a request with the token, even if others ask at the same time',
+    { tags: 'long' },
+    async () => {
+      const server = await start(backend(), 'right');
+      const [trusted, anyone, wrong] = await Promise.all(
+        [withToken, {}, { authorization: 'Bearer wrong' }].map((headers) =>
+          call(server, 'GET', '/result.html', headers),
+        ),
+      );
+      expect(trusted!.body).toContain('internal.example');
+      expect(trusted!.body).not.toContain('hunter2');
+      expect(anyone!.body).toContain('The plan is not included: this report was requested without the API token.');
+      expect(anyone!.body).not.toContain('internal.example');
+      expect(wrong!.status).toBe(401);
+    },
+  );
 
   it('includes the plan if no token is set, but never that of another run', { tags: 'long' }, async () => {
     expect((await call(await start(backend()), 'GET', '/result.html')).body).toContain('internal.example');

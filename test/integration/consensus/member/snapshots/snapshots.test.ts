@@ -69,43 +69,49 @@ async function diskUse(folder: string): Promise<{ bytes: number; files: string[]
   return { bytes: sizes.reduce((sum, size) => sum + size, 0), files: names };
 }
 
-it('a member that missed compacted entries is brought up by a snapshot while writes continue, and again after a restart', async () => {
-  const policy = { ...defaultSnapshotPolicy, logBytes: 512 * 1024 };
-  const members = await Promise.all(['a', 'b', 'c'].map((id) => open(id, policy)));
-  const leader = await leaderOf(members);
-  // If two members founded the cluster, both are needed until the third is bound (ADR 11).
-  await eventually('all to be bound', () =>
-    members.every(({ consensus }) => consensus.status().membership?.unmet === 0),
-  );
-  await write('before');
-  const away = members.find((node) => node !== leader)!;
-  await eventually('the follower to have the first', () => away.ledger.applied.length > 0);
-  await close(away);
-  for (let n = 0; n < 40; n += 1) await write(`missed ${n} `);
-  await eventually('the log to be let go', () => nodes.every(({ consensus }) => consensus.status().snapshotIndex > 20));
+it(
+  'a member that missed compacted entries is brought up by a snapshot while writes continue, and again after a restart',
+  { tags: 'long' },
+  async () => {
+    const policy = { ...defaultSnapshotPolicy, logBytes: 512 * 1024 };
+    const members = await Promise.all(['a', 'b', 'c'].map((id) => open(id, policy)));
+    const leader = await leaderOf(members);
+    // If two members founded the cluster, both are needed until the third is bound (ADR 11).
+    await eventually('all to be bound', () =>
+      members.every(({ consensus }) => consensus.status().membership?.unmet === 0),
+    );
+    await write('before');
+    const away = members.find((node) => node !== leader)!;
+    await eventually('the follower to have the first', () => away.ledger.applied.length > 0);
+    await close(away);
+    for (let n = 0; n < 40; n += 1) await write(`missed ${n} `);
+    await eventually('the log to be let go', () =>
+      nodes.every(({ consensus }) => consensus.status().snapshotIndex > 20),
+    );
 
-  const writer = { isWriting: true };
-  const writing = (async () => {
-    for (let n = 0; writer.isWriting; n += 1) await write(`meanwhile ${n} `);
-  })();
-  const back = await open(away.id, policy);
-  await eventually('the member to be brought up', () => back.ledger.applied.length > 40);
-  const applied = back.ledger.applied.length;
-  await eventually('it to follow', () => back.ledger.applied.length > applied + 10);
-  writer.isWriting = false;
-  await writing;
-  const hasAll = (node: RealNode): boolean => node.ledger.applied.at(-1)?.startsWith('the end') === true;
-  await write('the end ');
-  await eventually('all to have applied all', () => nodes.every(hasAll));
-  for (const { ledger } of nodes) expect(ledger.applied).toEqual(back.ledger.applied);
-  const installed = back.events.filter((event) => event.kind === 'raft' && event.event.kind === 'snapshotInstalled');
-  expect(installed.length).toBeGreaterThan(0);
+    const writer = { isWriting: true };
+    const writing = (async () => {
+      for (let n = 0; writer.isWriting; n += 1) await write(`meanwhile ${n} `);
+    })();
+    const back = await open(away.id, policy);
+    await eventually('the member to be brought up', () => back.ledger.applied.length > 40);
+    const applied = back.ledger.applied.length;
+    await eventually('it to follow', () => back.ledger.applied.length > applied + 10);
+    writer.isWriting = false;
+    await writing;
+    const hasAll = (node: RealNode): boolean => node.ledger.applied.at(-1)?.startsWith('the end') === true;
+    await write('the end ');
+    await eventually('all to have applied all', () => nodes.every(hasAll));
+    for (const { ledger } of nodes) expect(ledger.applied).toEqual(back.ledger.applied);
+    const installed = back.events.filter((event) => event.kind === 'raft' && event.event.kind === 'snapshotInstalled');
+    expect(installed.length).toBeGreaterThan(0);
 
-  await close(back);
-  const again = await open(away.id, policy);
-  await eventually('the restarted one', () => hasAll(again));
-  expect(again.ledger.applied).toEqual(back.ledger.applied);
-});
+    await close(back);
+    const again = await open(away.id, policy);
+    await eventually('the restarted one', () => hasAll(again));
+    expect(again.ledger.applied).toEqual(back.ledger.applied);
+  },
+);
 
 it('many snapshots take no more disk space than the latest ones and the log after them', { tags: 'long' }, async () => {
   const policy = { ...defaultSnapshotPolicy, logBytes: 1024 * 1024 };

@@ -177,7 +177,7 @@ it.each([
   expect(steps[1]!.requests).toBe(0);
 });
 
-it('a step times out if no message meets its condition, or if the target reads nothing', async () => {
+it('a step times out if no message meets its condition, or if the target reads nothing', { tags: 'long' }, async () => {
   const url = await serve((socket) => {
     socket.send('{}');
     socket.send('{}');

@@ -91,25 +91,29 @@ describe('the horizon controller', () => {
     expect(script.run.tables.at(-1)!.slots).toEqual(['a/s1', 'b/s1', 'c/s1']);
   });
 
-  it('makes a node that keeps failing wait longer each time before it gets a stripe again', async () => {
-    const hourMs = 3_600_000;
-    script = Script.running(planText.replace('duration: 6s', 'duration: 3h'));
-    const isUp = (ms: number): boolean => ms >= hourMs || ms % 11_000 < 10_000;
-    const tables: number[] = [];
-    for (let ms = 0; ms < hourMs + 120_000; ms += 250) {
-      if (isUp(ms)) upForMs.set('b/s1', ms >= hourMs ? ms - hourMs : ms % 11_000);
-      else upForMs.delete('b/s1');
-      await reconcileAt(ms);
-      tables.push(script.run.tables.length);
-    }
-    const names = script.run.changes.map((change) => change.reason);
-    // The node was lost five times. Four times it got a stripe within its ten seconds of connection, then only when it
-    // stayed.
-    expect(names).toEqual(Array.from({ length: 10 }, (_, at) => (at % 2 === 0 ? 'b is gone' : 'b joined')));
-    expect(tables[hourMs / 250 - 1]).toBe(10);
-    expect(script.run.tables.at(-1)!.fromMs).toBeGreaterThan(hourMs + 16_000);
-    expect(script.run.tables.at(-1)!.fromMs).toBeLessThan(hourMs + 18_000);
-  });
+  it(
+    'makes a node that keeps failing wait longer each time before it gets a stripe again',
+    { tags: 'long' },
+    async () => {
+      const hourMs = 3_600_000;
+      script = Script.running(planText.replace('duration: 6s', 'duration: 3h'));
+      const isUp = (ms: number): boolean => ms >= hourMs || ms % 11_000 < 10_000;
+      const tables: number[] = [];
+      for (let ms = 0; ms < hourMs + 120_000; ms += 250) {
+        if (isUp(ms)) upForMs.set('b/s1', ms >= hourMs ? ms - hourMs : ms % 11_000);
+        else upForMs.delete('b/s1');
+        await reconcileAt(ms);
+        tables.push(script.run.tables.length);
+      }
+      const names = script.run.changes.map((change) => change.reason);
+      // The node was lost five times. Four times it got a stripe within its ten seconds of connection, then only when it
+      // stayed.
+      expect(names).toEqual(Array.from({ length: 10 }, (_, at) => (at % 2 === 0 ? 'b is gone' : 'b joined')));
+      expect(tables[hourMs / 250 - 1]).toBe(10);
+      expect(script.run.tables.at(-1)!.fromMs).toBeGreaterThan(hourMs + 16_000);
+      expect(script.run.tables.at(-1)!.fromMs).toBeLessThan(hourMs + 18_000);
+    },
+  );
 
   it('counts the failures of a node across its restarts', async () => {
     script = Script.running(planText.replace('duration: 6s', 'duration: 3h'));

@@ -238,7 +238,7 @@ describe('commands from several leaders, in any order and repeated at will', () 
     );
   });
 
-  it('leave the given state unchanged and follow only the documented phase transitions', () => {
+  it('leave the given state unchanged and follow only the documented phase transitions', { tags: 'long' }, () => {
     fc.assert(
       fc.property(scenario, (given) => {
         const { log } = simulate(given).script;

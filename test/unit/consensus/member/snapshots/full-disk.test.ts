@@ -78,15 +78,19 @@ it('W8: a single member leads again after a burst that did not fit on its disk, 
   expect(await write(alone, 300)).toBe(300);
 });
 
-it('W8: a disk with room for two snapshots but not three drops the older one before the log fills it', async () => {
-  const disk = new SimulatedDisk();
-  const stateBytes = 5 * segmentBytes;
-  disk.capacityBytes = 2.5 * stateBytes + 6 * segmentBytes;
-  const machine = { ...lengths, snapshot: () => new Uint8Array(stateBytes) };
-  const alone = await openAlone(disk, machine, { ...onRequest, logBytes: 4 * segmentBytes });
-  expect(await write(alone, 1_500)).toBe(1_500);
-  expect(alone.member.events.filter(({ kind }) => kind === 'leadershipLost')).toEqual([]);
-});
+it(
+  'W8: a disk with room for two snapshots but not three drops the older one before the log fills it',
+  { tags: 'long' },
+  async () => {
+    const disk = new SimulatedDisk();
+    const stateBytes = 5 * segmentBytes;
+    disk.capacityBytes = 2.5 * stateBytes + 6 * segmentBytes;
+    const machine = { ...lengths, snapshot: () => new Uint8Array(stateBytes) };
+    const alone = await openAlone(disk, machine, { ...onRequest, logBytes: 4 * segmentBytes });
+    expect(await write(alone, 1_500)).toBe(1_500);
+    expect(alone.member.events.filter(({ kind }) => kind === 'leadershipLost')).toEqual([]);
+  },
+);
 
 it('W8: a start whose log has no room for a vote still writes it, and then frees older files', async () => {
   const disk = smallDisk();

@@ -70,20 +70,24 @@ it('a snapshot being sent arrives, and the log after it is kept, however much is
   expect(transferred.bytes).toBeLessThan((stateChunks + 10) * chunkBytes);
 });
 
-it('a transfer continues after each broken connection, though newer snapshots were taken meanwhile (S4)', async () => {
-  const scene = await slowTransfer();
-  const { cluster, leader, away, transferred } = scene;
-  for (const part of [0.25, 0.5, 0.75]) {
+it(
+  'a transfer continues after each broken connection, though newer snapshots were taken meanwhile (S4)',
+  { tags: 'long' },
+  async () => {
+    const scene = await slowTransfer();
+    const { cluster, leader, away, transferred } = scene;
+    for (const part of [0.25, 0.5, 0.75]) {
+      cluster.rejoin(away.id);
+      await writeUntil(scene, () => transferred.bytes > part * stateChunks * chunkBytes);
+      cluster.isolate(away.id);
+      const taken = leader.machine.snapshots;
+      await writeUntil(scene, () => leader.machine.snapshots > taken + 2);
+    }
     cluster.rejoin(away.id);
-    await writeUntil(scene, () => transferred.bytes > part * stateChunks * chunkBytes);
-    cluster.isolate(away.id);
-    const taken = leader.machine.snapshots;
-    await writeUntil(scene, () => leader.machine.snapshots > taken + 2);
-  }
-  cluster.rejoin(away.id);
-  await writeUntil(scene, () => hasAll(scene));
-  expect([away.machine.restores, transferred.indexes.size]).toEqual([1, 1]);
-});
+    await writeUntil(scene, () => hasAll(scene));
+    expect([away.machine.restores, transferred.indexes.size]).toEqual([1, 1]);
+  },
+);
 
 it('the log after a snapshot is kept until the member has caught up (S5)', { tags: 'long' }, async () => {
   const scene = await slowTransfer();

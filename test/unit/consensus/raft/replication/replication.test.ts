@@ -108,7 +108,7 @@ describe('replication and commit', () => {
     expect(sent(effects, 'appendResponse')).toMatchObject([{ success: false, index: 2, hintIndex: 2, hintTerm: 1 }]);
   });
 
-  it('R7: logs are reconciled with at most one probe per term, whatever their lengths', () => {
+  it('R7: logs are reconciled with at most one probe per term, whatever their lengths', { tags: 'long' }, () => {
     const tail = fc.array(fc.integer({ min: 2, max: 6 }), { maxLength: 30 });
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 10 }), tail, tail, (shared, leaderTail, followerTail) => {

@@ -213,27 +213,31 @@ it('reports what is wrong with a path and what to do: file as parent, file in th
 
 const vote = { ticket: 1, hardState: { ...emptyHardState, term: 7 }, truncateFrom: null, base: null, entries: [] };
 
-it('forgets a membership but not its id: the next start has a new incarnation, even after an interruption', async () => {
-  const first = await openDataDirectory(directory, { nodeId: 'node-1', fallbackNodeId: 'host-1' });
-  const log = createWalStore({ directory: first.walDirectory, ...first });
-  await log.open();
-  await log.append(vote);
-  await log.close();
-  const segments = readdirSync(first.walDirectory).map(
-    (name) => [name, readFileSync(join(first.walDirectory, name))] as const,
-  );
-  writeFileSync(join(first.snapshotDirectory, 'left-over'), 'x');
-  await first.forget();
-  first.close();
-  expect([readdirSync(first.walDirectory), readdirSync(first.snapshotDirectory)]).toEqual([[], []]);
-  // Simulates a `forget` that ended before the log was gone.
-  for (const [name, content] of segments) writeFileSync(join(first.walDirectory, name), content);
+it(
+  'forgets a membership but not its id: the next start has a new incarnation, even after an interruption',
+  { tags: 'long' },
+  async () => {
+    const first = await openDataDirectory(directory, { nodeId: 'node-1', fallbackNodeId: 'host-1' });
+    const log = createWalStore({ directory: first.walDirectory, ...first });
+    await log.open();
+    await log.append(vote);
+    await log.close();
+    const segments = readdirSync(first.walDirectory).map(
+      (name) => [name, readFileSync(join(first.walDirectory, name))] as const,
+    );
+    writeFileSync(join(first.snapshotDirectory, 'left-over'), 'x');
+    await first.forget();
+    first.close();
+    expect([readdirSync(first.walDirectory), readdirSync(first.snapshotDirectory)]).toEqual([[], []]);
+    // Simulates a `forget` that ended before the log was gone.
+    for (const [name, content] of segments) writeFileSync(join(first.walDirectory, name), content);
 
-  const next = await openDataDirectory(directory, ids);
-  expect(next.nodeId).toBe('node-1');
-  expect(next.incarnation).not.toBe(first.incarnation);
-  const fresh = createWalStore({ directory: next.walDirectory, ...next });
-  expect(await fresh.open()).toMatchObject({ hardState: emptyHardState, entries: [] });
-  await fresh.close();
-  next.close();
-});
+    const next = await openDataDirectory(directory, ids);
+    expect(next.nodeId).toBe('node-1');
+    expect(next.incarnation).not.toBe(first.incarnation);
+    const fresh = createWalStore({ directory: next.walDirectory, ...next });
+    expect(await fresh.open()).toMatchObject({ hardState: emptyHardState, entries: [] });
+    await fresh.close();
+    next.close();
+  },
+);

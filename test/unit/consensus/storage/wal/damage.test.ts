@@ -91,7 +91,7 @@ describe('damage to acknowledged data', () => {
     expect(refused).toBeGreaterThan((files.length * 2048) / stride);
   }, 60_000);
 
-  it('is refused if a file is shorter than it was created, at every length', async () => {
+  it('is refused if a file is shorter than it was created, at every length', { tags: 'long' }, async () => {
     const { disk, files } = await storedLog();
     for (const path of files) {
       for (let length = 0; length < disk.contents(path).length; length += 1) {

@@ -138,22 +138,26 @@ it('closing waits for at most one slice of the next segment, which nobody needs 
 });
 
 describe('limits', () => {
-  it('one write takes at most 1 MiB of the waiting batches; the rest follows in later writes, in order', async () => {
-    const disk = new SimulatedDisk();
-    const wal = createWalStore(walOptions(disk, { segmentBytes: 4 * 2 ** 20 }));
-    await wal.open();
-    await settle(disk);
-    const writes = (): number =>
-      disk.trace.filter(({ operation, path }) => operation === 'write' && path.endsWith('.wal')).length;
-    const before = writes();
-    const all = [1, 2, 3, 4, 5].map((index) => batch(index, [entry(index, 1, `${index}`.repeat(400 * 1024))]));
-    const acknowledged: string[] = [];
-    const note = ({ ticket }: PersistBatch) => acknowledged.push(`${ticket} by write ${writes() - before}`);
-    await Promise.all(all.map((each) => wal.append(each).then(() => note(each))));
-    expect(acknowledged.join()).toBe('1 by write 1,2 by write 1,3 by write 2,4 by write 2,5 by write 3');
-    await wal.close();
-    expect(printLog(await recoverFrom(disk))).toBe(printLog(modelOf(all)));
-  });
+  it(
+    'one write takes at most 1 MiB of the waiting batches; the rest follows in later writes, in order',
+    { tags: 'long' },
+    async () => {
+      const disk = new SimulatedDisk();
+      const wal = createWalStore(walOptions(disk, { segmentBytes: 4 * 2 ** 20 }));
+      await wal.open();
+      await settle(disk);
+      const writes = (): number =>
+        disk.trace.filter(({ operation, path }) => operation === 'write' && path.endsWith('.wal')).length;
+      const before = writes();
+      const all = [1, 2, 3, 4, 5].map((index) => batch(index, [entry(index, 1, `${index}`.repeat(400 * 1024))]));
+      const acknowledged: string[] = [];
+      const note = ({ ticket }: PersistBatch) => acknowledged.push(`${ticket} by write ${writes() - before}`);
+      await Promise.all(all.map((each) => wal.append(each).then(() => note(each))));
+      expect(acknowledged.join()).toBe('1 by write 1,2 by write 1,3 by write 2,4 by write 2,5 by write 3');
+      await wal.close();
+      expect(printLog(await recoverFrom(disk))).toBe(printLog(modelOf(all)));
+    },
+  );
 
   it('a batch longer than a segment gets a segment of its own length', async () => {
     const disk = new SimulatedDisk();

@@ -112,7 +112,7 @@ describe('a JSONPath that is read from the bytes', () => {
     expect(searched(viewOf(body, header), '$.a')).toEqual([`string ${expected}`]);
   });
 
-  it('gives the result of the parser around its limits of depth and size', () => {
+  it('gives the result of the parser around its limits of depth and size', { tags: 'long' }, () => {
     for (const depth of [254, 255, 256, 257, 100_000])
       expectSameAsParser(`[${'['.repeat(depth)}${']'.repeat(depth)},1.0]`, ['$[1]']);
     for (const length of [2 ** 22 - 6, 2 ** 22 - 5]) {

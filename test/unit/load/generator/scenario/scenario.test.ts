@@ -124,7 +124,7 @@ describe('requests', () => {
     expect(render({ headers: [{ name: 'a', value: '${id}' }] })).toBeNull();
   });
 
-  it('cannot get further headers or requests from a variable', () => {
+  it('cannot get further headers or requests from a variable', { tags: 'long' }, () => {
     expect(render({ headers: [{ name: 'a', value: '${v}' }] }, { v: 'x\r\nEvil: 1' })).toBeNull();
     expect(requestLine({ path: '/${v}' }, { v: 'x HTTP/1.1\r\nEvil: 1\r\n\r\n' })).toBe(
       'GET /api/x%20HTTP/1.1%0D%0AEvil:%201%0D%0A%0D%0A HTTP/1.1',

@@ -117,7 +117,7 @@ describe('the search', () => {
     expectFound(capacity, 28.6);
   });
 
-  it('says if the maximum held, or even the lowest rate failed', async () => {
+  it('says if the maximum held, or even the lowest rate failed', { tags: 'long' }, async () => {
     const held = await searchAgainst(siteOf(4, 50), { max: 25, min: 10 });
     expect(steps(held)).toEqual(['10 held', '20 held', '25 held', '25 held']);
     expect(sentenceOf(held)).toBe('the target holds at least 25 iterations/s, which is --max');
@@ -191,7 +191,7 @@ it('the runs of a search leave out what belongs to a single run', async () => {
   expect(() => limitsOf({ max: 5, duration: '2s' }, plan)).toThrow('use 5s or more');
 });
 
-it('every format has the answer and a chart, and names stay text', async () => {
+it('every format has the answer and a chart, and names stay text', { tags: 'long' }, async () => {
   const plan = { metadata: '{ name: "<b>shop</b>" }' };
   const capacity = await searchAgainst(siteOf(1, 200), { max: 20, plan });
   const [html, markdown] = [renderCapacityHtml(capacity), renderCapacityMarkdown(capacity)];

@@ -51,13 +51,17 @@ thresholds: [{ metric: responseTime, scenario: a, expect: p95 < 1s }, { metric: 
   );
 });
 
-it('finds the capacity that the background leaves, and reports the figures of the raised load', async () => {
-  const scenarios = `[{ name: a, ${searches} }, { name: b, ${rate(8)}, ${searches} }]`;
-  const capacity = await searchAgainst(siteOf(1, 50), { max: 20, min: 8, plan: { scenarios } });
-  expect(Math.abs(capacity.held!.ratePerSecond / 12 - 1)).toBeLessThan(0.1);
-  expect(capacity.held!.requestsPerSecond).toBeCloseTo(capacity.held!.ratePerSecond, 0);
-  expect(renderCapacityMarkdown(capacity)).toContain('runs in the background: 8 iterations/s');
-});
+it(
+  'finds the capacity that the background leaves, and reports the figures of the raised load',
+  { tags: 'long' },
+  async () => {
+    const scenarios = `[{ name: a, ${searches} }, { name: b, ${rate(8)}, ${searches} }]`;
+    const capacity = await searchAgainst(siteOf(1, 50), { max: 20, min: 8, plan: { scenarios } });
+    expect(Math.abs(capacity.held!.ratePerSecond / 12 - 1)).toBeLessThan(0.1);
+    expect(capacity.held!.requestsPerSecond).toBeCloseTo(capacity.held!.ratePerSecond, 0);
+    expect(renderCapacityMarkdown(capacity)).toContain('runs in the background: 8 iterations/s');
+  },
+);
 
 it('does not let a large background hide the failures of the raised load', async () => {
   let count = 0;
