@@ -130,5 +130,6 @@ it(
       token: { form: { ...fields, grant_type: ['client_credentials'] } },
     });
     expect(report.totals.failedRequests).toBe(0);
+    expect(report.warnings).toContainEqual(expect.stringContaining('sent the word null'));
   },
 );

@@ -29,6 +29,8 @@ export type SentCount =
   | 'cutListsByDefault'
   | 'cutBodies'
   | 'cutPages'
+  /** By its position in `textValuesAt`, how often a `${...}` was a list or null. */
+  | `${'lists' | 'nulls'}AsText${number}`
   /** By divisor, the iterations whose remainder was recorded. */
   | `divided${number}`
   /** By the id of a `RowSource`, the iterations that read a row. */

@@ -5,11 +5,12 @@ import { shortList } from '../../../lib/collections.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { rowWarnings } from './row-warnings.ts';
 import { stepWarnings } from './step-warnings.ts';
+import { textWarnings } from './text-warnings.ts';
 
 /** Finds surprising figures in the report of a run that has ended. A warning quotes no value that was sent. */
 type WarningSource = (report: RunReport, input: ReportInput) => readonly string[];
 
-const sources: readonly WarningSource[] = [dilutedThresholds, rowWarnings, stepWarnings];
+const sources: readonly WarningSource[] = [dilutedThresholds, rowWarnings, stepWarnings, textWarnings];
 
 /**
  * Adds the warnings about the result and those about the plan. The former come first, because the summary shows only a

@@ -1,5 +1,5 @@
 import { bodiesOf, requestOf } from '../kinds/kinds.ts';
-import type { Field, FlowNode, Part, Scenario, Step } from '../plan.ts';
+import type { Field, FlowNode, Part, Plan, Scenario, Step } from '../plan.ts';
 import { placeholdersOf, scanTemplate, solePlaceholder, type Template } from './template.ts';
 import { jsonTemplateToken } from './used-variables.ts';
 
@@ -32,11 +32,11 @@ function jsonOfNode(node: FlowNode): readonly string[] {
 }
 
 /** Returns whether the text around the variables is JSON, as in `{"ids": ${ids}}`, so that a list or null belongs there. */
-export const isWrittenAsJson = (template: Template): boolean =>
+const isWrittenAsJson = (template: Template): boolean =>
   template.some((part) => typeof part === 'string' && /\{|%7B|(?:^|=)\[/i.test(part));
 
 /** A part with a file name or a media type is a document, which may well be JSON. */
-export const isPlainPart = ({ filename, contentType }: Part): boolean => (filename ?? contentType) === undefined;
+const isPlainPart = ({ filename, contentType }: Part): boolean => (filename ?? contentType) === undefined;
 
 /** Lists the `${...}` that these fields send as plain text. */
 export const textValuesOf = (fields: readonly Omit<Field, 'name'>[]): readonly string[] =>
@@ -45,14 +45,20 @@ export const textValuesOf = (fields: readonly Omit<Field, 'name'>[]): readonly s
     .filter((template) => !isWrittenAsJson(template))
     .flatMap(placeholdersOf);
 
-/** Lists the `${...}` that a step sends as plain text: in its path, query, headers or form. */
-export function textValuesAt(step: Step): readonly string[] {
-  const { path = '', queryParams = [], headers = [], content } = requestOf(step) ?? {};
+/**
+ * Lists the `${...}` that a step sends as plain text: in its path, query, headers or form. Measurements refer to them by
+ * their positions, so the order is part of the log format.
+ */
+export function textValuesAt(step: Step, generalHeaders: Plan['headers'] = []): readonly string[] {
+  const request = requestOf(step);
+  if (request === null) return [];
+  const { path, queryParams, content } = request;
+  const headers = [...request.headers, ...generalHeaders];
   const form = content?.type === 'form' ? content.fields : [];
   const parts = content?.type === 'multipart' ? content.parts.filter(isPlainPart) : [];
   return [...new Set(textValuesOf([{ value: path }, ...queryParams, ...headers, ...form, ...parts]))];
 }
 
-/** Says how to send the list in a `${...}`. */
-export const listRemedy = (list: string): string =>
-  `to repeat a name in a query or a form, write { each: '\${${list}}' }; otherwise write \${${list}.join(",")}, or \${toJson(${list})} if you mean JSON`;
+/** The plan and the run warn in the same words, so that a report has the warning only once. */
+export const listWarning = (sender: string, list: string): string =>
+  `"${sender}" sends the list \${${list}} as one text in JSON; to repeat a name in a query or a form, write { each: '\${${list}}' }; otherwise write \${${list}.join(",")}, or \${toJson(${list})} if you mean JSON`;

@@ -4,7 +4,7 @@ import { requestOf } from '../../plan/kinds/kinds.ts';
 import { formOf, type Plan } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../plan/resolve/parameters.ts';
 import { celString } from '../../plan/template/expression-text.ts';
-import { jsonValuesAt, listRemedy, textValuesAt, textValuesOf } from '../../plan/template/sent-values.ts';
+import { jsonValuesAt, listWarning, textValuesAt, textValuesOf } from '../../plan/template/sent-values.ts';
 import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../plan/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { isText, type ValueTypes, valueTypes } from './value-types.ts';
@@ -32,9 +32,7 @@ function listsAsText(plan: Plan, { sequence }: SequenceUses, types: ValueTypes):
     ['auth', textValuesOf(formOf(sequence.auth ?? plan.auth))] as const,
   ];
   return senders.flatMap(([sender, names]) =>
-    names
-      .filter((name) => types.get(name) === 'list')
-      .map((name) => `"${sender}" sends the list \${${shown(name)}} as one text in JSON; ${listRemedy(shown(name))}`),
+    names.filter((name) => types.get(name) === 'list').map((name) => listWarning(sender, shown(name))),
   );
 }
 

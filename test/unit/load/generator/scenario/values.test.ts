@@ -32,6 +32,19 @@ it('"each" repeats a name, and sends nothing if its value is no list', () => {
   expect(JSON.stringify(run.report())).toContain('the value of ${toJson(ids)} is not a list');
 });
 
+it.each<[object, string[]]>([
+  [{ queryParams: { a: '${user}', id: '${ids}' } }, ['"send" sends the list ${ids}']],
+  [{ multipart: [{ name: 'id', value: '${ids + ids}' }] }, ['the list ${ids + ids}']],
+  [{ path: '/${next}', form: { id: '${ids}' } }, ['${next} was null', 'the list ${ids}']],
+  [{ headers: { Cursor: 'after ${next}' } }, ['${next} was null']],
+  [{ path: '/${next == null ? "" : next}/${ids.join(",")}', json: ['${ids}', '${next}'] }, []],
+  [{ form: { a: { each: '${ids}' }, b: '${toJson(ids)}', c: '{"next": ${next}}' } }, []],
+])('a run warns of the lists and nulls that it sent as text: %j', (keys, expected) => {
+  const { warnings = [], totals } = runFlow({ steps: [extracting, sending(keys)] }, answer).report();
+  expect(totals).toMatchObject({ requests: 2, failedRequests: 0 });
+  expect(warnings).toEqual(expected.map((part): unknown => expect.stringContaining(part)));
+});
+
 it('the elements of a secret list are secrets', () => {
   const variables = someVariables({});
   variables.assign('keys', { text: '["hunter2"]', isJson: true, isSecret: true });

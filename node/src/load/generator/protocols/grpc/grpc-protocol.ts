@@ -60,7 +60,7 @@ class GrpcProtocol extends ConversationProtocol {
     // A step without variables always renders the same request, which is then encoded only once.
     let last: { readonly rendered: HttpRequest; readonly request: HttpRequest | string } | null = null;
     return (context, nowMs) => {
-      const rendered = template.render(context.variables, context.random);
+      const rendered = template.render(context.variables, context.random, context.recorder);
       if (rendered === null) return context.end('template_error', template.whyNot(context.variables), nowMs);
       if (last?.rendered !== rendered) last = { rendered, request: toCall(rendered) };
       const { request } = last;

@@ -76,7 +76,7 @@ export class RequestProtocol implements Protocol {
     const resendsAfter417 = !checker.expects(417);
     const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects, resendsAfter417 });
     return (context, nowMs) => {
-      const request = template.render(context.variables, context.random);
+      const request = template.render(context.variables, context.random, context.recorder);
       if (request === null) context.end('template_error', template.whyNot(context.variables), nowMs);
       else send(context, request, readerFor?.(context) ?? null);
     };

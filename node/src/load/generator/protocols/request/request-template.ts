@@ -2,6 +2,8 @@ import type { NameValue, Plan, Step } from '../../../plan/plan.ts';
 import { isClientHeader, withClientBehaviour } from '../../http/client-headers.ts';
 import type { HttpRequest, ParseOptions } from '../../http/request.ts';
 import { renderWith } from '../../scenario/values/field-values.ts';
+import { textValuesAt } from '../../../plan/template/sent-values.ts';
+import type { StepRecorder } from '../../scenario/sent/step-recorder.ts';
 import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, type RequestBody } from './request-body.ts';
 import { compileHeaders, type HeaderTemplate } from './request-headers.ts';
@@ -21,6 +23,7 @@ export class RequestTemplate {
   readonly #body: RequestBody | null;
   readonly #sendsLength: boolean;
   readonly #parseOptions: ParseOptions;
+  readonly #textValues: readonly string[];
   readonly #fixed: HttpRequest | null;
 
   /** The step must be one that sends a request. */
@@ -34,13 +37,26 @@ export class RequestTemplate {
     this.#hasHost = this.#headers.some(({ name }) => name.toLowerCase() === 'host');
     this.#hasClientHeader = this.#headers.some(isClientHeader);
     this.#sendsLength = this.#body !== null || expectsBody(request.method);
+    this.#textValues = textValuesAt(step, plan.headers);
     const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);
     this.#fixed = isFixed ? this.#render(null, null) : null;
   }
 
   /** Returns null if a variable is not set, its value is not allowed in its place, or the request exceeds a limit. */
-  render(variables: Variables, random: Random): HttpRequest | null {
-    return this.#fixed ?? variables.bounded(() => this.#render(variables, random));
+  render(variables: Variables, random: Random, recorder: StepRecorder | null = null): HttpRequest | null {
+    if (this.#fixed !== null) return this.#fixed;
+    variables.listsAndNulls = null;
+    const request = variables.bounded(() => this.#render(variables, random));
+    if (request !== null && recorder !== null) this.#countListsAndNulls(variables, recorder);
+    return request;
+  }
+
+  #countListsAndNulls({ listsAndNulls }: Variables, recorder: StepRecorder): void {
+    if (listsAndNulls === null) return;
+    for (const [at, placeholder] of this.#textValues.entries()) {
+      const kind = listsAndNulls.get(placeholder);
+      if (kind !== undefined) recorder.count(`${kind}AsText${at}`);
+    }
   }
 
   /** Says why `render` has just returned null. */

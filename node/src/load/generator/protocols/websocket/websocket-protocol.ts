@@ -55,7 +55,7 @@ class WebSocketProtocol extends ConversationProtocol {
       return { response };
     };
     return (context, nowMs) => {
-      const request = template.render(context.variables, context.random);
+      const request = template.render(context.variables, context.random, context.recorder);
       if (request === null) return context.end('template_error', template.whyNot(context.variables), nowMs);
       send(context, withUpgrade(request, step.subprotocols ?? []), {
         finish: (response, atMs, exchange) =>

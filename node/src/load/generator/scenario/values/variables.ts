@@ -2,7 +2,7 @@ import { clip } from '../../../../lib/text/clip.ts';
 import { convertInPieces, ExpressionFailure, spend, withBudget } from '../../../plan/expression/budget.ts';
 import { programOf, type Program, type Scope } from '../../../plan/expression/program.ts';
 import type { Subject } from '../../../plan/expression/subject.ts';
-import { plainValue, typedValue, type Value } from '../../../plan/expression/values.ts';
+import { isList, plainValue, typedValue, type Value } from '../../../plan/expression/values.ts';
 import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../plan/template/template.ts';
@@ -60,6 +60,8 @@ export class Variables implements Scope {
   secretReads = 0;
   /** Hears of each variable that is read, until the next `begin`. */
   listener: { onRead(name: string): void } | null = null;
+  /** Each `${...}` that was a list or null since the current request began to be rendered. */
+  listsAndNulls: Map<string, 'lists' | 'nulls'> | null = null;
   readonly #sources: VariableSources;
   readonly #values = new Map<string, Value>();
   #shared: ReadonlyMap<string, Value> | null = null;
@@ -151,8 +153,13 @@ export class Variables implements Scope {
 
   /** Returns the value of the name or expression in a `${...}`. If there is no value, `problem` says why. */
   lookUp(text: string): Value | undefined {
-    const value = this.#named(text);
-    if (value !== undefined) return value;
+    const value = this.#named(text) ?? this.#computed(text);
+    if (value?.isJson === true && (isList(value) || value.text === 'null'))
+      (this.listsAndNulls ??= new Map()).set(text, isList(value) ? 'lists' : 'nulls');
+    return value;
+  }
+
+  #computed(text: string): Value | undefined {
     if (!isExpression(text)) {
       this.problem = this.whyUnset(text);
       return undefined;
