@@ -106,6 +106,7 @@ it.each([
   ['with some entries being replaced', replaced],
 ])(
   'W3, W8: a power cut at any moment while space is freed on a full disk loses no acknowledged entries (%s)',
+  { tags: 'long' },
   async (_, each) => {
     const whole = new SimulatedDisk();
     expect(await fill(whole, each)).toBe(each.batches.length);
