@@ -174,6 +174,7 @@ describe('each kind of step', () => {
         '4 WebSockets did not open, 5 messages could not be sent in time, 6 messages did not arrive.',
       'Not included in these times: 1 request that failed without a response, 1 WebSocket that could not be opened, ' +
         '1 message that could not be sent, 1 message that did not arrive.',
+      'Totals include all steps. Requests alone: p50 5.00 ms, p99 ≥ 2.00 s.',
     ]);
   });
 

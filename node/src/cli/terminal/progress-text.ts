@@ -9,9 +9,11 @@ import {
   type LiveRun,
   type RecentFigures,
   type RunProgress,
+  shareText,
   stageText,
   type TimeName,
   verdictText,
+  worstFailures,
 } from '../../load/results.ts';
 import { formatCount, formatCounted, formatRate, formatRunTime, shortTime } from '../../lib/text/format-number.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
@@ -120,9 +122,12 @@ function nowText(progress: RunProgress): string | null {
   ].join(', ')}`;
 }
 
-function failedText({ failed, errors }: RecentFigures): string {
+function failedText(recent: RecentFigures): string {
+  const { failed, errors } = recent;
+  const worst = worstFailures(recent);
+  const share = worst.only === undefined ? '' : `; ${shareText(worst)} of ${worst.only}`;
   const causes = errorsByCount(errors).map(([cause, count]) => `${formatCount(count)} ${cause}`);
-  return `${formatCount(failed)} failed${causes.length === 0 ? '' : ` (${causes.join(', ')})`}`;
+  return `${formatCount(failed)} failed${causes.length === 0 ? '' : ` (${causes.join(', ')}${share})`}`;
 }
 
 /** Formats a percentile of the whole run. Returns null if the progress does not have it. */

@@ -250,11 +250,11 @@ function blameIn(run: SimulatedRun): unknown {
 }
 
 describe.each(['node', 'generator'] as const)('a pause of the %s', (of) => {
-  const pause = { of, fromMs: 3_050, toMs: 5_900 };
+  const pause = { of, fromMs: 3_050, toMs: 6_100 };
 
   it.each(['30s', '1s'])('is no stall, although some requests are always open (timeout %s)', (timeout) => {
     let requests = 0;
-    const responseMs = (): number => (++requests % 20 === 0 ? 3_000 : 20);
+    const responseMs = (): number => (++requests % 20 === 0 ? 6_000 : 20);
     expect(blameIn(runOf({ responseMs, pause }, { config: `timeout: ${timeout}` }))).toEqual([[], false]);
   });
 

@@ -14,7 +14,7 @@ import { zeroCounts } from '../../../../node/src/load/measure/measurements.ts';
 import { createMeasurements } from '../../../../node/src/load/measure/merge.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { resultShape } from '../../../../node/src/load/result/schema/result-shape.ts';
-import { exitCodeOf, headlineOf, worstFailures } from '../../../../node/src/load/results.ts';
+import { exitCodeOf, headlineOf, timeNotes, worstFailures } from '../../../../node/src/load/results.ts';
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import { keyFigures } from '../../../../node/src/report/content/summary.ts';
 import { metricLines } from '../../../../node/src/report/tables/metrics.ts';
@@ -85,6 +85,7 @@ describe('messages', () => {
     expect(exitCodeOf(report)).toBe(0);
     expect(headlineOf(report).reason).toMatch(/^4 of 16 requests failed \(25.0 %\)/);
     expect(keyFigures(report)[2]).toMatchObject({ label: 'Failed requests', value: '25.0 %' });
+    expect(timeNotes(report).join()).toContain('Requests alone: p50 200 ms');
     const refused = { only: 'requests', attempts: 16, failed: 4 };
     expect(worstFailures(recentFigures(input.timeline.run, 4)!)).toEqual(refused);
     expect(summarize(report, 'key', '')).toMatchObject({ attempts: 52, undiluted: refused });

@@ -65,8 +65,19 @@ export function timeNotes(report: RunReport): readonly string[] {
   return [
     ...(unanswered.length > 0 ? [`≥ is a lower bound: ${unanswered.join(', ')}.`] : []),
     ...(missing.length > 0 ? [`Not included in these times: ${missing.join(', ')}.`] : []),
+    ...mixedTimeNotes(report),
     ...inflatedRateNotes(report),
   ];
+}
+
+/** Messages that have already arrived take no time, so they can make a slow target look instant. */
+function mixedTimeNotes({ totals }: RunReport): readonly string[] {
+  const alone = totals.only?.requests?.response;
+  if (alone === undefined || alone.count === 0 || alone.count === totals.response.count) return [];
+  const times = (['p50', 'p99'] as const).map(
+    (name) => `${name} ${formatBound(alone[name], isLowerBound(alone, name))}`,
+  );
+  return [`Totals include all steps. Requests alone: ${times.join(', ')}.`];
 }
 
 function missingTimes(report: RunReport): readonly string[] {
