@@ -6,6 +6,7 @@ import { proposeRun } from '../../../../../node/src/cluster/state/compat/proposa
 import { TuttiError } from '../../../../../node/src/lib/errors.ts';
 import type { Log } from '../../../../../node/src/lib/log.ts';
 import { FieldValues } from '../../../../../node/src/load/generator/scenario/values/field-values.ts';
+import { TrafficMask } from '../../../../../node/src/load/secrets/traffic-mask.ts';
 import { minimal, planOf, problemsOf } from '../../plan/a-plan.ts';
 import { someVariables } from './a-response.ts';
 import { get, runFlow } from './flow/run-flow.ts';
@@ -47,9 +48,19 @@ it.each<[object, string[]]>([
 
 it('the elements of a secret list are secrets', () => {
   const variables = someVariables({});
-  variables.assign('keys', { text: '["hunter2"]', isJson: true, isSecret: true });
+  const keys = [1.2345, 'a"word', ...Array.from({ length: 120 }, (_, at) => `word${at}`)];
+  variables.assign('keys', { text: JSON.stringify(keys), isJson: true, isSecret: true });
   new FieldValues({ name: 'key', value: '${keys}', each: true }).render(variables);
-  expect(variables.secrets()).toContain('hunter2');
+  const mask = new TrafficMask();
+  for (const secret of variables.secrets()) mask.learn(secret);
+  expect(mask.text(keys.join(' '))).toMatch(/^[* ]+$/);
+});
+
+it('"each" refuses a list that would block the generator', { tags: 'long' }, () => {
+  const variables = someVariables({});
+  variables.set('ids', `[${'null,'.repeat(100_000)}1]`, true);
+  expect(new FieldValues({ name: 'id', value: '${ids}', each: true }).render(variables)).toBeNull();
+  expect(variables.problem).toContain('more than 100000 elements');
 });
 
 it.each([

@@ -31,9 +31,20 @@ export class FieldValues {
     if (list.isStandIn) return [list.text];
     if (!isList(list)) return variables.refuse(this.template, notAList);
     const texts = elementsOf(list.text);
-    if (reads !== variables.secretReads) for (const text of texts) variables.asSecret({ text, isJson: false });
+    if (texts.length > maxElements)
+      return variables.refuse(this.template, `has more than ${maxElements} elements; give "each" a shorter list`);
+    if (reads !== variables.secretReads) hideAll(texts, variables);
     return texts;
   }
+}
+
+/** Sending this many takes a few tenths of a second, in which the generator does nothing else. */
+const maxElements = 100_000;
+
+/** An iteration remembers only a few secrets, but the mask finds all texts of a list that JSON does not escape. */
+function hideAll(texts: readonly string[], variables: Variables): void {
+  for (const text of texts) if (JSON.stringify(text) !== `"${text}"`) variables.hide(text);
+  variables.hide(JSON.stringify(texts));
 }
 
 const notAList = 'is not a list, which "each" needs; extract it with "pick: all", or use split() or parseJson()';
