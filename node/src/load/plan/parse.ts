@@ -1,5 +1,6 @@
 import { buildPlan, withScenarioIteration } from './build/build.ts';
 import { withRespelledNumbers } from './build/respelled-numbers.ts';
+import { withVariablesUsedAsText } from './compat/spelled-variables.ts';
 import { withLiteralText } from './template/literal-text.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from './yaml/look-alikes.ts';
@@ -69,5 +70,5 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Fi
   if (!parsed.success || all.length > 0) return all;
   const built = buildPlan(parsed.data, document, data, variables.setsOfScenario);
   const plan = withLiteralText(variables.hasScenarioIteration ? withScenarioIteration(built) : built);
-  return document.finish(withRespelledNumbers(plan, document));
+  return document.finish(withRespelledNumbers(withVariablesUsedAsText(plan), document));
 }

@@ -64,7 +64,8 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     guarded('yes', 'on == true || on == "yes"'),
   ],
   ['with true or false, but it is a number', guarded('1'), guarded('1', '0 < on == true')],
-  ['with text, but it is true or false', guarded('True', '"True" != vars.on'), guarded('"True"', 'on != "True"')],
+  ['with text, but it is true or false', guarded('true', '"true" != vars.on'), guarded('"true"', 'on != "true"')],
+  ['on stays text', guarded('True', '"True" != vars.on'), guarded('"True"', 'on != "True"')],
   [
     '"zip" begins with 0 or +',
     { steps: posting('json: {zip: [01234]}') },

@@ -59,9 +59,15 @@ export function templateExpressions(plan: Plan): readonly string[] {
   return listed(plan).length === 0 ? [] : listed(withLiteralText(plan));
 }
 
+/** Lists the conditions of a plan, and the expressions in its templates. */
+export const expressionsIn = (plan: Plan): readonly string[] => [
+  ...bareExpressions(plan),
+  ...templateExpressions(plan),
+];
+
 /** Lists the functions that the expressions of a plan call. */
 export const functionsCalledIn = (plan: Plan): readonly string[] =>
-  [...bareExpressions(plan), ...templateExpressions(plan)].flatMap((text) => namesIn(text).calls);
+  expressionsIn(plan).flatMap((text) => namesIn(text).calls);
 
 /** Lists the fields of `response` that the conditions of a plan read. Elsewhere, `response` is an ordinary variable. */
 export function responseFieldsReadIn(plan: Plan): readonly string[] {

@@ -116,3 +116,15 @@ it.each([
     },
   });
 });
+
+it.each([
+  ['on == "True"', false],
+  ['"a" + vars.on == "aTrue" && bool(on)', false],
+  ['on in ["True", "yes"] || on.startsWith("T") || urlEncode(on) == "1"', false],
+  ['on == "True" || on == true', true],
+  ['bool(on) && "on" == "on"', true],
+  ['on', true],
+])('with the condition %s, True is a boolean: %s', (condition, isJson) => {
+  const plan = planOf(posting('json: {}').replace('\nvariables', `\n        if: '${condition}'\nvariables`));
+  expect(plan.variables![0]).toEqual({ name: 'on', text: 'True', isJson });
+});
