@@ -5,17 +5,6 @@ import { httpLimits } from './limits.ts';
 export const headTooLong = `the headers of the response are longer than ${httpLimits.headBytes / 1024} KiB`;
 export const unrequestedSwitch = 'the target switched protocols without being asked';
 
-/** Trims a text of bytes. `String.trim` would also remove 0xA0, which ends characters such as "à" in UTF-8. */
-export function trimValue(value: string): string {
-  let start = 0;
-  let end = value.length;
-  while (start < end && isWhiteSpace(value.charCodeAt(start))) start++;
-  while (start < end && isWhiteSpace(value.charCodeAt(end - 1))) end--;
-  return value.slice(start, end);
-}
-
-const isWhiteSpace = (byte: number): boolean => byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);
-
 /**
  * Returns the length that a Content-Length states, or an error message. `earlier` is the length from an earlier header,
  * or -1. Proxies may repeat a length, also as a list (RFC 9110, section 8.6).

@@ -54,3 +54,14 @@ export function parseCustomHeaders(text: string): ParseResult<readonly NameValue
   }
   return { ok: true, value: [...headers.values()] };
 }
+
+/** Trims the bytes of a header. `String.trim` would also remove 0xA0, which ends characters such as "à" in UTF-8. */
+export function trimValue(value: string): string {
+  let start = 0;
+  let end = value.length;
+  while (start < end && isWhiteSpace(value.charCodeAt(start))) start++;
+  while (start < end && isWhiteSpace(value.charCodeAt(end - 1))) end--;
+  return value.slice(start, end);
+}
+
+const isWhiteSpace = (byte: number): boolean => byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);

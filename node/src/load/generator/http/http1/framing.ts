@@ -1,4 +1,5 @@
-import { readContentLength, trimValue } from '../header-rules.ts';
+import { trimValue } from '../../../plan/values/headers.ts';
+import { readContentLength } from '../header-rules.ts';
 
 /** Determines from the headers of a response where its body ends (RFC 9112, section 6.3). */
 export class Framing {

@@ -1,4 +1,4 @@
-import { trimValue } from '../header-rules.ts';
+import { trimValue } from '../../../plan/values/headers.ts';
 import type { HttpRequest } from '../request.ts';
 import type { Field } from './hpack/tables.ts';
 

@@ -2,7 +2,7 @@ import { spendWork } from '../../../../lib/work-limit.ts';
 import { readXml, XmlDocument } from '../../../plan/xml/xml-document.ts';
 import { keptBodyBytes, type Response } from '../../response.ts';
 import { CookieJar, type ReceivedCookies } from '../../http/cookie-jar.ts';
-import { trimValue } from '../../http/header-rules.ts';
+import { trimValue } from '../../../plan/values/headers.ts';
 import { HtmlDocument } from './html-document.ts';
 import { JsonDocument } from './json-document.ts';
 import { ScannedJson } from './json-scanner.ts';

@@ -1,4 +1,5 @@
-import { describeHeader, readContentLength, trimValue, unrequestedSwitch } from '../../header-rules.ts';
+import { trimValue } from '../../../../plan/values/headers.ts';
+import { describeHeader, readContentLength, unrequestedSwitch } from '../../header-rules.ts';
 import type { Field } from '../hpack/tables.ts';
 
 /** Counts the bytes of frames. */
