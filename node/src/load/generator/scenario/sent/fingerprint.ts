@@ -18,7 +18,7 @@ const maxShortLength = 128;
 export class Fingerprinter {
   #bytesLeft = firstBytes;
   /** The path and the headers of the previous request by position, because most of them never change. */
-  readonly #texts: { name: string; value: string; hash: number; isIgnored: boolean }[] = [];
+  readonly #texts: { name: string; seed: number; value: string; hash: number; isIgnored: boolean }[] = [];
   /** A body without variables is the same buffer each time. */
   readonly #bodies = new WeakMap<Buffer, number>();
 
@@ -35,12 +35,18 @@ export class Fingerprinter {
   #ofText(position: number, name: string, value: string): number {
     let last = this.#texts[position];
     if (last?.name !== name)
-      last = this.#texts[position] = { name, value, hash: 0, isIgnored: ignoredHeaders.test(name) };
+      last = this.#texts[position] = {
+        name,
+        seed: hashText(name, 1),
+        value,
+        hash: 0,
+        isIgnored: ignoredHeaders.test(name),
+      };
     else if (last.value === value) return last.hash;
     if (last.isIgnored) return 0;
     this.#bytesLeft -= value.length;
     last.value = value;
-    return (last.hash = hashText(value, hashText(name, 1)));
+    return (last.hash = hashText(value, last.seed));
   }
 
   #ofBody(body: Buffer | StreamedBody): number {
