@@ -14,6 +14,7 @@ import { hash } from '../schedule/choose-scenario.ts';
 import { RunContext, type RunInputs } from './run-context.ts';
 import { SampleRecorder, type SampleRecorderOptions } from './sample-recorder.ts';
 import { createRecorders } from './scenario/sent/scenario-recorder.ts';
+import { rowSourcesOf } from '../schedule/row-sources.ts';
 
 /**
  * Creates an engine, by default with a real clock and real sockets. Throws PLAN_INVALID for a plan that validation
@@ -67,7 +68,9 @@ export function createEngine(
       protocols['call']?.countInto?.(measurements.scenarios[0]!);
       const clocks = { nowMs, runMs, unixMs: sources.unixMs, cpuMs: () => loop.cpuMs() };
       if (parts.samples) samples = new SampleRecorder(plan, measurements, { ...parts.samples, ...clocks, node });
-      const recorders = plan.isBeforeRules5 ? [] : createRecorders(plan, data, measurements, parts.digestKey);
+      const recorders = plan.isBeforeRules5
+        ? []
+        : createRecorders(plan, rowSourcesOf(plan), data, measurements, parts.digestKey);
       const recording = { measurements, recorders, samples, runMs };
       return new ScenarioRunner({ scenarios, data, protocols, random, sources, nowMs, ...recording }, host);
     },

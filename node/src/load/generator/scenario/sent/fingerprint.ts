@@ -1,6 +1,12 @@
 import { crc32 } from 'node:zlib';
-import type { StreamedBody } from '../../http/request.ts';
-import type { Sent } from '../step-protocol.ts';
+import type { NameValue } from '../../../plan/plan.ts';
+
+/** The parts by which requests differ. Of a body that is read from disk, only the pieces in memory count. */
+export interface ComparedRequest {
+  readonly path: string;
+  readonly headers: readonly NameValue[];
+  readonly body: Buffer | { readonly inMemory?: readonly Buffer[] } | null;
+}
 
 /** These headers change by themselves, so they would make equal requests look different. */
 const ignoredHeaders = /^(?:traceparent|sec-websocket-key|grpc-previous-rpc-attempts)$/i;
@@ -23,13 +29,13 @@ export class Fingerprinter {
   readonly #bodies = new WeakMap<Buffer, number>();
 
   /** Returns null while the step has used up its bytes. */
-  of({ path, headers, body }: Sent): number | null {
+  of({ path, headers, body }: ComparedRequest): number | null {
     if ((this.#bytesLeft += bytesPerRequest) < 0) return null;
     let hash = this.#ofText(0, '', path);
     // A sum lets an ignored header be present or absent.
     for (let at = 0; at < headers.length; at++)
       hash = (hash + this.#ofText(at + 1, headers[at]!.name, headers[at]!.value)) | 0;
-    return body === null ? hash : mix(hash, this.#ofBody(body as Buffer | StreamedBody));
+    return body === null ? hash : mix(hash, this.#ofBody(body));
   }
 
   #ofText(position: number, name: string, value: string): number {
@@ -49,7 +55,7 @@ export class Fingerprinter {
     return (last.hash = hashText(value, last.seed));
   }
 
-  #ofBody(body: Buffer | StreamedBody): number {
+  #ofBody(body: NonNullable<ComparedRequest['body']>): number {
     // A step always streams the same files, so only the fields between them can differ.
     if (!Buffer.isBuffer(body)) return (body.inMemory ?? []).reduce((hash, each) => mix(hash, this.#ofBody(each)), 1);
     if (body.length <= maxShortLength) {

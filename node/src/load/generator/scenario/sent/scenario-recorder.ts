@@ -3,7 +3,6 @@ import type { SentCount } from '../../../measure/sent.ts';
 import { nodesOf, wholeFlowOf } from '../../../plan/flow.ts';
 import type { Plan, Scenario } from '../../../plan/plan.ts';
 import { placeholdersAt } from '../../../plan/template/used-variables.ts';
-import { rowSourcesOf } from '../../../schedule/row-sources.ts';
 import type { DataSource, ScenarioData } from '../values/data-source.ts';
 import type { NamedValue, Value, Variables } from '../values/variables.ts';
 import { DistinctRecorder, StepRecorder } from './step-recorder.ts';
@@ -11,11 +10,11 @@ import { DistinctRecorder, StepRecorder } from './step-recorder.ts';
 /** Returns a recorder for each scenario that has steps. `digestKey` is the run's, if this node has it. */
 export function createRecorders(
   plan: Plan,
+  { files, sets }: Record<'files' | 'sets', readonly ({ readonly id: number } | null)[]>,
   data: readonly ScenarioData[],
   { scenarios }: Measurements,
   digestKey: string | undefined,
 ): readonly (ScenarioRecorder | null)[] {
-  const { files, sets } = rowSourcesOf(plan);
   return plan.scenarios.map((scenario, at) => {
     const { file, sets: own } = data[at]!;
     const ids = new Map(own.map((set, position) => [set, sets[scenario.sets![position]!]!.id]));

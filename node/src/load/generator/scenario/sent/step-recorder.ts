@@ -8,8 +8,7 @@ import {
   type SentValues,
   sentValues,
 } from '../../../measure/sent.ts';
-import type { Sent } from '../step-protocol.ts';
-import { Fingerprinter } from './fingerprint.ts';
+import { type ComparedRequest, Fingerprinter } from './fingerprint.ts';
 
 const valuesOf = (measured: StepMeasurements): SentValues => (measured.sent ??= sentValues.create());
 
@@ -40,7 +39,7 @@ export class StepRecorder {
   readonly #fingerprinter = new Fingerprinter();
   readonly #requests: DistinctRecorder | null;
   /** A request without variables is the same object each time. One with a body is not kept, because it may be large. */
-  #previous: Sent | null = null;
+  #previous: ComparedRequest | null = null;
 
   /** `key` must be the same for this step on all nodes. Without it, requests are not compared. */
   constructor(measured: StepMeasurements, key: string | null) {
@@ -49,7 +48,7 @@ export class StepRecorder {
   }
 
   /** Records a request with its cookies and credentials, a message, or the input of a call. */
-  request(sent: Sent): void {
+  request(sent: ComparedRequest): void {
     const requests = this.#requests;
     if (sent === this.#previous || requests?.isFull === true) return;
     const fingerprint = requests && this.#fingerprinter.of(sent);
