@@ -126,5 +126,4 @@ it.each([
     // The log did move its beginning before the snapshot's own batch was written.
     expect([...early].filter((index) => index > 0 && index < each.lastBase.index)).not.toEqual([]);
   },
-  60_000,
 );
