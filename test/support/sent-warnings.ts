@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 
 /** Matches each warning about what a run really sent, and no warning about a plan. sent.test.ts checks the former. */
 export const sentWarning =
-  /used only \d+ of the|of the unique rows|had only \d+ of its|a redirect turned|cut off [\d,]+ (?:list|response|page)|sent the same request|never ran in/;
+  /used only \d+ of the|all rounds of a loop|had only \d+ of its|a redirect turned|cut off [\d,]+ (?:list|response|page)|sent the same request|never ran in/;
 
 /** Expects no such warning in a report, or in the output of a command, whose lines may be wrapped. */
 export function expectSentAsPlanned(result: string | { readonly warnings?: readonly string[] }): void {

@@ -63,7 +63,7 @@ export async function replayImport(
       : `The plan does less than the ${first.format === 'HAR' ? 'recording' : 'file'}, because it leaves out ${missing.join(', ')}. `;
   const outcome = `${count(result)}${result.users > 1 ? ', with two users at once' : ''}.`;
   const suspects = section(
-    'The replay has sent a recorded id in these requests. Check the items that you recorded:',
+    'These requests of the replay may have changed a recorded item. Check the items that you recorded:',
     shortList(result.suspects.map(describe), maxChanges),
   );
   if (result.differing === null) {

@@ -17,7 +17,9 @@ const notesOf = ({ neverRan, redirectedToGet, cutOff = {} }: NamedStep): string 
   ].join(', ');
 
 export function sentTable(report: RunReport): Table {
-  const steps = stepsOf(report).filter((step) => step.distinctRequests ?? notesOf(step));
+  const all = stepsOf(report);
+  // Some media fold a long table, so the steps with notes come first.
+  const steps = [...all.filter(notesOf), ...all.filter((step) => step.distinctRequests && !notesOf(step))];
   return tableOf('What was sent', steps, [
     stepColumn,
     figure('Sent', ({ requests }) => formatCount(requests)),

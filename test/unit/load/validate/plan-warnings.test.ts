@@ -52,6 +52,15 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     withIds(`form: {a: '\${toJson(ids)}', b: '\${ids.join(",")}', c: '{"ids": \${ids}}'}`),
     withIds("multipart: [{name: a, value: '${ids}', contentType: application/json}]"),
   ],
+  ['the list ${ids}', withIds("body: 'id=${ids}', headers: {Content-Type: application/x-www-form-urlencoded}")],
+  [
+    'is not valid JSON',
+    { ...withIds("body: '[${on}]', headers: {Content-Type: application/json}"), top: 'variables: {on: True}' },
+    {
+      ...withIds(`body: '["\${on}", \${bool(on)}]', headers: {Content-Type: application/json}`),
+      top: 'variables: {on: True}',
+    },
+  ],
   [
     'sends the list ${tags}',
     { scenario: 'dataFile: {format: json, content: \'[{"tags": [1]}]\'}', steps: get('/${tags}') },

@@ -14,9 +14,10 @@ import { areTooFew } from './too-few.ts';
 export function rowWarnings(report: RunReport, input: ReportInput): readonly string[] {
   const plan = input.observedPlan;
   if (plan === undefined) return [];
-  return dataUsesOf(plan, summaryOf(input).whole).flatMap((use) =>
-    use.source.strategy === 'unique' ? repeatedInLoop(use, plan, report) : fewRows(use, plan),
-  );
+  return dataUsesOf(plan, summaryOf(input).whole).flatMap((use) => [
+    ...repeatedInLoop(use, plan, report),
+    ...(use.source.strategy === 'unique' ? [] : fewRows(use, plan)),
+  ]);
 }
 
 const titleOf = ({ isSet, name }: DataUse): string => (isSet ? `the set "${clip(name)}"` : clip(name, 200));
@@ -47,29 +48,50 @@ function fewRows(use: DataUse, plan: Plan): readonly string[] {
 
 /** A row that is also read outside the loop, such as an account, is meant to last for the whole iteration. */
 function repeatedInLoop(use: DataUse, plan: Plan, report: RunReport): readonly string[] {
-  if (use.source.isPerUser) return [];
+  const { isPerUser, strategy, rowCount } = use.source;
+  const isUnique = strategy === 'unique';
+  if (isPerUser || (!isUnique && use.iterations > enoughRows * rowCount)) return [];
   return use.source.scenarios.flatMap((at) => {
     const { name, steps, succeeded, failed, duringLoad } = report.scenarios[at]!;
     const iterations = Math.min(use.iterations, Math.max(succeeded + failed, duringLoad?.begun ?? 0));
     const rounds = steps.map(({ requests, retries }) => requests - (retries?.requests ?? 0));
     if (iterations === 0 || rounds.every((count) => count <= iterations)) return [];
     const uses = usesOf(plan, plan.scenarios[at]!);
-    const readers = uses.all.filter(({ reads }) => reads.some((each) => use.variables.includes(each)));
+    const readers = readersOf(use.variables, uses);
     if (!readers.every((reader) => isRepeatedAlike(reader, uses))) return [];
     const row = readers
+      // Reading the same item again is ordinary, unless the plan has asked for unique rows.
+      .filter(({ step }) => isUnique || (step?.kind === 'request' && step.method !== 'GET'))
       .flatMap(({ node }) => ('step' in node ? [node.step] : []))
       .find((each) => rounds[each]! > iterations);
     if (row === undefined) return [];
     return (
-      `"${steps[row]!.name}" of "${name}" ran ${formatCount(rounds[row]!)} times with only ${formatCount(iterations)} of the unique rows of ${titleOf(use)}, ` +
+      `"${steps[row]!.name}" of "${name}" ran ${formatCount(rounds[row]!)} times with only ${formatCount(iterations)} of the ${isUnique ? 'unique' : formatCount(rowCount)} rows of ${titleOf(use)}, ` +
       'because all rounds of a loop have the row of their iteration; run more iterations instead of the loop'
     );
   });
 }
 
-/** A loop that polls, or a step that combines the row with each element of a list, repeats the row on purpose. */
-function isRepeatedAlike({ node, reads }: Use, { all }: SequenceUses): boolean {
+/** Lists the uses of these variables, also through the variables that `set` or `with` derives from them. */
+function readersOf(variables: readonly string[], { all }: SequenceUses): readonly Use[] {
+  const derived = new Set(variables);
+  const readers: Use[] = [];
+  for (const use of all) {
+    if (!use.reads.some((name) => derived.has(name))) continue;
+    if (use.node.type === 'set') for (const name of use.writes) derived.add(name);
+    else readers.push(use);
+  }
+  return readers;
+}
+
+/** A loop that polls repeats the row on purpose, and so does a step that combines it with an element, a page or a cursor. */
+function isRepeatedAlike(reader: Use, uses: SequenceUses): boolean {
+  const advancing = uses.all.flatMap(({ reads, writes, isInLoop }) =>
+    writes.filter((name) => isInLoop && reads.includes(name)),
+  );
+  const readsAny = (variables: readonly string[]): boolean => readersOf(variables, uses).includes(reader);
   const repeatsAlike = (loop: FlowNode): boolean =>
-    loop.type === 'repeat' ? loop.until === null && loop.max > 1 : loop.type === 'forEach' && !reads.includes(loop.as);
-  return all.some(({ node: loop }) => loop !== node && repeatsAlike(loop) && nodesOf([loop]).includes(node));
+    loop.type === 'repeat' ? loop.until === null && loop.max > 1 : loop.type === 'forEach' && !readsAny([loop.as]);
+  const around = uses.all.filter(({ node }) => node !== reader.node && nodesOf([node]).includes(reader.node));
+  return !readsAny(advancing) && around.some(({ node }) => repeatsAlike(node));
 }

@@ -5,7 +5,7 @@ import { childrenOf, columnVariables, iterationFlowOf, nodesOf } from '../../pla
 import { planLimits } from '../../plan/limits.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { namesIn } from '../../plan/template/expression-text.ts';
-import { variablesOf } from '../../plan/template/template.ts';
+import { placeholdersOf, variablesOf } from '../../plan/template/template.ts';
 import { sentTemplates } from '../../plan/template/used-variables.ts';
 import type { RunReport, ScenarioReport } from '../../result/schema/report.ts';
 import { dataUsesOf } from '../build-sent.ts';
@@ -96,12 +96,20 @@ function equalRequests({ plan, planned, report, changing }: ObservedScenario): r
     // A step that only some iterations run may have been chosen by the very value that it sends.
     if (requests < report.succeeded || distinctRequests?.count !== 1 || distinctRequests.isLowerBound) return [];
     const variable = sentTemplates(planned.steps[row]!)
-      .flatMap((template) => variablesOf(template, columns))
+      .flatMap(placeholdersOf)
+      // A column that is sent unchanged simply has one value, as a tenant may.
+      .filter((text) => !changing.has(text) && !needsLongerRun(text, report))
+      .flatMap((text) => variablesOf([{ variable: text }], columns))
       .find((name) => changing.has(name));
     if (variable === undefined) return [];
     return `${titleOf(report, row)} sent the same request ${formatCount(requests)} times, although it uses \${${clip(variable)}}; check its values with "tutti try --verbose"`;
   });
 }
+
+/** Recognizes an expression such as `iteration / 100` in a run of 50 iterations. */
+const needsLongerRun = (expression: string, { succeeded }: ScenarioReport): boolean =>
+  /\b(?:i|scenarioI)teration\b/.test(expression) &&
+  (expression.match(/\d+/g) ?? []).some((digits) => Number(digits) >= succeeded);
 
 /** A branch that depends on a response or on a setting is often meant to stay unused, so it gets no warning. */
 function skippedBlocks(scenario: ObservedScenario, flow: readonly FlowNode[]): readonly string[] {
@@ -125,7 +133,9 @@ function skippedBlocks(scenario: ObservedScenario, flow: readonly FlowNode[]): r
     const always = (outcome: boolean) => (): string | null => {
       const { variables } = namesIn(node.condition, columnVariables(plan));
       const isByData = variables.length > 0 && variables.every((name) => changing.has(name));
-      return isByData ? `its condition on \${${clip(variables[0]!)}} was always ${outcome}` : null;
+      return isByData && !needsLongerRun(node.condition, report)
+        ? `its condition on \${${clip(variables[0]!)}} was always ${outcome}`
+        : null;
     };
     return [...inBlock(node.steps, always(false)), ...inBlock(node.else, always(true))];
   });

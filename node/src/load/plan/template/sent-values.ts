@@ -52,9 +52,10 @@ export const textValuesOf = (fields: readonly Omit<Field, 'name'>[]): readonly s
 export function textValuesAt(step: Step, generalHeaders: Plan['headers'] = []): readonly string[] {
   const request = requestOf(step);
   if (request === null) return [];
-  const { path, queryParams, content } = request;
+  const { path, queryParams, content, body } = request;
   const headers = [...request.headers, ...generalHeaders];
-  const form = content?.type === 'form' ? content.fields : [];
+  const writtenForm = body !== null && /^[\w.%[\]-]+=/.test(body) ? [{ value: body }] : [];
+  const form = content?.type === 'form' ? content.fields : writtenForm;
   const parts = content?.type === 'multipart' ? content.parts.filter(isPlainPart) : [];
   return [...new Set(textValuesOf([{ value: path }, ...queryParams, ...headers, ...form, ...parts]))];
 }

@@ -1,10 +1,11 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { plainValue, typedValue, type Value } from '../../plan/expression/values.ts';
-import { requestOf } from '../../plan/kinds/kinds.ts';
+import { bodyOf, requestOf } from '../../plan/kinds/kinds.ts';
 import { formOf, type Plan } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../plan/resolve/parameters.ts';
 import { celString } from '../../plan/template/expression-text.ts';
 import { jsonValuesAt, listWarning, textValuesAt, textValuesOf } from '../../plan/template/sent-values.ts';
+import { jsonTemplateToken } from '../../plan/template/used-variables.ts';
 import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../plan/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { isText, type ValueTypes, valueTypes } from './value-types.ts';
@@ -18,6 +19,7 @@ export function valueWarnings(plan: Plan, uses: readonly SequenceUses[]): readon
       ...listsAsText(plan, each, types),
       ...neverEqual(each, types),
       ...columnsInJson(plan, each),
+      ...capitalsInBodies(plan, each),
       ...lostSpellings(plan, each),
       ...templatesInNames(each),
     ];
@@ -93,6 +95,25 @@ function problemInJson(column: string, cells: readonly Value[], isQuoted: boolea
     return `as text, because its true and false have capitals; write '\${bool(${column})}', or '\${${column}}' in quotes if you mean text`;
   if (!texts.some((text) => text !== 'null' && isJsonScalar(text))) return null;
   return `as text in some rows, and as a number or a boolean in others; for text, write '\${${column}}' in quotes`;
+}
+
+/** A `body` is text, in which `True` keeps its spelling even if the text is JSON. */
+function capitalsInBodies(plan: Plan, { sequence, all }: SequenceUses): readonly string[] {
+  const written = new Set(all.flatMap(({ writes }) => writes));
+  const hasCapitals = (name: string): boolean =>
+    [...sampleOf(plan, sequence, name), ...(plan.variables ?? []).filter((each) => each.name === name)].some(
+      ({ text }) => spellsBoolean(text) && !isJsonScalar(text),
+    );
+  return sequence.steps.flatMap((step) => {
+    const body = bodyOf(step).body ?? '';
+    if (!/^\s*[[{]/.test(body) || !body.includes('${')) return [];
+    return [...new Set([...body.matchAll(jsonTemplateToken)].flatMap(([, unquoted]) => unquoted ?? []))]
+      .filter((name) => !written.has(name) && hasCapitals(name))
+      .map(
+        (name) =>
+          `the body of "${step.name}" is not valid JSON, because \${${shown(name)}} spells true or false with capitals; write \${bool(${shown(name)})}`,
+      );
+  });
 }
 
 const encodedName = /\b(urlEncode|xmlEscape|base64|base64Url|hex|sha256|string)\(\s*(\w+)\s*\)/g;

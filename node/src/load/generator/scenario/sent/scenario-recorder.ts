@@ -36,8 +36,22 @@ interface RecordedSource {
   readonly reads: SentCount;
 }
 
-/** Matches `iteration % 10`, `iteration % count`, `iteration % size(list)` and `iteration % list.size()`. */
-const remainder = /(?<![\w.])iteration\)?\s*%\s*(?:size\(\s*)?(\w+)/g;
+/** Matches `a % 10`, `a % count`, `a % size(list)` and `a % list.size()`. */
+const remainder = /(?<![\w.])(\w+)\)?\s*%\s*(?:size\(\s*)?(\w+)/g;
+
+/** Lists the divisors of `iteration`, and of the variables that `set` or `with` copies it to, as the plan writes them. */
+function divisorsIn(scenario: Scenario): readonly string[] {
+  const nodes = nodesOf(wholeFlowOf(scenario));
+  const copies = new Set(['iteration']);
+  for (const { name, value } of nodes.flatMap((node) => (node.type === 'set' ? node.values : []))) {
+    if (copies.has(/^"?\$\{(?:int\()?(\w+)\)?\}"?$/.exec(value)?.[1] ?? '')) copies.add(name);
+    else copies.delete(name);
+  }
+  return nodes
+    .flatMap((node) => placeholdersAt(scenario, node))
+    .flatMap((text) => [...text.matchAll(remainder)])
+    .flatMap(([, dividend, divisor]) => (copies.has(dividend!) ? divisor! : []));
+}
 
 /** Records what the iterations of one scenario use and send. */
 export class ScenarioRecorder {
@@ -67,10 +81,7 @@ export class ScenarioRecorder {
       this.sources.set(source, recorded);
       for (const name of source.variables) this.sourcesByVariable.set(name, recorded);
     }
-    const divisors = nodesOf(wholeFlowOf(scenario))
-      .flatMap((node) => placeholdersAt(scenario, node))
-      .flatMap((text) => [...text.matchAll(remainder)].map((match) => match[1]!));
-    this.#unresolved = new Set(divisors);
+    this.#unresolved = new Set(divisorsIn(scenario));
   }
 
   /** Records the remainders of an iteration that has ended. A divisor keeps the first value that its variable had. */
