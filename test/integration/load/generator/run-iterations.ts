@@ -44,7 +44,7 @@ export async function runIterations(
   const measurements = createMeasurements(plan);
   let left = 0;
   let finish = (): void => undefined;
-  const runner = new ScenarioRunner(
+  const runner: ScenarioRunner = new ScenarioRunner(
     {
       protocols,
       measurements,
@@ -57,7 +57,8 @@ export async function runIterations(
       iterationEnded: () => {
         if (--left === 0) finish();
       },
-      wakeSooner: () => undefined,
+      // On a busy machine, an iteration uses up its slice of time and asks to go on at once.
+      wakeSooner: () => void setImmediate(() => runner.wake(nowMs())),
     },
   );
   let iteration = 0;
