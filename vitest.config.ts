@@ -12,6 +12,7 @@ const withProcesses = 'test/{integration,e2e}/**/*.test.ts';
 /** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
 const withBrowser = [
   'test/e2e/{history,import,live-page,odd-responses,reports,standalone-page}.long.test.ts',
+  'test/integration/server/protected-reading.long.test.ts',
   'test/apps/*.test.ts',
 ];
 /** These replace modules, for which they need Vite's loader. */
