@@ -95,8 +95,11 @@ function inEffect<Change extends { readonly fromMs: number }>(run: Run, changes:
 function possibleOverlaps(run: Run): Pick<ReportInput, 'possibleOverlaps'> {
   const overlaps = (run.visits ?? []).flatMap(({ agent, givenUpAtMs: atMs }) => {
     if (atMs === undefined) return [];
+    const key = agentKey(agent);
+    // The node keeps its stripe until a table leaves it out, and a load may begin in that time.
+    const untilMs = run.tables.find(({ fromMs, slots }) => fromMs >= atMs && !slots.includes(key))?.fromMs ?? atMs;
     const hadUsers = (each: Schedule): boolean =>
-      each.isClosed && atMs < Math.min(each.endMs, runEndMs(run)) && heldStripes(run, each, atMs).has(agentKey(agent));
+      each.isClosed && atMs < Math.min(each.endMs, runEndMs(run)) && heldStripes(run, each, untilMs).has(key);
     return schedulesOf(run.plan).some(hadUsers) ? [{ node: agent.node, atMs }] : [];
   });
   return overlaps.length === 0 ? {} : { possibleOverlaps: overlaps };
