@@ -98,7 +98,7 @@ describe('between regions, where the horizon lies further ahead than a node can 
   });
 
   it('a stop costs no arrival if the node has not yet heard of the start', async () => {
-    const sim = await runningFarAt(-Infinity, 1);
+    const sim = await runningFarAt(-Infinity, 2);
     await sim.until(() => sim.run(sim.leader()!.id)!.phase.name === 'scheduled');
     await sim.until(() => sim.run(follower(sim))!.phase.name !== 'preparing');
     expect(sim.run(follower(sim))!.phase.name).toBe('ready');
