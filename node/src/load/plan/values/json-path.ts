@@ -24,9 +24,14 @@ export function parseJsonPath(text: string): ParseResult<string> {
 const quotedOrHyphenated =
   /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|(\.\.?)([A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*-[\w\u0080-\uffff-]*)/g;
 
+/** The parser recurses at each parenthesis, and a thousand of them would overflow the stack. */
+const maxParentheses = 100;
+
 function problemOf(path: string): string | null {
   // Quote only the start of the path, because a filter may compare with a secret.
   const quoted = `"${clip(path.replace(/[?'"=\s].*$/s, '...'))}"`;
+  if (path.split('(').length - 1 > maxParentheses)
+    return `${quoted} has more than ${maxParentheses} opening parentheses; write a simpler filter`;
   try {
     const [problem] = partsOfPath(path).flatMap((part) => regexCallProblem(part) ?? []);
     return problem === undefined ? null : `${quoted} ${problem}`;

@@ -48,9 +48,13 @@ test("names and strings may look like a call: $['match('][?@.a == 'search(']", (
   expect(parseJsonPath("$['match('][?@.a == 'search(']").ok).toBe(true);
 });
 
-test.each(['count(', '(', '@[?'])('a path that only opens with %s is refused', (opening) => {
-  const parsed = parseJsonPath(`$[?${opening.repeat(990 / opening.length)}`);
-  expect(parsed.ok ? '' : parsed.message).toContain('it ends too early');
+test.each([
+  [100, 'count(', 'it ends too early'],
+  [330, '@[?', 'it ends too early'],
+  [990, '(', 'more than 100 opening parentheses'],
+])('a path that opens %i times with %s is refused', (times, opening, reason) => {
+  const parsed = parseJsonPath(`$[?${opening.repeat(times)}`);
+  expect(parsed.ok ? '' : parsed.message).toContain(reason);
 });
 
 function planWith(path: string) {
