@@ -65,7 +65,7 @@ export function dilutedSelections(
   if (type !== undefined) return covered.some(isMeasured) && !covered.every(isMeasured) ? ['measured'] : [];
   if (!metricsOfClasses.includes(metric)) return [];
   const classes = mixedClasses(covered.flatMap(({ steps }) => steps.filter((step) => choosesStep(threshold, step))));
-  // Nobody expects each class to reach a minimum by itself, except for a share of successes. Only requests have a status.
+  // A minimum does not apply to each class separately, except for a share of successes. Only requests have a status.
   const isOfAll =
     status === undefined && (isUpperLimit(threshold) || (statistic === 'share' && threshold.outcome === 'succeeded'));
   return classes.filter(

@@ -258,7 +258,7 @@ const stepTotals = object({
 });
 
 const regionTotals = stepTotals.extend({
-  /** The totals count messages and calls of code as requests. If they mix such classes, this has each by itself. */
+  /** The totals count messages and calls of code as requests. If they mix such classes, this lists each separately. */
   only: optional(z.partialRecord(openEnum<StepClass>(), stepTotals.extend(each(percentiles, 'service', 'lateness')))),
 });
 
