@@ -25,18 +25,13 @@ import type {
   Transport,
   TransportHandlers,
 } from '../transport.ts';
+import { Admission } from './admission.ts';
 import { ConnectionLog } from './connection-log.ts';
 import { DiallerSet } from './dialler-set.ts';
-import { decideAdmission, findAddressTakeover, findIdConflict } from './id-conflicts.ts';
+import { findAddressTakeover, findIdConflict } from './id-conflicts.ts';
 import { PeerEntries, type PeerEntry } from './peer-entry.ts';
 import { PeerProblems, type ProblemSinks } from './peer-problems.ts';
 import { QuietLinks } from './quiet-links.ts';
-
-/**
- * If two processes claim the same id, the one that holds it has this long to show that it is alive: three times the
- * interval of pings and keepalives.
- */
-const proofOfLifeMs = 1_500;
 
 /**
  * The network transport, for any wire protocol. It dials one stream to each listed peer and accepts one from it
@@ -58,7 +53,11 @@ export class PeerTransport implements Transport {
   readonly #acceptor: Acceptor;
   readonly #problems: PeerProblems;
   readonly #connections: ConnectionLog;
-  #pairs: StreamPairs | null = null;
+  readonly #pairs = new StreamPairs({
+    onFrame: (from, frame) => this.#handlers?.onFrame(from, frame),
+    onPeerUp: (peer) => this.#up(peer),
+    onPeerDown: (peer, reason, isRefusal) => this.#down(peer, reason, isRefusal),
+  });
   #handlers: TransportHandlers | null = null;
 
   /** `wires` are all wire protocols, so that a dialler with a different one gets an answer that it can read. */
@@ -91,17 +90,12 @@ export class PeerTransport implements Transport {
   async start(handlers: TransportHandlers): Promise<void> {
     const { bind } = this.#options;
     this.#handlers = handlers;
-    this.#pairs = new StreamPairs({
-      onFrame: (from, frame) => handlers.onFrame(from, frame),
-      onPeerUp: (peer) => this.#up(peer),
-      onPeerDown: (peer, reason, isRefusal) => this.#down(peer, reason, isRefusal),
-    });
     await this.#acceptor.listen(bind.host, bind.port);
     this.#diallers.start();
   }
 
   send(to: NodeId, frame: PeerFrame, onProgress?: () => void): boolean {
-    if (this.#pairs?.isUp(to) !== true) return false;
+    if (!this.#pairs.isUp(to)) return false;
     return this.#upAt.get(to)?.outbound?.send(frame, onProgress) ?? false;
   }
 
@@ -122,7 +116,7 @@ export class PeerTransport implements Transport {
     this.#diallers.remove(entry);
     // Removed before the connection is dropped, because the handler that learns about this may add the peer again.
     this.#entries.remove(entry);
-    this.#pairs?.drop(id, 'closed: it is no longer a member');
+    this.#pairs.drop(id, 'closed: it is no longer a member');
   }
 
   movePeer(id: NodeId, address: string): void {
@@ -154,23 +148,27 @@ export class PeerTransport implements Transport {
     const message = `node "${this.#options.self().nodeId}" refuses node "${id}": ${reason}`;
     const entry = this.#entries.byId(id);
     // The reason is sent on both streams before either ends, because the peer closes one when the other ends.
-    (this.#pairs?.inbound(id) as InboundLink | null | undefined)?.refuse(message);
+    (this.#pairs.inbound(id) as InboundLink | null)?.refuse(message);
     entry?.outbound?.refuse(message);
-    this.#pairs?.drop(id, `refused: ${message}`, true);
+    this.#pairs.drop(id, `refused: ${message}`, true);
     if (entry === undefined) this.#problems.reportFrom({ id, address: null }, id, message);
     else this.#problems.reportAt(entry, message);
   }
 
   async close(): Promise<void> {
     this.#dialQueue.clear();
-    this.#pairs?.dropAll('closed: this node is shutting down');
+    this.#pairs.dropAll('closed: this node is shutting down');
     this.#connections.close();
     this.#diallers.stop();
     await this.#acceptor.close();
   }
 
   #createAcceptor(wires: readonly Wire[]): Acceptor {
-    const { clock, security } = this.#options;
+    const { clock, security, self } = this.#options;
+    const admission = new Admission(this.#entries, this.#pairs, this.#problems, {
+      self,
+      onStranger: (peer, address) => this.#handlers?.onStranger(peer, address),
+    });
     return new Acceptor(
       {
         wire: this.#wire,
@@ -187,23 +185,25 @@ export class PeerTransport implements Transport {
         },
       },
       {
-        findRefusal: (peer, remote, address) => this.#findRefusal(peer, remote, address),
+        findRefusal: (peer, remote, address) => admission.findRefusal(peer, remote, address),
         onOpen: (link) => {
           const entries = this.#entries.candidatesFor(link.identity.nodeId);
           this.#problems.noteLink('inbound', link, entries[0]);
-          this.#pairs?.inboundOpened(link);
+          this.#pairs.inboundOpened(link);
           for (const entry of entries) this.#diallers.wake(entry);
         },
-        onFrame: (link, frame) => this.#pairs?.received(link, frame),
+        onFrame: (link, frame) => this.#pairs.received(link, frame),
         onArriving: ({ identity }) => {
-          if (this.#pairs?.isUp(identity.nodeId) === true) this.#handlers?.onArriving(identity);
+          if (this.#pairs.isUp(identity.nodeId)) this.#handlers?.onArriving(identity);
         },
-        onClosed: (link, reason) => this.#pairs?.closed(link, reason),
+        onClosed: (link, reason) => this.#pairs.closed(link, reason),
         onRefused: (link, reason) => {
           this.#problems.reportFrom({ id: link.identity.nodeId, address: null }, link.remote, reason);
-          this.#pairs?.closed(link, `refused: ${reason}`, true);
+          this.#pairs.closed(link, `refused: ${reason}`, true);
         },
-        onTick: (link) => this.#reportUnlisted(link),
+        onTick: (link) => {
+          if (!this.#upAt.has(link.identity.nodeId)) admission.reportUnlisted(link);
+        },
         onLostByPeer: (ids) => this.#quietLinks.check(ids),
         onProblem: (remote, reason, claimed) => this.#problems.reportFrom(claimed, remote, reason),
       },
@@ -225,14 +225,14 @@ export class PeerTransport implements Transport {
           entry.isKnownVoter || this.#entries.all.indexOf(entry) < Math.min(this.#options.self().listedSize, fewPeers),
         peerCount: () => this.#peerCount,
         callerHost: () => {
-          const link = entry.listed.id === null ? null : (this.#pairs?.inbound(entry.listed.id) as InboundLink | null);
+          const link = entry.listed.id === null ? null : (this.#pairs.inbound(entry.listed.id) as InboundLink | null);
           return link ? canonicalHost(remoteHost(link.remote)) : null;
         },
         pingPolicy: (peer) => ({
           pause: () => this.#quietLinks.pause(peer),
           maxSkipped: () => this.#quietLinks.maxSkipped(peer),
           inboundHeardMs: () =>
-            this.#isUp(entry) ? (this.#pairs!.inbound(peer.nodeId) as InboundLink).lastHeardMs : -Infinity,
+            this.#isUp(entry) ? (this.#pairs.inbound(peer.nodeId) as InboundLink).lastHeardMs : -Infinity,
         }),
         handshake: () => this.#handshake(),
       },
@@ -242,13 +242,13 @@ export class PeerTransport implements Transport {
         onOpen: (link) => this.#outboundOpened(entry, link),
         onClosed: (link, reason, isRefusal) => {
           entry.outboundClosed();
-          this.#pairs?.closed(link, reason, isRefusal);
+          this.#pairs.closed(link, reason, isRefusal);
           this.#applyPendingMove(entry, link.identity.nodeId);
         },
         onRefused: (reason) => this.#problems.reportAt(entry, reason),
         onFailed: (reason, isAbsent) => {
           entry.markFailed(reason);
-          if (entry.dialledBy !== null) this.#problems.repeatNotice(entry, this.#pairs?.inbound(entry.dialledBy));
+          if (entry.dialledBy !== null) this.#problems.repeatNotice(entry, this.#pairs.inbound(entry.dialledBy));
           if (isAbsent) this.#ended(entry);
         },
       },
@@ -278,7 +278,7 @@ export class PeerTransport implements Transport {
   #outboundOpened(entry: PeerEntry<OutboundLink>, link: OutboundLink): void {
     entry.outboundOpened(link);
     this.#problems.noteLink('outbound', link, entry);
-    this.#pairs?.outboundOpened(link);
+    this.#pairs.outboundOpened(link);
   }
 
   #up(peer: PeerIdentity): void {
@@ -288,7 +288,7 @@ export class PeerTransport implements Transport {
     entry.markUp(this.#options.clock.nowMs());
     this.#connections.connected(peer.nodeId, entry.address);
     this.#handlers?.onPeerUp(peer);
-    this.#problems.reportNotices(entry, [this.#pairs?.outbound(peer.nodeId), this.#pairs?.inbound(peer.nodeId)]);
+    this.#problems.reportNotices(entry, [this.#pairs.outbound(peer.nodeId), this.#pairs.inbound(peer.nodeId)]);
   }
 
   #down(peer: PeerIdentity, reason: string, isRefusal: boolean): void {
@@ -314,63 +314,7 @@ export class PeerTransport implements Transport {
     if (ended !== null) this.#handlers?.onPeerEnded(ended);
   }
 
-  /** Returns why a peer that has dialled this node is refused, or null. */
-  async #findRefusal(peer: PeerIdentity, remote: string, address: string | null): Promise<string | null> {
-    const earlier = (this.#pairs?.inbound(peer.nodeId) ?? null) as InboundLink | null;
-    const decision = decideAdmission(this.#entries, {
-      self: this.#options.self().nodeId,
-      stream: { identity: peer, remote },
-      earlier,
-      openPeers: this.#pairs?.size ?? 0,
-    });
-    switch (decision.kind) {
-      case 'admit':
-        return null;
-      case 'refuse':
-        if (address !== null) this.#handlers?.onStranger(peer, address);
-        return this.#entries.byId(peer.nodeId) === undefined ? decision.reason : null;
-      case 'refuseEarlier':
-        if (earlier !== null) this.#refuseDuplicate(earlier, decision.reason);
-        return null;
-      case 'refuseIfAlive':
-        return (await this.#isIdInUse(peer)) ? decision.reason : null;
-    }
-  }
-
-  /**
-   * Returns whether another living process has this id. If that process no longer answers, drops it, so that the new
-   * one can replace it.
-   */
-  async #isIdInUse({ nodeId }: PeerIdentity): Promise<boolean> {
-    const outboundOf = (): OutboundLink | null => this.#entries.byId(nodeId)?.outbound ?? null;
-    const current = outboundOf();
-    if (await current?.isAlive(proofOfLifeMs)) return true;
-    // The new process may already have been reached in the meantime.
-    if (outboundOf() === current) this.#pairs?.drop(nodeId, 'reset: the peer was restarted');
-    return false;
-  }
-
-  /**
-   * Reports a connected peer that matches no entry. If the list contains no ids, an added member looks like a listed
-   * peer that has not been reached yet, and would never be dialled. The peer's own address tells them apart: if that
-   * address is not in the list, the peer is not a listed one. Once the owner of the transport has added the peer by its
-   * id, the peer is disconnected, and connects again under that id.
-   */
-  #reportUnlisted({ identity, address }: InboundLink): void {
-    if (this.#upAt.has(identity.nodeId)) return;
-    const isKnown = (): boolean => this.#entries.byId(identity.nodeId) !== undefined;
-    if (address === null || isKnown() || this.#entries.atAddress(address).length > 0) return;
-    this.#handlers?.onStranger(identity, address);
-    if (isKnown()) this.#pairs?.drop(identity.nodeId, 'closed: it was added by its id and connects again');
-  }
-
-  #refuseDuplicate(link: InboundLink, reason: string): void {
-    link.refuse(reason);
-    this.#pairs?.closed(link, `refused: ${reason}`, true);
-    this.#problems.reportFrom({ id: null, address: null }, link.remote, reason);
-  }
-
   #isUp({ outbound }: PeerEntry): boolean {
-    return outbound !== null && this.#pairs?.isUp(outbound.identity.nodeId) === true;
+    return outbound !== null && this.#pairs.isUp(outbound.identity.nodeId);
   }
 }
