@@ -14,9 +14,11 @@ const patientLoop: EventLoop = {
   at: (atMs, work) => systemLoop.at(atMs > systemLoop.nowMs() + 100 ? atMs + 600_000 : atMs, work),
 };
 
-describe.each(['1.1', '2'])('Expect: 100-continue over HTTP/%s', (version) => {
-  const size = 100_000;
-
+describe.each([
+  ['1.1', 10_000],
+  ['1.1', 100_000],
+  ['2', 100_000],
+])('Expect: 100-continue over HTTP/%s, with %d bytes', (version, size) => {
   it.each([
     { path: 'agree', status: 200, got: [size] },
     { path: 'silent', status: 200, got: [size] },

@@ -59,13 +59,20 @@ export async function writeStreamed(
   throw new Error('the file shrank while it was being sent');
 }
 
-/** Returns the request as HTTP/1.1 sends it. A streamed body is left out. */
+/** Copying a larger body behind its head costs more than a second write. */
+const maxJoinedBodyBytes = 64 * 1024;
+
+/** Returns the body if `toHttp1` includes it, and null otherwise. */
+export const joinedBodyOf = ({ body }: HttpRequest): Buffer | null =>
+  body instanceof Buffer && body.length <= maxJoinedBodyBytes ? body : null;
+
+/** Returns the request as HTTP/1.1 sends it. A large or streamed body is left out. */
 export function toHttp1(request: HttpRequest): Buffer {
   if (request.http1 !== null) return request.http1;
   let head = `${request.method} ${request.path} HTTP/1.1\r\n`;
   for (const { name, value } of request.headers) head += `${name}: ${value}\r\n`;
   head += '\r\n';
-  const body = request.body instanceof Buffer ? request.body : null;
+  const body = joinedBodyOf(request);
   const bytes = Buffer.allocUnsafe(head.length + (body?.length ?? 0));
   bytes.write(head, 0, 'latin1');
   if (body !== null) bytes.set(body, head.length);

@@ -12,7 +12,7 @@ import type { Exchange } from '../exchange.ts';
 import { httpLimits } from '../limits.ts';
 import type { Origin } from '../origin.ts';
 import { phase } from '../phase-clock.ts';
-import { toHttp1, writeStreamed, type StreamedBody } from '../request.ts';
+import { joinedBodyOf, toHttp1, writeStreamed, type StreamedBody } from '../request.ts';
 import { ResponseParser } from './parser.ts';
 
 /** A socket that serves one exchange at a time. */
@@ -84,8 +84,7 @@ export class Http1Connection implements Connection {
 
   /** Writes only the head of the request in `bytes`, and the rest once the target has agreed. */
   #writeHead(exchange: Exchange, bytes: Buffer): void {
-    const { body } = exchange.request!;
-    const headLength = bytes.length - (Buffer.isBuffer(body) ? body.length : 0);
+    const headLength = bytes.length - (joinedBodyOf(exchange.request!)?.length ?? 0);
     exchange.bytesSent += headLength;
     this.#socket.write(bytes.subarray(0, headLength));
     this.#isUploading = true;
@@ -95,13 +94,16 @@ export class Http1Connection implements Connection {
     });
   }
 
-  /** Writes `bytes`, and then the body if it is streamed. */
+  /** Writes `bytes`, and then the body if they do not include it. */
   #write(exchange: Exchange, bytes: Buffer, nowMs: number): void {
     const { body } = exchange.request!;
     exchange.bytesSent += bytes.length;
-    if (body !== null && !Buffer.isBuffer(body) && body.length > 0) {
+    if (body !== null && body.length > 0 && joinedBodyOf(exchange.request!) === null) {
       this.#socket.write(bytes);
-      void this.#upload(exchange, body);
+      if (Buffer.isBuffer(body)) {
+        exchange.bytesSent += body.length;
+        this.#socket.write(body, () => this.#sent(exchange));
+      } else void this.#upload(exchange, body);
     } else if (bytes.length > httpLimits.smallRequestBytes) this.#socket.write(bytes, () => this.#sent(exchange));
     else {
       exchange.phases.enter(phase.firstByte, nowMs);
