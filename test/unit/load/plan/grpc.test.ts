@@ -110,8 +110,7 @@ it.each([
 
 it('JSON keeps its values on the way to bytes and back, and gets the defaults', async () => {
   const type = unpackDefinitions(planOf(put('{}'), await collect(put('{}'))).protos![0]!).lookupType('shop.Order');
-  const backFrom = (json: string): unknown =>
-    JSON.parse(messageToJson(type, type.decode(encodeMessage(type, parseMessage(json)))));
+  const backFrom = (json: string): unknown => messageToJson(type, type.decode(encodeMessage(type, parseMessage(json))));
   expect(backFrom('{}')).toEqual({ orderId: '0', note: '', kind: 'PLAIN', token: '', prices: [], flags: {} });
   for (const note of ['1.5', '1.50', '1e3', '-0'])
     expect(backFrom(`{"note":${note},"kind":1}`)).toMatchObject({ note, kind: 'GIFT' });
@@ -178,7 +177,7 @@ describe('an Any', () => {
       {"@type":"a/jobs.Job","job_id":18446744073709551615,"state":1.50,"share":0.1,"done":"true","details":[{"@type":"a/jobs.Job"},{}]},
       {"@type":"a/google.protobuf.Int64Value","value":9007199254740993},
       {"@type":"a/google.protobuf.Any","value":{"@type":"a/google.protobuf.FloatValue","value":0.1}}]}`;
-    expect(JSON.parse(messageToJson(type, type.decode(encodeMessage(type, parseMessage(json)))))).toEqual({
+    expect(messageToJson(type, type.decode(encodeMessage(type, parseMessage(json))))).toEqual({
       ...defaults,
       details: [
         {
@@ -199,7 +198,7 @@ describe('an Any', () => {
     const type = typeOfJob();
     const inner = type.encode({ details: [{ type_url: url, value: Buffer.from([8, 7]) }] }).finish();
     const message = type.decode(type.encode({ details: [{ type_url: 'a/jobs.Job', value: inner }] }).finish());
-    expect(JSON.parse(messageToJson(type, message))).toEqual({
+    expect(messageToJson(type, message)).toEqual({
       ...defaults,
       details: [{ '@type': 'a/jobs.Job', ...defaults, details: [{ '@type': url, value: 'CAc=' }] }],
     });

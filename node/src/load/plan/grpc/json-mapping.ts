@@ -78,17 +78,17 @@ export function encodeMessage(type: Type, json: unknown): Uint8Array {
 }
 
 /**
- * Returns a decoded message as JSON text. Fields with default values are included, so that assertions can expect 0,
+ * Returns a decoded message as a JSON value. Fields with default values are included, so that assertions can expect 0,
  * false or an empty list. An Any of an unknown type has its bytes as `value`, in base64. Throws if JSON has no form for
  * the message, as for a Timestamp that is out of range.
  */
-export function messageToJson(type: Type, message: object): string {
+export function messageToJson(type: Type, message: object): unknown {
   const { root } = type;
   const lookupType = Reflect.get(root, 'lookupType');
   // The library has no option for unknown types, but asks the root for the type in each Any.
   root.lookupType = (name) => typeNamed(root, name as string) ?? unknownType();
   try {
-    return JSON.stringify(withDefaults(type, protoJson().toJson(type, message)));
+    return withDefaults(type, protoJson().toJson(type, message));
   } finally {
     root.lookupType = lookupType;
   }

@@ -43,7 +43,7 @@ it.each(['page_size', 'pageSize'])('takes %s for a field that a Node.js server r
   const type = unpackDefinitions(packFiles([{ name: 'a.proto', dependency: [], messageType }])).lookupType('Page');
   const bytes = encodeMessage(type, { [name]: 7 });
   expect([...bytes]).toEqual([8, 7]);
-  expect(messageToJson(type, type.decode(bytes))).toBe('{"pageSize":7}');
+  expect(messageToJson(type, type.decode(bytes))).toEqual({ pageSize: 7 });
 });
 
 it('the request has auth and the metadata that is known before the run, but another server gets no auth', async () => {

@@ -151,9 +151,9 @@ export class CallReader implements ResponseReader {
   }
 
   #meets(until: Condition): boolean {
-    const { text, problem } = this.#toJson();
+    const { text, value, problem } = this.#toJson();
     this.#unread ??= problem;
-    return problem === null && until.test(this.#context.variables, new Message(text)) === true;
+    return problem === null && until.test(this.#context.variables, Message.ofJson(text, value)) === true;
   }
 
   #decode(frame: Frame, response: Response): void {

@@ -40,7 +40,7 @@ export function countDecoding(namespace: NamespaceBase): void {
 }
 
 /** Returns a function that gives the message as JSON. Both throw if they fail, or if they reach the work limit. */
-export function decodeMessage(type: Type, bytes: Uint8Array): () => string {
+export function decodeMessage(type: Type, bytes: Uint8Array): () => unknown {
   spendWork(bytes.length, subject);
   const before = decodedFields;
   const message = type.decode(bytes);
@@ -59,6 +59,8 @@ export function decodeMessage(type: Type, bytes: Uint8Array): () => string {
 export interface MessageJson {
   /** Empty if there is a problem. */
   readonly text: string;
+  /** What `text` was written from, which saves parsing it. */
+  readonly value?: unknown;
   /** Describes a message that has no JSON, such as "a message of more than 10 MiB". */
   readonly problem: string | null;
 }
@@ -109,9 +111,10 @@ export function decompress(bytes: Buffer | null, encoding = 'identity'): Buffer 
   }
 }
 
-function jsonOf(convert: () => string): MessageJson {
+function jsonOf(convert: () => unknown): MessageJson {
   try {
-    return { text: withWorkLimit(convert), problem: null };
+    const value = withWorkLimit(convert);
+    return { text: JSON.stringify(value), value, problem: null };
   } catch (error) {
     return { text: '', problem: whyNoJson(error as Error) };
   }

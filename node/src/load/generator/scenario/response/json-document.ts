@@ -17,7 +17,7 @@ export class JsonDocument {
   #hasPlainIntegers: boolean | undefined = undefined;
   #scanned: ReturnType<typeof ScannedJson.of> | undefined = undefined;
 
-  private constructor(text: string, value: unknown) {
+  constructor(text: string, value: unknown) {
     this.#text = text;
     this.value = value;
   }

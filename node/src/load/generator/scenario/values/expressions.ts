@@ -118,6 +118,13 @@ export class Message implements Subject {
     this.id = id;
   }
 
+  /** Returns a message whose `text` is the JSON of `value`. */
+  static ofJson(text: string, value: unknown): Message {
+    const message = new Message(text);
+    message.#json = new JsonDocument(text, value);
+    return message;
+  }
+
   get bytes(): Uint8Array {
     return this.#bytes ?? Buffer.from(this.body);
   }
