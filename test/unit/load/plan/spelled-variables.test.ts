@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
+import { runAgainst } from '../generator/simulated-site.ts';
+import { planOf } from './a-plan.ts';
 
 const guarded = (condition: string): string => `{ if: '${condition}', request: { method: DELETE, path: / } }`;
 const found = (keys: string): string => `{ request: { path: / }, extract: [{ name: found, ${keys} }] }`;
@@ -37,4 +39,31 @@ scenarios: [{ name: clean, dataFile: { path: users.csv }, steps: [{ request: { p
     text: 'TRUE',
     isJson: type !== 'text',
   });
+});
+
+it.each([
+  ['TRUE', 'found == own', 'TRUE', true],
+  ['TRUE', 'own != found', 'TRUE', false],
+  ['TRUE', 'vars.copy == found', 'TRUE', true],
+  ['TRUE', 'own in found', ['TRUE'], true],
+  ['TRUE', 'own in found', { TRUE: 1 }, true],
+  ['.5', 'found == own', '.5', true],
+  ['TRUE', 'found == own', true, true],
+  ['TRUE', 'found == own', 'true', false],
+  ['true', 'found == own', 'true', false],
+])('with %s as own, %s for the response %j is %s', (own, condition, a, result) => {
+  const plan = planOf(`
+variables: { own: ${own} }
+config: { baseUrl: 'http://127.0.0.1:8080', duration: 1s }
+load: { model: rps, target: 1 }
+scenarios: [{ name: clean, steps: [{ set: { copy: '\${own}' } }, ${found('type: jsonPath, jsonPath: $.a')}, ${guarded(condition)}, { request: { method: PUT, path: / } }] }]`);
+  const methods: string[] = [];
+  runAgainst(
+    {
+      responseMs: (_, request) => methods.push(request.split(' ')[0]!),
+      answer: () => ({ status: 200, body: JSON.stringify({ a }) }),
+    },
+    plan,
+  );
+  expect(methods).toEqual(result ? ['GET', 'DELETE', 'PUT'] : ['GET', 'PUT']);
 });

@@ -7,7 +7,8 @@ import { iterationSources } from '../rules/data-rules.ts';
 import type { AuthInput } from '../schema/auth.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import { buildThresholds } from '../schema/thresholds.ts';
-import { variablesReadBy } from '../template/used-variables.ts';
+import { withLiteralText } from '../template/literal-text.ts';
+import { variablesIn, variablesReadBy } from '../template/used-variables.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { buildScenarioSteps, buildSteps } from './build-flow.ts';
 import { buildLoads } from './build-load.ts';
@@ -108,6 +109,8 @@ export function withScenarioIteration(plan: Plan): Plan {
   // Parsing the templates of a large plan takes much longer than this search.
   if (!JSON.stringify([setup, scenarios, teardown, plan.headers, plan.auth, plan.load]).includes('scenarioIteration'))
     return plan;
+  // Such a plan was valid in version 0.5.0, which took the name as text.
+  if (!variablesIn(withLiteralText(plan)).has('scenarioIteration')) return plan;
   const marked = (each: Scenario): Scenario =>
     variablesReadBy(plan, each).has('scenarioIteration') ? { ...each, hasScenarioIteration: true } : each;
   return {

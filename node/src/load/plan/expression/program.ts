@@ -24,6 +24,8 @@ import {
 export interface Scope extends Surroundings {
   /** Returns the value of a variable for CEL, or undefined if it is not set. */
   typed(name: string): unknown;
+  /** Returns the text of a variable such as `True` or `.5`, which JSON spells differently. */
+  yamlSpelling?(name: string): string | undefined;
   /** Returns a message that the variable is not set, with the reason if it is known. */
   whyUnset(name: string): string;
 }
@@ -129,6 +131,10 @@ function compile(node: ASTNode, context: Context): Run {
     }
     case '+':
       return compileSum(node.args, context);
+    case '==':
+    case '!=':
+    case 'in':
+      return compileComparison(node.op, node.args, context);
     case '!_':
     case '-_':
       return compileCall(node.op[0]!, [inner(node.args)]);
@@ -163,6 +169,27 @@ function compileCall(name: string, args: readonly Run[]): Run {
   const apply = functionOf(name, args.length);
   const [a, b, c] = args;
   return (frame) => apply(a?.(frame), b?.(frame), c?.(frame));
+}
+
+/** Up to version 0.5, a variable such as `True` was text, so it still equals that text. */
+function compileComparison(op: '==' | '!=' | 'in', operands: readonly [ASTNode, ASTNode], context: Context): Run {
+  const [left, right] = [compile(operands[0], context), compile(operands[1], context)];
+  const [leftText, rightText] = [compileSpelling(operands[0], context), compileSpelling(operands[1], context)];
+  const compare = functionOf(op, 2);
+  return (frame) => {
+    const [a, b] = [left(frame), right(frame)];
+    if (typeof a === 'string') return compare(a, typeof b === 'string' ? b : (rightText(frame) ?? b));
+    if (op !== 'in') return compare(typeof b === 'string' ? (leftText(frame) ?? a) : a, b);
+    const text = leftText(frame);
+    return (text !== undefined && compare(text, b) === true) || compare(a, b);
+  };
+}
+
+function compileSpelling(node: ASTNode, { binding, locals }: Context): Run<string | undefined> {
+  const reference = referenceOf(node);
+  if (reference === null || reference.name === binding || locals.includes(reference.name)) return () => undefined;
+  const variable = reference.name === 'vars' ? reference.keys.join('.') : [reference.name, ...reference.keys].join('.');
+  return ({ scope }) => scope.yamlSpelling?.(variable);
 }
 
 function compileSum(operands: readonly [ASTNode, ASTNode], context: Context): Run {

@@ -125,6 +125,8 @@ function literalWarning(where: string, name: string | null): string {
   const newer = strictOnlyFunctions.find((each) => name?.includes(`${each}(`));
   if (newer !== undefined)
     return `${where} calls ${newer}, which is not available there, so it stays text; compute the value in a step with "set" and use its variable, or write $\${ for the text`;
+  if (name !== null && /\bscenarioIteration\b/.test(name) && (isVariableName(name) || name.includes('(')))
+    return `${where} has scenarioIteration, which stays text there unless the plan also uses it elsewhere; copy it into a variable with "set", or write $\${ for the text`;
   // Quote only a plain name, because any other text may be part of a secret.
   if (name === null || !isVariableName(name))
     return `${where} has a "\${" that does not begin a variable, so it stays text; if that is intended, write $\${ (here, an expression must call a function, as in \${string(n + 1)})`;

@@ -17,6 +17,13 @@ it('is a number in expressions, and reaches general headers, parallel rounds and
   expect(run.cookies).toEqual(['n=0', 'n=0', 'n=1', 'n=1', 'n=1']);
 });
 
+it('stays text, as in 0.5.0, if the plan has it only where unknown names are text', () => {
+  const config = { customHeaders: { Cookie: 'n=${scenarioIteration}' } };
+  expect(runFlow({ steps: [get('/')] }, undefined, { config }).cookies).toEqual(['n=${scenarioIteration}']);
+  const plan = planOf(changed('config:', 'config:\n  customHeaders: { X-N: "${string(scenarioIteration)}" }'));
+  expect(plan.warnings).toEqual([expect.stringContaining('unless the plan also uses it elsewhere')]);
+});
+
 it('does not stand in for a variable of that name that a later step sets', () => {
   const steps = [
     get('/${has(vars.scenarioIteration)}'),

@@ -6,6 +6,7 @@ import { isList, plainValue, typedValue, type Value } from '../../../plan/expres
 import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../plan/template/template.ts';
+import { jsonSpelling } from '../../../plan/values/spelling.ts';
 import { IterationRandom } from './random.ts';
 
 export type { Value };
@@ -253,6 +254,11 @@ export class Variables implements Scope {
     const isCounter = name === 'iteration' || (name === 'scenarioIteration' && this.scenarioIteration !== null);
     const isNumber = (isCounter || name === 'user' || name === 'timestamp') && !this.own(name);
     return isNumber ? BigInt(value.text) : typedValue(value);
+  }
+
+  yamlSpelling(name: string): string | undefined {
+    const value = this.#inherited(name) ?? this.#shared?.get(name);
+    return value?.isJson && jsonSpelling(value.text) !== value.text ? value.text : undefined;
   }
 
   /** Returns the next number in [0, 1) of this iteration's own sequence. */
