@@ -49,7 +49,8 @@ await Promise.all(quickChecks.map(([name, ...command]) => check(name, command)))
 const checked = Promise.all(
   all ? slowChecks.map(([name, ...command]) => check(name, ['nice', '-n', '19', ...command])) : [],
 );
-if (all && (await run([process.execPath, 'test/support/build-tools.ts'])) !== 0) tally.failed++;
+if (all && (await run([process.execPath, 'test/support/build-tools.ts'], { TUTTI_TEST_DEPTH: depth })) !== 0)
+  tally.failed++;
 await test();
 await checked;
 

@@ -1,21 +1,14 @@
 import { cp } from 'node:fs/promises';
-import { goModuleTool } from '../support/go-module-tool.ts';
 import { account, pause } from './support/application.ts';
 import { describeImport } from './support/describe-import.ts';
 import { outputOf } from './support/install.ts';
+import { findPocketBase } from './support/pocketbase.ts';
 
 // The dashboard is a single-page application with a token instead of cookies. The name of a product must be unique,
 // which only a replay can find out.
 describeImport("PocketBase's dashboard", {
   async start(sandbox) {
-    const program = await goModuleTool({
-      name: 'pocketbase',
-      module: 'github.com/pocketbase/pocketbase',
-      version: 'v0.36.8',
-      sum: 'h1:gCNqoesZ44saYOD3J7edhi5nDwUWKyQG7boM/kVwz2c=',
-      package: 'github.com/pocketbase/pocketbase/examples/base',
-      versionCommand: null,
-    });
+    const program = await findPocketBase();
     await cp('test/apps/pocketbase', sandbox.path('pb_migrations'), { recursive: true });
     const pocketbase = [program, '--dev=false', `--dir=${sandbox.path('pb_data')}`];
     await outputOf([...pocketbase, 'superuser', 'create', account.email, account.password]);

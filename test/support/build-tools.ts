@@ -1,6 +1,9 @@
+import { findPocketBase } from '../apps/support/pocketbase.ts';
 import { findGooglePrograms } from '../cloud/proof/tools.ts';
+import { findOtlpPrometheus } from '../e2e/support/prometheus.ts';
 import { findChecker } from '../linearizability/history/check.ts';
 import { findConsul } from './consul/find.ts';
+import { byDepth } from './depth.ts';
 import { findWan } from './distance/network.ts';
 import { pinnedDockerCompose } from './docker/compose-program.ts';
 import { findFakeGcs } from './gcs/find.ts';
@@ -34,6 +37,7 @@ const finders: readonly (() => Promise<unknown>)[] = [
   () => findRelease('fifth'),
   () => goTool('strict-manifests', 'test/integration/deploy/strict'),
   () => goTool('otlp-decoder', 'test/e2e/support/otlp-decoder'),
+  ...byDepth({ all: [], soak: [findOtlpPrometheus, findPocketBase] }),
 ];
 
 for (const find of finders) {
