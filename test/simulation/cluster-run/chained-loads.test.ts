@@ -49,6 +49,11 @@ it(`runs random chains of loads in order under random faults, for ${seeds} seeds
   }
 });
 
+it('ends a load whose last iteration waits for both a row and a number', { tags: 'long' }, async () => {
+  const { report } = await checkedInOrder(await startedAtRandom(47, true));
+  expect(report.run.ended).toBe('completed');
+});
+
 describe('a batch, then a ramp, then paced users', () => {
   const ramp = { model: 'rps', stages: [{ target: 20, duration: '4s' }] };
   const paced = { model: 'concurrent', users: 4, pacing: '1s', duration: '2500ms' };

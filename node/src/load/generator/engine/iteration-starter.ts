@@ -32,6 +32,8 @@ interface Waiting extends Due {
   readonly scenario: number;
   /** After this run time, the node may have been cut off, and its user may already run elsewhere (ADR 132). */
   readonly trustedUntilMs: number;
+  /** It needs them all at once. Otherwise each might give back its row while the iteration waits for another. */
+  readonly stocks: ReadonlySet<Stock>;
 }
 
 /** While rows are wanted, a tenth of the free users leave in this time, so that a brief need does not log out all. */
@@ -63,6 +65,7 @@ export class IterationStarter {
   readonly #busy = new Map<number, number>();
   /** The iterations that wait for a row or a number, by the stock that lacks it. They count as in flight. */
   readonly #waiting = new Map<Stock, Queue<Waiting>>();
+  readonly #demand = new Map<Stock, number>();
 
   constructor(load: StarterHost, numberStocks: ReadonlyMap<number, NumberStock>) {
     const { context, schedule, recorder } = load;
@@ -116,8 +119,9 @@ export class IterationStarter {
     this.#rows.setTables(tables);
   }
 
+  /** Counts the waiting iterations that need something of this stock. */
   waitingFor(stock: Stock): number {
-    return this.#waiting.get(stock)?.length ?? 0;
+    return this.#demand.get(stock) ?? 0;
   }
 
   /** Starts an iteration, at once or as soon as it has its rows. */
@@ -172,15 +176,21 @@ export class IterationStarter {
     const isHeld = isClosed && runMs >= limits.horizonMs && limits.horizonMs < limits.endMs;
     for (let due = queue.first; due !== undefined; due = queue.first) {
       if (runMs > limits.lastStartMs || (runMs >= due.trustedUntilMs && model.hasMoved?.(due.user) === true)) {
-        this.#withdraw(queue.shift()!, runMs);
+        this.#withdraw(this.#dequeue(queue), runMs);
         continue;
       }
       if (isHeld || this.#awaited(due.scenario, due) === stock) return;
-      queue.shift();
+      this.#dequeue(queue);
       if (isClosed && !stock.isWanted && stock.size > 0 && runMs - due.plannedMs >= minHeldMs)
         this.#recorder.held(runMs - due.plannedMs);
       this.#start(due.scenario, isClosed ? { ...due, plannedMs: runMs } : due);
     }
+  }
+
+  #dequeue(queue: Queue<Waiting>): Waiting {
+    const first = queue.shift()!;
+    for (const stock of first.stocks) this.#demand.set(stock, this.waitingFor(stock) - 1);
+    return first;
   }
 
   /** Gives up an iteration that has sent nothing, so that its user can leave. */
@@ -201,7 +211,9 @@ export class IterationStarter {
     if (awaited !== null) {
       if (!this.#waiting.has(awaited)) this.#waiting.set(awaited, new Queue());
       const trustedUntilMs = Math.min(round.runMs + minHeldMs, this.#load.limits.horizonMs);
-      return this.#waiting.get(awaited)!.push({ trustedUntilMs, ...start, scenario });
+      const stocks = new Set([awaited, ...this.#rows.stocksOf(scenario, start, round.runMs)]);
+      for (const stock of stocks) this.#demand.set(stock, this.waitingFor(stock) + 1);
+      return this.#waiting.get(awaited)!.push({ trustedUntilMs, ...start, scenario, stocks });
     }
     if (this.#free.has(scenario)) this.#busy.set(start.user, scenario);
     const scenarioIteration = this.#counters[scenario]?.(start.iteration, start.user);

@@ -99,6 +99,13 @@ export class RowPicker {
     return null;
   }
 
+  /** Lists the stocks from which `pick` would take a row. */
+  stocksOf(scenario: number, start: IterationOfUser, runMs: number): readonly RowStock[] {
+    return (this.#feeds.get(scenario) ?? noFeeds).flatMap(({ rowOf, stock }) =>
+      stock !== undefined && rowOf(start, scenario, runMs) === undefined ? [stock] : [],
+    );
+  }
+
   /** Returns the rows of an iteration, or null if its scenario has no data. */
   pick(
     scenario: number,
