@@ -92,26 +92,29 @@ it(`a stop without a majority is final, whichever nodes restart, for ${seeds} se
   }));
 
 describe('an outage during the preparation', () => {
-  it(`costs no arrival if it is short, for ${seeds} seeds`, () =>
-    forEachSeed(async (seed) => {
-      const sim = await formed(seed);
-      const { random } = sim.world;
-      const slowMs = random.between(600, 3_000);
-      sim.slowStartMs.set(random.pick(['n0', 'n1']), slowMs);
-      await sim.submit(textOf(inRegions, '4s', random.pick([{}, { setup: steps }])));
-      // The leader needs up to 400 ms to notice an outage.
-      await pass(sim, random.between(0, slowMs - 500));
-      const victim = random.pick(['n2', 'n2', ...['n0', 'n1'].filter((id) => !sim.slowStartMs.has(id))]);
-      const fault = random.pick(['cutOff', 'pause', 'restart', 'end'] as const);
-      const lastsMs = random.between(20, 4_000);
-      if (fault === 'end') void sim.end(victim).then(() => sim.world.after(lastsMs / 2, () => sim.boot(victim)));
-      else strike(sim, victim, fault, lastsMs);
-      await pass(sim, 12_000);
-      const { run, books, missing } = await resultOf(sim);
-      expect([run.ended, books.fired, sim.witness.iterations.length]).toEqual(['completed', 40, 40]);
-      expect(sim.witness.iterations.filter(({ slot }) => slot.startsWith('n2'))).toHaveLength(20);
-      expect(missing).not.toContain('n2');
-    }));
+  async function expectNoLoss(seed: number): Promise<void> {
+    const sim = await formed(seed);
+    const { random } = sim.world;
+    const slowMs = random.between(600, 3_000);
+    sim.slowStartMs.set(random.pick(['n0', 'n1']), slowMs);
+    await sim.submit(textOf(inRegions, '4s', random.pick([{}, { setup: steps }])));
+    // The leader needs up to 400 ms to notice an outage.
+    await pass(sim, random.between(0, slowMs - 500));
+    const victim = random.pick(['n2', 'n2', ...['n0', 'n1'].filter((id) => !sim.slowStartMs.has(id))]);
+    const fault = random.pick(['cutOff', 'pause', 'restart', 'end'] as const);
+    const lastsMs = random.between(20, 4_000);
+    if (fault === 'end') void sim.end(victim).then(() => sim.world.after(lastsMs / 2, () => sim.boot(victim)));
+    else strike(sim, victim, fault, lastsMs);
+    await pass(sim, 12_000);
+    const { run, books, missing } = await resultOf(sim);
+    expect([run.ended, books.fired, sim.witness.iterations.length]).toEqual(['completed', 40, 40]);
+    expect(sim.witness.iterations.filter(({ slot }) => slot.startsWith('n2'))).toHaveLength(20);
+    expect(missing).not.toContain('n2');
+  }
+
+  it(`costs no arrival if it is short, for ${seeds} seeds`, () => forEachSeed(expectNoLoss));
+
+  it('costs no arrival if the leader shuts down, and its successor could start at once', () => expectNoLoss(140));
 
   it.each([
     ['kill', 'region south lost its last node before the start, and none was back within 6s'],

@@ -14,10 +14,13 @@ export class StartController implements Controller {
   readonly #whyNotFiring: (key: string) => WhyNotFiring | null;
   /** The run that lacks an agent without which it cannot start, and since when. */
   #waiting = { runId: '', sinceMs: 0 };
+  /** The run that this leader has taken over from an earlier one, and when. */
+  readonly #inherited: { readonly runId: string | undefined; readonly atMs: number };
 
   constructor(context: LeaderContext, whyNotFiring: (key: string) => WhyNotFiring | null) {
     this.#whyNotFiring = whyNotFiring;
     this.#context = context;
+    this.#inherited = { runId: context.state().run?.id, atMs: context.clock.nowMs() };
   }
 
   async reconcile(run: Run): Promise<void> {
@@ -34,6 +37,8 @@ export class StartController implements Controller {
     const { run } = this.#context.state();
     if (run?.id !== runId || run.phase.name !== 'ready' || !mayStart(run)) return;
     const leadMs = startLeadMs(slowestRoundTripMs());
+    // Nodes that are shutting down, as the earlier leader may be, need a moment to tell the new one.
+    if (runId === this.#inherited.runId && clock.nowMs() < this.#inherited.atMs + leadMs) return;
     // Leave out agents that are gone. Otherwise the stripe of an agent that died after its acknowledgement would be
     // lost up to the first horizon.
     const present = readyAgents(run).filter((key) => presence.downForMs(key) <= goneAfterMs);
