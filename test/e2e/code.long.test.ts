@@ -165,7 +165,7 @@ it('a plan source delivers the code, which runs only with the permission', async
   expect(paths).toEqual(['/salt/0-2']);
 });
 
-it('a cluster with a node of 0.4.0 refuses code', async (context) => {
+it('a cluster with a node of 0.4.0 refuses code', { tags: 'soak' }, async (context) => {
   const older = await releaseOrSkip(context, 'fourth');
   const cluster = await clusterForTest(2);
   cluster.startNode('a', {}, allowed);

@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { byDepth } from '../support/depth.ts';
 import { threeContinents } from '../support/distance/network.ts';
 import type { Hit } from '../support/distance/target.ts';
 import { releaseOrSkip } from '../support/releases.ts';
@@ -75,8 +74,9 @@ it('a stop ends the load on three continents at once, with a leader and without'
   expect(second.report.lateStops!.map(({ node }) => node)).toContain(leader);
 });
 
-it.for(byDepth({ quick: ['eu'], all: ['eu'], soak: ['eu', 'us'] }))(
+it.for(['eu', 'us'])(
   'a node of 0.4.0 in us stops at the horizon and is named, while the others stop at once (%s leads)',
+  { tags: 'soak' },
   async (leader, context) => {
     const old = await releaseOrSkip(context, 'fourth');
     const distant = await distantClusterForTest(context);

@@ -1,6 +1,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { byDepth } from '../support/depth.ts';
 import { parse } from 'yaml';
 import { version as ownVersion } from '../../node/src/cli/version.ts';
 import { serveCatalog } from '../../examples/shop/grpc.ts';
@@ -99,9 +100,12 @@ describe('installed from its tarball', () => {
     expect(existsSync(join(project, 'node_modules/.bin/node'))).toBe(false);
   });
 
-  it.each(versions)('tutti runs on Node.js %s, alone and as a cluster', async (version) => {
-    await expectToWork(tutti, version);
-  });
+  it.each(byDepth({ all: versions.slice(0, 1), soak: [...versions] }))(
+    'tutti runs on Node.js %s, alone and as a cluster',
+    async (version) => {
+      await expectToWork(tutti, version);
+    },
+  );
 
   it('tutti/consensus has types, and runs on each Node.js', async () => {
     await expectLibraryToWork(project, libraryVersions);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
-import { depth } from '../support/depth.ts';
+import { byDepth, depth } from '../support/depth.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
 import { releaseOrSkip } from '../support/releases.ts';
 import { everyoneReports } from './support/consul.ts';
@@ -28,7 +28,7 @@ const failingSetup =
   'setup: [{ name: log in, request: { method: GET, path: /hit/0 }, assertions: [{ type: statusCode, expected: 418 }] }]';
 const rowOf = (number: number): string => `stop\n${number}\n`;
 
-it.for(['bucket', 'Consul', 'file'])(
+it.for(['bucket', 'Consul', ...byDepth({ all: [], soak: ['file'] })])(
   'a plan from a %s sends load only on request',
   { timeout },
   async (kind, context) => {
@@ -110,7 +110,7 @@ it.for(['bucket', 'Consul', 'file'])(
 
 it(
   'Consul runs plans if the token may only read, and keeps a file named like the status',
-  { timeout },
+  { timeout, tags: 'soak' },
   async (context) => {
     const [cluster, recorder] = [await clusterForTest(1), await recorderForTest()];
     const store = await consulStore(context, { acl: true });
@@ -191,7 +191,7 @@ it(
   },
 );
 
-it('the last node to shut down saves the run without a majority', { timeout }, async (context) => {
+it('the last node to shut down saves the run without a majority', { timeout, tags: 'soak' }, async (context) => {
   const [cluster, recorder, store] = [await clusterForTest(2), await recorderForTest(), await bucketStore(context)];
   for (const { id } of cluster.members) cluster.startNode(id, store.flags, { CLUSTER_SHUTDOWN_SECS: '120' });
   await store.put('plan.yaml', recorder.plan('10m'));

@@ -10,6 +10,7 @@ import { deferred } from '../../node/src/lib/async/deferred.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { closeAll, listen } from '../integration/load/generator/a-client.ts';
 import { selfSigned } from '../integration/load/generator/self-signed.ts';
+import { byDepth } from '../support/depth.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
 import { sentWarning } from '../support/sent-warnings.ts';
 import { expectCompleted } from './support/completed-run.ts';
@@ -57,7 +58,7 @@ async function openSite(): Promise<{ url: string; to: (path: string) => readonly
   return { url, to: (path) => arrived.filter((each) => each.path === path).map(({ whole }) => whole) };
 }
 
-it.for(['bucket', 'Consul'])(
+it.for(byDepth({ all: ['bucket'], soak: ['bucket', 'Consul'] }))(
   'three nodes count what the target counts although their leader stops, and warn through the %s',
   { timeout: buildTimeoutMs + 300_000 },
   async (kind, context) => {

@@ -21,7 +21,7 @@ const longest = [
   'e2e/live-page.long.test.ts',
   'e2e/cluster.test.ts',
   'e2e/try.test.ts',
-  'e2e/kube-run.long.test.ts',
+  'e2e/kube-pods.soak.test.ts',
   'e2e/rehearse-cloud.soak.test.ts',
   'e2e/install-from-git.soak.test.ts',
   'e2e/consul-discovery.soak.test.ts',

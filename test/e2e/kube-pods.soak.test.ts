@@ -1,11 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { byDepth } from '../support/depth.ts';
 import { kubeTimeoutMs, smallPods, useKubernetes } from './support/kube-run.ts';
 
 const newUser = useKubernetes();
-const nodes = byDepth({ all: 3, soak: 5 });
+const nodes = 5;
 
 it(
   `tutti kube run sends a plan with code, secrets and a large file from ${nodes} pods, and leaves nothing`,
