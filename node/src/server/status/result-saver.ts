@@ -96,8 +96,9 @@ export async function saveResult(
     report = result.report;
     for await (const url of writeReports(options, result, signal)) reports.push(url);
   } catch (thrown) {
-    const message = `could not write the result in every format: ${TuttiError.from(thrown).message}`;
-    log[signal.aborted ? 'info' : 'error']({ run: runId }, message);
+    // An abort closes the renderer, whose error speaks of a shutdown even if the node has only lost its leadership.
+    const why = signal.aborted ? 'this node no longer leads, or is shutting down' : TuttiError.from(thrown).message;
+    log[signal.aborted ? 'info' : 'error']({ run: runId }, `could not write the result in every format: ${why}`);
   }
   if (source === null) return [];
   const plan = versionThatStarted(state(), runId, source.name);

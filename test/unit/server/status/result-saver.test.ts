@@ -25,12 +25,15 @@ class Keeper {
   /** The number of attempts to write the JSON of a result. */
   attempts = 0;
   failsWith: string | null = null;
+  /** Called as soon as the node knows that a report is in the bucket. */
+  onWritten = (): void => undefined;
   readonly #events = new Set<() => void>();
   readonly history = new History(mkdtempSync(join(tmpdir(), 'tutti-runs-')), { historyMaxRuns: 9, historyMaxMib: 9 });
 
   constructor({ hasOlderMember = false } = {}) {
     const say = (fields: { readonly where?: unknown }, message: string): void => {
       if (typeof fields.where !== 'string' || fields.where.endsWith('.json')) this.logged.push(message);
+      if (fields.where !== undefined) this.onWritten();
     };
     const writeResult: WriteResult = ({ object: name, content, contentType }) => {
       if (name.endsWith('.json')) this.attempts += 1;
@@ -133,16 +136,16 @@ describe('the result of a run', () => {
     keeper.leads = false;
     keeper.ended('run-1');
     expect(keeper.attempts).toBe(0);
-    for (const times of [1, 2]) {
+    keeper.onWritten = () => keeper.end();
+    const interrupted = 'could not write the result in every format: this node no longer leads, or is shutting down';
+    for (const first of ['wrote the result', 'the result already exists']) {
       keeper.leads = true;
       keeper.changed();
-      await vi.waitFor(() => expect(keeper.attempts).toBe(times), patient);
-      keeper.leads = false;
-      keeper.changed();
+      await vi.waitFor(() => expect(keeper.logged).toHaveLength(2), patient);
+      expect(keeper.logged.splice(0)).toEqual([first, interrupted]);
     }
+    expect(keeper.attempts).toBe(2);
     expect(runsIn(keeper)).toEqual(['run-1']);
-    const logged = ['wrote the result', 'the result already exists'];
-    await vi.waitFor(() => expect(keeper.logged).toEqual(logged), patient);
   });
 
   it('is written again after a pause if that fails, and the reason is logged once', async () => {
