@@ -52,6 +52,7 @@ describe('the log format of a field', () => {
       22: 'closeCodes eventGap events firstEvent httpVersions messagesDropped messagesReceived messagesSent noFirstEvent openWebSockets',
       23: 'cutShort duringLoad endedEarly eventsDropped failedByClose',
       24: 'calls codeBusyUs failedByMessage lateCalls metrics timingsLeftOut uncaughtErrors',
+      25: 'cachedResources excusedTimeouts reading resourcePages sent skippedResources',
     };
     const newest = Math.max(...Object.keys(released).map(Number));
     const expected = Object.entries(released).flatMap(([format, names]) =>
