@@ -12,11 +12,21 @@ import { storageOf } from '../cloud/google/storage.ts';
 /** With this exit code, a program tells Pulumi that it has failed and has already said why. */
 const failedAfterLogging = 32;
 
+/** The state of a test that the program waits for. */
+export interface WaitStatus {
+  /** Short pieces, the most important first, such as "4:10 left". */
+  readonly figures: readonly string[];
+  /** What the user can do meanwhile, such as how to stop the test. */
+  readonly hints: readonly string[];
+}
+
 /** What the program needs to check a stack and wait for its test. */
 export interface UpContext extends Pick<CloudContext, 'compute' | 'pools' | 'storage' | 'nowMs' | 'pause' | 'signal'> {
   readonly isPreview: boolean;
   /** Shows a line. A line that begins with "warning: " becomes a warning of Pulumi. */
   readonly progress: (line: string) => void;
+  /** Shows the state of the wait in place of the previous one. Call it every few seconds, and with null at the end. */
+  readonly status: (status: WaitStatus | null) => void;
   /** Lets the update finish, and then makes it fail. */
   readonly fail: (message: string) => void;
   /** Fails the update at once. Pulumi finishes the changes that it has begun. */
@@ -47,10 +57,10 @@ export function upContext(parent: Resource, reword: (message: string) => string)
     isPreview: runtime.isDryRun(),
     progress(line) {
       const warning = /^warning: (.*)/s.exec(line)?.[1];
-      const isEphemeral = line.startsWith('still waiting');
-      void (warning === undefined
-        ? log.info(reword(line), undefined, undefined, isEphemeral)
-        : log.warn(reword(warning)));
+      void (warning === undefined ? log.info(reword(line)) : log.warn(reword(warning)));
+    },
+    status(status) {
+      if (status !== null) void log.info(status.figures.join(', '), undefined, undefined, true);
     },
     fail(message) {
       void log.error(reword(message));
