@@ -45,6 +45,7 @@ const downloaded: readonly Finder[] = [
   () => findRelease('third'),
   () => findRelease('fourth'),
   () => findRelease('fifth'),
+  () => findRelease('sixth'),
 ];
 
 async function findEach(finders: readonly Finder[]): Promise<void> {

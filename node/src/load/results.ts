@@ -74,6 +74,7 @@ export {
   thresholdSentence,
 } from './judge/findings/thresholds.ts';
 export { isDoubtful, isUnlimited, lostTimeText, runTimeText, verdictText } from './judge/findings/verdict-text.ts';
+export { regionsWithoutLoad } from './judge/missing-regions.ts';
 export { isTotalFailure } from './judge/total-failure.ts';
 
 // These explain why requests failed, in the words of each kind of step.

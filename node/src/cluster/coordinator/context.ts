@@ -22,6 +22,8 @@ export interface LeaderContext {
   readonly timingsAdvice: () => string | null;
   /** Returns the agents of all connected members, including this node. They take part in a new run. */
   readonly members: () => readonly AgentRef[];
+  /** Returns the agent with which a node was last connected to this one, or null if it never was. */
+  readonly lastAgentOf: (node: string) => AgentRef | null;
   /**
    * Waits a few seconds for all members to connect, if this leader is new or one of them `isNeeded`. Resolves with
    * those that are still missing.

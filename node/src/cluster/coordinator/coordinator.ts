@@ -123,6 +123,7 @@ export class Coordinator {
         const members = new Set(memberNames(consensus.status()));
         return this.#presence.connected().filter(({ node }) => node === self.node || members.has(node));
       },
+      lastAgentOf: (node) => this.#presence.lastAgentOf(node),
       waitForMembers: (isNeeded) => {
         const untilMs = (isNeeded ? clock.nowMs() : electedAtMs) + memberWaitMs;
         return new Promise((resolve) => void whenAllConnected(consensus, clock, untilMs, resolve));

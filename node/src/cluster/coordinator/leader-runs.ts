@@ -13,6 +13,7 @@ import {
 import type { LiveRun, RunReport } from '../../load/results.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { passedValuesFormat } from '../state/compat/formats.ts';
+import { rememberRegions } from '../state/expected-regions.ts';
 import { mayChangeLoad } from '../state/reducer/horizon.ts';
 import { currentTerms, differInLoadAlone } from '../state/reducer/load-change.ts';
 import { isOver } from '../state/reducer/transitions.ts';
@@ -44,7 +45,7 @@ export class UnfitPlanError extends TuttiError {}
  */
 export async function submitAsLeader(
   context: LeaderContext,
-  { planText, files, submissionId, source, fileName, passed }: PlanSubmission,
+  { planText, files, submissionId, source, fileName, passed, label, expectedRegions }: PlanSubmission,
   runId: string,
 ): Promise<Submitted> {
   const checked = await context.checkPlan(planText, fileName, files, passed);
@@ -75,7 +76,17 @@ export async function submitAsLeader(
   const advice = context.timingsAdvice();
   const allWarnings = advice === null ? warnings : [advice, ...(warnings ?? [])];
   const forReports = { ...(allWarnings && { warnings: allWarnings }), ...(shownTarget && { shownTarget }) };
-  const result = await proposeRun(context, command, { fileName, forReports, hasWarnings: warnings !== undefined });
+  const absent = missing.flatMap((node) => context.lastAgentOf(node) ?? []);
+  const annotations = {
+    ...(label && { label }),
+    ...(expectedRegions ? { expectedRegions } : rememberRegions([...command.expected, ...absent], command.expected)),
+  };
+  const result = await proposeRun(context, command, {
+    fileName,
+    forReports,
+    annotations,
+    hasWarnings: warnings !== undefined,
+  });
   const accepted = runIdOrThrow(result);
   const created = accepted === runId;
   if (created && missing.length > 0)

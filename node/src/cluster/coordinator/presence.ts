@@ -67,6 +67,11 @@ export class Presence {
     return node === this.#self.node ? newestFormat : (this.#links.get(node)?.readableFormat ?? null);
   }
 
+  /** Returns the agent with which a peer was last connected, or null if it never was. */
+  lastAgentOf(node: string): AgentRef | null {
+    return this.#links.get(node)?.agent ?? null;
+  }
+
   close(): void {
     this.#unsubscribe();
   }

@@ -18,6 +18,10 @@ export interface PlanSubmission {
   readonly source?: string;
   /** The name of the file in error messages. It is not replicated. */
   readonly fileName?: string;
+  /** Names the run beside its id. Like `expectedRegions`, it is dropped while a member is too old for it. */
+  readonly label?: string;
+  /** The regions that should take part in the run. Default: the regions of the members. */
+  readonly expectedRegions?: readonly string[];
 }
 
 export interface Submitted {

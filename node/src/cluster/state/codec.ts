@@ -89,6 +89,8 @@ export const command = z.discriminatedUnion('kind', [
     plan: planShape,
     rules: z.literal([2, 3, 4, 5]).exactOptional(),
     hasPassedValues: z.literal(true).exactOptional(),
+    label: z.string().exactOptional(),
+    expectedRegions: z.array(z.string()).readonly().exactOptional(),
     planHash: z.string().min(1),
     expected: z.array(agent).min(1),
     missing: z.array(z.string().min(1)),

@@ -46,6 +46,8 @@ export type CommandBody =
       /** The version of the counting rules. Omitted if a member knows only the first version. */
       readonly rules?: 2 | 3 | 4 | 5;
       readonly hasPassedValues?: true;
+      readonly label?: string;
+      readonly expectedRegions?: readonly string[];
       readonly planHash: string;
       readonly expected: readonly AgentRef[];
       readonly missing: readonly string[];

@@ -96,6 +96,10 @@ export interface Run extends TimeSeries {
   readonly rules?: 2 | 3 | 4 | 5;
   /** Present if the client has passed values for this run. They are only in the memory of the nodes (ADR 130). */
   readonly hasPassedValues?: true;
+  /** The label that was submitted with the plan. Read it with `labelOf`. */
+  readonly label?: string;
+  /** The regions that should take part. Without this field, they are the regions of `expected`. */
+  readonly expectedRegions?: readonly string[];
   /** Wall-clock times serve only as labels; nothing is computed from them. */
   readonly submittedAtUnixMs: number;
   readonly startedAtUnixMs: number | null;

@@ -15,6 +15,8 @@ export const journalRecord = z.object({
   request: z.string().exactOptional(),
   /** The run that the plan started or changed, or that is being stopped. */
   run: z.string().exactOptional(),
+  /** The label of that run, such as the revision that it tests. */
+  label: z.string().exactOptional(),
   /** The kind of the result's verdict. Absent, like the exit code, if the result is lost. */
   verdict: z.string().exactOptional(),
   exitCode: z.int().exactOptional(),

@@ -15,10 +15,11 @@ import {
   termsOf,
 } from '../../load/accounting.ts';
 import { countsByLoad, type Schedule, schedulesOf } from '../../load/plans.ts';
-import type { LiveRun, RunProgress } from '../../load/results.ts';
+import { type LiveRun, type RunProgress, shortName } from '../../load/results.ts';
 import { brakedRun, runEndMs } from './braked-run.ts';
 import { agentOfKey, assignedNow, byAgent, everAssigned, isReady } from './by-agent.ts';
 import { eventsOf } from './events.ts';
+import { regionsToCheck } from './expected-regions.ts';
 import { heldStripes } from './reducer/held-stripes.ts';
 import { currentTerms } from './reducer/load-change.ts';
 import { loadEndMs } from './reducer/pools.ts';
@@ -51,6 +52,7 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
     ...(run.connections && { mostConnections: run.connections.most }),
     nodes: reportNodes(run),
     missing: missingAtStart(run),
+    expectedRegions: regionsToCheck(run),
     withoutMajority: standstills(run),
     stripeChanges: inEffect(run, run.changes).filter((_, at) => run.tables[at + 1]!.ended === undefined),
     firedPerSecond: perSecond(run, run.firedPerSecond),
@@ -65,6 +67,9 @@ export function liveRun(run: Run, elapsedMs: number, isConnected: IsConnected): 
   return buildLiveRun(reportInput(run, isConnected), progress, currentTerms(run)[0]!, termsOf(run.plan));
 }
 
+/** Returns the label that was submitted with the run, or else `metadata.run_id` of its plan. */
+export const labelOf = (run: Run): string | undefined => shortName(run.label ?? run.plan.metadata.runId) || undefined;
+
 function tallyOf(run: Run, isConnected: IsConnected): RunTally {
   const { phase } = run;
   const begun = hooks.flatMap((hook) => {
@@ -74,6 +79,7 @@ function tallyOf(run: Run, isConnected: IsConnected): RunTally {
   });
   return {
     ...run,
+    label: labelOf(run),
     rules: run.rules,
     tables: inEffect(run, run.tables),
     submission: run.submissionId,

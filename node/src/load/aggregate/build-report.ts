@@ -13,6 +13,7 @@ import { stallsAndOutages } from './build-stalls.ts';
 import { verdictsOf } from './build-verdicts.ts';
 import { isMeasured, choosesScenario } from '../plan/metrics.ts';
 import { withMetrics } from './build-metrics.ts';
+import { regionsWithoutLoad } from '../judge/missing-regions.ts';
 import { slowdownsOf } from '../judge/slowdowns.ts';
 import { withWarnings } from './warnings/result-warnings.ts';
 import { choosesStep } from '../plan/step-classes.ts';
@@ -35,6 +36,8 @@ export function buildReport(input: ReportInput): RunReport {
   const thresholds = judge(input.plan, samples, { ...input, durationMs: input.run.durationMs });
   const { verdict, ...accounts } = verdictsOf({ ...input, outages }, { ...summary, thresholds }, seconds);
   const { possibleOverlaps = [] } = input;
+  const nodes = nodesOf(input);
+  const missingRegions = regionsWithoutLoad({ ...accounts, nodes }, input.expectedRegions ?? []);
   const report: RunReport = {
     schema: 'tutti.report/1',
     run: input.run,
@@ -59,8 +62,9 @@ export function buildReport(input: ReportInput): RunReport {
     ...(summary.code && { code: summary.code }),
     ...(possibleOverlaps.length > 0 && { possibleOverlaps }),
     ...(input.lateStops && { lateStops: input.lateStops }),
-    nodes: nodesOf(input),
+    nodes,
     missing: input.missing,
+    ...(missingRegions.length > 0 && { missingRegions }),
     withoutMajority: input.withoutMajority,
     stripeChanges: input.stripeChanges,
     loadChanges: input.loadChanges,

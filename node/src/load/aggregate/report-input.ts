@@ -26,6 +26,8 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
   readonly tooShortWarnings?: readonly string[];
   /** The most connections that several nodes had open in the same second. */
   readonly mostConnections?: number;
+  /** The regions that the report lists as missing if they should have sent load and sent none. */
+  readonly expectedRegions?: readonly string[];
   /** The position of the threshold that stopped the run. */
   readonly stoppedBy?: number;
   /** The arrivals planned up to the end or the stop, or all if the run never started. Null for closed models. */

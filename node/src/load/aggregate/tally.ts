@@ -26,6 +26,7 @@ import { isResources } from '../plan/step-classes.ts';
 export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'submission' | 'state' | 'ended'> {
   /** As in the result. `state` must then be `aborted`, with the reason in `ended`. */
   readonly incomplete?: true;
+  readonly label?: string | undefined;
   readonly plan: Plan;
   readonly rules: RunReport['run']['rules'];
   readonly startedAtUnixMs: number | null;
@@ -102,6 +103,7 @@ export function reportInputOf(
   return {
     run: {
       id,
+      ...(tally.label !== undefined && { label: tally.label }),
       planHash,
       submission,
       planName: plan.metadata.name,

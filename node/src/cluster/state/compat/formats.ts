@@ -32,6 +32,9 @@ export const brakeFormat = 24;
 /** The first log format whose nodes understand notices of progress. */
 export const noticesFormat = 24;
 
+/** A node of this format also knows the label and the expected regions of a run. */
+export const labelsFormat = 26;
+
 /**
  * Every later format, oldest first. Add a row for a new command or a new field: the leader then proposes it only once
  * every member can read it. Never remove a row, because old logs still contain its commands.
@@ -138,6 +141,13 @@ export const laterFormats: readonly LogFormat[] = [
       command.kind === 'changeJournal' ||
       command.kind === 'endLoad' ||
       (command.kind === 'submitRun' && command.rules === 5),
+  },
+  {
+    number: labelsFormat,
+    feature: 'the label or the expected regions of a run',
+    isUsedBy: (command) =>
+      (command.kind === 'submitRun' && (command.label ?? command.expectedRegions) !== undefined) ||
+      (command.kind === 'changeJournal' && command.records.some(({ label }) => label !== undefined)),
   },
 ];
 

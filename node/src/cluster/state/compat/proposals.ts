@@ -24,6 +24,8 @@ interface RunDetails {
   readonly fileName: string | undefined;
   /** Members before version 0.5 cannot read them. */
   readonly forReports: Pick<Plan, 'warnings' | 'shownTarget'>;
+  /** Members before version 0.7 cannot read them. The run then starts without them. */
+  readonly annotations?: Pick<Submission, 'label' | 'expectedRegions'>;
   /** Whether the plan itself has warnings, as it does whenever the parser has escaped literal text. */
   readonly hasWarnings: boolean;
 }
@@ -34,12 +36,18 @@ const needsUpgrade = (thrown: unknown): boolean => TuttiError.from(thrown).code 
 export function proposeRun(
   { log, propose }: Proposer,
   command: Submission,
-  { fileName, forReports, hasWarnings }: RunDetails,
+  { fileName, forReports, annotations = {}, hasWarnings }: RunDetails,
 ): Promise<CommandResult> {
   const named = { ...command, plan: withFileName(command.plan, fileName) };
   const whole = { ...named, plan: { ...named.plan, ...forReports } };
   const readableUnder = { 4: whole, 3: named, 2: command, 1: command };
-  let proposal = propose({ ...whole, rules: newestRules });
+  let proposal = propose({ ...whole, ...annotations, rules: newestRules });
+  if (Object.keys(annotations).length > 0) {
+    proposal = proposal.catch((thrown: unknown) => {
+      if (!needsUpgrade(thrown)) throw thrown;
+      return propose({ ...whole, rules: newestRules });
+    });
+  }
   for (const rules of [4, 3, 2, undefined] as const) {
     proposal = proposal.catch(async (thrown: unknown) => {
       const { code, message: why } = TuttiError.from(thrown);

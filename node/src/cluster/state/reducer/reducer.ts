@@ -1,6 +1,7 @@
 import { type Schedule, schedulesOf } from '../../../load/plans.ts';
 import type { Command } from '../commands.ts';
 import { firstFormat } from '../compat/formats.ts';
+import { rememberRegions } from '../expected-regions.ts';
 import { withChange } from '../journal.ts';
 import { standbyOf } from '../standby.ts';
 import { agentKey, type ClusterState, type DrainOrder, type LostSpan, type Run } from '../state.ts';
@@ -197,5 +198,6 @@ function retryPrepare(run: Run, command: CommandOf<'retryPrepare'>): RunOrRefusa
   const dropped = run.expected.filter((agent) => !kept.has(agentKey(agent))).map((agent) => agent.node);
   const failedAttempts = run.failedAttempts + (dropped.length === 0 ? 1 : 0);
   const missing = [...run.missing, ...dropped];
-  return { ...run, attempt, failedAttempts, expected, missing, acknowledgements: [] };
+  const regions = run.expectedRegions === undefined && rememberRegions(run.expected, expected);
+  return { ...run, ...regions, attempt, failedAttempts, expected, missing, acknowledgements: [] };
 }

@@ -97,6 +97,8 @@ function createRun(state: ClusterState, command: CommandOf<'submitRun'>): ApplyR
     ...readPlan(plan, command.format ?? firstFormat),
     ...(command.rules !== undefined && { rules: command.rules }),
     ...(command.hasPassedValues && { hasPassedValues: true }),
+    ...(command.label !== undefined && { label: command.label }),
+    ...(command.expectedRegions && { expectedRegions: command.expectedRegions }),
     submittedAtUnixMs,
     startedAtUnixMs: null,
     phase: { name: 'preparing' },

@@ -9,6 +9,8 @@ import { dataUse } from './sent-shapes.ts';
 
 const run = object({
   ...each(text, 'id', 'planHash'),
+  /** The label of a stack's test, or else `metadata.run_id`. Without a cluster, `metadata.run_id` is the id instead. */
+  label: optional(text),
   /** The id of the submission, for example `gs://bucket/object#generation`. Null without a cluster. */
   submission: text.nullable(),
   state: text,
@@ -149,6 +151,8 @@ export const resultShape = object({
   code: optional(list(object({ name: text, ...each(amount, 'calls', 'lateCalls', 'blockedMs', 'uncaughtErrors') }))),
   /** The ids or addresses of listed members that were not connected at the start. Late joiners are also in `nodes`. */
   missing: list(text),
+  /** The regions that should have sent load and sent none. Omitted if there are none. */
+  missingRegions: optional(list(text)),
   withoutMajority: list(withoutMajority),
   stripeChanges: list(object({ fromMs: z.number(), reason: text })),
   /** The changes of the load during the run, with the new values. Each change is also in `stripeChanges`. */
