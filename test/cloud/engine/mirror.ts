@@ -1,5 +1,7 @@
 import type { FakeGoogleCloud, FakeMachine } from '../../support/cloud/fake-google-cloud.ts';
+import type { ObjectAttributes, ObjectVersion } from '../../support/cloud/fake-objects.ts';
 import type { Resource, ResourceHooks } from '../provider/fake-project.ts';
+import { attributesOf, contentOf, refreshedObject } from '../provider/gcp-storage.ts';
 import { textOf, textsAt } from '../provider/values.ts';
 
 /** Returns an instance as Compute Engine lists it while it runs. */
@@ -16,21 +18,50 @@ export function machineOf({ inputs }: Resource): FakeMachine {
   };
 }
 
-/** Adds to these hooks, so that the fake of Google's APIs lists the provider's machines and objects. */
-export function mirroredTo({ machines, objects }: FakeGoogleCloud, hooks: ResourceHooks): ResourceHooks {
-  const keyOf = ({ inputs }: Resource): string => `${textOf(inputs, 'bucket')}/${textOf(inputs, 'name')}`;
+/** Where the provider keeps its objects. */
+export interface ObjectStore {
+  /** Returns the new generation. */
+  upload(bucket: string, name: string, content: Buffer, attributes: ObjectAttributes): Promise<number> | number;
+  describe(bucket: string, name: string): Promise<ObjectVersion | null> | ObjectVersion | null;
+  deleteObject(bucket: string, name: string): Promise<void> | void;
+}
+
+const isObject = ({ type }: Resource): boolean => type.endsWith(':BucketObject');
+const placeOf = ({ inputs }: Resource): [string, string] => [textOf(inputs, 'bucket'), textOf(inputs, 'name')];
+
+/** Adds to these hooks, so that the fake of Google's APIs lists the provider's machines, and the store has its objects. */
+export function mirroredTo(
+  { machines, storage }: FakeGoogleCloud,
+  store: () => ObjectStore,
+  hooks: ResourceHooks,
+): ResourceHooks {
+  const upload = async (resource: Resource): Promise<void> => {
+    const { inputs, outputs } = resource;
+    // The program must get the generation that the nodes see.
+    Object.assign(outputs, {
+      generation: await store().upload(...placeOf(resource), contentOf(inputs), attributesOf(inputs)),
+    });
+  };
   return {
-    ...hooks,
     async made(resource) {
-      const { type, outputs } = resource;
-      if (type.endsWith(':BucketObject'))
-        objects.set(keyOf(resource), { text: '', type: 'text/plain', generation: Number(outputs.generation) });
-      if (type.endsWith(':Instance')) machines.push(machineOf(resource));
+      if (isObject(resource)) await upload(resource);
+      if (resource.type.endsWith(':Instance')) machines.push(machineOf(resource));
       await hooks.made?.(resource);
+    },
+    async changed(before, after) {
+      if (isObject(after)) await upload(after);
+      await hooks.changed?.(before, after);
+    },
+    async read(resource) {
+      if (!isObject(resource)) return resource;
+      const live = await store().describe(...placeOf(resource));
+      return live && refreshedObject(resource, live);
     },
     async deleted(resource) {
       await hooks.deleted?.(resource);
-      if (resource.type.endsWith(':BucketObject')) objects.delete(keyOf(resource));
+      // Deletes the current object, even if a user has replaced it.
+      if (isObject(resource)) await store().deleteObject(...placeOf(resource));
+      if (resource.type.endsWith(':Bucket')) storage.empty(resource.id);
       if (resource.type.endsWith(':Instance'))
         machines.splice(0, Infinity, ...machines.filter(({ name }) => name !== resource.inputs.name));
     },

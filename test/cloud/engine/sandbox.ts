@@ -8,7 +8,7 @@ import { gcpKinds } from '../provider/gcp.ts';
 import { tlsKinds } from '../provider/tls.ts';
 import { FakeProvider } from '../provider/provider.ts';
 import { serveProvider, type ServedProvider } from '../provider/serve-provider.ts';
-import { mirroredTo } from './mirror.ts';
+import { mirroredTo, type ObjectStore } from './mirror.ts';
 import { makeWorkspace, type Workspace } from './workspace.ts';
 
 /**
@@ -20,13 +20,19 @@ export class PulumiSandbox {
   readonly project: FakeProject;
   /** Answers the requests that the program sends without a provider. */
   readonly google: FakeGoogleCloud;
+  /** A rehearsal replaces this by the storage that its nodes use. */
+  store: ObjectStore;
   readonly #served: ServedProvider[] = [];
   #workspace: Workspace | null = null;
 
   private constructor(google: FakeGoogleCloud, effects: ResourceHooks) {
     this.google = google;
+    this.store = google.storage;
     this.directory = mkdtempSync(join(tmpdir(), 'tutti-cloud-'));
-    this.project = new FakeProject({ ...gcpKinds, ...tlsKinds }, mirroredTo(google, effects));
+    this.project = new FakeProject(
+      { ...gcpKinds, ...tlsKinds },
+      mirroredTo(google, () => this.store, effects),
+    );
   }
 
   static async open(programs: PulumiPrograms, effects: ResourceHooks = {}): Promise<PulumiSandbox> {

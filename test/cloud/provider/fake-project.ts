@@ -12,10 +12,12 @@ export interface Resource {
   readonly outputs: Values;
 }
 
-/** Called when a resource is created, changed or deleted. The provider reports whatever they throw. */
+/** Called when a resource is created, changed, read or deleted. The provider reports whatever they throw. */
 export interface ResourceHooks {
   made?(resource: Resource): Promise<void>;
   changed?(before: Resource, after: Resource): Promise<void>;
+  /** Returns the resource with the changes that others have made, or null if they have deleted it. */
+  read?(resource: Resource): Promise<Resource | null>;
   deleted?(resource: Resource): Promise<void>;
 }
 
@@ -55,6 +57,15 @@ export class FakeProject {
 
   get(type: string, id: string): Resource | null {
     return this.#resources.get(keyOf(type, id)) ?? null;
+  }
+
+  /** Returns a resource as a refresh finds it, or null if it is gone. */
+  async read(type: string, id: string): Promise<Resource | null> {
+    const known = this.get(type, id);
+    if (known === null || this.#effects.read === undefined) return known;
+    const found = await this.#effects.read(known);
+    if (found === null) this.#resources.delete(keyOf(type, id));
+    return found;
   }
 
   /** Returns the outputs of all resources of a type. */

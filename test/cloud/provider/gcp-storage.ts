@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import type { ObjectAttributes, ObjectVersion } from '../../support/cloud/fake-objects.ts';
+import type { Resource } from './fake-project.ts';
 import { replacedBy } from './gcp-network.ts';
 import type { ResourceKind } from './resource-kind.ts';
 import { textOf, valuesAt, type Values } from './values.ts';
@@ -18,6 +20,33 @@ export function contentOf(inputs: Values): Buffer {
 
 const digest = (algorithm: string, inputs: Values): string =>
   createHash(algorithm).update(contentOf(inputs)).digest('base64');
+
+const attributeNames = new Set(['contentType', 'cacheControl', 'metadata']);
+
+/** Picks the attributes of an object from its inputs, or from its description by Cloud Storage. */
+export const attributesOf = (values: object): ObjectAttributes & Values =>
+  Object.fromEntries(Object.entries(values).filter(([name]) => attributeNames.has(name)));
+
+/**
+ * Returns an object after a refresh. Google's provider takes the generation and the attributes of the current version,
+ * even if somebody else has uploaded it. It reads no content, and notices a change by `detectMd5hash`.
+ */
+export function refreshedObject({ inputs, outputs, ...resource }: Resource, live: ObjectVersion): Resource {
+  const kept = (values: Values): Values =>
+    Object.fromEntries(Object.entries(values).filter(([name]) => !attributeNames.has(name)));
+  const { contentType = '', ...attributes } = attributesOf(live);
+  const read = {
+    ...attributes,
+    // If the program sets no type, the provider accepts any.
+    ...('contentType' in inputs && { contentType }),
+    ...(live.md5Hash !== outputs.md5hash && { detectMd5hash: live.md5Hash }),
+  };
+  return {
+    ...resource,
+    inputs: { ...kept(inputs), ...read },
+    outputs: { ...kept(outputs), ...read, md5hash: live.md5Hash, generation: Number(live.generation) },
+  };
+}
 
 export const gcpStorage: Readonly<Record<string, ResourceKind>> = {
   'gcp:storage/bucket:Bucket': {
@@ -77,12 +106,11 @@ export const gcpStorage: Readonly<Record<string, ResourceKind>> = {
         excludes: ['customerEncryption', 'kmsKeyName'],
         docs: `${registry}/storage_bucket_object#customer_encryption-1`,
       },
-      // New content replaces the object, so readers may find none for a moment.
+      // During a replacement, readers find no object. A change of `content` or of a hash only uploads a new version.
       ...replacedBy(
         `${registry}/storage_bucket_object#argument-reference`,
         'bucket',
         'name',
-        'content',
         'source',
         'cacheControl',
         'contentDisposition',
@@ -92,11 +120,10 @@ export const gcpStorage: Readonly<Record<string, ResourceKind>> = {
         'metadata',
         'storageClass',
         'kmsKeyName',
-        'sourceMd5hash',
-        'detectMd5hash',
       ),
     ],
     id: ({ inputs }) => `${textOf(inputs, 'bucket')}-${textOf(inputs, 'name')}`,
+    recomputed: ({ inputs }) => ({ md5hash: digest('md5', inputs) }),
     computed: {
       outputName: ({ inputs }) => textOf(inputs, 'name'),
       md5hash: ({ inputs }) => digest('md5', inputs),

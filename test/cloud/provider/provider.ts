@@ -99,10 +99,20 @@ export class FakeProvider {
     return { id, outputs: keepSecret(changed.outputs, inputs) };
   }
 
-  /** Returns null if there is no resource with this id. */
-  read(type: string, id: string): { readonly inputs: Values; readonly outputs: Values } | null {
+  /** Returns null if there is no resource with this id. `before` are its inputs in the state; an import has none. */
+  async read(
+    type: string,
+    id: string,
+    before: Values = {},
+  ): Promise<{ readonly inputs: Values; readonly outputs: Values } | null> {
     this.kindOf(type);
-    return this.#options.cloud.get(type, id);
+    const found = await this.#options.cloud.read(type, id);
+    if (found === null) return null;
+    const generated = generatedNamesKey in before && { [generatedNamesKey]: generatedNames(before) };
+    return {
+      inputs: { ...keepSecret(found.inputs, before), ...generated },
+      outputs: keepSecret(found.outputs, before),
+    };
   }
 
   async delete(type: string, config: Values, id: string): Promise<void> {

@@ -77,8 +77,8 @@ function handlersOf(provider: FakeProvider): grpc.UntypedServiceImplementation {
       );
       return new messages.UpdateResponse().setProperties(write(outputs));
     }),
-    read: unary((request: messages.ReadRequest) => {
-      const found = provider.read(typeOf(request.getUrn()), request.getId());
+    read: unary(async (request: messages.ReadRequest) => {
+      const found = await provider.read(typeOf(request.getUrn()), request.getId(), read(request.getInputs()));
       const answer = new messages.ReadResponse();
       if (found === null) return answer;
       return answer.setId(request.getId()).setProperties(write(found.outputs)).setInputs(write(found.inputs));

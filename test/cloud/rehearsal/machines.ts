@@ -2,7 +2,6 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, truncateSync,
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { ResourceHooks, Resource } from '../provider/fake-project.ts';
-import { contentOf } from '../provider/gcp-storage.ts';
 import { textOf, textsAt, valuesAt, type Values } from '../provider/values.ts';
 import type { BucketStore } from './google/bucket-store.ts';
 import type { Image } from '../machine/images.ts';
@@ -36,7 +35,7 @@ interface Running {
   inputs: Values;
 }
 
-/** Creates real counterparts of the fake provider's resources: machines, disks, buckets, objects and firewall rules. */
+/** Creates real counterparts of the fake provider's resources: machines, disks, buckets and firewall rules. */
 export class Machines implements ResourceHooks {
   readonly #options: MachinesOptions;
   readonly #running = new Map<string, Running>();
@@ -81,11 +80,6 @@ export class Machines implements ResourceHooks {
         return this.#setRule(resource);
       case 'gcp:storage/bucket:Bucket':
         return store.make(textOf(inputs, 'name'));
-      case 'gcp:storage/bucketObject:BucketObject': {
-        const generation = await store.upload(textOf(inputs, 'bucket'), textOf(inputs, 'name'), contentOf(inputs));
-        // The program must get the generation that the nodes see.
-        Object.assign(resource.outputs, { generation });
-      }
     }
   }
 
@@ -97,7 +91,7 @@ export class Machines implements ResourceHooks {
   }
 
   async deleted({ type, id, inputs }: Resource): Promise<void> {
-    const { store, directory, vpc } = this.#options;
+    const { directory, vpc } = this.#options;
     switch (type) {
       case 'gcp:compute/instance:Instance': {
         const name = textOf(inputs, 'name');
@@ -114,9 +108,6 @@ export class Machines implements ResourceHooks {
         return vpc.setRules([...this.#rules.values()]);
       case 'gcp:storage/bucket:Bucket':
         return this.#deleteBucket(inputs);
-      case 'gcp:storage/bucketObject:BucketObject':
-        // Deletes the current object, even if a user has replaced it.
-        return store.deleteObject(textOf(inputs, 'bucket'), textOf(inputs, 'name'));
     }
   }
 

@@ -85,6 +85,7 @@ export class SimulatedCloud {
     const vpc = await Vpc.open(internet, wan);
     const storage = await FakeGcsServer.start(fakeGcs);
     const store = new BucketStore(storage.endpoint);
+    sandbox.store = store;
     const authority = readFileSync(join(sandbox.directory, 'ca.pem'), 'utf8');
     const metadata: MetadataServer = new MetadataServer(
       (address) => machines.identityOf(project, address) ?? cloudRun.identityOf(project, address),

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type Answer, answer, FakeCompute, refuse } from './fake-compute.ts';
+import { FakeObjects } from './fake-objects.ts';
 import { hostProject, owner, Principal } from './iam/principal.ts';
 import { needsOfRequest } from './iam/requests.ts';
 import { isPermission } from './iam/roles.ts';
@@ -28,8 +29,9 @@ export class FakeGoogleCloud extends FakeCompute {
   readonly denied: string[] = [];
   /** Whether only the APIs in `enabled` answer. */
   requiresEnabledApis = false;
+  readonly storage = new FakeObjects();
   /** Keys are "bucket/object". */
-  readonly objects = new Map<string, { text: string; generation: number; type: string }>();
+  readonly objects = this.storage.live;
   /** The buckets that a listing of my-project shows. */
   buckets: { readonly name: string; readonly timeCreated: string }[] = [];
   /** The versions of each secret, keyed by its full name. An empty list is a secret without a version. */
@@ -51,7 +53,6 @@ export class FakeGoogleCloud extends FakeCompute {
   readonly headers: IncomingMessage['headers'][] = [];
   /** Answers that are sent first, one for each request. */
   readonly failures: Answer[] = [];
-  #generation = 1000;
   readonly #server: Server = createServer((request, response) => void this.#take(request, response));
 
   static async start(): Promise<FakeGoogleCloud> {
@@ -81,9 +82,7 @@ export class FakeGoogleCloud extends FakeCompute {
   }
 
   put(bucket: string, object: string, text: string, type = 'text/plain'): number {
-    this.#generation += 1;
-    this.objects.set(`${bucket}/${object}`, { text, generation: this.#generation, type });
-    return this.#generation;
+    return this.storage.upload(bucket, object, text, { contentType: type });
   }
 
   async stop(): Promise<void> {
@@ -134,13 +133,7 @@ export class FakeGoogleCloud extends FakeCompute {
         return what.startsWith('DELETE') ? this.#delete(rest) : this.#storage(rest, query);
       case 'upload/storage': {
         const bucket = /^b\/([^/]+)\/o$/.exec(rest)?.[1] ?? '';
-        const name = query.get('name') ?? '';
-        // The parts are the metadata and the content, each with its own headers.
-        const [, boundary = ''] = /boundary="(.+)"/.exec(headers['content-type'] ?? '') ?? [];
-        const [, type = '', text = ''] =
-          /Content-Type: (.+)\r\n\r\n([^]*)\r\n$/.exec(body.split(`--${boundary}`)[2]!) ?? [];
-        this.put(bucket, name, text, type);
-        return answer(this.#resource(`${bucket}/${name}`));
+        return this.storage.answerUpload(bucket, query, body, headers['content-type'] ?? '');
       }
       case 'run': {
         if (rest.endsWith('/locations/-/services')) return answer({ services: this.services });
@@ -220,27 +213,9 @@ export class FakeGoogleCloud extends FakeCompute {
       return answer({ items: found.map((bucket) => ({ id: bucket.name, ...bucket })) });
     }
     const [, bucket = '', object] = /^b\/([^/]+)\/o(?:\/(.+))?$/.exec(rest) ?? [];
-    if (object === undefined) {
-      const prefix = `${bucket}/${query.get('prefix') ?? ''}`;
-      const names = [...this.objects.keys()].filter((key) => key.startsWith(prefix)).sort();
-      // One item on each page, to test that the client reads all pages.
-      const at = Number(query.get('pageToken') ?? 0);
-      const next = at + 1 < names.length ? { nextPageToken: String(at + 1) } : {};
-      return answer({ items: names.slice(at, at + 1).map((key) => this.#resource(key)), ...next });
-    }
-    const found = this.objects.get(`${bucket}/${object}`);
-    if (found === undefined) return refuse(404, `No such object: ${bucket}/${object}`, 'notFound');
-    return query.get('alt') === 'media' ? answer(found.text) : answer(this.#resource(`${bucket}/${object}`));
-  }
-
-  #resource(key: string): object {
-    const { text, generation } = this.objects.get(key)!;
-    return {
-      name: key.slice(key.indexOf('/') + 1),
-      generation: String(generation),
-      updated: '2026-11-22T00:00:00.000Z',
-      size: String(Buffer.byteLength(text)),
-    };
+    return object === undefined
+      ? this.storage.answerList(bucket, query)
+      : this.storage.answerGet(bucket, object, query);
   }
 }
 

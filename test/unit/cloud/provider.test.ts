@@ -1,9 +1,11 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { mirroredTo } from '../../cloud/engine/mirror.ts';
 import { changedPaths } from '../../cloud/provider/changes.ts';
-import { FakeProject } from '../../cloud/provider/fake-project.ts';
+import { FakeProject, type ResourceHooks } from '../../cloud/provider/fake-project.ts';
 import { gcpKinds } from '../../cloud/provider/gcp.ts';
 import { FakeProvider } from '../../cloud/provider/provider.ts';
 import { secret, unknownMarker, type Values } from '../../cloud/provider/values.ts';
+import { FakeGoogleCloud } from '../../support/cloud/fake-google-cloud.ts';
 
 const config = { project: 'my-project' };
 const apis = ['compute', 'iam', 'storage', 'secretmanager', 'run'];
@@ -25,8 +27,8 @@ const machine = {
   networkInterfaces: [{ network: 'n', accessConfigs: [{ natIp: '203.0.113.1' }] }],
 };
 
-async function open(): Promise<{ provider: FakeProvider; cloud: FakeProject }> {
-  const cloud = new FakeProject(gcpKinds);
+async function open(hooks?: ResourceHooks): Promise<{ provider: FakeProvider; cloud: FakeProject }> {
+  const cloud = new FakeProject(gcpKinds, hooks);
   const provider = new FakeProvider({ name: 'gcp', kinds: gcpKinds, cloud, requiredConfig: ['project'] });
   for (const api of apis)
     await provider.create(types.service, config, { service: `${api}.googleapis.com`, disableOnDestroy: false }, false);
@@ -161,7 +163,8 @@ describe('an update', () => {
     });
     expect(await differ(types.object, { content: secret('a') }, { content: 'a' })).toMatchObject({ changes: [] });
     expect(await differ(types.object, { content: secret('a') }, { content: secret('b') })).toMatchObject({
-      replaces: ['content'],
+      changes: ['content'],
+      replaces: [],
     });
   });
 
@@ -183,5 +186,38 @@ describe('an update', () => {
       false,
     );
     expect(allowed.outputs.machineType).toBe('e2-medium');
+  });
+});
+
+describe('a refresh', () => {
+  it('keeps a generated name', async () => {
+    const { provider } = await open();
+    const check = (before: Values): Values =>
+      provider.check(types.bucket, urn(types.bucket), before, { location: 'US' }).inputs;
+    const inputs = check({});
+    const { id } = await provider.create(types.bucket, config, inputs, false);
+    expect(check((await provider.read(types.bucket, id, inputs))!.inputs).name).toBe(id);
+  });
+
+  it('notices that somebody has overwritten or deleted an object', async () => {
+    const google = await FakeGoogleCloud.start();
+    onTestFinished(() => google.stop());
+    const { storage } = google;
+    const { provider } = await open(mirroredTo(google, () => storage, {}));
+    await provider.create(types.bucket, config, { name: 'plans', location: 'US' }, false);
+    const attributes = { cacheControl: 'no-store', metadata: { a: 'b' } };
+    const inputs = { bucket: 'plans', name: 'plan', content: 'mine', ...attributes };
+    const { id } = await provider.create(types.object, config, inputs, false);
+    const drift = async (): Promise<object> => {
+      const read = (await provider.read(types.object, id, inputs))!;
+      return { ...provider.diff(types.object, read.inputs, inputs), generation: read.outputs.generation };
+    };
+    expect(await drift()).toMatchObject({ changes: [] });
+    const generation = storage.upload('plans', 'plan', 'theirs', attributes);
+    expect(await drift()).toMatchObject({ changes: ['detectMd5hash'], replaces: [], generation });
+    storage.upload('plans', 'plan', 'mine');
+    expect(await drift()).toMatchObject({ replaces: ['cacheControl', 'metadata'] });
+    storage.deleteObject('plans', 'plan');
+    expect(await provider.read(types.object, id, inputs)).toBeNull();
   });
 });

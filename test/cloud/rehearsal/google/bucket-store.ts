@@ -1,3 +1,6 @@
+import { randomUUID } from 'node:crypto';
+import type { ObjectAttributes, ObjectVersion } from '../../../support/cloud/fake-objects.ts';
+
 /**
  * The buckets of the rehearsal, accessed directly on the fake-gcs-server, without the permission checks of GoogleApis.
  */
@@ -22,13 +25,27 @@ export class BucketStore {
   }
 
   /** Uploads an object like `gcloud storage cp`, and returns its generation. */
-  async upload(bucket: string, name: string, content: Buffer | string): Promise<number> {
+  async upload(
+    bucket: string,
+    name: string,
+    content: Buffer | string,
+    attributes: ObjectAttributes = {},
+  ): Promise<number> {
+    const boundary = randomUUID();
+    const head = (type = 'application/octet-stream'): string => `--${boundary}\r\nContent-Type: ${type}\r\n\r\n`;
+    const before = `${head('application/json')}${JSON.stringify({ name, ...attributes })}\r\n${head(attributes.contentType)}`;
     const stored = await this.#ask(
       'POST',
-      `/upload/storage/v1/b/${bucket}/o?uploadType=media&name=${encodeURIComponent(name)}`,
-      content,
+      `/upload/storage/v1/b/${bucket}/o?uploadType=multipart`,
+      Buffer.concat([before, content, `\r\n--${boundary}--`].map((part) => Buffer.from(part))),
+      { 'content-type': `multipart/related; boundary=${boundary}` },
     );
-    return Number((JSON.parse(stored) as { readonly generation: string }).generation);
+    return Number((JSON.parse(stored) as ObjectVersion).generation);
+  }
+
+  async describe(bucket: string, name: string): Promise<ObjectVersion | null> {
+    if (!(await this.list(bucket)).includes(name)) return null;
+    return JSON.parse(await this.#ask('GET', `/storage/v1/b/${bucket}/o/${encodeURIComponent(name)}`)) as ObjectVersion;
   }
 
   async deleteObject(bucket: string, name: string): Promise<void> {
@@ -54,9 +71,10 @@ export class BucketStore {
     return items.map(({ name }) => name).sort();
   }
 
-  async #ask(method: string, path: string, body?: Buffer | string): Promise<string> {
+  async #ask(method: string, path: string, body?: Buffer | string, headers = {}): Promise<string> {
     const answer = await fetch(`${this.endpoint}${path}`, {
       method,
+      headers,
       ...(body !== undefined && { body: new Uint8Array(Buffer.from(body)) }),
     });
     const text = await answer.text();
