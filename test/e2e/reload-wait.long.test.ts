@@ -9,13 +9,14 @@ const last = buildReport(input());
 
 it.each([
   { answer: { run_id: last.run.id }, said: 'this plan has already run', hasResult: true },
-  { answer: { run_id: 'run-older' }, said: 'run-older has ended, and', hasResult: false },
+  { answer: { run_id: 'run-older' }, said: 'has already run as run-older', hasResult: true },
   { answer: { run_id: null, waits_for: last.run.id }, said: 'repeat this command then', hasResult: false },
 ])('reload --wait does not present the last result as a new one: $said', async ({ answer, said, hasResult }) => {
   const answers: Readonly<Record<string, object>> = {
     '/reload': { created: false, missing: [], ...answer },
     '/run': { runId: last.run.id, state: 'finished' },
     '/result': last,
+    '/runs/run-older': { ...last, run: { ...last.run, id: 'run-older' } },
   };
   const { url, close } = await openServer((request, response) =>
     response.end(JSON.stringify(answers[request.url!] ?? {})),

@@ -10,6 +10,7 @@ import { isOver, isStopped } from './state/reducer/transitions.ts';
 import { standbyOf } from './state/standby.ts';
 import { agentKey, type Run } from './state/state.ts';
 import type { StopStore } from './stop-store.ts';
+import { refuseEarlierRun, stopTarget } from './stop-target.ts';
 
 /** A node that has not confirmed the brake by then is named in the response, and is asked again. */
 const confirmWithinMs = 1_000;
@@ -19,13 +20,14 @@ const retryEveryMs = 100;
 /** A node that is behind may repeat the stop of an earlier run, which must not displace that of the current run. */
 const maxStops = 16;
 
-interface BrakeOptions extends Pick<AgentContext, 'consensus' | 'self' | 'state' | 'clock' | 'log'> {
+interface BrakeOptions extends Pick<AgentContext, 'consensus' | 'self' | 'clock' | 'log'> {
   readonly stops: StopStore;
   /** Has the run that a restarted node knows only from its log. */
-  readonly replica?: Pick<FullReplica, 'state'>;
+  readonly replica: Pick<FullReplica, 'state' | 'known'>;
   readonly runMs: (runId: string) => number | null;
   /** Asks the leader to commit a stop. */
   readonly commit: RunService['stop'];
+  readonly progress: RunService['progress'];
   /** Ends the load of this node. */
   readonly onBraked: () => void;
 }
@@ -41,6 +43,8 @@ interface Braking {
   readonly confirmedNodes: Set<string>;
   /** Resolves with whether this node has stored the stop. Null before an attempt, and after one that failed. */
   storing: Promise<boolean> | null;
+  /** The response of a peer that knows a later run, which shows that this node is behind. */
+  refusal: TuttiError | null;
   hasWarned: boolean;
   isCommitting: boolean;
 }
@@ -61,7 +65,7 @@ export class Brake {
 
   constructor(options: BrakeOptions) {
     this.#options = options;
-    const { consensus, self, stops } = options;
+    const { consensus, replica, self, stops } = options;
     for (const message of stops.earlier) {
       const braking = this.#add(message, true);
       braking.storing = Promise.resolve(true);
@@ -70,7 +74,10 @@ export class Brake {
     consensus.handle(agentMethods.brake, async (body) => {
       const message = await Promise.resolve(body).then(decodeBrake);
       // Voters repeat the brake for the nodes that its sender cannot reach.
-      if (await this.#engage(message, this.#voters().includes(self.node))) return new Uint8Array();
+      const storing = this.#engage(message, this.#voters().includes(self.node));
+      refuseEarlierRun(await replica.state(), message.runId);
+      this.#resume();
+      if (await storing) return new Uint8Array();
       throw new TuttiError('DATA_DIR_UNUSABLE', 'this node has stopped its load, but cannot store the stop');
     });
     // A node that has restarted or is behind knows the stop before its replica has the run.
@@ -90,10 +97,14 @@ export class Brake {
 
   /** Implements `RunService.stop`. If the request does not match this node's replica, the leader decides. */
   async stop(request: StopRequest, signal?: AbortSignal): Promise<Stopped> {
-    const { commit, log, replica, self, state } = this.#options;
-    const { run } = replica === undefined || request.runId === state().run?.id ? state() : await replica.state();
+    const { clock, commit, log, progress, replica, self } = this.#options;
+    const askedAtMs = clock.nowMs();
+    const known = await replica.state();
+    if (request.runId !== null) refuseEarlierRun(known, request.runId);
+    const { run } = known;
     if (run === null || !mayHaveLoad(run) || !matches(request, run)) return commit(request, signal);
     this.apply(run.id);
+    this.#resume();
     const braking = this.#brakings.get(run.id)!;
     const { requests, confirmedNodes } = braking;
     const answered = Promise.all(requests.values());
@@ -101,10 +112,12 @@ export class Brake {
       await this.#untilSafe(commit({ ...request, runId: run.id }, signal), braking);
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
-      // The replica was behind, and another run has begun.
-      if (code === 'RUN_NOT_FOUND' && request.runId === null) return commit(request, signal);
+      if (code === 'RUN_NOT_FOUND' && request.runId === null) {
+        const runId = stopTarget(await progress(), { runId: run.id, ageMs: clock.nowMs() - askedAtMs });
+        return commit({ ...request, runId }, signal);
+      }
       if (code !== 'NO_LEADER') throw thrown;
-      const stopped = `the load has stopped on ${[...new Set([self.node, ...confirmedNodes])].sort().join(', ')}`;
+      const stopped = `${run.id}: the load has stopped on ${[...new Set([self.node, ...confirmedNodes])].sort().join(', ')}`;
       const unstored = confirmedNodes.has(self.node)
         ? ''
         : `; ${self.node} has not stored the stop, so repeat it if that node restarts`;
@@ -136,13 +149,15 @@ export class Brake {
    * Waits for the commit, but not for an election if a majority has braked, because any new leader hears from it. Rejects
    * with NO_LEADER if no election is possible, so that the client learns what has stopped before it gives up.
    */
-  #untilSafe(committed: Promise<unknown>, { confirmedNodes, sinceMs }: Braking): Promise<unknown> {
+  #untilSafe(committed: Promise<unknown>, braking: Braking): Promise<unknown> {
+    const { confirmedNodes, sinceMs } = braking;
     const { clock, consensus, self } = this.#options;
     const isMajority = (nodes: readonly string[]): boolean =>
       2 * this.#voters().filter((node) => nodes.includes(node)).length > this.#voters().length;
     return new Promise((resolve, reject) => {
       const cancel = clock.at(Math.max(clock.nowMs(), sinceMs + commitWithinMs), () => {
-        if (isMajority([...confirmedNodes])) resolve(undefined);
+        if (braking.refusal !== null) reject(braking.refusal);
+        else if (isMajority([...confirmedNodes])) resolve(undefined);
         else if (!isMajority([self.node, ...connectedNodes(consensus)]))
           reject(new TuttiError('NO_LEADER', 'this node reaches no majority of the voters'));
       });
@@ -178,6 +193,7 @@ export class Brake {
       requests: new Map(),
       confirmedNodes: new Set(),
       storing: null,
+      refusal: null,
       hasWarned: false,
       isCommitting: false,
     };
@@ -203,7 +219,7 @@ export class Brake {
 
   /** Returns the current run and its brake, if it has one and may still have load. */
   #pending(): { readonly run: Run; readonly braking: Braking } | null {
-    const { run } = this.#options.state();
+    const { run } = this.#options.replica.known();
     if (this.#isClosed || run === null) return null;
     const braking = this.#brakings.get(run.id);
     return braking !== undefined && mayHaveLoad(run) ? { run, braking } : null;
@@ -232,15 +248,17 @@ export class Brake {
     if (leaderId === self.node || !readsFormat(consensus, leaderId, brakeFormat)) void this.#commit(braking);
   }
 
-  #tell({ message, requests, confirmedNodes }: Braking, node: string, session: string): void {
+  #tell(braking: Braking, node: string, session: string): void {
+    const { message, requests, confirmedNodes } = braking;
     const { consensus, log } = this.#options;
     const key = agentKey({ node, session });
     if (requests.has(key)) return;
     const request = consensus.request(node, agentMethods.brake, encodeBrake(message), confirmWithinMs).then(
       () => void confirmedNodes.add(node),
       (thrown: unknown) => {
+        const { code, message: why } = TuttiError.from(thrown);
+        if (code === 'RUN_NOT_FOUND') return void (braking.refusal = new TuttiError(code, why));
         requests.delete(key);
-        const { message: why } = TuttiError.from(thrown);
         log.debug({ run: message.runId, peer: node, why }, 'a node did not confirm the stop; retrying');
       },
     );

@@ -57,7 +57,7 @@ export interface NodeRuntimeOptions
     readonly electionTimeoutMaxMs: () => number;
   };
   readonly stops: StopStore;
-  readonly replica?: Pick<FullReplica, 'state'>;
+  readonly replica: Pick<FullReplica, 'state' | 'known'>;
   readonly newRunId: () => string;
   /** Returns a text that nobody can guess. */
   readonly newDigestKey: () => string;
@@ -66,7 +66,7 @@ export interface NodeRuntimeOptions
 
 /** Creates and connects the agent, the coordinator and the run service of a node. */
 export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
-  const { checkPlan, clock, consensus, newRunId, settings, state } = options;
+  const { checkPlan, clock, consensus, newRunId, replica, settings } = options;
   const outputs = new ClusterOutputs({ outputs: [], ...options, isLeader: () => consensus.status().leading });
   const unsubscribe = consensus.subscribe(() => outputs.reconcile());
   const passedValues = new PassedValueStore(options);
@@ -76,6 +76,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     ...options,
     runMs,
     commit: (request, signal) => runs.stop(request, signal),
+    progress: () => runs.progress(),
     onBraked: () => {
       agent.scheduleReconcile();
       standby.scheduleReconcile();
@@ -111,7 +112,11 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     newRunId,
     deliveryOf: (runId) => outputs.deliveryOf(runId),
     leaderId: () => consensus.status().leaderId,
-    live: () => liveRunOf({ state, presence: coordinator.presence, runMs, clock }),
+    // The page stops the run that it shows, so it must not show the run of an old snapshot.
+    live: async () => {
+      const known = await replica.state();
+      return liveRunOf({ state: () => known, presence: coordinator.presence, runMs, clock });
+    },
   });
   let isEnding = false;
   const handOverLoad = async (): Promise<void> => {

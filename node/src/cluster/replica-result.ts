@@ -9,15 +9,18 @@ import { isOver } from './state/reducer/transitions.ts';
 import type { ClusterState } from './state/state.ts';
 import { reportInput } from './state/views.ts';
 
+/** Lets the node do other work between two slices of a long computation. */
+export type Pause = () => Promise<void>;
+
 /**
  * Returns the result of the last run as far as one replica has it, which needs no leader (ADR 142). Rejects with
  * RUN_NOT_FOUND if the replica has no measurements of that run.
  */
-export async function replicaResult({ run }: ClusterState, node: string): Promise<RunReport> {
+export async function replicaResult({ run }: ClusterState, node: string, pause: Pause = nextTurn): Promise<RunReport> {
   if (run === null) throw new TuttiError('RUN_NOT_FOUND', `node ${node} knows of no run`);
   const input = isOver(run.phase) ? reportInput(run) : incompleteInput(run, incompleteReason(node));
   if (input === null) throw new TuttiError('RUN_NOT_FOUND', `node ${node} has no measurements of ${run.id}`);
-  return buildReportInSlices(input, nextTurn);
+  return buildReportInSlices(input, pause);
 }
 
 export const incompleteReason = (node: string): string => `node ${node} has only the first part of the run`;
@@ -28,11 +31,14 @@ export const incompleteReason = (node: string): string => `node ${node} has only
  */
 export class FullReplica {
   readonly #state: () => ClusterState;
+  readonly #pause: Pause;
   #unconfirmed: readonly Entry[] = [];
+  #copy: ClusterState | null = null;
   #replayed: Promise<ClusterState> | null = null;
 
-  constructor(state: () => ClusterState) {
+  constructor(state: () => ClusterState, pause: Pause = nextTurn) {
     this.#state = state;
+    this.#pause = pause;
   }
 
   /** Takes the entries that the log had at the start. */
@@ -46,7 +52,7 @@ export class FullReplica {
     this.#unconfirmed = this.#unconfirmed.filter(({ index, kind }) => index > restoredIndex && kind === 'command');
     const unsubscribe = consensus.subscribe(() => {
       if (consensus.status().appliedIndex === restoredIndex) return;
-      [this.#unconfirmed, this.#replayed] = [[], null];
+      [this.#unconfirmed, this.#replayed, this.#copy] = [[], null, null];
       unsubscribe();
     });
   }
@@ -55,12 +61,19 @@ export class FullReplica {
   readonly state = (): Promise<ClusterState> =>
     this.#unconfirmed.length === 0 ? Promise.resolve(this.#state()) : (this.#replayed ??= this.#replay());
 
+  /** Does not wait, and so includes the unconfirmed entries only once `state` has resolved. */
+  known(): ClusterState {
+    return this.#copy ?? this.#state();
+  }
+
   async #replay(): Promise<ClusterState> {
     let state = this.#state();
     for (const entry of this.#unconfirmed) {
       ({ state } = apply(state, decodeCommand(entry.data, entry.index), entry));
-      await nextTurn();
+      await this.#pause();
+      // A leader has come meanwhile, so the copy would only repeat the member's work, and be out of date.
+      if (this.#unconfirmed.length === 0) return this.#state();
     }
-    return state;
+    return (this.#copy = state);
   }
 }

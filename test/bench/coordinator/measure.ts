@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { createNodeRuntime, type NodeRuntime } from '../../../node/src/cluster/node-runtime.ts';
+import { FullReplica } from '../../../node/src/cluster/replica-result.ts';
 import { createReplicatedState } from '../../../node/src/cluster/replicated-state.ts';
 import { agentMethods, encodeAcknowledge, encodeInterval } from '../../../node/src/cluster/state/agent-messages.ts';
 import { byAgent } from '../../../node/src/cluster/state/by-agent.ts';
@@ -126,6 +127,7 @@ class BusyLeader {
       // The coordinator and the agent use nothing else.
       consensus: this.#consensus as unknown as Consensus<CommandResult>,
       state: () => this.#replicated.state(),
+      replica: new FullReplica(() => this.#replicated.state()),
       self: agentOf(ids[0]!),
       clock: this.#clock,
       log: silentLog,

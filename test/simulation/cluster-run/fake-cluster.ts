@@ -1,9 +1,20 @@
+import type { CommandResult } from '../../../node/src/cluster/state/commands.ts';
 import { FakeConsensus } from './fake-consensus.ts';
-import type { LogEntry } from './fake-consensus.ts';
+import { SimulatedDisk } from './simulated-disk.ts';
 import type { MachineClock, World } from './world.ts';
 
 /** The longest silence before a peer counts as down, and before a cut-off leader steps down (check-quorum). */
 const silenceMs = 300;
+
+export interface LogEntry {
+  readonly term: number;
+  readonly data: Uint8Array;
+  readonly settle: {
+    resolve(value: { index: number; result: CommandResult }): void;
+    reject(error: Error): void;
+  } | null;
+  readonly proposer: FakeConsensus | null;
+}
 
 /**
  * A replicated log without Raft: one ordered list, with delays and changing leaders. It keeps the promises of the real
@@ -22,6 +33,10 @@ export class FakeCluster {
   distanceMs = 0;
   /** The newest format that a node announces, if it is an older one. */
   readonly formats = new Map<string, number>();
+  /** What each election takes longer, as with wan timings. */
+  electionDelayMs = 0;
+  /** Delete the entry of a node that is down to give it an empty log and history. */
+  readonly disks = new Map<string, SimulatedDisk>();
   term = 1;
   leader: FakeConsensus | null = null;
   readonly #cutOff = new Set<string>();
@@ -36,12 +51,17 @@ export class FakeCluster {
     this.listed = Array.from({ length: size }, (_, index) => `n${index}`);
   }
 
-  /** Starts a process with a new session, an empty state, and the log to replay. */
+  diskOf(id: string): SimulatedDisk {
+    if (!this.disks.has(id)) this.disks.set(id, new SimulatedDisk());
+    return this.disks.get(id)!;
+  }
+
+  /** Starts a process with a new session, the state of its snapshot if it has one, and the log to replay. */
   boot(id: string, session: string, clock: MachineClock): FakeConsensus {
     const node = new FakeConsensus(this, id, session, clock);
     this.nodes.set(id, node);
     for (const other of this.nodes.values()) if (other !== node) this.#meet(node, other);
-    node.catchUp();
+    if (node.disk.snapshot === null) node.catchUp();
     this.elect();
     return node;
   }
@@ -130,7 +150,7 @@ export class FakeCluster {
     const isLed = (): boolean => this.leader !== null && this.leader.isAlive && this.hasQuorum(this.leader);
     if (this.#isElecting || isLed()) return;
     this.#isElecting = true;
-    this.world.after(this.world.random.between(60, 600), () => {
+    this.world.after(this.electionDelayMs + this.world.random.between(60, 600), () => {
       this.#isElecting = false;
       if (isLed()) return;
       const able = [...this.nodes.values()].filter((node) => !this.#cutOff.has(node.id) && this.hasQuorum(node));

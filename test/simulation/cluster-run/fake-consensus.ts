@@ -12,25 +12,19 @@ import { copyBytes } from '../../../node/src/lib/copy-bytes.ts';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
 import { createReplicatedState, type ReplicatedState } from '../../../node/src/cluster/replicated-state.ts';
 import type { ClockOffset, PeerIdentity, PeerStatus } from '../../../node/src/consensus/transport/transport.ts';
-import type { FakeCluster } from './fake-cluster.ts';
+import type { FakeCluster, LogEntry } from './fake-cluster.ts';
+import type { SimulatedDisk } from './simulated-disk.ts';
+import type { FullReplica } from '../../../node/src/cluster/replica-result.ts';
 import type { MachineClock } from './world.ts';
 import { timingProfiles } from '../../../node/src/consensus/raft/types.ts';
 import type { ConsensusStats } from '../../../node/src/consensus/member/observation/stats.ts';
 import { observed } from '../../support/observed.ts';
 
-export interface LogEntry {
-  readonly term: number;
-  readonly data: Uint8Array;
-  readonly settle: {
-    resolve(value: { index: number; result: CommandResult }): void;
-    reject(error: Error): void;
-  } | null;
-  readonly proposer: FakeConsensus | null;
-}
-
 /** One process in a fake cluster. */
 export class FakeConsensus implements Consensus<CommandResult> {
   readonly replicated: ReplicatedState = createReplicatedState();
+  readonly replica: FullReplica;
+  readonly disk: SimulatedDisk;
   readonly clock: MachineClock;
   readonly id: string;
   readonly session: string;
@@ -41,7 +35,7 @@ export class FakeConsensus implements Consensus<CommandResult> {
   readonly #links = new Map<string, PeerIdentity>();
   readonly #offsets = new Map<string, ClockOffset>();
   #paused: (() => void)[] | null = null;
-  #applied = 0;
+  #applied: number;
   #term = 0;
   #leaderId: string | null = null;
   #leadingTerm: number | null = null;
@@ -53,6 +47,9 @@ export class FakeConsensus implements Consensus<CommandResult> {
     this.session = session;
     this.clock = clock;
     clock.gate = (callback) => this.#whenRunning(callback);
+    this.disk = cluster.diskOf(id);
+    this.#applied = this.disk.snapshot?.index ?? 0;
+    this.replica = this.disk.restore(this);
   }
 
   get identity(): PeerIdentity {
@@ -127,8 +124,12 @@ export class FakeConsensus implements Consensus<CommandResult> {
     return promise;
   }
 
-  read(): Promise<never> {
-    return Promise.reject(new TuttiError('NOT_LEADER', 'nothing here reads this way'));
+  read<Value>(look: () => Value): Promise<Value> {
+    const { leader } = this.#cluster;
+    if (leader === null || !this.#cluster.reachable(this, leader) || !this.#cluster.hasQuorum(leader))
+      return Promise.reject(new TuttiError('NOT_LEADER', 'no leader is known'));
+    this.catchUp();
+    return Promise.resolve(look());
   }
 
   transferLeadership(): Promise<void> {
@@ -280,6 +281,7 @@ export class FakeConsensus implements Consensus<CommandResult> {
         const index = ++this.#applied;
         if (entry.data.length === 0) continue;
         const result = this.replicated.stateMachine.apply(copyBytes(entry.data), { index, term: entry.term });
+        this.disk.record({ index, term: entry.term, kind: 'command', data: entry.data }, this.replicated.state());
         if (entry.proposer === this && this.#pending.delete(entry)) entry.settle?.resolve({ index, result });
       }
       this.#emit({ kind: 'applied', index: this.#applied });

@@ -15,6 +15,9 @@ import { FakeGenerators, Witness, type SimulatedTarget } from './fake-generators
 import { MachineClock, World } from './world.ts';
 import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
+import { planText } from './plan-texts.ts';
+
+export { closedPlanText, planText, withStages } from './plan-texts.ts';
 
 export interface SimulatedNode {
   readonly id: string;
@@ -95,6 +98,7 @@ export class SimulatedCluster {
       rememberedFormat: () => null,
       consensus,
       state: () => consensus.replicated.state(),
+      replica: consensus.replica,
       self,
       createGenerators: (job, listener) => {
         this.jobs.push(job);
@@ -136,6 +140,11 @@ export class SimulatedCluster {
     });
     const node: SimulatedNode = { id, self, consensus, runtime, clock, log, generators: null };
     this.nodes.set(id, node);
+  }
+
+  /** Takes the snapshot from which the node starts after each restart. A real node takes one early in its first run. */
+  snapshot(id: string): void {
+    this.cluster.diskOf(id).takeSnapshot(this.nodes.get(id)!.consensus);
   }
 
   kill(id: string): void {
@@ -245,41 +254,6 @@ export class SimulatedCluster {
     return { debug: line('debug'), info: line('info'), warn: line('warn'), error: line('error') };
   }
 }
-
-/** Returns a plan for a closed model with this many users. */
-export const closedPlanText = (users: number, seconds: number): string =>
-  planText(1, seconds)
-    .replace('model: rps\n  target: 1', 'model: concurrent')
-    .replace('  duration', `  workers: ${users}\n  duration`);
-
-/** Returns the plan with a load that grows to the amount of the given one, stays, falls, and jumps up again. */
-export function withStages(text: string, seconds: number): string {
-  const amount = /(?:target|workers): (\d+)/.exec(text)![1]!;
-  const stages = [
-    [amount, 0.4],
-    [amount, 0.2],
-    [0, 0.2],
-    [amount, 0],
-  ].map(([target, share]) => `{ target: ${target}, duration: ${Number(share) * seconds}s }`);
-  return text
-    .replace(/ {2}workers: .*\n/, '')
-    .replace(/target: .*/, `stages: [${stages.join(', ')}]`)
-    .replace('model: concurrent', `model: concurrent\n  stages: [${stages.join(', ')}]`);
-}
-
-export const planText = (ratePerSecond: number, seconds: number): string => `version: "1.0"
-config:
-  baseUrl: http://127.0.0.1:17400
-  duration: ${seconds}s
-load:
-  model: rps
-  target: ${ratePerSecond}
-scenarios:
-  - name: only
-    steps:
-      - name: one
-        request: { method: GET, path: / }
-`;
 
 /** Returns a cluster with a run of 50 arrivals per second that has reached `runMs`. */
 export async function runningAt(

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { TuttiError } from '../../lib/errors.ts';
 import { createLog } from '../../lib/logger.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { RunReport } from '../../load/results.ts';
@@ -9,9 +8,8 @@ import { readSettings } from '../../settings/read.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { localSecretReader, type PassedEnv } from '../plan/pass-env.ts';
-import { stopRun } from '../cluster/stop-run.ts';
+import { followRun } from '../cluster/follow-run.ts';
 import { notesOn, sendPlan } from '../cluster/submit.ts';
-import { resultOf, showRun } from '../cluster/watch.ts';
 
 /** Runs a plan to its end, or until `signal` stops it, and returns its report. */
 export type Runner = (plan: LoadedPlan, line: ProgressLine, signal: AbortSignal) => Promise<RunReport>;
@@ -39,22 +37,11 @@ export function localRunner(generators: string | undefined, allowCode: boolean, 
   };
 }
 
-/** Sends the load from a cluster. The runner rejects as `sendPlan` and `showRun` do. */
+/** Sends the load from a cluster. The runner rejects as `sendPlan` and `followRun` do. */
 export function clusterRunner(client: ClusterClient, passedEnv: PassedEnv = {}): Runner {
   return async (plan, line, signal) => {
     const accepted = await sendPlan(client, plan, randomUUID(), passedEnv);
     for (const note of notesOn(accepted)) line.say(note);
-    const runId = accepted.run_id;
-    const stop = (): void => {
-      stopRun(client, runId).catch((thrown: unknown) => {
-        const { code, message } = TuttiError.from(thrown);
-        // The run may already have ended.
-        if (code !== 'RUN_NOT_FOUND') line.say(`could not stop ${runId}, so it runs to its end: ${message}`);
-      });
-    };
-    if (signal.aborted) stop();
-    signal.addEventListener('abort', stop);
-    await showRun(client, runId, line).finally(() => signal.removeEventListener('abort', stop));
-    return resultOf(client, runId);
+    return followRun(client, accepted.run_id, { line, cancelled: signal, onCancel: 'stop' });
   };
 }

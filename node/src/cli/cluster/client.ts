@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { type Clock, sleep, systemClock, waitUntil } from '../../lib/clock.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import { sendRequest, type NodeRequest, authorizationOf, pieceBytes } from './node-request.ts';
 
@@ -11,6 +11,12 @@ const changeTimeoutMs = 6_000;
 /** Every node gets at least this long, however little time is left: a healthy node on a slow network needs it. */
 const leastTimeoutMs = 1_000;
 
+/** What following and stopping a run need: requests to the nodes, and the time. */
+export type RunClient = Pick<
+  ClusterClient,
+  'clock' | 'get' | 'post' | 'anyNode' | 'everyNode' | 'everyLiveNode' | 'poll'
+>;
+
 /**
  * Sends requests to the first of the given nodes that responds. If a node is unreachable, hangs, has no leader or is
  * not a tutti node, the client tries the next node, until `patienceMs` has passed and it has tried every node. A
@@ -18,6 +24,8 @@ const leastTimeoutMs = 1_000;
  * stop names its run.
  */
 export class ClusterClient {
+  readonly clock: Clock;
+  readonly #send: typeof sendRequest;
   readonly #authorization: Readonly<Record<string, string>>;
   readonly #patienceMs: number;
   readonly #ca: readonly string[] | null;
@@ -31,7 +39,11 @@ export class ClusterClient {
     readonly patienceMs: number;
     /** PEM certificates of the only authorities to trust for https. If null, the defaults of Node.js apply. */
     readonly ca?: readonly string[] | null;
+    readonly clock?: Clock;
+    readonly send?: typeof sendRequest;
   }) {
+    this.clock = options.clock ?? systemClock;
+    this.#send = options.send ?? sendRequest;
     this.#nodes = [...new Set(options.nodes)];
     this.#authorization = authorizationOf(options.token);
     this.#patienceMs = options.patienceMs;
@@ -64,7 +76,7 @@ export class ClusterClient {
     const request = { method: 'GET', path, headers: this.#authorization, body: null } as const;
     const connection = { ca: this.#ca, cancelled };
     const answers = await Promise.allSettled(
-      this.#nodes.map((node) => sendRequest(node, request, timeoutMs, connection)),
+      this.#nodes.map((node) => this.#send(node, request, timeoutMs, connection)),
     );
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value as Body] : []));
   }
@@ -76,7 +88,7 @@ export class ClusterClient {
     probeMs = readTimeoutMs,
   ): Promise<readonly Body[]> {
     const get = (node: string, route: string, withinMs: number): Promise<object> =>
-      sendRequest(node, { method: 'GET', path: route, headers: this.#authorization, body: null }, withinMs, {
+      this.#send(node, { method: 'GET', path: route, headers: this.#authorization, body: null }, withinMs, {
         ca: this.#ca,
       });
     const answers = await Promise.allSettled(
@@ -93,7 +105,7 @@ export class ClusterClient {
     const authorized = { ...request, headers: { ...request.headers, ...this.#authorization } };
     const done = new AbortController();
     const answers = this.#nodes.map(async (node) => {
-      const answer = await sendRequest(node, authorized, readTimeoutMs, { ca: this.#ca, cancelled: done.signal });
+      const answer = await this.#send(node, authorized, readTimeoutMs, { ca: this.#ca, cancelled: done.signal });
       this.#answered(node);
       return answer as Body;
     });
@@ -112,8 +124,7 @@ export class ClusterClient {
       const bodies = await this.everyNode<Body>(path, times.timeoutMs, signal);
       if (signal.aborted) return;
       yield bodies;
-      // The pause rejects only when `signal` is aborted.
-      if (!(await delay(times.intervalMs, true, { signal }).catch(() => false))) return;
+      if (!(await waitUntil(this.clock, this.clock.nowMs() + times.intervalMs, signal))) return;
     }
   }
 
@@ -123,11 +134,11 @@ export class ClusterClient {
     neededMs = 0,
   ): Promise<Body> {
     const authorized = { ...request, headers: { ...request.headers, ...this.#authorization } };
-    let givingUpAt = performance.now() + this.#patienceMs;
+    let givingUpAt = this.clock.nowMs() + this.#patienceMs;
     const failures = new Map<string, TuttiError>();
     for (;;) {
       for (const node of this.#nodes) {
-        const leftMs = givingUpAt - performance.now();
+        const leftMs = givingUpAt - this.clock.nowMs();
         if (failures.has(node) && leftMs <= 0) throw await this.#givingUp(authorized, failures);
         // The nodes that have not been tried yet share the time that is left.
         const share = Math.max(leftMs / Math.max(1, this.#nodes.length - failures.size), Math.min(neededMs, leftMs));
@@ -135,22 +146,22 @@ export class ClusterClient {
         const leastMs = (request.body?.length ?? 0) > pieceBytes ? postTimeoutMs : leastTimeoutMs;
         const longestMs = authorized.method === 'GET' ? readTimeoutMs : postTimeoutMs;
         const timeoutMs = Math.round(Math.max(leastMs, Math.min(longestMs, share)));
-        const dueAt = performance.now() + timeoutMs;
+        const dueAt = this.clock.nowMs() + timeoutMs;
         try {
           // `sendRequest` has checked that this is a tutti node's response for this path; the caller knows its type.
-          const answer = (await sendRequest(node, authorized, timeoutMs, { ca: this.#ca })) as Body;
+          const answer = (await this.#send(node, authorized, timeoutMs, { ca: this.#ca })) as Body;
           this.#answered(node);
           return answer;
         } catch (thrown) {
           const error = TuttiError.from(thrown);
           if (!worthAnotherNode.has(error.code)) throw error;
           // The time in which a first attempt made progress does not use up the patience.
-          if (!failures.has(node)) givingUpAt += Math.max(0, performance.now() - dueAt);
+          if (!failures.has(node)) givingUpAt += Math.max(0, this.clock.nowMs() - dueAt);
           failures.set(node, error);
           this.#failed(node, error.code === 'TIMEOUT');
         }
       }
-      await delay(Math.max(0, Math.min(retryIntervalMs, givingUpAt - performance.now())));
+      await sleep(this.clock, Math.max(0, Math.min(retryIntervalMs, givingUpAt - this.clock.nowMs())));
     }
   }
 
@@ -170,10 +181,7 @@ export class ClusterClient {
 
   async #givingUp({ method, path }: NodeRequest, failures: ReadonlyMap<string, TuttiError>): Promise<TuttiError> {
     const tried = await Promise.all(
-      [...failures].map(
-        async ([node, error]) =>
-          `  ${node}: ${error.message}${await whyNoAnswer(node, error, this.#authorization, this.#ca)}`,
-      ),
+      [...failures].map(async ([node, error]) => `  ${node}: ${error.message}${await this.#whyNoAnswer(node, error)}`),
     );
     const isUnknown = [...failures.values()].some(({ code }) => mayHaveHappened.has(code));
     return new TuttiError(
@@ -182,30 +190,27 @@ export class ClusterClient {
         'Give reachable nodes with --node URL[,URL...] or TUTTI_NODES.',
     );
   }
-}
 
-/**
- * Returns what to add to the message about a timeout. A node that is looking for a leader, or waits for something else,
- * still reports its own health at once. A node that hangs does not.
- */
-async function whyNoAnswer(
-  node: string,
-  error: TuttiError,
-  headers: NodeRequest['headers'],
-  ca: readonly string[] | null,
-): Promise<string> {
-  if (error.code !== 'TIMEOUT') return '';
-  const request = { method: 'GET', path: '/health/cluster', headers, body: null } as const;
-  try {
-    const { leader_id: leader, problems = [] } = (await sendRequest(node, request, leastTimeoutMs, { ca })) as {
-      readonly leader_id?: string | null;
-      readonly problems?: readonly { readonly address: string; readonly reason: string }[];
-    };
-    if (leader === null) return '; the node has no leader';
-    // The node has a leader, so report its other problems, such as a plan source that hangs.
-    return problems.map(({ address, reason }) => `; ${address}: ${reason}`).join('');
-  } catch (thrown) {
-    return TuttiError.from(thrown).code === 'TIMEOUT' ? '; the node hangs' : '';
+  /**
+   * Returns what to add to the message about a timeout. A node that is looking for a leader, or waits for something else,
+   * still reports its own health at once. A node that hangs does not.
+   */
+  async #whyNoAnswer(node: string, error: TuttiError): Promise<string> {
+    if (error.code !== 'TIMEOUT') return '';
+    const request = { method: 'GET', path: '/health/cluster', headers: this.#authorization, body: null } as const;
+    try {
+      const { leader_id: leader, problems = [] } = (await this.#send(node, request, leastTimeoutMs, {
+        ca: this.#ca,
+      })) as {
+        readonly leader_id?: string | null;
+        readonly problems?: readonly { readonly address: string; readonly reason: string }[];
+      };
+      if (leader === null) return '; the node has no leader';
+      // The node has a leader, so report its other problems, such as a plan source that hangs.
+      return problems.map(({ address, reason }) => `; ${address}: ${reason}`).join('');
+    } catch (thrown) {
+      return TuttiError.from(thrown).code === 'TIMEOUT' ? '; the node hangs' : '';
+    }
   }
 }
 

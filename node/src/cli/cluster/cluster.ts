@@ -10,10 +10,10 @@ import { addPassEnvOption } from '../plan/pass-env.ts';
 import { describeLoadEnd, stopCurrentRun } from './stop-run.ts';
 import { reload } from './reload.ts';
 import { submit } from './submit.ts';
-import { afterSurvivorReport } from './survivors.ts';
+import { afterSurvivorReport } from './report-run.ts';
 import { addRequestOptions } from '../url/request-options.ts';
 import { addPlanOptions } from '../plan/plan-overrides.ts';
-import { currentRun } from './watch.ts';
+import { currentRun } from './follow-run.ts';
 
 /** Adds the commands that talk to any node of a cluster over its HTTP API. */
 export function addClusterCommands(program: Command): void {
@@ -108,7 +108,7 @@ async function result(run: string | undefined, options: ClusterOptions & { reado
   if (run !== undefined) return (await import('../results/report.ts')).report(run, options);
   await checkOutputFiles(options.out);
   const client = clientOf(options);
-  const report = await client.get<RunReport>('/result').catch(afterSurvivorReport(client, null, options));
+  const report = await client.get<RunReport>('/result').catch(afterSurvivorReport(client, options));
   await printReport(report, { ...options, plan: { client } });
 }
 

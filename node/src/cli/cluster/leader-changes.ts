@@ -1,5 +1,5 @@
 import type { ClusterHealth } from '../../server/api/health.ts';
-import type { ClusterClient } from './client.ts';
+import type { RunClient } from './client.ts';
 
 /** A healthy node reports its own state at once, so slower nodes are left out. */
 const pollTimes = { intervalMs: 500, timeoutMs: 1_000 };
@@ -8,13 +8,13 @@ type LeaderView = Pick<ClusterHealth, 'node_id' | 'leader_id' | 'term' | 'proble
 
 /** Calls `say` whenever the cluster loses its leader or gets a new one, until `signal` is aborted. */
 export async function announceLeaderChanges(
-  client: ClusterClient,
+  client: RunClient,
   say: (sentence: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const changes = new LeaderChanges();
   for await (const views of client.poll<ClusterHealth>('/health/cluster', pollTimes, signal)) {
-    const sentence = changes.observe(views, performance.now());
+    const sentence = changes.observe(views, client.clock.nowMs());
     if (sentence !== null) say(sentence);
   }
 }

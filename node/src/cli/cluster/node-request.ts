@@ -24,6 +24,7 @@ const expectedField: Readonly<Record<string, string>> = {
   '/result': 'books',
   '/result/local': 'books',
   '/runs': 'runs',
+  '/runs/ID': 'run',
   '/config': 'run_id',
   '/reload': 'run_id',
   '/stop': 'run_id',
@@ -74,7 +75,7 @@ export async function sendRequest(
   // With HEALTH_AUTH_ENABLED, a health request without the token gets only this field.
   if (answer !== null && 'needs_token' in answer)
     throw new TuttiError('UNAUTHORIZED', `this node shows its state only with its API token; ${tokenRemedy}`);
-  const field = expectedField[request.path.split('?')[0]!];
+  const field = expectedField[request.path.split('?')[0]!.replace(/^\/runs\/[^/]+$/, '/runs/ID')];
   if (isError || answer === null || (field !== undefined && !(field in answer))) {
     throw new TuttiError('PEER_UNREACHABLE', `unexpected response with status ${status}; is this a tutti node?`);
   }

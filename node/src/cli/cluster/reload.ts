@@ -1,13 +1,15 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts';
-import { progressLine } from '../terminal/progress-line.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
+import type { RunClient } from './client.ts';
 import { clientOf, type ClusterOptions } from './connect.ts';
+import { queuedVersion, runOfVersion } from './find-run.ts';
+import { currentRun } from './follow-run.ts';
+import { reportRun } from './report-run.ts';
 import { type Accepted, checkSummaryOptions, notesOn } from './submit.ts';
-import { currentRun, followToResult } from './watch.ts';
 
 interface ReloadAnswer extends Omit<Accepted, 'run_id'> {
-  /** Null while the plan waits for another run to end. */
+  /** Null while the plan waits for another run to end, and empty if another upload has replaced it meanwhile. */
   readonly run_id: string | null;
   readonly waits_for?: string;
   readonly status: 'accepted' | 'changed' | 'waiting';
@@ -15,29 +17,44 @@ interface ReloadAnswer extends Omit<Accepted, 'run_id'> {
 
 /**
  * Runs `tutti reload`, and rejects with the node's error if the plan is refused. With --wait it follows the plan's run,
- * whether this command or the upload started it, and rejects with RUN_IN_PROGRESS if the plan is queued.
+ * whether this command or the upload started it.
  */
 export async function reload(options: ClusterOptions & { readonly wait?: true }): Promise<void> {
   checkSummaryOptions(options);
   await checkOutputFiles(options.out);
   const client = clientOf(options);
+  if (options.wait) return reportRun(client, await reloadedRun(client, printNote), options);
   const answer = await client.post<ReloadAnswer>('/reload', {}, null);
-  if (options.wait !== true) {
-    if (options.json) return printJson(answer);
-    for (const line of describe(answer)) printLine(line);
-    return;
-  }
+  if (options.json) return printJson(answer);
+  for (const line of describe(answer)) printLine(line);
+}
+
+/**
+ * Reloads the plan, and returns the id of its run once it has one. Rejects as `runOfVersion` does, and with
+ * RUN_IN_PROGRESS if the plan is queued on nodes that are too old to say what becomes of it.
+ */
+export async function reloadedRun(client: RunClient, say: (note: string) => void): Promise<string> {
+  const answer = await client.post<ReloadAnswer>('/reload', {}, null);
   const { created, run_id: runId } = answer;
-  // A queued plan may still be replaced or dropped, so the next run need not be its run.
-  if (runId === null) throw new TuttiError('RUN_IN_PROGRESS', `${describeQueued(answer)}; repeat this command then`);
-  for (const note of notesOn(answer)) printNote(note);
+  if (runId === '') throw new TuttiError('RUN_NOT_FOUND', superseded);
+  if (runId === null) {
+    // A queued plan may still be replaced or dropped, so the next run need not be its run.
+    const version = await queuedVersion(client);
+    if (version === null)
+      throw new TuttiError('RUN_IN_PROGRESS', `${describeQueued(answer)}; repeat this command then`);
+    say(`${describeQueued(answer)}, even if you end this command; waiting for the run of ${version}`);
+    return runOfVersion(client, version);
+  }
+  for (const note of notesOn(answer)) say(note);
   const current = created ? null : await currentRun(client);
-  if (current?.runId === runId && hasEnded(current))
-    printNote(
+  if (current !== null && (current.runId !== runId || hasEnded(current)))
+    say(
       `nothing new: this plan has already run as ${runId}, whose result follows; to repeat it, upload it again (in Consul, delete the key first)`,
     );
-  await followToResult(client, runId, progressLine(options), options);
+  return runId;
 }
+
+const superseded = 'the plan will not run, because it was replaced or deleted while the cluster read it';
 
 const describeQueued = ({ waits_for: waitsFor }: ReloadAnswer): string =>
   `the new plan will run when ${waitsFor ?? 'the current run'} has ended`;
@@ -45,6 +62,7 @@ const describeQueued = ({ waits_for: waitsFor }: ReloadAnswer): string =>
 function describe(answer: ReloadAnswer): readonly string[] {
   const { created, run_id: runId, status } = answer;
   if (runId === null) return [describeQueued(answer)];
+  if (runId === '') return [superseded];
   if (status === 'changed') return [`${runId} continues with the new load`];
   return [
     created ? `accepted: ${runId}` : `nothing new: this plan has already been accepted as ${runId}`,

@@ -2,28 +2,18 @@ import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
-import type { RunReport } from '../../load/results.ts';
 import { printNote } from '../output.ts';
-import type { ProgressLine } from '../terminal/progress-line.ts';
-import type { ClusterClient } from './client.ts';
 import { type ClusterOptions, nodesOf } from './connect.ts';
-import { describeLoadEnd, stopRun } from './stop-run.ts';
-import { resultOf, showRun } from './watch.ts';
+import type { Deadlines } from './follow-run.ts';
 
 /** CI systems kill a cancelled job ten seconds after their first signal, and the reports need the rest of that time. */
 const waitForEndMs = 7_000;
 /** The result so far is fetched only after that wait. */
 const waitForResultMs = 9_000;
-/** Leaves time to ask other nodes if one hangs. */
-const stopTimeoutMs = 3_000;
 
-export interface Cancellation {
-  /** Resolves at the first signal. */
-  readonly requested: Promise<void>;
-  /** Resolves when there is no more time to wait for the end of the run. */
-  readonly overdue: Promise<void>;
-  /** Settles like `request`, but rejects with TIMEOUT once `limitMs` have passed since the first signal. */
-  readonly limit: <Result>(request: Promise<Result>, limitMs?: number) => Promise<Result>;
+export interface Cancellation extends Deadlines {
+  /** Aborted at the first signal, from which the deadlines count. */
+  readonly signal: AbortSignal;
 }
 
 /** Takes over the signals that would end the process. Call it before submitting, so that no signal leaves a run behind. */
@@ -31,11 +21,13 @@ export function listenForCancellation(
   listen: (...handlers: Parameters<typeof onStopRequest>) => unknown = onStopRequest,
 ): Cancellation {
   const [requested, overdue] = [deferred<undefined>(), deferred<undefined>()];
+  const cancelled = new AbortController();
   let repeats = 0;
   const requestedAtMs = requested.promise.then(() => performance.now());
   listen({
     stop: () => {
       requested.resolve(undefined);
+      cancelled.abort();
       setTimeout(() => overdue.resolve(undefined), waitForEndMs).unref();
     },
     giveUp: () => {
@@ -51,9 +43,9 @@ export function listenForCancellation(
     throw new TuttiError('TIMEOUT', `no response from the cluster within ${limitMs / 1_000} s of the signal`);
   };
   return {
-    requested: requested.promise,
+    signal: cancelled.signal,
     overdue: overdue.promise,
-    limit: (request, limitMs = waitForEndMs) => Promise.race([request, expire(limitMs)]),
+    limit: (request, kind) => Promise.race([request, expire(kind === 'result' ? waitForResultMs : waitForEndMs)]),
   };
 }
 
@@ -64,54 +56,10 @@ export async function awaitSubmission<Result>(
   { limit }: Cancellation,
 ): Promise<Result> {
   try {
-    return await limit(submission);
+    return await limit(submission, 'change');
   } catch (thrown) {
     if (['TIMEOUT', 'OUTCOME_UNKNOWN'].includes(TuttiError.from(thrown).code))
       printNote(`the cluster may have started the run; to stop it: tutti stop --node ${nodesOf(options)}`);
     throw thrown;
-  }
-}
-
-/**
- * Like `followRun`, but a cancellation stops the run. If the run does not end in time, returns its result so far. Also
- * rejects if the cluster does not confirm the stop in time.
- */
-export async function followOrStopRun(
-  client: ClusterClient,
-  runId: string,
-  line: ProgressLine,
-  options: ClusterOptions,
-  { requested, overdue, limit }: Cancellation,
-): Promise<RunReport> {
-  const done = new AbortController();
-  // Even with progress turned off, users need to know whether the target is still under load.
-  const say = (sentence: string): void => (options.quiet ? printNote(sentence) : line.say(sentence));
-  const toWatch = `for the final result: tutti watch --node ${nodesOf(options)}`;
-  let isStopped = false;
-  try {
-    const ended = showRun(client, runId, line, done.signal);
-    const isCancelled = await Promise.race([ended.then(() => false), requested.then(() => true)]);
-    if (isCancelled) {
-      const stopped = await limit(stopRun(client, runId, null, { timeoutMs: stopTimeoutMs }));
-      isStopped = true;
-      say(`stopped ${runId}: ${describeLoadEnd(stopped)}; the reports cover only a part of the plan`);
-      line.say('waiting for the run to end (repeat to get the result so far)');
-      await Promise.race([ended, overdue]);
-    }
-    const report = await limit(resultOf(client, runId), waitForResultMs);
-    if (report.run.ended === null)
-      say(`${runId} is still ending, so the summary and the reports are partial; ${toWatch}`);
-    return report;
-  } catch (thrown) {
-    if (TuttiError.from(thrown).code !== 'RUN_NOT_FOUND')
-      say(
-        isStopped
-          ? `${runId} was stopped, but no reports were written; ${toWatch}`
-          : `${runId} may still be running; to stop it: tutti stop --node ${nodesOf(options)}`,
-      );
-    throw thrown;
-  } finally {
-    done.abort();
-    line.end();
   }
 }

@@ -1,19 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
-import { exitCodes } from '../../lib/exit-codes.ts';
 import type { LoadedPlan, PlanOverrides } from '../../load/editing.ts';
-import { clusterRatesProblem, exitCodeOf } from '../../load/results.ts';
+import { clusterRatesProblem } from '../../load/results.ts';
 import type { PlanFiles } from '../../load/plans.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
-import { checkOutputFiles, printJson, printLine, printNote, printReport } from '../output.ts';
+import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
-import { progressLine } from '../terminal/progress-line.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
 import { type PassedEnv, type PassEnvOptions, readPassedEnv, envNamesIn } from '../plan/pass-env.ts';
-import { awaitSubmission, followOrStopRun, listenForCancellation } from './stop-on-exit.ts';
-import { afterSurvivorReport } from './survivors.ts';
-import { followRun, outputProblems } from './watch.ts';
+import { awaitSubmission, listenForCancellation } from './stop-on-exit.ts';
+import { reportRun } from './report-run.ts';
 import { checkNodeKnows } from '../compat/old-nodes.ts';
 
 /**
@@ -39,8 +36,6 @@ export async function submit(
   await checkOutputFiles(options.out);
   const client = clientOf(options);
   const cancellation = options.stopOnExit && listenForCancellation();
-  const cancelled = new AbortController();
-  void cancellation?.requested.then(() => cancelled.abort());
   const submission = sendPlan(client, loaded, options.idempotencyKey ?? randomUUID(), passedEnv);
   const accepted = await (cancellation ? awaitSubmission(submission, options, cancellation) : submission);
   for (const note of notesOn(accepted)) printNote(note);
@@ -48,22 +43,12 @@ export async function submit(
     if (options.json) return printJson(accepted);
     return printLine(`${accepted.created ? 'accepted as' : 'already accepted as'} ${accepted.run_id}`);
   }
-  const line = progressLine(options);
-  const followed = cancellation
-    ? followOrStopRun(client, accepted.run_id, line, options, cancellation)
-    : followRun(client, accepted.run_id, line, options);
+  const comparesRates = rateLimitsIn(loaded) > rateLimitsIn(written);
   const reportOptions = { ...options, plan: { text: loaded.text } };
-  const report = await followed.catch((thrown: unknown) => {
-    // A cancelled job is about to be killed.
-    if (cancelled.signal.aborted) throw thrown;
-    return afterSurvivorReport(client, accepted.run_id, reportOptions)(thrown);
+  await reportRun(client, accepted.run_id, reportOptions, {
+    cancellation,
+    warningOn: ({ run }) => (comparesRates ? clusterRatesProblem(run) : null),
   });
-  const warning = rateLimitsIn(loaded) > rateLimitsIn(written) ? clusterRatesProblem(report.run) : null;
-  if (warning !== null) printNote(`warning: ${warning}`);
-  await printReport(report, reportOptions);
-  process.exitCode = report.run.ended === null ? exitCodes.stopped : exitCodeOf(report);
-  for (const problem of await outputProblems(client, accepted.run_id, cancelled.signal))
-    printNote(`warning: ${problem}`);
 }
 
 /** Throws SETTINGS_INVALID if an option asks for a result for which the command does not wait. */

@@ -1,7 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
 import type { RunReport } from '../../load/results.ts';
 import { printNote, printReport, type ReportOptions } from '../output.ts';
-import type { ClusterClient } from './client.ts';
+import type { RunClient } from './client.ts';
 
 /** A node that has restarted must first apply its log. */
 const resultTimeoutMs = 60_000;
@@ -14,7 +14,7 @@ const remedy = 'If most voters are down, start them again. If their disks are lo
  * no leader. Returns null if no node has one; nodes up to version 0.5.0 never do.
  */
 export async function survivorResult(
-  client: ClusterClient,
+  client: RunClient,
   runId: string | null,
   probeMs?: number,
 ): Promise<RunReport | null> {
@@ -37,21 +37,26 @@ export async function printBeforeFailure(report: RunReport, options: ReportOptio
   await new Promise((resolve) => process.stdout.write('', resolve));
 }
 
-/** Returns a handler that passes a failure on. If no leader responds, it first reports what the other nodes have. */
-export function afterSurvivorReport(
-  client: ClusterClient,
-  runId: string | null,
-  options: ReportOptions,
-): (thrown: unknown) => Promise<never> {
-  return async (thrown) => {
-    const { code, message } = TuttiError.from(thrown);
-    if (code !== 'NO_LEADER') throw thrown;
-    const report = await survivorResult(client, runId);
-    if (report !== null) await printBeforeFailure(report, { plan: { client }, ...options });
+/** No leader responds. `report` is as much of the result as a single node has, or null. */
+export class NoLeaderError extends TuttiError {
+  readonly report: RunReport | null;
+
+  constructor(cause: TuttiError, report: RunReport | null) {
     const found =
       report === null
         ? fromDisk
         : `The result of ${report.run.id} comes from a single node${report.run.incomplete ? ', and is incomplete' : ''}.`;
-    throw new TuttiError(code, [message, found, remedy].join('\n'), { cause: thrown });
-  };
+    super('NO_LEADER', [cause.message, found, remedy].join('\n'), { cause });
+    this.report = report;
+  }
+}
+
+/** Turns NO_LEADER into a `NoLeaderError`, and returns any other failure as it is. */
+export async function withSurvivorResult(
+  client: RunClient,
+  runId: string | null,
+  thrown: unknown,
+): Promise<TuttiError> {
+  const error = TuttiError.from(thrown);
+  return error.code === 'NO_LEADER' ? new NoLeaderError(error, await survivorResult(client, runId)) : error;
 }

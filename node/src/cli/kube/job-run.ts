@@ -2,13 +2,13 @@ import { unlessAborted } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { type Plan, planLimits } from '../../load/plans.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunProgress, RunReport } from '../../load/results.ts';
 import type { ClusterClient } from '../cluster/client.ts';
+import { runOfKey } from '../cluster/find-run.ts';
+import { currentRun, followRun } from '../cluster/follow-run.ts';
 import { notesOn, sendPlan } from '../cluster/submit.ts';
 import { survivorResult } from '../cluster/survivors.ts';
-import { currentRun, resultOf } from '../cluster/watch.ts';
 import { allowedMsOf, CommandFailure, type RemoteRun } from '../temporary-cluster/cluster.ts';
-import { hasEnded } from '../terminal/progress-text.ts';
 import { isRunning, ProblemTracker } from './pod-problems.ts';
 import { observe, type Session } from './session.ts';
 import { tunnelCount } from './tunnels.ts';
@@ -32,10 +32,14 @@ export class JobRun implements RemoteRun {
   readonly pushesMetrics: boolean;
   readonly #session: Session;
   readonly #tracker = new ProblemTracker();
+  /** The live page can start other runs on the same pods. */
+  #runId: string;
   #observedAtMs = -Infinity;
   #running: readonly string[] | null = null;
 
-  constructor(session: Session) {
+  /** Without a `runId`, call `submit` first. */
+  constructor(session: Session, runId = '') {
+    this.#runId = runId;
     this.#session = session;
     this.nodeCount = session.spec.nodes;
     this.pushesMetrics = session.spec.pushesMetrics;
@@ -45,10 +49,19 @@ export class JobRun implements RemoteRun {
   async submit(): Promise<void> {
     const { host, job, client, loaded, spec } = this.#session;
     const { first: signal } = host.interrupts;
-    if (job.isSubmitted && (await this.#ask(() => currentRun(client), signal, host.say)) !== null) return;
+    const current = job.isSubmitted ? await this.#ask(() => currentRun(client), signal, host.say) : null;
+    if (current !== null) {
+      this.#runId = (await this.#ask(() => runOfKey(client, spec.name), signal, host.say)) ?? current.runId;
+      return;
+    }
     await job.markSubmitted(planMsOf(loaded.plan));
     const accepted = await this.#ask(() => sendPlan(client, loaded, spec.name), signal, host.say);
     for (const note of notesOn(accepted)) host.say(note);
+    this.#runId = accepted.run_id;
+  }
+
+  awaitStart(): ReturnType<RemoteRun['awaitStart']> {
+    return Promise.resolve({ run: { runId: this.#runId } });
   }
 
   /** The client tries all tunnels in turn, so every attempt gets the same one. */
@@ -62,26 +75,32 @@ export class JobRun implements RemoteRun {
   }
 
   async awaitResult(signal: AbortSignal, say: Say, timeoutMs = Infinity): Promise<RunReport> {
-    const { host, job, client, loaded } = this.#session;
-    for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; await host.pause(pollMs, signal)) {
-      const progress = await this.#ask(() => currentRun(client), signal, say);
-      if (progress === null)
-        throw new CommandFailure(
-          'the run was lost, because its voters were replaced at the same time',
-          exitCodes.noCluster,
-        );
-      if (hasEnded(progress)) return this.#ask(() => resultOf(client, progress.runId), signal, say);
+    const { job, client, loaded } = this.#session;
+    const endMs = performance.now() + timeoutMs;
+    const retrying = <Answer>(request: () => Promise<Answer>): Promise<Answer> => this.#ask(request, signal, say);
+    const onProgress = ({ durationMs, elapsedMs }: RunProgress): void => {
       // The live page can change the duration.
-      job.planEndMs = Date.now() + planMsOf({ ...loaded.plan, durationMs: progress.durationMs }) - progress.elapsedMs;
+      job.planEndMs = Date.now() + planMsOf({ ...loaded.plan, durationMs }) - elapsedMs;
+      if (performance.now() >= endMs)
+        throw new CommandFailure(`the run has not ended within ${timeoutMs / 1000} s`, exitCodes.noCluster);
+    };
+    try {
+      return await followRun(client, this.#runId, { cancelled: signal, retrying, onProgress });
+    } catch (thrown) {
+      if (TuttiError.from(thrown).code !== 'RUN_NOT_FOUND' || (await retrying(() => currentRun(client))) !== null)
+        throw thrown;
+      throw new CommandFailure(
+        'the run was lost, because its voters were replaced at the same time',
+        exitCodes.noCluster,
+      );
     }
-    throw new CommandFailure(`the run has not ended within ${timeoutMs / 1000} s`, exitCodes.noCluster);
   }
 
   /** A pod without a leader is not ready, so it has no tunnel yet. Pods that have replaced others know nothing. */
   async survivorResult(signal: AbortSignal): Promise<RunReport | null> {
     const { client, host, job, tunnels } = this.#session;
     const ask = (): Promise<RunReport | null> =>
-      unlessInterrupted(survivorResult(client, null, survivorProbeMs), signal);
+      unlessInterrupted(survivorResult(client, this.#runId, survivorProbeMs), signal);
     const { pods = [] } = (await job.observe(signal)) ?? {};
     const unasked = pods.filter(isRunning).map(({ metadata }) => metadata.name);
     while (unasked.length > 0) {

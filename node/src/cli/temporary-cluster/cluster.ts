@@ -22,8 +22,8 @@ export interface TemporaryCluster {
 export interface RemoteRun {
   readonly nodeCount: number;
   readonly pushesMetrics: boolean;
-  /** Present if the cluster starts the run some time after it got the plan. */
-  awaitStart?(): Promise<unknown>;
+  /** Waits until the plan has become a run. From then on, the command shows and stops only that run. */
+  awaitStart(): Promise<{ readonly run: { readonly runId: string } | null }>;
   /** Calls `use` with a client of the cluster. Each further `attempt` takes a new tunnel. */
   withClient<Value>(
     attempt: number,

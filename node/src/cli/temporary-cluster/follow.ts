@@ -3,7 +3,7 @@ import { LastMessage } from '../../lib/log-throttle.ts';
 import type { RunReport } from '../../load/results.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { describeLoadEnd, type StopAnswer, stopCurrentRun, stopRun } from '../cluster/stop-run.ts';
-import { currentRun, outputProblems, showRun } from '../cluster/watch.ts';
+import { currentRun, outputProblems, showRun } from '../cluster/follow-run.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import type { CommandHost, RemoteRun } from './cluster.ts';
 
@@ -13,7 +13,7 @@ const lastPushMs = 60_000;
 /** How many nodes a stop tries. Any node that gets it tells the others. */
 const maxStopAttempts = 3;
 
-type StopIfInterrupted = (client: ClusterClient, runId: string) => Promise<void>;
+type StopIfInterrupted = (client: ClusterClient) => Promise<void>;
 
 const stoppedText = (answer: StopAnswer): string => `stopped ${answer.run_id}: ${describeLoadEnd(answer)}`;
 const firstLineOf = (thrown: unknown): string => (thrown as Error).message.split(/:?\n/)[0]!;
@@ -38,13 +38,14 @@ export async function followToResult(
   // This listener comes first, so the user sees the message before the cluster answers.
   if (first.aborted) announceStop();
   else first.addEventListener('abort', announceStop);
+  let runId: string | null = null;
   try {
-    await run.awaitStart?.();
-    return await follow(host, run, line, () => (stop.isDone = true));
+    runId = (await run.awaitStart()).run!.runId;
+    return await follow(host, run, runId, line, () => (stop.isDone = true));
   } catch (interruption) {
     if (!first.aborted) throw interruption;
     try {
-      if (stop.isDone || (await stopThroughAnyNode(host, run)))
+      if (stop.isDone || (await stopThroughAnyNode(host, run, runId)))
         return await run.awaitResult(second, host.say, stoppingMs);
       host.say('the run has not started yet; it will if the cluster stays up');
     } catch (thrown) {
@@ -60,12 +61,13 @@ export async function followToResult(
 async function follow(
   host: CommandHost,
   run: RemoteRun,
+  runId: string,
   line: ProgressLine,
   onStopped: () => void,
 ): Promise<RunReport> {
   const { first } = host.interrupts;
   const ended = new AbortController();
-  const stop: StopIfInterrupted = async (client, runId) => {
+  const stop: StopIfInterrupted = async (client) => {
     if (!first.aborted) return;
     try {
       line.say(stoppedText(await stopRun(client, runId)));
@@ -74,7 +76,7 @@ async function follow(
       line.say(`cannot stop the run through the open tunnel: ${firstLineOf(thrown)}`);
     }
   };
-  const drawn = draw(host, run, line, AbortSignal.any([first, ended.signal]), stop);
+  const drawn = draw(host, run, runId, line, AbortSignal.any([first, ended.signal]), stop);
   try {
     return await run.awaitResult(first, (text) => line.say(text));
   } finally {
@@ -96,6 +98,7 @@ export function awaitLastPush({ interrupts }: CommandHost, run: RemoteRun, runId
 async function draw(
   { pause }: CommandHost,
   run: RemoteRun,
+  runId: string,
   line: ProgressLine,
   signal: AbortSignal,
   stop: StopIfInterrupted,
@@ -105,12 +108,10 @@ async function draw(
   for (let attempt = 0; !isOver(); attempt += 1) {
     try {
       return await run.withClient(attempt, signal, async (client) => {
-        const current = await currentRun(client);
-        if (current === null) return;
         let stopping: Promise<void> | undefined;
-        const onAbort = (): void => void (stopping = stop(client, current.runId));
+        const onAbort = (): void => void (stopping = stop(client));
         signal.addEventListener('abort', onAbort);
-        await showRun(client, current.runId, line, signal).finally(() => {
+        await showRun(client, runId, { line }, signal).finally(() => {
           signal.removeEventListener('abort', onAbort);
           return stopping;
         });
@@ -124,11 +125,18 @@ async function draw(
   }
 }
 
-/** Stops the current run. Resolves with false if none has started yet. Rejects if the cluster cannot be reached. */
-async function stopThroughAnyNode({ interrupts: { second }, say }: CommandHost, run: RemoteRun): Promise<boolean> {
+/**
+ * Stops the run or, before its id is known, the current one. Resolves with false if none has started yet. Rejects if the
+ * cluster cannot be reached.
+ */
+async function stopThroughAnyNode(
+  { interrupts: { second }, say }: CommandHost,
+  run: RemoteRun,
+  runId: string | null,
+): Promise<boolean> {
   const stop = async (client: ClusterClient): Promise<boolean> => {
     try {
-      say(stoppedText(await stopCurrentRun(client)));
+      say(stoppedText(await (runId === null ? stopCurrentRun(client) : stopRun(client, runId))));
       return true;
     } catch (thrown) {
       if (TuttiError.from(thrown).code !== 'RUN_NOT_FOUND') throw thrown;

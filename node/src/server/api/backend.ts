@@ -21,6 +21,11 @@ export interface ApiBackend {
    * every expected agent has acknowledged it.
    */
   localRun(): { readonly runId: string; readonly state: string; readonly acknowledged: boolean } | null;
+  /**
+   * Like `localRun`, but includes the log that a restarted node has not applied yet, because clients stop this run.
+   * Resolves with null while that log is being read. Never rejects.
+   */
+  latestRun(): Promise<ReturnType<ApiBackend['localRun']>>;
   /** Returns the plan of the current or last run as it was submitted, with its secrets, from this node's replica. */
   localPlan(): { readonly runId: string; readonly text: string } | null;
   /** Returns the result as far as this node's replica has it. Rejects with RUN_NOT_FOUND. */

@@ -16,10 +16,14 @@ const withoutPlan = { missing: 'the history does not keep plans' };
  * Adds `GET /runs`, `GET /runs/ID`, and the downloads `GET /runs/ID/result.html`, `.csv`, `.xml` and `.md`. The node
  * serves them from its own disk, so they work without a leader.
  */
-export function historyRoutes(server: FastifyInstance, history: History): void {
-  const renderer = new ReportRenderer({ clock: systemClock });
+export function historyRoutes(
+  server: FastifyInstance,
+  history: Pick<History, 'list' | 'json' | 'problemOf'>,
+  clock = systemClock,
+): void {
+  const renderer = new ReportRenderer({ clock });
   server.addHook('onClose', () => renderer.close());
-  const list = shared(() => history.list(), systemClock);
+  const list = shared(() => history.list(), clock);
   const runOf = async (request: FastifyRequest): Promise<KeptRun> => {
     const { id } = request.params as { readonly id: string };
     const { runs } = await list();

@@ -14,8 +14,11 @@ import { memberIds } from '../../consensus/joining.ts';
 import { buildReportInSlices } from '../../load/accounting.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { PlanDelivery } from '../plan-source/source.ts';
-import { systemClock } from '../../lib/clock.ts';
-import { type FullReplica, replicaResult } from '../../cluster/replica-result.ts';
+import { type Clock, systemClock } from '../../lib/clock.ts';
+import { type FullReplica, type Pause, replicaResult } from '../../cluster/replica-result.ts';
+
+/** Probes of `/health` give up after a second, and a long log takes longer to read. */
+const replayWaitMs = 300;
 
 /** Serves the API of a member from its consensus and its replica of the state. */
 export function createBackend(parts: {
@@ -27,8 +30,10 @@ export function createBackend(parts: {
   /** Null if plans arrive only through the API. */
   readonly delivery: PlanDelivery | null;
   readonly admin: AdminBackend;
+  readonly clock?: Clock;
+  readonly pause?: Pause;
 }): ApiBackend {
-  const { consensus, runtime, state, replica, region, delivery, admin } = parts;
+  const { consensus, runtime, state, replica, region, delivery, admin, clock = systemClock, pause = nextTurn } = parts;
   return {
     runs: runtime.runs,
     reload(signal) {
@@ -46,15 +51,22 @@ export function createBackend(parts: {
     peers: () => consensus.peers(),
     timingsAdvice: () => timingsAdvice(consensus),
     admin: () => admin,
-    localRun() {
-      const run = state().run;
-      return run === null ? null : { runId: run.id, state: run.phase.name, acknowledged: isAcknowledged(run) };
-    },
+    localRun: () => describeRun(state()),
+    latestRun: () =>
+      new Promise((resolve) => {
+        const cancel = clock.at(clock.nowMs() + replayWaitMs, () => resolve(null));
+        // The member itself reports a log that it cannot apply.
+        void replica
+          .state()
+          .then(describeRun, () => null)
+          .then(resolve)
+          .finally(cancel);
+      }),
     localPlan() {
       const run = state().run;
       return run === null ? null : { runId: run.id, text: run.planText };
     },
-    localResult: async () => replicaResult(await replica.state(), consensus.status().nodeId),
+    localResult: async () => replicaResult(await replica.state(), consensus.status().nodeId, pause),
     async metrics() {
       const run = state().run;
       const status = consensus.status();
@@ -71,10 +83,13 @@ export function createBackend(parts: {
       };
       if (run === null) return renderMetrics(null, figures);
       const measured = { ...reportInput(run), regions: regionsFromStart(run) };
-      return renderMetrics(await buildReportInSlices(measured, nextTurn), figures, { pause: nextTurn, measured });
+      return renderMetrics(await buildReportInSlices(measured, pause), figures, { pause, measured });
     },
   };
 }
+
+const describeRun = ({ run }: ClusterState): ReturnType<ApiBackend['localRun']> =>
+  run === null ? null : { runId: run.id, state: run.phase.name, acknowledged: isAcknowledged(run) };
 
 /** A run leaves the phase `preparing` only when all expected agents have acknowledged it. */
 function isAcknowledged(run: Run): boolean {

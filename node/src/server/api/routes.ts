@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { systemClock } from '../../lib/clock.ts';
+import { type Clock, systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleJson } from '../../lib/escape/json.ts';
 import type { Log } from '../../lib/log.ts';
@@ -34,11 +34,17 @@ export interface RunsBackend extends Pick<ApiBackend, 'runs' | 'region'> {
 }
 
 /** Adds the routes that only a node of a cluster has. */
-export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, guard: TokenGuard, log: Log): void {
+export function nodeRoutes(
+  server: FastifyInstance,
+  backend: ApiBackend,
+  guard: TokenGuard,
+  log: Log,
+  clock = systemClock,
+): void {
   server.get('/health/cluster', () => clusterHealth(backend));
-  server.get('/health', { config: ignoringQuery }, () => {
+  server.get('/health', { config: ignoringQuery }, async () => {
+    const run = await backend.latestRun();
     const status = backend.status();
-    const run = backend.localRun();
     return {
       status: 'ok',
       node_id: status.nodeId,
@@ -58,8 +64,10 @@ export function nodeRoutes(server: FastifyInstance, backend: ApiBackend, guard: 
     const { contentType, text } = await backend.metrics();
     return { runId, contentType, bytes: Buffer.from(text) };
   };
-  answerTogether(server, '/metrics', metrics, { names: ['run_id'], ignoresOthers: true });
-  answerTogether(server, '/result/local', () => backend.localResult().then((report) => json(report.run.id, report)));
+  answerTogether(server, clock, '/metrics', metrics, { names: ['run_id'], ignoresOthers: true });
+  answerTogether(server, clock, '/result/local', () =>
+    backend.localResult().then((report) => json(report.run.id, report)),
+  );
   server.post('/reload', { onRequest: authorizing(guard) }, async (request, reply) => {
     if (Buffer.isBuffer(request.body) && request.body.length > 0)
       throw badRequest('POST /reload reads the plan from its source; to run the plan in this body, use POST /config');
@@ -86,11 +94,12 @@ const json = (runId: string | null, answer: object): Answer => ({
 /** Adds a GET route about the current or last run that is costly to compute. Concurrent requests share a response. */
 function answerTogether(
   server: FastifyInstance,
+  clock: Clock,
   path: string,
   compute: () => Promise<Answer>,
   query: QueryRule = { names: ['run_id'] },
 ): void {
-  const answer = shared(compute, systemClock);
+  const answer = shared(compute, clock);
   server.get(path, { config: { query } }, async (request, reply) => {
     const { runId, contentType, bytes } = await answer();
     requireRun(request, runId);
@@ -106,12 +115,15 @@ export function runRoutes(
     readonly cluster: () => LiveCluster;
     readonly guard: TokenGuard;
     readonly log: Log;
+    readonly clock?: Clock;
   },
 ): void {
-  const { backend, cluster, guard, log } = parts;
-  answerTogether(server, '/run', () => backend.runs.progress().then((progress) => json(progress.runId, progress)));
-  answerTogether(server, '/result', () => backend.runs.report().then((report) => json(report.run.id, report)));
-  answerTogether(server, '/live', async () => {
+  const { backend, cluster, guard, log, clock = systemClock } = parts;
+  answerTogether(server, clock, '/run', () =>
+    backend.runs.progress().then((progress) => json(progress.runId, progress)),
+  );
+  answerTogether(server, clock, '/result', () => backend.runs.report().then((report) => json(report.run.id, report)));
+  answerTogether(server, clock, '/live', async () => {
     const run = await backend.runs.live();
     const view: LiveView = { nodeId: backend.status().nodeId, needsToken: guard.needsToken, ...cluster(), run };
     return json(run?.progress.runId ?? null, view);
@@ -123,7 +135,7 @@ export function runRoutes(
     sendRefusal(reply, checkPlanContentType(request.headers['content-type']));
 
   const withPlan = { onRequest: [authorize, requirePlan], config: taking('file', 'profile') };
-  const editor = new PlanChecker({ clock: systemClock, idleMs: editorIdleMs });
+  const editor = new PlanChecker({ clock, idleMs: editorIdleMs });
   server.addHook('onClose', () => editor.close());
   const planOf = async (request: FastifyRequest): Promise<SubmittedPlan & { readonly fileName?: string }> => {
     const [name, profile] = [fileNameOf(request), parameter(request, 'profile')];

@@ -41,6 +41,7 @@ export class SwitchableBackend implements ApiBackend {
   readonly peers: ApiBackend['peers'] = () => this.#current.peers();
   readonly timingsAdvice = (): string | null => this.#current.timingsAdvice?.() ?? null;
   readonly localRun: ApiBackend['localRun'] = () => this.#current.localRun();
+  readonly latestRun: ApiBackend['latestRun'] = () => this.#current.latestRun();
   readonly localPlan: ApiBackend['localPlan'] = () => this.#current.localPlan();
   readonly localResult: ApiBackend['localResult'] = () => this.#current.localResult();
   readonly admin: ApiBackend['admin'] = () => this.#current.admin();
@@ -67,6 +68,7 @@ function formingBackend(node: FormingNode, reason: () => string): ApiBackend {
     status: () => formingStatus(node),
     peers: () => [],
     localRun: () => null,
+    latestRun: () => Promise.resolve(null),
     localPlan: () => null,
     localResult: refuse,
     admin() {

@@ -4,10 +4,10 @@ import type { ClusterOptions } from '../../../../node/src/cli/cluster/connect.ts
 import {
   awaitSubmission,
   type Cancellation,
-  followOrStopRun,
   listenForCancellation,
 } from '../../../../node/src/cli/cluster/stop-on-exit.ts';
-import { progressLine } from '../../../../node/src/cli/terminal/progress-line.ts';
+import { followWithNotes } from '../../../../node/src/cli/cluster/report-run.ts';
+import { systemClock } from '../../../../node/src/lib/clock.ts';
 
 const cancelled = (): Cancellation => listenForCancellation(({ stop }) => stop('SIGTERM'));
 const options = { quiet: true, node: 'http://127.0.0.1:1' } as ClusterOptions;
@@ -24,11 +24,12 @@ afterEach(() => void vi.useRealTimers().restoreAllMocks());
 function cancel(answers: Record<string, object>): Promise<unknown> {
   const ask = (path: string): Promise<unknown> => (path in answers ? Promise.resolve(answers[path]) : hang());
   const client = {
+    clock: systemClock,
     get: ask,
     anyNode: ({ path }: { path: string }) => ask(path),
     poll: () => [],
   } as unknown as ClusterClient;
-  return followOrStopRun(client, 'run-1', progressLine(options), options, cancelled());
+  return followWithNotes(client, 'run-1', options, cancelled());
 }
 
 it('a quiet command says which nodes may still send load, and that the reports are partial', async () => {

@@ -1,13 +1,10 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { ClusterClient } from '../../../../node/src/cli/cluster/client.ts';
-import type { ProgressLine } from '../../../../node/src/cli/terminal/progress-line.ts';
 import { sendPlan } from '../../../../node/src/cli/cluster/submit.ts';
-import { followRun, showRun } from '../../../../node/src/cli/cluster/watch.ts';
 import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
-import { TuttiError } from '../../../../node/src/lib/errors.ts';
 
 /** Returns a client of a node that gives these answers, by path. */
 async function clientOf(answers: Readonly<Record<string, object>>): Promise<ClusterClient> {
@@ -51,38 +48,3 @@ scenarios: [{ name: a, steps: [{ request: { method: GET, path: "/\${env.TOKEN}" 
   const error = await sendPlan(client, { displayName: 'plan', text, plan }, 'key', passed).catch(String);
   expect(error).toMatch(isAdvised ? /--pass-env TOKEN$/ : /\bno$/);
 });
-
-it('never takes the result of the next run for that of the run it has followed', async () => {
-  const client = await clientOf({
-    '/health/cluster': { node_id: 'a', leader_id: 'a', term: 1, problems: [] },
-    '/run': { runId: 'first', state: 'finished' },
-    '/result': { run: { id: 'second' }, books: {} },
-  });
-  // Other test files share this process, so it must not keep the command's handlers of signals.
-  const on = vi.spyOn(process, 'on').mockReturnThis();
-  onTestFinished(() => on.mockRestore());
-  const line = { show: () => undefined, say: () => undefined, end: () => undefined } as unknown as ProgressLine;
-  await expect(followRun(client, 'first', line, { patience: '1' })).rejects.toThrow('second has started since');
-});
-
-it.each([
-  [600_000, 'finished'],
-  [undefined, 'NO_LEADER'],
-])(
-  'an outage in a run that may resume within %s ms ends in %s',
-  { tags: 'long' },
-  async (resumesWithinMs, expected) => {
-    const answers = [{ runId: 'a', state: 'running', resumesWithinMs }, null, { runId: 'a', state: 'finished' }];
-    const client = await clientOf({});
-    vi.spyOn(client, 'get').mockImplementation(() => {
-      const answer = answers.shift();
-      return answer ? Promise.resolve(answer) : Promise.reject(new TuttiError('NO_LEADER', 'none'));
-    });
-    const line = { show: () => undefined, say: () => undefined } as unknown as ProgressLine;
-    const outcome = showRun(client, 'a', line).then(
-      () => 'finished',
-      (thrown: unknown) => TuttiError.from(thrown).code,
-    );
-    expect(await outcome).toBe(expected);
-  },
-);

@@ -8,6 +8,7 @@ import { Kubectl } from '../../../../node/src/cli/kube/kubectl.ts';
 import type { Session } from '../../../../node/src/cli/kube/session.ts';
 import { Tunnels } from '../../../../node/src/cli/kube/tunnels.ts';
 import { CommandFailure } from '../../../../node/src/cli/temporary-cluster/cluster.ts';
+import { systemClock } from '../../../../node/src/lib/clock.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 
 const result = { runId: 'run-1', state: 'finished', run: { id: 'run-1' } };
@@ -21,10 +22,13 @@ function follow(observe: () => Promise<unknown>, deadlineMs = Infinity, said: st
     job: { observe, deadlineMs },
     tunnels: { reset: () => undefined, update: () => undefined },
     client: {
+      clock: systemClock,
       get: () => (++requests > 100 ? Promise.resolve(result) : Promise.reject(new TuttiError('NO_LEADER', ''))),
     },
   };
-  return new JobRun(session as unknown as Session).awaitResult(new AbortController().signal, (line) => said.push(line));
+  return new JobRun(session as unknown as Session, 'run-1').awaitResult(new AbortController().signal, (line) =>
+    said.push(line),
+  );
 }
 
 describe('a run on Kubernetes whose nodes do not respond', () => {
@@ -39,6 +43,21 @@ describe('a run on Kubernetes whose nodes do not respond', () => {
     await expect(follow(() => Promise.resolve({ pods: [], problems: [] }))).rejects.toThrow('no leader');
     await expect(follow(() => Promise.resolve(null))).rejects.toThrow('Job load was deleted');
   });
+});
+
+it('a repeated command gets the result of its own run, although the live page has started another', async () => {
+  const client = {
+    clock: systemClock,
+    get: () => Promise.resolve({ runId: 'run-2', state: 'running' }),
+    post: () => Promise.resolve({ result: { submissions: [{ submissionId: 'key:load', runId: 'run-1' }] } }),
+    anyNode: ({ path }: { path: string }) => Promise.resolve(path === '/runs/run-1' ? result : null),
+  };
+  const { signal } = new AbortController();
+  const host = { interrupts: { first: signal }, say: () => undefined };
+  const job = { isSubmitted: true, observe: offline, deadlineMs: Infinity };
+  const run = new JobRun({ spec: { name: 'load' }, host, job, client } as unknown as Session);
+  await run.submit();
+  expect(await run.awaitResult(signal, host.say)).toBe(result);
 });
 
 it('says how to install a missing kubectl', async () => {
@@ -82,7 +101,7 @@ it('finds a slow survivor behind new pods, although no pod is ready', { tags: 'l
   const client = new ClusterClient({ nodes: await tunnels.listen(), token: null, patienceMs: 0 });
   const host = { pause: () => Promise.resolve() };
   const session = { spec: {}, host, job: { observe: () => Promise.resolve({ pods }) }, tunnels, client };
-  expect(await new JobRun(session as unknown as Session).survivorResult(new AbortController().signal)).toMatchObject(
-    result,
-  );
+  expect(
+    await new JobRun(session as unknown as Session, 'run-1').survivorResult(new AbortController().signal),
+  ).toMatchObject(result);
 });

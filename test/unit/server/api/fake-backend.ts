@@ -57,6 +57,9 @@ export function fakeBackend(
     ],
     localRun: () =>
       parts.acknowledged === undefined ? null : { runId: 'r', state: 'running', acknowledged: parts.acknowledged },
+    latestRun() {
+      return Promise.resolve(this.localRun());
+    },
     localPlan: () => parts.plan ?? null,
     localResult() {
       return this.runs.report();
