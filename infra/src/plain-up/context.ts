@@ -1,6 +1,7 @@
+import { closeSync, openSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { getClientConfig } from '@pulumi/gcp/organizations/getClientConfig.js';
-import { log, type Resource, runtime } from '@pulumi/pulumi';
+import { DependencyResource, log, type Resource, runtime } from '@pulumi/pulumi';
 import type { Credentials } from '../../../node/src/for-infra/google.ts';
 import type { CloudContext } from '../cloud/command.ts';
 import { computeOf } from '../cloud/google/compute.ts';
@@ -8,24 +9,17 @@ import { endpointsOf } from '../cloud/google/endpoints.ts';
 import { poolsOf } from '../cloud/google/pools.ts';
 import { computeRequests, googleRest } from '../cloud/google/requests.ts';
 import { storageOf } from '../cloud/google/storage.ts';
+import { type Row, StatusLog, urnOf, type WaitStatus, withoutMarkup } from './display.ts';
 
 /** With this exit code, a program tells Pulumi that it has failed and has already said why. */
 const failedAfterLogging = 32;
-
-/** The state of a test that the program waits for. */
-export interface WaitStatus {
-  /** Short pieces, the most important first, such as "4:10 left". */
-  readonly figures: readonly string[];
-  /** What the user can do meanwhile, such as how to stop the test. */
-  readonly hints: readonly string[];
-}
 
 /** What the program needs to check a stack and wait for its test. */
 export interface UpContext extends Pick<CloudContext, 'compute' | 'pools' | 'storage' | 'nowMs' | 'pause' | 'signal'> {
   readonly isPreview: boolean;
   /** Shows a line. A line that begins with "warning: " becomes a warning of Pulumi. */
   readonly progress: (line: string) => void;
-  /** Shows the state of the wait in place of the previous one. Call it every few seconds, and with null at the end. */
+  /** Shows the state of the wait at a readable pace. Call it every few seconds, and with null at the end. */
   readonly status: (status: WaitStatus | null) => void;
   /** Lets the update finish, and then makes it fail. */
   readonly fail: (message: string) => void;
@@ -35,6 +29,31 @@ export interface UpContext extends Pick<CloudContext, 'compute' | 'pools' | 'sto
 
 /** `tutti cloud` sets this variable, because it makes the checks and waits for results itself. */
 export const isPlainUp = (): boolean => process.env.TUTTI_CLOUD_COMMAND !== 'true';
+
+/** Whether Pulumi probably draws its table. It does not tell the program. Either kind of output is readable if this errs. */
+function isInTerminal(): boolean {
+  if (process.env.CI) return false;
+  try {
+    closeSync(openSync('/dev/tty', 'r'));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Counts the rows of all tests in the program. */
+let shownRows = 0;
+/** Pulumi shuffles the rows that it gets between two of its frames. */
+const betweenRowsMs = 150;
+
+/** The messages are ephemeral, so that Pulumi does not repeat them above the result. */
+function show(row: Row): Promise<void> {
+  const line = withoutMarkup(row.join('  '));
+  if (!isInTerminal()) return log.info(line, undefined, undefined, true);
+  const resource = new DependencyResource(withoutMarkup(urnOf(row, (shownRows += 1))));
+  // The table adds the first line of the message to the row, while `pulumi up --diff` shows only the message.
+  return log.info(`\n${line}`, resource, undefined, true).then(() => delay(betweenRowsMs));
+}
 
 /**
  * Connects a component to Google and to Pulumi's log, which gets each message through `reword`. Throws CloudFailure if a
@@ -47,6 +66,9 @@ export function upContext(parent: Resource, reword: (message: string) => string)
   const endpoints = endpointsOf(process.env);
   // Pulumi ends the process when the user interrupts it.
   const shared = { credentials, signal: new AbortController().signal };
+  const textOf = (message: string): string => withoutMarkup(reword(message));
+  let shown = Promise.resolve();
+  let statusLog = new StatusLog(reword);
   return {
     compute: computeOf(computeRequests({ ...shared, endpoint: endpoints.compute })),
     pools: poolsOf(googleRest({ ...shared, endpoints })),
@@ -57,19 +79,20 @@ export function upContext(parent: Resource, reword: (message: string) => string)
     isPreview: runtime.isDryRun(),
     progress(line) {
       const warning = /^warning: (.*)/s.exec(line)?.[1];
-      void (warning === undefined ? log.info(reword(line)) : log.warn(reword(warning)));
+      void (warning === undefined ? log.info(textOf(line)) : log.warn(textOf(warning)));
     },
     status(status) {
-      if (status !== null) void log.info(status.figures.join(', '), undefined, undefined, true);
+      if (status === null) statusLog = new StatusLog(reword);
+      else for (const row of statusLog.rowsFor(status, performance.now())) shown = shown.then(() => show(row));
     },
     fail(message) {
-      void log.error(reword(message));
+      void log.error(textOf(message));
       // After an exception or an earlier exit code, Pulumi would not delete the nodes that this update removes.
       process.once('exit', () => (process.exitCode = failedAfterLogging));
     },
     async abort(message) {
       // Pulumi would bury an exception under a prefix for each property that was waiting for the check.
-      await log.error(reword(message));
+      await log.error(textOf(message));
       process.exit(failedAfterLogging);
     },
   };
