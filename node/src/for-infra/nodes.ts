@@ -14,12 +14,22 @@ export { packageFiles } from '../cli/temporary-cluster/package-files.ts';
 export { tarOf } from '../cli/temporary-cluster/tar.ts';
 export type { ClusterHealth } from '../server/api/health.ts';
 export { healthObject } from '../server/discovery/bucket/names.ts';
+export { labelsFormat } from '../cluster/state/compat/formats.ts';
 export type { StatusRecord } from '../cluster/state/status-record.ts';
+export { filesDigestIn, stackMarkerOf, stackSettingsOf, stopNameOf, versionOf } from '../server/plan-source/names.ts';
 export {
-  stackMarkerOf,
-  type StackProfiles,
-  stackProfilesOf,
-  stopNameOf,
-  versionOf,
-} from '../server/plan-source/names.ts';
-export { incompleteFolder, parseStatus, statusFolder } from '../server/status/format.ts';
+  metadataOf,
+  notesIn,
+  type StackSettings,
+  stackSettings,
+  type StackTest,
+  variablesWarning,
+} from '../server/plan-source/stack.ts';
+export {
+  type ClusterProgress,
+  clusterProgress,
+  incompleteFolder,
+  parseStatus,
+  progressObject,
+  statusFolder,
+} from '../server/status/format.ts';

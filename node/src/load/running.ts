@@ -3,7 +3,7 @@
 // `tutti run` takes a plan from its preparation to its result on this machine alone.
 export { standaloneNode } from './run/standalone-result.ts';
 export { type RunControls, runStandalone } from './run/standalone.ts';
-export { planHash } from './validate/plan-hash.ts';
+export { filesDigest, planHash } from './validate/plan-hash.ts';
 
 // A node drives a pool of generator processes. It passes them stripes, blocks and visits, and gets their intervals.
 export type { RunInputs, SharedValues } from './generator/run-context.ts';

@@ -51,7 +51,8 @@ export async function startNode(settings: Settings, hooks: NodeHooks): Promise<R
   const readSecrets = secretReader({ settings, environment: process.env, machine: () => machine });
   const checkPlan = withSecretCheck(withPathCheck(plans.check), readSecrets);
   const files = await openNodeFiles(settings, plans.filesNamedIn);
-  const checker = { check: checkPlan, filesNamedIn: plans.filesNamedIn, withProfile: plans.withProfile };
+  const { filesNamedIn, withProfile, withVariables } = plans;
+  const checker = { check: checkPlan, filesNamedIn, withProfile, withVariables };
   const source = await openSource(settings, checker, files, hooks).catch((error: unknown) => {
     files.large.close();
     throw error;

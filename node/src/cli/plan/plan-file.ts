@@ -144,12 +144,18 @@ interface PlanPlace {
 }
 
 async function parseOverridden(original: string, overrides: PlanOverrides, place: PlanPlace): Promise<LoadedPlan> {
-  const { rate, users, duration, iterations, threshold, baseUrl, profile } = overrides;
-  if ((rate ?? users ?? duration ?? iterations ?? threshold ?? baseUrl ?? profile ?? overrides.var) === undefined)
+  const { rate, users, duration, iterations, threshold, baseUrl, profile, moreVariables } = overrides;
+  if (
+    (rate ?? users ?? duration ?? iterations ?? threshold ?? baseUrl ?? profile ?? overrides.var ?? moreVariables) ===
+    undefined
+  )
     return parse(original, place);
   const { InvalidPlanError } = await import('../../load/parsing.ts');
   const included = await readFiles(original, place, ({ isPartOfPlan }) => isPartOfPlan === true);
-  const { text, locate } = (await import('../../load/editing.ts')).applyOverrides(original, overrides, included);
+  const { applyOverrides } = await import('../../load/editing.ts');
+  const more = moreVariables?.(applyOverrides(original, overrides, included).text, included) ?? [];
+  const all = more.length === 0 ? overrides : { ...overrides, var: [...more, ...(overrides.var ?? [])] };
+  const { text, locate } = applyOverrides(original, all, included);
   return parse(text, place).catch((thrown: unknown) => {
     throw thrown instanceof InvalidPlanError
       ? new InvalidPlanError(place.displayName, thrown.problems.map(locate))

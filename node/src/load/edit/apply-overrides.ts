@@ -2,14 +2,11 @@ import { TuttiError } from '../../lib/errors.ts';
 import { noFiles } from '../plan/files/plan-files.ts';
 import type { PlanProblem } from '../plan/plan.ts';
 import { fieldOf, type Path } from '../plan/problems.ts';
-import { at, entriesAt } from '../plan/raw-values.ts';
 import { ResolvedDocument } from '../plan/resolve/resolve.ts';
-import { spellsBoolean, spellsQuantity } from '../plan/values/spelling.ts';
+import { assignmentOf, textsOf } from '../plan/resolve/set-variables.ts';
 import { type Edit, editable, editAt, edited, editToPrepend } from '../plan/yaml/edit.ts';
 import { LineIndex } from '../plan/yaml/line-index.ts';
 import { type Change, loadChanges, type PlanOverrides } from './load-overrides.ts';
-import { isContainer } from '../plan/resolve/fields.ts';
-import { readDocument } from '../plan/yaml/document.ts';
 
 export interface OverriddenPlan {
   readonly text: string;
@@ -68,13 +65,6 @@ function checkVariables(
     throw new TuttiError('SETTINGS_INVALID', `--var ${unused[0]}: the plan has no such variable; check its spelling`);
 }
 
-function textsOf(value: unknown): string {
-  if (typeof value !== 'object' || value === null) return String(value);
-  return Object.entries(value)
-    .flatMap(([key, child]) => [key, textsOf(child)])
-    .join(' ');
-}
-
 function changesOf(root: unknown, overrides: PlanOverrides): readonly Change[] {
   const { baseUrl, profile, threshold = [], var: variables = [] } = overrides;
   const changes = [...loadChanges(root, overrides)];
@@ -82,34 +72,11 @@ function changesOf(root: unknown, overrides: PlanOverrides): readonly Change[] {
   if (profile !== undefined) changes.push({ option: '--profile', path: ['profile'], value: profile });
   for (const value of threshold.toReversed())
     changes.push({ option: '--threshold', path: ['thresholds'], value, isItem: true });
-  const profiles = entriesAt(root, 'profiles');
-  const [chosen = '', ofProfile] = profiles.find(([name]) => name === (profile ?? at(root, 'profile'))) ?? [];
-  const places = [ofProfile, at(root, 'variables'), ...profiles.map(([, values]) => values)];
-  for (const [key, value] of variables) {
-    const own = places.map((values) => at(values, key)).find((each) => each !== undefined);
-    // The profile takes precedence over `variables`, so its own value has to change.
-    const path = at(ofProfile, key) === undefined ? ['variables', key] : ['profiles', chosen, key];
-    if (isContainer(own)) checkContainer(key, value, Array.isArray(own));
-    changes.push({ option: `--var ${key}`, path, value, isBare: isContainer(own) || hasSameType(own, value) });
+  for (const [name, text] of variables) {
+    const option = `--var ${name}`;
+    changes.push({ option, ...assignmentOf(root, { name, text, profile, setter: option }), isBare: true });
   }
   return changes;
-}
-
-/** The text goes into the plan as it is, so it must be one complete value on one line. */
-function checkContainer(name: string, text: string, isList: boolean): void {
-  const isComplete = [text, `[${text}]`].every((each) => readDocument(each).findings.length === 0);
-  if (isComplete && (isList ? /^\[.*\]$/ : /^\{.*\}$/).test(text.trim())) return;
-  const kind = isList ? "list; write it like 'NAME=[a, b]'" : "mapping; write it like 'NAME={ a: 1 }'";
-  throw new TuttiError(
-    'SETTINGS_INVALID',
-    `--var ${name}: the variable is a ${kind.replace('NAME', name)}, on one line`,
-  );
-}
-
-/** Returns whether an option's text has the type of the number or boolean that it replaces, and so needs no quotes. */
-function hasSameType(own: unknown, text: string): boolean {
-  if (typeof own === 'boolean') return spellsBoolean(text);
-  return typeof own === 'number' && spellsQuantity(text);
 }
 
 function editFor(text: string, { option, path, value, isBare = false, isItem = false }: Change): Edit | null {

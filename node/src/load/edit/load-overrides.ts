@@ -1,4 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
+import type { PlanFiles } from '../plan/files/plan-files.ts';
 import type { Path } from '../plan/problems.ts';
 import { draftOf } from '../plan/draft/read-draft.ts';
 import { type PlacedLoad, loadsIn } from '../plan/rules/load-rules.ts';
@@ -15,6 +16,8 @@ export interface PlanOverrides {
   readonly profile?: string;
   readonly scenario?: readonly string[];
   readonly var?: readonly (readonly [name: string, value: string])[];
+  /** Chooses further variables to set, given the text with all other options and its included files. */
+  readonly moreVariables?: (text: string, files: PlanFiles) => NonNullable<PlanOverrides['var']>;
 }
 
 /** What an option does to one key of the plan. Without a value, it removes the key. */

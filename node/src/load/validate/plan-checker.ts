@@ -5,6 +5,7 @@ import { JobThread, type JobThreadOptions, onceInARow } from '../../lib/async/jo
 import { mayNameFiles } from '../plan/files/named-files.ts';
 import { type NamedFile, noFiles } from '../plan/files/plan-files.ts';
 import type { Plan, PlanParseResult } from '../plan/plan.ts';
+import type { PlanWithVariables } from '../plan/resolve/set-variables.ts';
 import { type CheckPlan, planOrThrow } from './check-plan.ts';
 import { planHash } from './plan-hash.ts';
 import type { PlanAnswer, PlanQuestion } from './plan-worker.ts';
@@ -46,6 +47,14 @@ export class PlanChecker {
   /** Writes the choice of a profile into the text of a plan. Rejects with PLAN_INVALID if that takes too long. */
   readonly withProfile = async (planText: string, profile: string): Promise<string> =>
     (await this.#thread.ask(() => ({ planText, profile }))) as string;
+
+  /** Likewise writes the variables of a stack into the text. */
+  readonly withVariables = async (
+    planText: string,
+    variables: Readonly<Record<string, string>>,
+    files = noFiles,
+  ): Promise<PlanWithVariables> =>
+    (await this.#thread.ask(() => ({ planText, variables, files }))) as PlanWithVariables;
 
   close(): Promise<void> {
     return this.#thread.close();

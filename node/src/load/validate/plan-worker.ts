@@ -2,6 +2,7 @@ import { parentPort } from 'node:worker_threads';
 import { filesNamedIn } from '../plan/files/named-files.ts';
 import type { NamedFile, PlanFiles } from '../plan/files/plan-files.ts';
 import type { PlanParseResult } from '../plan/plan.ts';
+import { type PlanWithVariables, withStackVariables } from '../plan/resolve/set-variables.ts';
 import { withProfile } from '../plan/yaml/edit.ts';
 import { parseAndWarn } from './check-plan.ts';
 
@@ -13,12 +14,15 @@ export interface PlanQuestion {
   readonly isList?: true;
   /** Only write this profile into the text. */
   readonly profile?: string;
+  /** Only write these variables of a stack into the text. */
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
-export type PlanAnswer = PlanParseResult | readonly NamedFile[] | string;
+export type PlanAnswer = PlanParseResult | readonly NamedFile[] | PlanWithVariables | string;
 
 /** The main module of a thread that parses plans for a `PlanChecker`. Each message gets one answer. */
-parentPort!.on('message', ({ planText, files, isList, profile }: PlanQuestion) => {
+parentPort!.on('message', ({ planText, files, isList, profile, variables }: PlanQuestion) => {
+  if (variables !== undefined) return parentPort!.postMessage(withStackVariables(planText, variables, files));
   if (profile !== undefined) return parentPort!.postMessage(withProfile(planText, profile));
   const answer: PlanAnswer = isList === true ? filesNamedIn(planText, files) : parseAndWarn(planText, files);
   parentPort!.postMessage(answer);

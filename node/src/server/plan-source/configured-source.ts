@@ -8,15 +8,14 @@ import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { ClusterState } from '../../cluster/state/state.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { filesBeside, fileSource } from './file.ts';
-import { gcsSource, objectsBeside, readStackProfiles } from './gcs.ts';
+import { gcsSource, objectsBeside, progressWriter, readStack } from './gcs.ts';
 import type { PlanDelivery, PlanSource, SourcedPlan, StartedPlans } from './source.ts';
 import { consulAddress } from '../clients/consul-address.ts';
 import { FileDelivery, readFirstPlan, type StartHooks } from './file-delivery.ts';
-import { objectAddress } from '../clients/gcs-access.ts';
+import { gcsClient, objectAddress } from '../clients/gcs-access.ts';
 import { SharedDelivery } from './shared-delivery.ts';
 import type { NodeFiles } from '../large-files/node-files.ts';
 import type { Saving } from '../status/start-saving.ts';
-import type { StackProfiles } from './names.ts';
 import { type FilesOptions, withFiles } from './with-files.ts';
 
 const defaultKey = 'loadtest/config';
@@ -32,7 +31,7 @@ export type OpenedSource =
  */
 export async function openSource(
   settings: Settings,
-  { check: checkPlan, ...reader }: Pick<PlanChecker, 'check' | 'filesNamedIn' | 'withProfile'>,
+  { check: checkPlan, ...reader }: Pick<PlanChecker, 'check' | 'filesNamedIn' | 'withProfile' | 'withVariables'>,
   files: NodeFiles,
   hooks: StartHooks,
 ): Promise<OpenedSource | null> {
@@ -44,21 +43,21 @@ export async function openSource(
 
 async function sourceOf(
   settings: Settings,
-  { filesNamedIn, withProfile }: Pick<PlanChecker, 'filesNamedIn' | 'withProfile'>,
+  { filesNamedIn, ...editor }: Pick<PlanChecker, 'filesNamedIn' | 'withProfile' | 'withVariables'>,
   files: NodeFiles,
   log: Log,
 ): Promise<PlanSource | null> {
   const reading = (
     readBeside: FilesOptions['readFile'],
-    readProfiles?: (signal: AbortSignal) => Promise<StackProfiles>,
+    readOfStack?: NonNullable<FilesOptions['stack']>['read'],
   ): FilesOptions => ({
     filesNamedIn,
-    profiles: {
-      read: async (signal) => {
-        const { profile = null, uploadProfile = null } = (await readProfiles?.(signal)) ?? {};
-        return { profile, uploadProfile: settings.configProfile ?? uploadProfile };
+    stack: {
+      ...editor,
+      read: async (version, signal) => {
+        const stack = (await readOfStack?.(version, signal)) ?? { profile: null, uploadProfile: null };
+        return { ...stack, uploadProfile: settings.configProfile ?? stack.uploadProfile };
       },
-      writeInto: withProfile,
     },
     readFile: async (path, signal) => (await readBeside(path, signal)) ?? files.readOffered(path, signal),
     summarize: async (file, signal) => {
@@ -99,11 +98,12 @@ async function sourceOf(
       const timing = { clock: systemClock, random: Math.random };
       const pollMs = settings.gcsPollSecs === null ? null : settings.gcsPollSecs * 1000;
       const isInStack = settings.gcsStackObjects;
+      const source = gcsSource({ address, pollMs, isInStack, ...timing });
+      if (!isInStack) return withFiles(source, reading(objectsBeside(address, timing)));
       return withFiles(
-        gcsSource({ address, pollMs, isInStack, ...timing }),
-        reading(
-          objectsBeside(address, timing),
-          isInStack ? (signal) => readStackProfiles(address, { ...timing, signal }) : undefined,
+        { ...source, writeProgress: progressWriter(address, await gcsClient(settings, 'write'), timing) },
+        reading(objectsBeside(address, timing), (version, signal) =>
+          readStack(address, version, { ...timing, signal }),
         ),
       );
     }

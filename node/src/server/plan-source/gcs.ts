@@ -1,15 +1,19 @@
-import { z } from 'zod';
+import type { StorageClient } from '../../integrations/google/storage/client.ts';
 import { statObject } from '../../integrations/google/storage/download.ts';
 import { type ObjectAddress, type StoredText, UnusableObject } from '../../integrations/google/storage/read-object.ts';
 import type { RetryContext } from '../../integrations/google/request.ts';
 import { pollObject } from '../../integrations/google/storage/poll.ts';
 import { readFile, readText } from '../../integrations/google/storage/read-text.ts';
+import { writeNewObject } from '../../integrations/google/storage/write-object.ts';
 import type { RetryTiming } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text/parse-json.ts';
 import { normalized, planLimits } from '../../load/plans.ts';
-import { stackMarkerOf, type StackProfiles, stackProfilesOf, stopNameOf } from './names.ts';
+import { progressObject } from '../status/format.ts';
+import type { WriteProgress } from '../status/progress.ts';
+import { stackMarkerOf, stackSettingsOf, stopNameOf } from './names.ts';
 import { type PlanSource, type SourcedPlan, type StopRequests, type StoredRequest, VersionError } from './source.ts';
+import { notesIn, type StackSettings, stackSettings, type UploadNotes } from './stack.ts';
 import type { FilesOptions } from './with-files.ts';
 
 /** A larger object is no stop request, so its download is cut short. */
@@ -86,15 +90,41 @@ function stopObject({ address, clock, isInStack, random }: GcsOptions, pollMs: n
   };
 }
 
-const stackProfiles = z.object({ profile: z.string().nullable(), uploadProfile: z.string().nullable() });
-
-/** Reads the profiles of the stack. Rejects with GCS_FAILED if they are missing too, since they may choose the target. */
-export async function readStackProfiles(address: ObjectAddress, timing: RetryContext): Promise<StackProfiles> {
-  const object = stackProfilesOf(address.object);
-  const profiles = parseJson(stackProfiles, String(await readFile({ ...address, object }, timing)));
-  if (profiles !== null) return profiles;
+/** Reads the settings of the stack. Rejects with GCS_FAILED if they are missing too, since they may choose the target. */
+async function readStackSettings(address: ObjectAddress, timing: RetryContext): Promise<StackSettings> {
+  const object = stackSettingsOf(address.object);
+  const settings = parseJson(stackSettings, String(await readFile({ ...address, object }, timing)));
+  if (settings !== null) return settings;
   const remedy = 'restore it with: pulumi up --refresh';
   throw new TuttiError('GCS_FAILED', `the stack's gs://${address.bucket}/${object} is missing or damaged; ${remedy}`);
+}
+
+/** Reads what the stack and the uploader say about a version of the plan. Rejects with GCS_FAILED. */
+export async function readStack(
+  address: ObjectAddress,
+  version: string,
+  timing: RetryContext,
+): Promise<StackSettings & UploadNotes> {
+  const [settings, stored] = await Promise.all([
+    readStackSettings(address, timing),
+    statObject(address, timing, version.split('#').at(-1)),
+  ]);
+  if (stored === null) throw new TuttiError('GCS_FAILED', `${version} was deleted while it was read`);
+  return { ...settings, ...notesIn(stored.metadata) };
+}
+
+/** Returns a function that writes to the stack's live bucket with this client. A stack of 0.6.0 has no such bucket. */
+export function progressWriter(address: ObjectAddress, client: StorageClient, timing: RetryTiming): WriteProgress {
+  let bucket: string | undefined;
+  return async (content, signal) => {
+    bucket ??= (await readStackSettings(address, { ...timing, signal })).liveBucket;
+    if (bucket === undefined) return;
+    await writeNewObject(
+      client,
+      { bucket, object: progressObject, content, contentType: 'application/json', replaces: 'any' },
+      signal,
+    );
+  };
 }
 
 /** Returns the generation of an earlier submission from this object, so that a new leader skips that plan. */

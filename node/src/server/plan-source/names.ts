@@ -4,6 +4,9 @@
 export const versionOf = (submissionId: string): string =>
   submissionId.split(/\+(?:profile:|files:|[\da-f-]{36}$)/, 1)[0]!;
 
+/** Returns the `filesDigest` in a submission id. */
+export const filesDigestIn = (submissionId: string): string => /\+files:(\w+)/.exec(submissionId)?.[1] ?? '';
+
 /** Returns the object or key whose content, `stop`, `stop all` or `stop RUN`, asks the leader to stop. */
 export const stopNameOf = (plan: string): string => `${plan}.stop`;
 
@@ -18,14 +21,7 @@ export const statusNameOf = (plan: string): string => `${plan}.status`;
 export const stackMarkerOf = (plan: string): string => `${plan}.deployed/`;
 
 /**
- * Returns the object that holds the `StackProfiles` as JSON. They are not settings, because a machine reads new settings
- * only when it restarts, and until then uploads would go to the wrong target.
+ * Returns the object that holds the `StackSettings` as JSON. They are not settings of the nodes, because a machine reads
+ * those only when it restarts, and until then uploads would go to the wrong target.
  */
-export const stackProfilesOf = (plan: string): string => `${plan}.profiles/`;
-
-export interface StackProfiles {
-  /** tutti:profile, which applies only to the stack's own plan. */
-  readonly profile: string | null;
-  /** tutti:uploadProfile, with which every plan in the bucket runs. */
-  readonly uploadProfile: string | null;
-}
+export const stackSettingsOf = (plan: string): string => `${plan}.profiles/`;

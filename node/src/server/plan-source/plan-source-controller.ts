@@ -1,6 +1,7 @@
 import type { Reloaded } from '../../cluster/coordinator/run-service.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { deferred } from '../../lib/async/deferred.ts';
+import { waitUntil } from '../../lib/clock.ts';
 import { type ErrorCode, TuttiError } from '../../lib/errors.ts';
 import { versionOf } from './names.ts';
 import { type SourcedPlan, type SourceListener, VersionError } from './source.ts';
@@ -190,7 +191,7 @@ export class PlanSourceController {
       try {
         const plan = await this.#recording(read());
         if (plan === null || this.#closed.signal.aborted) return;
-        await this.#submitter.submit(plan, false, () => this.#untilComplete());
+        await this.#submitter.submit(plan, false, (isStackReady) => this.#untilComplete(isStackReady));
         this.#failures = 0;
       } catch (thrown) {
         await this.#failed(TuttiError.from(thrown), () => void this.#attempt(read));
@@ -198,8 +199,14 @@ export class PlanSourceController {
     });
   }
 
-  async #untilComplete(): Promise<void> {
-    await Promise.race([this.#options.untilComplete(), this.#asked.promise]);
+  async #untilComplete(isStackReady: () => boolean): Promise<void> {
+    const { context, untilComplete } = this.#options;
+    const { clock } = context;
+    const signal = AbortSignal.any([this.#closed.signal, this.#unasked.signal]);
+    const untilJoined = async (): Promise<void> => {
+      while (!signal.aborted && !isStackReady()) await waitUntil(clock, clock.nowMs() + retryAfterMs, signal);
+    };
+    await Promise.race([untilComplete().then(untilJoined), this.#asked.promise]);
     if (this.#closed.signal.aborted) throw noLongerLeads();
   }
 

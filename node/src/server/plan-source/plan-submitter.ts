@@ -3,13 +3,19 @@ import type { PlanSubmission, Reloaded } from '../../cluster/coordinator/run-ser
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { unlessDeposed } from '../status/leader-journal.ts';
-import { versionOf } from './names.ts';
+import { filesDigestIn, versionOf } from './names.ts';
 import type { PlanVersions, PlanVersionsOptions } from './plan-versions.ts';
 import { type SourcedPlan, submissionOf } from './source.ts';
+import { variablesWarning } from './stack.ts';
 import type { StopWatcher } from './stop-watcher.ts';
 
 /** A shorter wait for other nodes gets no record. */
 const noticeAfterMs = 12_000;
+/** How long a stack's test waits for the stack's nodes. Their machines exist by then, and only have to boot. */
+const stackJoinsWithinMs = 300_000;
+
+/** Resolves once the cluster is ready for a run and `isStackReady` holds, or as soon as a person asks for the plan. */
+type UntilReady = (isStackReady: () => boolean) => Promise<void>;
 
 export interface PlanSubmitterOptions extends PlanVersionsOptions {
   readonly versions: PlanVersions;
@@ -49,9 +55,10 @@ export class PlanSubmitter {
    * submitted again, and so is one with other files, or one that another cluster has started. Waits for `untilReady`
    * before it starts a run. Rejects with PLAN_INVALID, with BUSY while a file may still arrive, or like any submission.
    */
-  async submit(plan: SourcedPlan, isAsked: boolean, untilReady: () => Promise<void>): Promise<Reloaded> {
+  async submit(plan: SourcedPlan, isAsked: boolean, untilReady: UntilReady): Promise<Reloaded> {
     const { isRefusalFinal, journal } = this.#options;
     const version = versionOf(plan.submissionId);
+    journal.label(version, plan.test?.label);
     await journal.recordDecision();
     // An older stop must end the run first, or this plan would only change a load that is about to stop.
     if (this.currentRunId() !== null) await this.#options.stops?.check();
@@ -67,17 +74,41 @@ export class PlanSubmitter {
     }
     if (!isAsked && (await this.#versions.isTaken(version))) return this.#skip();
     try {
-      return await this.#submit(plan, isAsked, untilReady);
+      return await this.#submit(this.#withOwnFiles(plan), isAsked, untilReady);
     } catch (thrown) {
       throw await this.#versions.recordFailure(plan, TuttiError.from(thrown), isAsked);
     }
   }
 
-  async #submit(plan: SourcedPlan, isAsked: boolean, untilReady: () => Promise<void>): Promise<Reloaded> {
+  /** Throws PLAN_INVALID if a test would run with other files than its own. A later reload runs it as an ordinary plan. */
+  #withOwnFiles(plan: SourcedPlan): SourcedPlan {
+    const { test, ...ordinary } = plan;
+    if (test === undefined || test.files === filesDigestIn(plan.submissionId)) return plan;
+    if (!this.#options.journal.isOpen(versionOf(plan.submissionId))) return ordinary;
+    const names = [...Object.keys(plan.files ?? {}), ...(plan.missing?.paths ?? [])].join(', ');
+    throw new TuttiError(
+      'PLAN_INVALID',
+      `a file of the stack's test was overwritten or deleted before it could start (${names})`,
+    );
+  }
+
+  /** A run that began before a revision was deployed says nothing about it, so its test may not join that run. */
+  #mayChangeLoad({ test }: SourcedPlan): boolean {
+    if (test === undefined) return true;
+    const { submissions } = this.#options.context.state();
+    return submissions.some(
+      ({ runId, submissionId }) => runId === this.currentRunId() && versionOf(submissionId) === test.adjusts,
+    );
+  }
+
+  async #submit(plan: SourcedPlan, isAsked: boolean, untilReady: UntilReady): Promise<Reloaded> {
     const { context, journal, log, onReload, source } = this.#options;
     const version = versionOf(plan.submissionId);
     const { profile } = await context.checkPlan(plan.text, source.name, plan.files);
-    const warnings = profileWarnings(plan, profile);
+    const warnings = [
+      ...profileWarnings(plan, profile),
+      ...(plan.differingVariables ? [variablesWarning(plan.differingVariables)] : []),
+    ];
     const decision = journal.decision()?.submissionId === plan.submissionId ? journal.decision() : undefined;
     if (decision !== undefined && decision.runId !== null) {
       await this.#versions.note(null);
@@ -85,7 +116,7 @@ export class PlanSubmitter {
     }
     await journal.replicate();
     const submission = submissionOf({ plan, source: source.kind, fileName: source.name, decision });
-    const changed = await changeLoadAsLeader(context, submission);
+    const changed = this.#mayChangeLoad(plan) ? await changeLoadAsLeader(context, submission) : null;
     if (changed !== null) {
       log.info(
         { run: changed.runId, submission: plan.submissionId },
@@ -95,7 +126,7 @@ export class PlanSubmitter {
       await this.#versions.take(version);
       return { ...unchanged, runId: changed.runId, changed: true };
     }
-    if (this.currentRunId() === null) await this.#waitForNodes(version, untilReady);
+    if (this.currentRunId() === null) await this.#waitForNodes(plan, untilReady);
     const waitsFor = this.currentRunId();
     const isStopping = journal.current.records.some(({ state, run }) => state === 'stopping' && run === waitsFor);
     if ((onReload === 'next' || isStopping) && waitsFor !== null) {
@@ -110,12 +141,23 @@ export class PlanSubmitter {
     return started;
   }
 
-  #waitForNodes(version: string, untilReady: () => Promise<void>): Promise<void> {
-    const { clock } = this.#options.context;
+  async #waitForNodes({ submissionId, test }: SourcedPlan, untilReady: UntilReady): Promise<void> {
+    const { context, journal } = this.#options;
+    const { clock } = context;
+    const version = versionOf(submissionId);
+    const lacking = (): readonly string[] =>
+      Object.entries(test?.nodes ?? {}).flatMap(([name, count]) =>
+        context.members().filter(({ region }) => region === name).length < count ? [name] : [],
+      );
     const cancel = clock.at(clock.nowMs() + noticeAfterMs, () => {
-      this.#versions.queue(version, 'the plan is waiting for nodes that are not connected yet').catch(unlessDeposed);
+      const where = lacking().length === 0 ? '' : ` in ${lacking().join(', ')}`;
+      this.#versions
+        .queue(version, `the plan is waiting for nodes${where} that are not connected yet`)
+        .catch(unlessDeposed);
     });
-    return untilReady().finally(cancel);
+    const untilMs = clock.nowMs() + stackJoinsWithinMs;
+    const isWanted = (): boolean => this.#versions.stored === version && journal.isOpen(version);
+    await untilReady(() => lacking().length === 0 || clock.nowMs() >= untilMs || !isWanted()).finally(cancel);
   }
 
   #start(submission: PlanSubmission, isAsked: boolean): Promise<Reloaded> {

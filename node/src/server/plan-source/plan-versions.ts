@@ -103,7 +103,8 @@ export class PlanVersions {
     const isFileMissing = error instanceof InvalidPlanError && lacking !== null;
     const place = isFileMissing ? `\nThe nodes looked for ${lacking} beside ${source.name}.` : '';
     const isTextWrong = error instanceof InvalidPlanError && lacking === null;
-    await this.#refuse(version, isTextWrong ? message : this.#withNextStep(message + place));
+    // `pulumi up` says how to repeat the stack's own test.
+    await this.#refuse(version, isTextWrong || plan.test ? message + place : this.#withNextStep(message + place));
     return error;
   }
 

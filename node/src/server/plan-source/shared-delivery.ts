@@ -10,7 +10,8 @@ import { type Clock, sleep } from '../../lib/clock.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
-import { type WhileLeading, whileLeading } from '../member/while-leading.ts';
+import { type LeaderTask, whileLeading, type WhileLeading } from '../member/while-leading.ts';
+import { publishProgress } from '../status/progress.ts';
 import type { Saving } from '../status/start-saving.ts';
 import type { PlanDelivery, DeliveryProblem } from './source.ts';
 import { PlanSourceController, type PlanSourceControllerOptions } from './plan-source-controller.ts';
@@ -49,6 +50,7 @@ export class SharedDelivery implements PlanDelivery {
   readonly #reload: LeaderCall<object, Reloaded>;
   readonly #unsubscribe: () => void;
   readonly #controllers: WhileLeading<PlanSourceController>;
+  readonly #progress: WhileLeading<LeaderTask> | undefined;
   #cancelWait: (() => void) | null = null;
 
   constructor(options: SharedDeliveryOptions) {
@@ -60,6 +62,9 @@ export class SharedDelivery implements PlanDelivery {
     };
     options.runtime.calls.register(this.#reload);
     this.#controllers = whileLeading(options, (context) => this.#controllerFor(context));
+    const { writeProgress } = options.source;
+    this.#progress =
+      writeProgress && whileLeading(options, (context) => publishProgress(context, writeProgress, options.random));
     this.#unsubscribe = options.consensus.subscribe(() => this.#watchForPlan());
     this.#watchForPlan();
   }
@@ -77,6 +82,7 @@ export class SharedDelivery implements PlanDelivery {
   close(): void {
     this.#unsubscribe();
     this.#controllers.close();
+    this.#progress?.close();
     this.#cancelWait?.();
   }
 

@@ -3,7 +3,9 @@ import type { Reloaded, PlanSubmission } from '../../cluster/coordinator/run-ser
 import type { PlanFiles } from '../../load/plans.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { SourceDecision } from '../../cluster/state/state.ts';
+import type { WriteProgress } from '../status/progress.ts';
 import type { WriteStatus } from '../status/writers.ts';
+import type { StackTest } from './stack.ts';
 
 /** The text of a plan with its files, and an id that identifies this content as one submission. */
 export interface SourcedPlan {
@@ -18,6 +20,12 @@ export interface SourcedPlan {
   };
   /** The profile of the stack's own plan, if it does not apply to uploads. */
   readonly stackProfile?: string;
+  /** The variables for which the stack has other values, if those do not apply to uploads. */
+  readonly differingVariables?: readonly string[];
+  /** The regions in which the stack has nodes. */
+  readonly stackRegions?: readonly string[];
+  /** Present if this version is the stack's own test. */
+  readonly test?: StackTest;
 }
 
 /** A version of the plan was found, but it or its files could not be read. It has the code and message of its cause. */
@@ -93,6 +101,8 @@ export interface PlanSource {
   readonly startedPlans?: StartedPlans;
   /** Present if the status records have a place beside the plan. */
   readonly writeStatus?: WriteStatus;
+  /** Present if the nodes belong to a stack. */
+  readonly writeProgress?: WriteProgress;
 }
 
 /**
@@ -166,8 +176,14 @@ interface SubmittedPlan {
  * person submits again therefore needs a new id.
  */
 export function submissionOf({ plan, source, fileName, decision }: SubmittedPlan): PlanSubmission {
-  const { submissionId, text: planText, files } = plan;
-  const content = { planText, ...(files !== undefined && { files }), fileName };
+  const { submissionId, text: planText, files, stackRegions, test } = plan;
+  const content = {
+    planText,
+    ...(files !== undefined && { files }),
+    fileName,
+    ...(test?.label !== undefined && { label: test.label }),
+    ...(stackRegions !== undefined && { expectedRegions: stackRegions }),
+  };
   const wasRefused = decision?.runId === null;
   return wasRefused
     ? { ...content, submissionId: `${submissionId}+${randomUUID()}` }

@@ -1,17 +1,17 @@
-import { createHash } from 'node:crypto';
 import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { collectPlanFiles } from '../../load/parsing.ts';
-import { type FileSummary, identityOf, isOutside, type NamedFile, type PlanFiles } from '../../load/plans.ts';
-import { type StackProfiles, versionOf } from './names.ts';
+import { collectPlanFiles, type PlanChecker } from '../../load/parsing.ts';
+import { type FileSummary, isOutside, type NamedFile, type PlanFiles } from '../../load/plans.ts';
+import { filesDigest } from '../../load/running.ts';
+import { versionOf } from './names.ts';
 import { type PlanSource, type SourcedPlan, type SourceListener, VersionError } from './source.ts';
+import type { StackSettings, UploadNotes } from './stack.ts';
 
 export interface FilesOptions {
   readonly filesNamedIn: (planText: string, files: PlanFiles) => Promise<readonly NamedFile[]>;
-  /** Finds the profile with which the source's plans run, and writes it into a plan. */
-  readonly profiles?: {
-    readonly read: (signal: AbortSignal) => Promise<StackProfiles>;
-    readonly writeInto: (planText: string, name: string) => Promise<string>;
+  /** Finds the profile and the variables with which a version runs, and writes them into its text. */
+  readonly stack?: Pick<PlanChecker, 'withProfile' | 'withVariables'> & {
+    readonly read: (version: string, signal: AbortSignal) => Promise<StackSettings & UploadNotes>;
   };
   /** Reads a file by its path relative to the plan. Resolves with null if there is none. */
   readonly readFile: (path: string, signal: AbortSignal) => Promise<Buffer | 'tooLarge' | null>;
@@ -81,30 +81,26 @@ async function deliver(
   } while (await waitUntil(options.clock, options.clock.nowMs() + retryAfterMs, signal));
 }
 
-/** Adds the profile and the files to a plan. Rejects with a VersionError. */
+/** Adds the stack's settings and the files to a plan. Rejects with a VersionError. */
 async function complete(plan: SourcedPlan, options: FilesOptions, signal: AbortSignal): Promise<SourcedPlan> {
-  const { filesNamedIn, profiles, readFile, summarize } = options;
-  const missing = new Set<string>();
-  const read = async (path: string): ReturnType<typeof readFile> => {
-    const content = await readFile(path, signal);
-    if (content === null) missing.add(path);
-    return content;
-  };
+  const { stack } = options;
   try {
-    const { profile = null, uploadProfile = null } = (await profiles?.read(signal)) ?? {};
-    const text = uploadProfile === null ? plan.text : await profiles!.writeInto(plan.text, uploadProfile);
+    const settings: Partial<StackSettings> & UploadNotes = (await stack?.read(plan.submissionId, signal)) ?? {};
+    const { profile = null, uploadProfile = null, test } = settings;
+    const profiled = uploadProfile === null ? plan.text : await stack!.withProfile(plan.text, uploadProfile);
+    const { text, files, missing, differing } = await readWithVariables(profiled, settings, options, signal);
     const id = plan.submissionId + (uploadProfile === null ? '' : `+profile:${encodeURIComponent(uploadProfile)}`);
-    const files = await collectPlanFiles(
-      async (known) => (await filesNamedIn(text, known)).filter(({ path }) => !isOutside(path)),
-      { read, summarize: (file) => summarize(file, signal) },
-    );
     const readAgain = (later: AbortSignal): Promise<SourcedPlan> => complete(plan, options, later);
+    const stackRegions = test === undefined ? settings.regions : Object.keys(test.nodes);
     return {
       text,
       submissionId: id,
-      ...(Object.keys(files).length > 0 && { files, submissionId: `${id}+files:${digestOf(files)}` }),
-      ...(missing.size > 0 && { missing: { paths: [...missing], readAgain } }),
+      ...(Object.keys(files).length > 0 && { files, submissionId: `${id}+files:${filesDigest(files)}` }),
+      ...(missing.length > 0 && { missing: { paths: missing, readAgain } }),
       ...(profile !== null && uploadProfile === null && { stackProfile: profile }),
+      ...(differing?.length && { differingVariables: differing }),
+      ...(stackRegions && { stackRegions }),
+      ...(test && { test }),
     };
   } catch (thrown) {
     const error = TuttiError.from(thrown);
@@ -112,8 +108,48 @@ async function complete(plan: SourcedPlan, options: FilesOptions, signal: AbortS
   }
 }
 
-function digestOf(files: PlanFiles): string {
-  const hash = createHash('sha256');
-  for (const name of Object.keys(files).toSorted()) hash.update(`${name}\0${identityOf(files[name]!)}\0`);
-  return hash.digest('hex').slice(0, 16);
+interface PlanContent {
+  readonly text: string;
+  readonly files: PlanFiles;
+  readonly missing: readonly string[];
+  /** The variables that keep another value than the stack's. */
+  readonly differing?: readonly string[];
+}
+
+async function readWithVariables(
+  text: string,
+  { variables = {}, uploadVariables = false, explicitVariables = [], test }: Partial<StackSettings> & UploadNotes,
+  options: FilesOptions,
+  signal: AbortSignal,
+): Promise<PlanContent> {
+  const entries = Object.entries(variables).filter(([name]) => !explicitVariables.includes(name));
+  // A test has its values in its text, and the stack's may already be those of the next revision.
+  if (test !== undefined || entries.length === 0) return readFiles(text, options, signal);
+  const set = (files?: PlanFiles): ReturnType<PlanChecker['withVariables']> =>
+    options.stack!.withVariables(text, Object.fromEntries(entries), files);
+  const first = await set();
+  if (!uploadVariables) return { ...(await readFiles(text, options, signal)), differing: first.differing };
+  // Variables may choose the included files, which may read further variables.
+  const content = await readFiles(first.text, options, signal);
+  const second = await set(content.files);
+  if (second.problems.length > 0) throw new TuttiError('PLAN_INVALID', second.problems.join('\n'));
+  return second.text === first.text ? content : readFiles(second.text, options, signal);
+}
+
+async function readFiles(
+  text: string,
+  { filesNamedIn, readFile, summarize }: FilesOptions,
+  signal: AbortSignal,
+): Promise<PlanContent> {
+  const missing = new Set<string>();
+  const read = async (path: string): ReturnType<typeof readFile> => {
+    const content = await readFile(path, signal);
+    if (content === null) missing.add(path);
+    return content;
+  };
+  const files = await collectPlanFiles(
+    async (known) => (await filesNamedIn(text, known)).filter(({ path }) => !isOutside(path)),
+    { read, summarize: (file) => summarize(file, signal) },
+  );
+  return { text, files, missing: [...missing] };
 }

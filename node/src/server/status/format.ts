@@ -1,4 +1,5 @@
 import { parseDocument, stringify } from 'yaml';
+import * as z from 'zod';
 import { type StatusRecord, statusRecord } from '../../cluster/state/status-record.ts';
 
 /** The folder of the status records in the results bucket. */
@@ -28,3 +29,24 @@ export function parseStatus(text: string): readonly StatusRecord[] {
   const items: unknown = document.errors.length === 0 ? document.toJS() : null;
   return Array.isArray(items) ? items.flatMap((item) => statusRecord.safeParse(item).data ?? []) : [];
 }
+
+/** The only object in a stack's live bucket. It is no part of the public interface. */
+export const progressObject = 'progress.json';
+
+export const clusterProgress = z.object({
+  /** The newest log format that all members read, which tells a stack whether its nodes are upgraded. */
+  format: z.number(),
+  /** Null between runs. */
+  run: z
+    .object({
+      id: z.string(),
+      /** When the leader wrote this, so that the object changes even if the figures do not. */
+      unixMs: z.number(),
+      /** For people, such as "4:10 left" or "preparing". */
+      stage: z.string(),
+      /** For people: the rate, p95 and the failures. */
+      figures: z.array(z.string()).readonly(),
+    })
+    .nullable(),
+});
+export type ClusterProgress = z.output<typeof clusterProgress>;

@@ -10,6 +10,7 @@ import {
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import type { ClusterState, SourceDecision } from '../../cluster/state/state.ts';
 import type { StatusRecord } from '../../cluster/state/status-record.ts';
+import { labelOf } from '../../cluster/state/views.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
 import { waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
@@ -40,6 +41,8 @@ export class LeaderJournal {
   /** Stands in for the replicated journal until there is one, which takes as long as an older node is a member. */
   #local: Journal;
   #isWriting = false;
+  /** The label of the version that this leader has read last. */
+  #labelled: Pick<StatusRecord, 'plan' | 'label'> = {};
 
   constructor(context: LeaderContext, options: JournalOptions) {
     this.#context = context;
@@ -88,6 +91,11 @@ export class LeaderJournal {
     return answer.state === 'queued' ? null : answer.plan!;
   }
 
+  /** Gives the records of this version a label, also before it has a run. */
+  label(plan: string, label: string | undefined): void {
+    this.#labelled = label === undefined ? {} : { plan, label };
+  }
+
   /** Adds records and moves marks in one step. */
   record(records: readonly NewRecord[], marks: Partial<JournalMarks> = {}): Promise<void> {
     return this.#inTurn(() => this.#change(records, marks));
@@ -132,8 +140,19 @@ export class LeaderJournal {
     const { current } = this;
     const marks = { ...current.marks, ...moved };
     if (records.length === 0 && isDeepStrictEqual(marks, current.marks)) return;
-    await this.#commit({ records: stamped(records, current.records, this.#context.unixMs()), marks });
+    const labelled = records.map((record) => this.#withLabel(record));
+    await this.#commit({ records: stamped(labelled, current.records, this.#context.unixMs()), marks });
     void this.#write();
+  }
+
+  #withLabel(record: NewRecord): NewRecord {
+    const { run } = this.#context.state();
+    const ofVersion = [this.#labelled, ...this.current.records].find(
+      ({ plan, label }) => plan !== undefined && plan === record.plan && label !== undefined,
+    );
+    const label =
+      record.label ?? ofVersion?.label ?? (run !== null && run.id === record.run ? labelOf(run) : undefined);
+    return label === undefined ? record : { ...record, label };
   }
 
   async #commit(change: Journal): Promise<void> {
@@ -146,6 +165,8 @@ export class LeaderJournal {
         return;
       } catch (thrown) {
         const { code, message } = TuttiError.from(thrown);
+        if (code === 'UPGRADE_NEEDED' && change.records.some(({ label }) => label !== undefined))
+          return this.#commit({ ...change, records: change.records.map(({ label: _, ...record }) => record) });
         if (code === 'UPGRADE_NEEDED') return void (this.#local = journal);
         log.debug({ why: message }, 'could not commit a status record yet; retrying');
         await waitUntil(clock, clock.nowMs() + retryAfterMs, signal);

@@ -88,6 +88,7 @@ export function endRecord(run: string, report: RunReport | null, reports: readon
   return {
     state: 'ended',
     run,
+    ...(report.run.label !== undefined && { label: report.run.label }),
     verdict: report.verdict.kind,
     exitCode: exitCodeOf(report),
     ...(reports.length > 0 && { reports }),
@@ -108,6 +109,7 @@ export function interruptionRecord(report: RunReport, reports: readonly string[]
   return {
     state: 'interrupted',
     run: report.run.id,
+    ...(report.run.label !== undefined && { label: report.run.label }),
     ...(reports.length > 0 && { reports }),
     message: lines.join('\n'),
   };

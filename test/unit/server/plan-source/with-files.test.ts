@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { withStackVariables } from '../../../../node/src/load/editing.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import { withProfile } from '../../../../node/src/load/plan/yaml/edit.ts';
 import { filesBeside, fileSource } from '../../../../node/src/server/plan-source/file.ts';
@@ -13,6 +14,10 @@ import { ManualClock } from '../../../support/manual-clock.ts';
 const patient = new AbortController().signal;
 const plan = (path: string): string => `scenarios: [{ dataFile: { path: "${path}" } }]`;
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const editor = {
+  withProfile: (...given: Parameters<typeof withProfile>) => Promise.resolve(withProfile(...given)),
+  withVariables: (...given: Parameters<typeof withStackVariables>) => Promise.resolve(withStackVariables(...given)),
+};
 const common = {
   filesNamedIn: (...given: Parameters<typeof filesNamedIn>) => Promise.resolve(filesNamedIn(...given)),
   summarize: () => Promise.reject(new Error('not large')),
@@ -44,12 +49,12 @@ it('follows included files within the folder, and submits a plan anew for anothe
   const source = fileSource('plan.yaml', () => Promise.resolve(text));
   const steps = '[{ include: ../b.yaml }, { include: ../../private.yaml }, { request: { bodyFile: /private } }]';
   const readFile = (path: string): Promise<Buffer> => Promise.resolve(Buffer.from(path === 'b.yaml' ? '[]' : steps));
-  const writeInto = (...given: [string, string]): Promise<string> => Promise.resolve(withProfile(...given));
+
   const read = (name: string): Promise<SourcedPlan> =>
     withFiles(source, {
       ...common,
       readFile,
-      profiles: { read: () => Promise.resolve({ profile: null, uploadProfile: name }), writeInto },
+      stack: { ...editor, read: () => Promise.resolve({ profile: null, uploadProfile: name }) },
     }).fetch(patient, null);
   const [smoke, full] = [await read('smoke'), await read('full')];
   expect(Object.keys(smoke.files!)).toEqual(['flows/a.yaml', 'b.yaml']);

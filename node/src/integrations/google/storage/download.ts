@@ -10,20 +10,26 @@ type Address = Omit<ObjectAddress, 'maxBytes'>;
 /** A download may take any time, but fails after this long without data. */
 const silenceMs = 20_000;
 
-/** Returns the size, generation and time of creation of an object, or null if there is none. Rejects with GCS_FAILED. */
-export function statObject(
-  address: Address,
-  timing: RetryContext,
-): Promise<{ readonly bytes: number; readonly generation: string; readonly createdAtUnixMs: number } | null> {
+interface ObjectFacts {
+  readonly bytes: number;
+  readonly generation: string;
+  readonly createdAtUnixMs: number;
+  /** The custom metadata. */
+  readonly metadata: Readonly<Record<string, unknown>>;
+}
+
+/** Describes an object, or one generation of it. Resolves with null if there is none. Rejects with GCS_FAILED. */
+export function statObject(address: Address, timing: RetryContext, ofGeneration?: string): Promise<ObjectFacts | null> {
+  const chosen = ofGeneration === undefined ? {} : { generation: ofGeneration };
   const { client, bucket, object } = address;
   return retryBriefly(async (timeoutMs) => {
     const request = requestFor(address, timeoutMs, timing.signal);
     const found = await unlessMissing(
-      client.request(request, (storage) => storage.bucket(bucket).file(object).getMetadata()),
+      client.request(request, (storage) => storage.bucket(bucket).file(object, chosen).getMetadata()),
     );
     if (found === null) return null;
-    const [{ size, generation, timeCreated = '' }] = found;
-    return { bytes: Number(size), generation: String(generation), createdAtUnixMs: Date.parse(timeCreated) };
+    const [{ size, generation, timeCreated = '', metadata = {} }] = found;
+    return { bytes: Number(size), generation: String(generation), createdAtUnixMs: Date.parse(timeCreated), metadata };
   }, timing);
 }
 

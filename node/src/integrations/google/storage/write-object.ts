@@ -10,7 +10,7 @@ export interface NewObject {
   readonly object: string;
   readonly content: string | Buffer;
   readonly contentType: string;
-  /** The generation that this object may replace, which requires the permission to delete objects. */
+  /** The generation that this object may replace, or `any`. That requires the permission to delete objects. */
   readonly replaces?: string;
 }
 
@@ -39,7 +39,7 @@ export async function writeNewObject(
     // With validation, the library would try to delete the object after a checksum mismatch, which the role does not
     // allow.
     validation: false,
-    preconditionOpts: { ifGenerationMatch: replaces ?? 0 },
+    preconditionOpts: replaces === 'any' ? {} : { ifGenerationMatch: replaces ?? 0 },
   };
   try {
     const { generation } = await client.request(request, async (storage) => {

@@ -1,0 +1,104 @@
+import { TuttiError } from '../../../lib/errors.ts';
+import { noFiles, type PlanFiles } from '../files/plan-files.ts';
+import { fieldOf, type Path } from '../problems.ts';
+import { at, entriesAt } from '../raw-values.ts';
+import { spellsBoolean, spellsQuantity } from '../values/spelling.ts';
+import { readDocument } from '../yaml/document.ts';
+import { editable, editAt, edited } from '../yaml/edit.ts';
+import { isContainer } from './fields.ts';
+import { ResolvedDocument } from './resolve.ts';
+
+interface GivenVariable {
+  readonly name: string;
+  readonly text: string;
+  /** Takes the place of the plan's own `profile`. */
+  readonly profile?: string | undefined;
+  /** Names the option or the key in errors. */
+  readonly setter: string;
+}
+
+/** Returns where a variable must be written into a plan, and its value as YAML. Throws SETTINGS_INVALID. */
+export function assignmentOf(root: unknown, given: GivenVariable): { readonly path: Path; readonly value: string } {
+  const { name, text, profile = at(root, 'profile') } = given;
+  const [chosen = '', ofProfile] = entriesAt(root, 'profiles').find(([each]) => each === profile) ?? [];
+  const own = [at(ofProfile, name), ...declaredValues(root, name)].find((each) => each !== undefined);
+  if (isContainer(own)) checkContainer(given, Array.isArray(own));
+  return {
+    // The profile takes precedence over `variables`, so its own value has to change.
+    path: at(ofProfile, name) === undefined ? ['variables', name] : ['profiles', chosen, name],
+    value: isContainer(own) || hasSameType(own, text) ? text : JSON.stringify(text),
+  };
+}
+
+const declaredValues = (root: unknown, name: string): readonly unknown[] =>
+  [at(root, 'variables'), ...entriesAt(root, 'profiles').map(([, values]) => values)]
+    .map((values) => at(values, name))
+    .filter((value) => value !== undefined);
+
+export interface PlanWithVariables {
+  readonly text: string;
+  /** The variables for which the plan had another value, or none. */
+  readonly differing: readonly string[];
+  /** Why some of them could not be set. */
+  readonly problems: readonly string[];
+}
+
+/** Sets those of a stack's variables that the plan declares or reads. A text that is no plan stays as it is. */
+export function withStackVariables(
+  original: string,
+  variables: Readonly<Record<string, string>>,
+  files: PlanFiles = noFiles,
+): PlanWithVariables {
+  const readable = editable(original);
+  if (readable === null) return { text: original, differing: [], problems: [] };
+  const root = readable.document.value;
+  const resolved = new ResolvedDocument(readable.document, files).value;
+  const read = new Set(namesRead([root, resolved]));
+  const differing: string[] = [];
+  const problems: string[] = [];
+  let { text } = readable;
+  for (const [name, given] of Object.entries(variables)) {
+    if (declaredValues(root, name).length === 0 && !read.has(name)) continue;
+    const setter = `tutti:variables.${name}`;
+    try {
+      const { path, value } = assignmentOf(root, { name, text: given, setter });
+      const own = at(at(resolved, 'variables'), name);
+      if (JSON.stringify([own]) === JSON.stringify(readDocument(`[${value}]`).document?.value)) continue;
+      const edit = editAt(text, path, value)!;
+      if (edit !== 'notMapping') text = edited(text, edit);
+      else problems.push(`${setter}: "${fieldOf(path.slice(0, -1))}" in the plan must be written out as a mapping`);
+    } catch (thrown) {
+      problems.push(TuttiError.from(thrown).message);
+    }
+    differing.push(name);
+  }
+  return { text: differing.length === 0 ? original : text, differing, problems };
+}
+
+/** Returns the names in all placeholders. A minus may be part of a name, or stand between two: `${count-1}`. */
+const namesRead = (value: unknown): readonly string[] =>
+  (textsOf(value).match(/\$\{[^${}]*/g) ?? [])
+    .flatMap((placeholder) => placeholder.match(/(?<![\w.-])[\w-]+/g) ?? [])
+    .flatMap((name) => [name, ...name.split('-')]);
+
+/** Joins all keys and values of a document. */
+export function textsOf(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return String(value);
+  return Object.entries(value)
+    .flatMap(([key, child]) => [key, textsOf(child)])
+    .join(' ');
+}
+
+/** The text goes into the plan as it is, so it must be one complete value on one line. */
+function checkContainer({ name, text, setter }: GivenVariable, isList: boolean): void {
+  const isComplete = [text, `[${text}]`].every((each) => readDocument(each).findings.length === 0);
+  if (isComplete && (isList ? /^\[.*\]$/ : /^\{.*\}$/).test(text.trim())) return;
+  const kind = isList ? "list; write it like 'NAME=[a, b]'" : "mapping; write it like 'NAME={ a: 1 }'";
+  throw new TuttiError('SETTINGS_INVALID', `${setter}: the variable is a ${kind.replace('NAME', name)}, on one line`);
+}
+
+/** Returns whether a text has the type of the number or boolean that it replaces, and so needs no quotes. */
+function hasSameType(own: unknown, text: string): boolean {
+  if (typeof own === 'boolean') return spellsBoolean(text);
+  return typeof own === 'number' && spellsQuantity(text);
+}

@@ -1,0 +1,52 @@
+import * as z from 'zod';
+import { parseJson } from '../../lib/text/parse-json.ts';
+
+/** What a stack tells its nodes through the config bucket (ADR 151). Both sides ignore fields that they do not know. */
+
+export const stackSettings = z.object({
+  /** tutti:profile, which applies only to the stack's own plan. */
+  profile: z.string().nullable(),
+  /** tutti:uploadProfile, with which every plan in the bucket runs. */
+  uploadProfile: z.string().nullable(),
+  variables: z.record(z.string(), z.string()).optional(),
+  /** Whether `variables` apply to uploaded plans too. */
+  uploadVariables: z.boolean().optional(),
+  regions: z.array(z.string()).readonly().optional(),
+  /** The bucket in which the leader shows its progress. */
+  liveBucket: z.string().optional(),
+});
+export type StackSettings = Readonly<z.output<typeof stackSettings>>;
+
+const stackTest = z.object({
+  /** The generation of the object with which the stack has asked for this test. */
+  request: z.string(),
+  label: z.string().optional(),
+  /** The digests of its files (`filesDigest`), its triggers and its load. */
+  files: z.string(),
+  triggers: z.string(),
+  load: z.string(),
+  /** How many nodes it waits for in each region of the stack. */
+  nodes: z.record(z.string(), z.number()),
+  /** The earlier version whose run may take on this plan's load. Without one, the test needs a run of its own. */
+  adjusts: z.string().optional(),
+});
+export type StackTest = Readonly<z.output<typeof stackTest>>;
+
+const uploadNotes = z.object({
+  /** Present if the stack itself has uploaded this version. */
+  test: stackTest.optional(),
+  /** The variables that were set with `--var`, and that the stack's values must not replace. */
+  explicitVariables: z.array(z.string()).readonly().optional(),
+});
+/** What an uploader says about one version of the plan. It travels in the metadata, so both change in one step. */
+export type UploadNotes = Readonly<z.output<typeof uploadNotes>>;
+
+export const metadataOf = (notes: UploadNotes): Readonly<Record<string, string>> => ({ tutti: JSON.stringify(notes) });
+
+export const notesIn = ({ tutti }: Readonly<Record<string, unknown>>): UploadNotes =>
+  (typeof tutti === 'string' ? parseJson(uploadNotes, tutti) : null) ?? {};
+
+/** Warns that an uploaded plan has other values than the stack. It shows no values, since the plan's may be secret. */
+export const variablesWarning = (names: readonly string[]): string =>
+  `an uploaded plan keeps its own ${names.length === 1 ? 'value for the variable' : 'values for the variables'} ${names.join(', ')}, ` +
+  'which the stack sets differently; to give uploads the values of the stack, set tutti:uploadVariables to true';

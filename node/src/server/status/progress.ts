@@ -1,0 +1,70 @@
+import type { LeaderContext } from '../../cluster/coordinator/context.ts';
+import { progressOf } from '../../cluster/coordinator/leader-runs.ts';
+import { newestFormat } from '../../cluster/state/compat/formats.ts';
+import { isOver } from '../../cluster/state/reducer/transitions.ts';
+import { sharedServiceBackoff } from '../../lib/async/backoff.ts';
+import { startPolling } from '../../lib/async/polling.ts';
+import { LastMessage } from '../../lib/log-throttle.ts';
+import { formatCount, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
+import { formatBound, isLowerBound, isUnlimited, type RunProgress } from '../../load/results.ts';
+import type { LeaderTask } from '../member/while-leading.ts';
+import type { ClusterProgress } from './format.ts';
+
+const everyMs = 5_000;
+
+/** Makes one attempt to replace the progress that waiting commands read. */
+export type WriteProgress = (content: string, signal: AbortSignal) => Promise<void>;
+
+/** Writes the progress every few seconds during a run, and otherwise only when it changes. A failure is only logged. */
+export function publishProgress(context: LeaderContext, write: WriteProgress, random: () => number): LeaderTask {
+  const problem = new LastMessage();
+  let written = '';
+  const close = startPolling({
+    async request(signal) {
+      const content = JSON.stringify(currentProgress(context));
+      if (content !== written) await write(content, signal);
+      written = content;
+      problem.clear();
+    },
+    onAnswer: () => everyMs,
+    onFailure({ message }) {
+      if (problem.changesTo(message)) context.log.warn({}, `could not write the progress; retrying: ${message}`);
+    },
+    backoff: sharedServiceBackoff,
+    minPauseMs: everyMs,
+    clock: context.clock,
+    random,
+  });
+  return { close };
+}
+
+function currentProgress(context: LeaderContext): ClusterProgress {
+  const format = Math.min(newestFormat, ...context.readers().flatMap(({ readableFormat }) => readableFormat ?? []));
+  const { run } = context.state();
+  if (run === null || isOver(run.phase)) return { format, run: null };
+  const progress = progressOf(context, context.runMs);
+  return {
+    format,
+    run: { id: run.id, unixMs: context.unixMs(), stage: stageOf(progress), figures: figuresOf(progress) },
+  };
+}
+
+function stageOf({ state, stage, elapsedMs, durationMs, plannedIterations, percent }: RunProgress): string {
+  if (stage !== undefined) return stage;
+  if (state !== 'running') return state === 'draining' ? 'finishing' : 'preparing';
+  if (plannedIterations !== undefined) return `${Math.floor(percent)} % done`;
+  return isUnlimited(durationMs)
+    ? `${formatRunTime(elapsedMs)} so far`
+    : `${formatRunTime(Math.max(0, durationMs - elapsedMs))} left`;
+}
+
+/** The rate and p95 are those of the last seconds, and the failures those of the whole run. */
+function figuresOf({ recent, failedRequests }: RunProgress): readonly string[] {
+  if (recent === undefined) return [];
+  const { requests, response, fromMs, toMs } = recent;
+  return [
+    `${formatRate((requests * 1_000) / (toMs - fromMs))}/s`,
+    ...(response.count === 0 ? [] : [`p95 ${formatBound(response.p95, isLowerBound(response, 'p95'))}`]),
+    `${formatCount(failedRequests)} failed`,
+  ];
+}
