@@ -4,7 +4,8 @@ import { ConfiguredTest } from './src/pulumi/stack.ts';
 
 const outputs = await new ConfiguredTest().stackOutputs();
 export const { project, stack, clusterNodes, plan, planValues, results, keepResults, keys, network } = outputs;
-export const { status, stop, profile, uploadProfile, verdict, exitCode, reports } = outputs;
+export const { status, stop, profile, uploadProfile } = outputs;
+export const { verdict, verdictLink, verdictSummary, exitCode, reports } = outputs;
 export const { nodes, timings, cost, cloudRun, googleAudiences, allowsCode, serviceAccount, apiToken, next } = outputs;
 
 if (!runtime.isDryRun() && (!isPlainUp() || keys === 'external')) void log.info(`next: ${next}`);

@@ -12,6 +12,8 @@ config:
     - asia-northeast1
   # Your plan, relative to this folder. Its target must be on the internet, and yours to test.
   tutti:plan: ../plan.yaml
+  # Plans that you upload get the values of tutti:variables too, such as the address of your staging system.
+  tutti:uploadVariables: true
   # `pulumi up` waits for the result, and fails if the test does.
   tutti:wait: true
   # gce for Compute Engine, or cloudrun.

@@ -31,7 +31,10 @@ const test = new LoadTest('checkout', {
 
   plan: 'plan.yaml',
   variables: { site: service.uri },
+  uploadVariables: true,
   triggers: [service.latestReadyRevision],
+  label: service.latestReadyRevision.apply((name) => name.split('/').at(-1)!),
+  baseline: 'lastPassed',
   wait: true,
 
   // The nodes may send identity tokens to the service, and the service admits their accounts.
@@ -48,6 +51,6 @@ const test = new LoadTest('checkout', {
     ),
 });
 
-export const { verdict, exitCode, report } = test;
+export const { verdict, exitCode, report, verdictLink, verdictSummary } = test;
 // For `tutti cloud status --cwd .` and other commands.
 export const tutti = test.outputs;

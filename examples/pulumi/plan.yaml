@@ -18,3 +18,6 @@ scenarios:
 
 thresholds:
   - { metric: failedRequests, expect: share < 1% }
+  # The baseline is the last revision that passed. The fixed limit keeps small slowdowns from adding up.
+  - { metric: responseTime, expect: p95 < baseline + 20% }
+  - { metric: responseTime, expect: p95 < 2s }

@@ -20,6 +20,10 @@ export interface TestOutcome {
   readonly verdict: string;
   readonly exitCode: number;
   readonly reports: string[];
+  /** The report in a browser, or empty if there is none. */
+  readonly link: string;
+  /** One line with the outcome, the label and the run. */
+  readonly summary: string;
 }
 
 /** The outputs that are known only once the resources exist. */
@@ -29,6 +33,9 @@ interface LateOutputs extends Omit<CreatedResources, 'egress' | 'outcome'> {
   readonly verdict: Output<string | null>;
   readonly exitCode: Output<number | null>;
   readonly reports: Output<string[] | null>;
+  /** Pulumi prints outputs in the order of their names, so these two end the screen. */
+  readonly verdictLink: Output<string | null>;
+  readonly verdictSummary: Output<string | null>;
 }
 
 export interface StackDescription extends Omit<StackOutputs, keyof LateOutputs>, LateOutputs {}
@@ -77,6 +84,8 @@ export function describeStack(
     verdict: outcome.apply((known) => known?.verdict ?? null),
     exitCode: outcome.apply((known) => known?.exitCode ?? null),
     reports: outcome.apply((known) => known?.reports ?? null),
+    verdictLink: outcome.apply((known) => known?.link ?? null),
+    verdictSummary: outcome.apply((known) => known?.summary ?? null),
   };
 }
 

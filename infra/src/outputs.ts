@@ -104,10 +104,12 @@ export const outputsSchema = z.object({
   apiToken: z.string().nullable().default(null),
   /** The command to run after `pulumi up`. */
   next: z.string(),
-  /** These three exist only after a `pulumi up` with tutti:wait (`TestOutcome` in ./describe-stack.ts). */
+  /** These exist only after a `pulumi up` with tutti:wait (`TestOutcome` in ./describe-stack.ts). */
   verdict: z.string().nullish(),
   exitCode: z.int().nullish(),
   reports: z.array(z.string()).nullish(),
+  verdictLink: z.string().nullish(),
+  verdictSummary: z.string().nullish(),
 });
 
 export type StackOutputs = z.output<typeof outputsSchema>;
@@ -125,3 +127,9 @@ export function objectOf(url: string): { readonly bucket: string; readonly objec
 export function bucketOf(url: string): string {
   return bucketUrl.exec(url)?.[1] ?? '';
 }
+
+/** Returns the bucket in which the leader shows its progress, given the bucket with the plan. */
+export const liveBucketOf = (configBucket: string): string => configBucket.replace(/config$/, 'live');
+
+/** Shows an object in a browser, to users who are logged in and may read its bucket. */
+export const linkPrefix = 'https://storage.cloud.google.com/';

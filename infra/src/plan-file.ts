@@ -11,7 +11,7 @@ import {
 import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import { TuttiError } from '../../node/src/lib/errors.ts';
 import { readTextFile } from '../../node/src/lib/text/read-text.ts';
-import type { PlanOverrides } from '../../node/src/load/editing.ts';
+import type { LoadedPlan, PlanOverrides } from '../../node/src/load/editing.ts';
 import { isOutside, normalized, type Plan, planLimits, secretsIn } from '../../node/src/load/plans.ts';
 import { planHash } from '../../node/src/load/running.ts';
 import { StackConfigError } from './config/parse.ts';
@@ -32,6 +32,8 @@ export interface DeployedPlan {
   /** The hash by which a result names this plan. */
   readonly hash: string;
   readonly egress: Egress;
+  /** The plan with its profile and the content of its files, from which other texts can be derived. */
+  readonly loaded: LoadedPlan;
   /** The files must be in the bucket before the plan, which starts as soon as it is there. */
   readonly files: readonly { readonly object: string; readonly location: string; readonly sha256: string }[];
 }
@@ -70,21 +72,25 @@ export async function loadCloudPlan(
   path: string,
   given: Provisions,
   regions: readonly string[],
-  overrides: PlanOverrides & BaselineOptions = {},
+  overrides: PlanOverrides & BaselineOptions & { readonly defersBaseline?: true } = {},
 ): Promise<DeployedPlan> {
   const loaded = await loadPlanOrUrl(path, overrides);
   if (Object.keys(loaded.credentials).length > 0) throw new TuttiError('SETTINGS_INVALID', credentialsProblem);
-  return checkCloudPlan(loaded, given, regions, overrides);
+  return checkCloudPlan(loaded, given, regions, overrides.defersBaseline ? null : overrides);
 }
 
-/** Like `loadCloudPlan`, for a plan that has been read. The caller must give the nodes its credentials. */
+/**
+ * Like `loadCloudPlan`, for a plan that has been read. The caller must give the nodes its credentials. Without `options`,
+ * the baseline is left for later.
+ */
 export async function checkCloudPlan(
   loaded: GivenPlan,
   given: Provisions,
   regions: readonly string[],
-  options: BaselineOptions,
+  options: BaselineOptions | null,
 ): Promise<DeployedPlan> {
-  const { displayName, files = {}, plan, text } = await withBaseline(loaded, options);
+  const limited = options === null ? loaded : await withBaseline(loaded, options);
+  const { displayName, files = {}, plan, text } = limited;
   const problems = [
     ...Object.keys(files).flatMap(fileProblem),
     ...secretsIn(plan).flatMap((name) => (given.planValues.includes(name) ? [] : [valueProblem(name)])),
@@ -100,7 +106,14 @@ export async function checkCloudPlan(
     sha256: typeof file === 'string' ? createHash('sha256').update(file, 'base64').digest('hex') : file.sha256,
   }));
   const unique = new Map(objects.map((file) => [file.object, file]));
-  return { text, plan, hash: planHash(text, files), egress: egressOf(plan), files: [...unique.values()] };
+  return {
+    text,
+    plan,
+    hash: planHash(text, files),
+    egress: egressOf(plan),
+    loaded: limited,
+    files: [...unique.values()],
+  };
 }
 
 function fileProblem(name: string): readonly string[] {
@@ -119,11 +132,15 @@ function valueProblem(name: string): string {
 
 type PlanChoices = Pick<StackConfig, 'profile' | 'uploadProfile' | 'variables'>;
 
-/** Returns the profile and the variables with which a stack's own plan runs. */
-export function overridesOf({ uploadProfile, profile = uploadProfile, variables = {} }: PlanChoices): PlanOverrides {
+/** Returns the profile and the variables with which a stack's own plan runs. Its baseline is chosen later. */
+export function overridesOf({
+  uploadProfile,
+  profile = uploadProfile,
+  variables = {},
+}: PlanChoices): PlanOverrides & { readonly defersBaseline: true } {
   // Another order would change the text of the plan, and so start a run.
   const sorted = Object.entries(variables).sort(([one], [other]) => (one < other ? -1 : 1));
-  return { ...(profile !== undefined && { profile }), ...(sorted.length > 0 && { var: sorted }) };
+  return { defersBaseline: true, ...(profile !== undefined && { profile }), ...(sorted.length > 0 && { var: sorted }) };
 }
 
 /** Loads a stack's plan, if it has one. A path is relative to the current folder. Rejects with StackConfigError. */

@@ -2,18 +2,19 @@ import {
   all,
   ComponentResource,
   type ComponentResourceOptions,
+  deferredOutput,
   interpolate,
   type Output,
   output,
   Resource,
   RunError,
-  deferredOutput,
+  unknown,
 } from '@pulumi/pulumi';
 import { Service } from '@pulumi/gcp/projects/service.js';
-import { nodeImageName } from '../../node/src/for-infra/nodes.ts';
+import { nodeImageName, type StackSettings } from '../../node/src/for-infra/nodes.ts';
 import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import type { Bundle } from './bundle/bundle.ts';
-import { ConfigBucket, configBucketOf, planObject, ResultsBucket } from './components/buckets.ts';
+import { ConfigBucket, configBucketOf, LiveBucket, ResultsBucket } from './components/buckets.ts';
 import { findExistingNetwork } from './components/cloud-run/pool-network.ts';
 import { derived } from './components/derived.ts';
 import { accountKeyOf, existingAccount, Identities } from './components/identity.ts';
@@ -22,11 +23,13 @@ import type { StackConfig } from './config/schema.ts';
 import { describeStack, type NodeOutput, type Outputs, type TestOutcome } from './describe-stack.ts';
 import { createCredentials } from './create-credentials.ts';
 import { metricsNeeds, nodeRoles } from './google-metrics.ts';
+import { liveBucketOf } from './outputs.ts';
 import { apisOf } from './plan/apis.ts';
 import { planCluster } from './plan/cluster-plan.ts';
 import { poolNetworkOf } from './plan/pool-network.ts';
 import { fullSecretName, keysSecretOf } from './plan/secrets.ts';
-import type { DeployedPlan } from './plan-file.ts';
+import { type DeployedPlan, overridesOf } from './plan-file.ts';
+import { planObject, type RequestPlace, requestPlaces } from './plan/test-request.ts';
 import type { Grants, LoadSources } from './pulumi/args.ts';
 import { runOnPools } from './runtimes/cloud-run.ts';
 import { runOnMachines } from './runtimes/gce.ts';
@@ -49,11 +52,14 @@ export interface Deployment {
 
 /** What runs during an update or a preview, besides the changes themselves. */
 export interface DeployHooks {
-  /** Rejects to prevent all changes. */
-  readonly beforeChanges: () => Promise<void>;
+  /** Resolves with the place of the request for the stack's test. Rejects to prevent all changes. */
+  readonly beforeChanges: () => Promise<RequestPlace>;
   readonly beforeRevision: RevisionCheck;
-  /** Runs once the nodes and the plan exist. `submission` is the version of the stack's plan, if it has a plan. */
-  readonly afterChanges: (resultsBucket: string, submission: string | null) => Promise<TestOutcome | null>;
+  /**
+   * Runs once all resources exist. `request` is the object that asks for the test, if the stack has a plan. Resolves with
+   * `unknown` if a preview cannot tell the outcome.
+   */
+  readonly afterChanges: (resultsBucket: string, request: string | null) => Promise<TestOutcome | 'unknown' | null>;
 }
 
 /** Enables the APIs that a stack needs. `pulumi destroy` leaves them enabled, since other software may use them. */
@@ -78,10 +84,10 @@ export async function deploy(
 ): Promise<Deployment> {
   const missing = unsupportedOptions(config);
   if (missing.length > 0) throw new StackConfigError(missing);
-  await hooks?.beforeChanges();
+  const place = (await hooks?.beforeChanges()) ?? requestPlaces.usual;
   const { project, runtime, keys } = config;
   const userNetwork = await findUserNetwork(config, options.parent);
-  const foundation = layFoundation(config, content, options, userNetwork);
+  const foundation = layFoundation(config, content, options, userNetwork, place);
   const { placeOf, clusterNodes, cloudRun, plan, resources } =
     runtime.kind === 'gce'
       ? runOnMachines(foundation, runtime)
@@ -110,9 +116,12 @@ export async function deploy(
     results: interpolate`gs://${foundation.resultsBucket}`,
   };
   const marker = foundation.plans.markDeployed(resources);
-  const submission = plan === null ? null : interpolate`${where.plan}#${plan.generation}`;
-  const outcome = all([foundation.resultsBucket, submission, marker.id]).apply(
-    async ([bucket, version]) => (await hooks?.afterChanges(bucket, version)) ?? null,
+  // The generation keeps the outcome unknown in a preview that replaces the request.
+  const outcome = all([foundation.resultsBucket, plan?.name, plan?.generation, marker.id]).apply(
+    async ([bucket, request = null]) => {
+      const known = (await hooks?.afterChanges(bucket, request)) ?? null;
+      return known === 'unknown' ? (unknown as unknown as TestOutcome) : known;
+    },
   );
   const egress = content.plan?.egress ?? null;
   return {
@@ -143,6 +152,7 @@ function layFoundation(
   { plan, planValues, makeBundle }: StackContent,
   options: ComponentResourceOptions,
   userNetwork: UserNetwork,
+  place: RequestPlace,
 ): StackFoundation {
   const bundle = config.deploy.kind === 'bundle' ? makeBundle() : null;
   const cluster = planCluster(config);
@@ -167,8 +177,10 @@ function layFoundation(
   const members = new Map(distinct.map(([id, { member }]) => [id, member]));
   const bucketArgs = { location: config.bucketLocation, labels, members };
   const bucketName = configBucketOf(config);
-  const profiles = { profile: config.profile ?? null, uploadProfile: config.uploadProfile ?? null };
-  const plans = new ConfigBucket(`${prefix}-config`, { ...bucketArgs, bucketName, bundle, profiles }, afterApis);
+  const liveBucket = liveBucketOf(bucketName);
+  const settings = settingsOf(config, liveBucket);
+  const plans = new ConfigBucket(`${prefix}-config`, { ...bucketArgs, bucketName, bundle, settings }, afterApis);
+  const live = new LiveBucket(`${prefix}-live`, { ...bucketArgs, bucketName: liveBucket }, afterApis);
   const results = new ResultsBucket(`${prefix}-results`, { ...bucketArgs, keep: config.keepResults }, afterApis);
   const emails = distinct.map(([, { email }]) => email);
   const base = { config, cluster, options, afterApis, emails, userNetwork };
@@ -192,7 +204,7 @@ function layFoundation(
     bundle: bundle === null ? null : `${bucketName}/${bundle.name}`,
     hasSecrets: credentials !== null,
     settingsVersion: credentials?.settingsVersion ?? null,
-    needed: [...identities.created, ...plans.forNodes, results, ...(credentials?.secrets ?? [])],
+    needed: [...identities.created, ...plans.forNodes, results, live, ...(credentials?.secrets ?? [])],
     setupOf: (node) => {
       const setup = { node, nodes, configBucket: bucketName, planObject, secrets: credentials?.namesOf(node) ?? null };
       return all([results.bucketName, derived(config.settings)]).apply(([resultsBucket]) => ({
@@ -201,9 +213,19 @@ function layFoundation(
         given: metrics.given,
       }));
     },
-    uploadPlan: (after) => {
+    requestTest: (after) => {
       const needed = all([granted, credentials?.delivered]).apply(([grants]) => [...after, ...grants]);
-      return plan === null ? null : plans.uploadPlan({ ...plan, triggers: config.triggers ?? [] }, needed);
+      return plan === null ? null : plans.requestTest({ ...plan, triggers: config.triggers ?? [] }, place, needed);
     },
   };
 }
+
+/** Returns what the stack tells its nodes. The lists are sorted, so that another order changes no resource. */
+export const settingsOf = (config: StackConfig, liveBucket: string): StackSettings => ({
+  profile: config.profile ?? null,
+  uploadProfile: config.uploadProfile ?? null,
+  variables: Object.fromEntries(overridesOf(config).var ?? []),
+  uploadVariables: config.uploadVariables ?? false,
+  regions: config.regions.toSorted(),
+  liveBucket,
+});

@@ -1,7 +1,12 @@
+import type { StatusRecord } from '../../../node/src/for-infra/nodes.ts';
+import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
+import { formatRunTime } from '../../../node/src/lib/text/format-number.ts';
+import { liveBucketOf, objectOf } from '../outputs.ts';
 import type { CloudContext } from './command.ts';
 import { CloudFailure } from './failure.ts';
 import { mayRetry } from './google/requests.ts';
+import { type LiveRun, liveRunReader } from './uploads/live-progress.ts';
 import { runOf } from './uploads/status-log.ts';
 import { readIncomplete, type StoredResult } from './uploads/stored-results.ts';
 import {
@@ -23,12 +28,16 @@ const defaultMaxQueuedMs = 86_400_000;
 export interface FollowContext extends Pick<CloudContext, 'nowMs' | 'pause' | 'signal'> {
   readonly storage: ReadableStorage;
   readonly progress: (line: string) => void;
+  /** Gets the state of the wait every few seconds, in short pieces. Without it, `progress` gets a line now and then. */
+  readonly onWait?: (figures: readonly string[], run: string | null) => void;
 }
 
 export interface FollowedUpload extends Upload {
   readonly timeoutMs: number;
   /** How much time in the queue does not count towards the timeout. */
   readonly maxQueuedMs?: number;
+  /** Whether the queue may take longer still, for as long as the leader shows that another run is in progress. */
+  readonly outwaitsRuns?: boolean;
   /** Asked now and then while the plan is queued. The time counts while the nodes are stopped. */
   readonly areNodesStopped?: () => Promise<boolean>;
   /** Reports only warnings and failures, for a caller that shows the run itself. */
@@ -48,9 +57,10 @@ export async function followUpload(context: FollowContext, upload: FollowedUploa
     if (!told.has(line)) progress(line);
     told.add(line);
   };
+  const readLiveRun = liveRunReader(storage, liveBucketOf(objectOf(submission).bucket), nowMs, tell);
   const startedMs = nowMs();
   let [checkedMs, reportedMs, concludedMs] = [startedMs, startedMs, startedMs];
-  let queuedMs = 0;
+  let [queuedMs, behindRunMs] = [0, 0];
   let isStopped = false;
   let state: UploadState = { record: null, lines: [], conclusion: null };
   for (;;) {
@@ -64,9 +74,13 @@ export async function followUpload(context: FollowContext, upload: FollowedUploa
     }
     const { conclusion, lines, record } = state;
     for (const line of lines) if (!isSilent || /^(warning|interrupted):/.test(line)) tell(line);
-    if (before.record?.state === 'queued' && !isStopped) queuedMs += nowMs() - checkedMs;
+    const live = isSilent || timeoutMs === 0 || conclusion !== null ? null : await readLiveRun();
+    if (before.record?.state === 'queued' && !isStopped) {
+      if (upload.outwaitsRuns && live !== null) behindRunMs += nowMs() - checkedMs;
+      else queuedMs += nowMs() - checkedMs;
+    }
     checkedMs = nowMs();
-    const isTimeUp = checkedMs - startedMs - Math.min(queuedMs, maxQueuedMs) >= timeoutMs;
+    const isTimeUp = checkedMs - startedMs - behindRunMs - Math.min(queuedMs, maxQueuedMs) >= timeoutMs;
     if (conclusion?.outcome.kind !== before.conclusion?.outcome.kind) concludedMs = checkedMs;
     if (conclusion !== null && (isTimeUp || (state !== before && checkedMs - concludedMs >= conclusion.graceMs)))
       return withIncomplete(context, upload, state, conclusion.outcome);
@@ -75,13 +89,28 @@ export async function followUpload(context: FollowContext, upload: FollowedUploa
       const message = `no result of ${submission} within ${passed}`;
       return withIncomplete(context, upload, state, { kind: 'timeout', exitCode: exitCodes.noCluster, message });
     }
+    const figures = describeWait(record, live, checkedMs - startedMs);
+    context.onWait?.(figures, runOf(record));
     if (checkedMs - reportedMs >= reportEveryMs) {
       reportedMs = checkedMs;
-      if (!isSilent) progress(`still waiting for the result of ${submission} after ${passed}`);
+      if (!isSilent && context.onWait === undefined)
+        progress(
+          `still waiting for the result of ${submission} after ${passed}${live === null ? '' : `: ${figures.join(', ')}`}`,
+        );
       isStopped = record?.state === 'queued' && (await areNodesStopped?.()) === true;
     }
     await pause(pollMs);
   }
+}
+
+/** Only the upload's own run has its figures shown, so that nobody takes those of another run for them. */
+function describeWait(record: StatusRecord | null, live: LiveRun | null, waitedMs: number): readonly string[] {
+  const run = runOf(record);
+  if (live !== null && live.id === run) return [live.stage, ...live.figures].map(visibleText);
+  if (live !== null && record?.state === 'queued') return [`queued behind ${live.id}`, live.stage].map(visibleText);
+  const state =
+    run !== null ? `waiting for ${visibleText(run)}` : record === null ? 'waiting for the leader' : record.state;
+  return [state, `${formatRunTime(waitedMs)} so far`];
 }
 
 /** Adds to a failure what surviving nodes have saved of the run. */

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { Bucket, type BucketArgs } from '@pulumi/gcp/storage/bucket.js';
 import { BucketIAMMember } from '@pulumi/gcp/storage/bucketIAMMember.js';
 import { BucketObject } from '@pulumi/gcp/storage/bucketObject.js';
@@ -11,25 +10,16 @@ import {
   output,
   type Resource,
 } from '@pulumi/pulumi';
-import { stackMarkerOf, type StackProfiles, stackProfilesOf } from '../../../node/src/for-infra/nodes.ts';
+import { stackMarkerOf, type StackSettings, stackSettingsOf } from '../../../node/src/for-infra/nodes.ts';
 import type { Bundle } from '../bundle/bundle.ts';
 import type { StackConfig } from '../config/schema.ts';
 import { planCluster } from '../plan/cluster-plan.ts';
+import { identityMetadata, planObject, type RequestPlace, type TestIdentity } from '../plan/test-request.ts';
 import { derived } from './derived.ts';
 
-/** The name of the plan in the config bucket. */
-export const planObject = 'plan.yaml';
 const weekSecs = 604_800;
 
 export const configBucketOf = (config: StackConfig): string => `${config.project}-${planCluster(config).prefix}-config`;
-
-export interface PlanUpload {
-  readonly text: string;
-  /** A change of these values uploads the plan again. */
-  readonly triggers: readonly string[];
-  /** `location` is the path on this machine. */
-  readonly files: readonly { readonly object: string; readonly location: string; readonly sha256: string }[];
-}
 
 export interface BucketComponentArgs {
   readonly location: string;
@@ -40,15 +30,14 @@ export interface BucketComponentArgs {
 
 /**
  * The bucket with the plan and the bundle of the node. Its name is predictable, so that users can upload plans to it,
- * and it keeps earlier plans as versions. Pulumi compares the plan file only with the file of the last `up`, so an
- * uploaded plan stays until the file changes.
+ * and it keeps earlier plans as versions. Those versions also tell which tests the stack has started.
  */
 export class ConfigBucket extends ComponentResource {
   readonly bucketName: Output<string>;
-  /** What a node needs before it starts: its read permission, the profiles and the bundle. */
+  /** What a node needs before it starts: its read permission, the stack's settings and the bundle. */
   readonly forNodes: readonly Resource[];
   readonly #name: string;
-  readonly #profiles: Resource;
+  readonly #settings: Resource;
 
   constructor(
     name: string,
@@ -56,7 +45,7 @@ export class ConfigBucket extends ComponentResource {
       readonly bucketName: string;
       /** Null if the image contains the node. */
       readonly bundle: Bundle | null;
-      readonly profiles: StackProfiles;
+      readonly settings: StackSettings;
     },
     options?: ComponentResourceOptions,
   ) {
@@ -70,13 +59,14 @@ export class ConfigBucket extends ComponentResource {
     );
     this.bucketName = bucket.name;
     const grants = grantRole(this, name, bucket.name, 'roles/storage.objectViewer', args.members);
-    this.#profiles = this.#uploadText('profiles', stackProfilesOf(planObject), JSON.stringify(args.profiles), []);
-    this.forNodes = [...grants, this.#profiles, ...(args.bundle === null ? [] : [this.#uploadBundle(args.bundle)])];
+    this.#settings = this.#uploadText('profiles', stackSettingsOf(planObject), JSON.stringify(args.settings), []);
+    this.forNodes = [...grants, this.#settings, ...(args.bundle === null ? [] : [this.#uploadBundle(args.bundle)])];
     this.registerOutputs({ bucketName: this.bucketName });
   }
 
-  /** Uploads the plan last, since the leader starts it at once: after its files, the profiles and `needed`. */
-  uploadPlan({ text, files, triggers }: PlanUpload, needed: Input<readonly Resource[]>): BucketObject {
+  /** Asks for a test once its files, the stack's settings and `needed` exist. */
+  requestTest(test: TestIdentity, place: RequestPlace, needed: Input<readonly Resource[]>): BucketObject {
+    const { text, files, triggers } = test;
     const bucket = this.bucketName;
     const uploaded = files.map(
       ({ object: name, location }) =>
@@ -86,19 +76,13 @@ export class ConfigBucket extends ComponentResource {
           { parent: this },
         ),
     );
-    // The leader watches only the plan, so the plan's text must change whenever one of its files changes.
-    const digestOf = (values: string): Output<string> =>
-      derived(createHash('sha256').update(values).digest('hex'), values);
-    const metadata = {
-      ...(files.length > 0 && { files: digestOf(files.map(({ sha256 }) => sha256).join()) }),
-      ...(triggers.length > 0 && { triggers: digestOf(JSON.stringify(triggers)) }),
-    };
-    const marked = Object.keys(metadata).length > 0 && { metadata };
+    const metadata = identityMetadata(test);
+    const marked = Object.keys(metadata).length > 0 && { metadata: derived(metadata, triggers) };
     return new BucketObject(
       `${this.#name}-plan`,
       {
         bucket,
-        name: planObject,
+        name: place.object,
         content: derived(text),
         contentType: 'application/yaml',
         cacheControl: 'no-store',
@@ -108,7 +92,8 @@ export class ConfigBucket extends ComponentResource {
       {
         parent: this,
         deleteBeforeReplace: true,
-        dependsOn: output(needed).apply((others) => [...uploaded, this.#profiles, ...others]),
+        ignoreChanges: [...place.ignoreChanges],
+        dependsOn: output(needed).apply((others) => [...uploaded, this.#settings, ...others]),
       },
     );
   }
@@ -124,7 +109,13 @@ export class ConfigBucket extends ComponentResource {
   #uploadText(suffix: string, name: string, text: string, after: readonly Resource[]): BucketObject {
     return new BucketObject(
       `${this.#name}-${suffix}`,
-      { bucket: this.bucketName, name, content: `${text}\n`, contentType: 'text/plain', cacheControl: 'no-store' },
+      {
+        bucket: this.bucketName,
+        name,
+        content: derived(`${text}\n`),
+        contentType: 'text/plain',
+        cacheControl: 'no-store',
+      },
       { parent: this, dependsOn: [...after] },
     );
   }
@@ -135,9 +126,10 @@ export class ConfigBucket extends ComponentResource {
    */
   #uploadBundle({ name, file }: Bundle): Resource {
     return new BucketObject(
-      `${this.#name}-${name}`,
+      // The whole digest would make Pulumi's table wider than a terminal.
+      `${this.#name}-${name.slice(0, 'bundle-'.length + 8)}`,
       { bucket: this.bucketName, name, source: new asset.FileAsset(file), contentType: 'application/gzip' },
-      { parent: this },
+      { parent: this, aliases: [{ name: `${this.#name}-${name}` }] },
     );
   }
 }
@@ -201,8 +193,38 @@ export class ResultsBucket extends ComponentResource {
   }
 }
 
+/** The bucket with the leader's progress. It is separate, so that nodes can overwrite neither a plan nor a result. */
+export class LiveBucket extends ComponentResource {
+  constructor(
+    name: string,
+    args: BucketComponentArgs & { readonly bucketName: string },
+    options?: ComponentResourceOptions,
+  ) {
+    super('tutti:infra:LiveBucket', name, {}, options);
+    createScratchBucket(this, name, args);
+    this.registerOutputs();
+  }
+}
+
+/** Creates a bucket whose objects the nodes overwrite every few seconds, and returns its name. */
+export function createScratchBucket(
+  parent: ComponentResource,
+  name: string,
+  args: BucketComponentArgs & { readonly bucketName: string },
+): Output<string> {
+  // With soft delete, Google would keep and bill every version for a week.
+  const softDeletePolicy = { retentionDurationSeconds: 0 };
+  const bucket = new Bucket(
+    name,
+    { ...privateBucket(args), name: args.bucketName, softDeletePolicy, forceDestroy: true },
+    { parent },
+  );
+  grantRole(parent, name, bucket.name, 'roles/storage.objectUser', args.members);
+  return bucket.name;
+}
+
 /** Returns the settings that all buckets of a stack share. */
-export function privateBucket({ location, labels }: BucketComponentArgs): BucketArgs {
+function privateBucket({ location, labels }: BucketComponentArgs): BucketArgs {
   return { location, labels, uniformBucketLevelAccess: true, publicAccessPrevention: 'enforced' };
 }
 

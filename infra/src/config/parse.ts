@@ -148,6 +148,9 @@ function planProblems({
   plan,
   profile,
   uploadProfile,
+  uploadVariables,
+  baseline,
+  label,
   wait,
   variables = {},
   triggers = [],
@@ -161,9 +164,12 @@ function planProblems({
     problems.push(
       `tutti:profile: is "${profile}", but tutti:uploadProfile runs every plan with "${uploadProfile}"; remove one of them`,
     );
-  for (const [key, values] of Object.entries({ variables, triggers }))
+  for (const [key, values] of Object.entries({ variables: uploadVariables ? {} : variables, triggers }))
     if (plan === undefined && Object.keys(values).length > 0)
       problems.push(`tutti:${key}: apply only to tutti:plan; set that too, or remove them`);
+  for (const [key, value] of Object.entries({ baseline, label }))
+    if (plan === undefined && value !== undefined)
+      problems.push(`tutti:${key}: applies only to tutti:plan; set that too, or remove it`);
   if (wait && plan === undefined)
     problems.push('tutti:wait: waits for the result of tutti:plan; set that too, or run `pulumi config rm tutti:wait`');
   return problems;
@@ -182,7 +188,7 @@ const count = (amount: number, noun: string): string => `${amount} ${noun}${amou
 export const readValues = (values: RawConfig['values']): Readonly<Record<string, unknown>> =>
   Object.fromEntries(Object.entries(values).map(([key, text]) => [key, readValue(key, text)]));
 
-const texts: ReadonlySet<string> = new Set(['plan', 'profile', 'uploadProfile', 'keys', 'bucketLocation']);
+const texts: ReadonlySet<string> = new Set(['plan', 'profile', 'uploadProfile', 'label', 'keys', 'bucketLocation']);
 
 /**
  * Parses a value as JSON, which Pulumi uses for lists, maps, numbers and booleans. Other text stays as it is, for the

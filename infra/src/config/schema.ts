@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { machineTypeProblem } from '../plan/machines.ts';
 import { isRegionName } from '../plan/regions.ts';
 import { externalAddressesSchema, networkSchema } from './network.ts';
+import { orUnknown } from './unknown.ts';
 import { existingSecrets, scalar, secretFiles, secretValues, serviceAccount, valueName, variables } from './values.ts';
 
 const wholeNumber = (min: number, max: number): z.ZodNumber => {
@@ -59,6 +60,8 @@ const image = z
     'must name an image by its digest, host/path@sha256:..., since a tag can change; to see the digest: `docker buildx imagetools inspect IMAGE`',
   );
 
+const notBaseline = 'must be lastPassed, or the URL of a result, such as gs://BUCKET/TIME-RUN.json';
+
 const kinds = (...known: string[]): string =>
   `expected a map with ${known.map((kind) => `\`kind: ${kind}\``).join(' or ')}`;
 
@@ -91,6 +94,16 @@ export const stackSchema = z.strictObject({
   triggers: z.array(scalar, { error: 'must be a list' }).optional(),
   /** The profile with which every plan in the bucket runs, including the stack's own plan. */
   uploadProfile: z.string().min(1, 'must be the name of a profile').optional(),
+  /** Whether uploaded plans get `variables` too, as far as they have them. */
+  uploadVariables: z.boolean({ error: 'must be true or false' }).optional(),
+  /** The result that thresholds on `baseline` refer to. It is chosen when a test starts, so a change starts no run. */
+  baseline: orUnknown(
+    z
+      .string({ error: notBaseline })
+      .regex(/^lastPassed$|^(gs:\/|https:\/\/storage\.cloud\.google\.com)\/[^/]+\/.*[^/]$/, notBaseline),
+  ).optional(),
+  /** Names the revision in results and status records. A change starts no run. */
+  label: scalar.refine((text) => /^\P{Cc}{1,200}$/u.test(text), 'must be one line of 1 to 200 characters').optional(),
   /** Whether plain `pulumi up` waits for the result of `plan`, and fails if the test does. */
   wait: z.boolean({ error: 'must be true or false' }).default(false),
   /** Replaces the time limit that follows from the plan. */

@@ -3,19 +3,35 @@
  * interrupted while it waits leaves a working cluster without any outputs.
  */
 
+import { existsSync } from 'node:fs';
 import { GoogleFailure, unlessMissing } from '../../../node/src/for-infra/google.ts';
-import { healthObject, stopNameOf } from '../../../node/src/for-infra/nodes.ts';
+import {
+  healthObject,
+  labelsFormat,
+  type StackTest,
+  stopNameOf,
+  variablesWarning,
+} from '../../../node/src/for-infra/nodes.ts';
+import { readTextFile } from '../../../node/src/lib/text/read-text.ts';
+import { applyOverrides, withStackVariables } from '../../../node/src/load/editing.ts';
+import { planLimits } from '../../../node/src/load/plans.ts';
 import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../cloud/checks.ts';
-import { configBucketOf, foundersObject, planObject } from '../components/buckets.ts';
+import type { Machine } from '../cloud/google/compute.ts';
+import { readProgress } from '../cloud/uploads/live-progress.ts';
+import { configBucketOf, foundersObject } from '../components/buckets.ts';
 import { revisionsFolder } from '../components/cloud-run/discovery-bucket.ts';
 import type { StackConfig } from '../config/schema.ts';
-import { planCluster } from '../plan/cluster-plan.ts';
+import { liveBucketOf } from '../outputs.ts';
+import type { DeployedPlan } from '../plan-file.ts';
+import { planCluster, type PlannedNode } from '../plan/cluster-plan.ts';
+import { isSpot } from '../plan/machines.ts';
 import { poolNameOf } from '../plan/pool-network.ts';
 import { regionOfZone } from '../plan/regions.ts';
+import { planObject } from '../plan/test-request.ts';
 import type { UpContext } from './context.ts';
 
-export const stopCommandOf = (config: StackConfig): string =>
-  `echo stop | gcloud storage cp - gs://${configBucketOf(config)}/${stopNameOf(planObject)}`;
+export const stopCommandOf = (config: StackConfig, request = 'stop'): string =>
+  `echo ${request} | gcloud storage cp - gs://${configBucketOf(config)}/${stopNameOf(planObject)}`;
 
 /** Rejects with a CloudFailure if a cluster on Compute Engine would lose its majority, its addresses or its accounts. */
 export async function checkVoters(context: UpContext, config: StackConfig): Promise<void> {
@@ -59,16 +75,31 @@ export function revisionProblem(
   });
 }
 
-/** Warns of nodes that have stopped, which Pulumi does not start. Returns whether too few voters are left to run a plan. */
-export async function checkStopped(context: UpContext, config: StackConfig): Promise<boolean> {
+export interface NodesState {
+  /** Whether too few voters are left to run a plan. */
+  readonly isStopped: boolean;
+  /** How many nodes a test should wait for in each region. */
+  readonly awaited: StackTest['nodes'];
+}
+
+/** Counts the nodes in each region of a stack. */
+export const nodesByRegion = (config: StackConfig, nodes = planCluster(config).nodes): StackTest['nodes'] =>
+  Object.fromEntries(config.regions.map((name) => [name, nodes.filter(({ region }) => region === name).length]));
+
+/** Finds out which nodes can take part in a test. Warns of those that have stopped, which Pulumi does not start. */
+export async function checkNodes(context: UpContext, config: StackConfig): Promise<NodesState> {
   const { project, regions, runtime, stack } = config;
   const isGce = runtime.kind === 'gce';
   const machines = await unlessUnreadable(context, 'whether nodes have stopped', async () =>
-    isGce ? (await context.compute.machines(project, stack)).items : context.pools.list(project, stack, regions),
+    isGce
+      ? context.compute.machines(project, stack)
+      : { items: await context.pools.list(project, stack, regions), unreachable: [] },
   );
+  const machineOf = (node: PlannedNode): Machine | undefined =>
+    machines?.items.find(({ name }) => name === (isGce ? node.name : poolNameOf(node)));
   const { nodes } = planCluster(config);
   const stopped = nodes.flatMap((node) => {
-    const machine = machines?.find(({ name }) => name === (isGce ? node.name : poolNameOf(node)));
+    const machine = machineOf(node);
     return machine?.status === 'TERMINATED' ? { ...node, zone: machine.zone } : [];
   });
   for (const { id, name, zone } of stopped) {
@@ -78,11 +109,62 @@ export async function checkStopped(context: UpContext, config: StackConfig): Pro
     context.progress(`warning: ${id} has stopped, and pulumi up does not start it; ${remedy}`);
   }
   const votersAmong = (some: typeof nodes): number => some.filter(({ role }) => role === 'voter').length;
-  return votersAmong(stopped) * 2 >= votersAmong(nodes);
+  // The user may start a stopped machine in time, but neither a deleted one nor a preempted one is likely to return.
+  const mayJoin = (node: PlannedNode): boolean => {
+    const machine = machineOf(node);
+    if (machine === undefined) return machines === null || machines.unreachable.length > 0;
+    return machine.status !== 'TERMINATED' || !isSpot(runtime, node);
+  };
+  return {
+    isStopped: votersAmong(stopped) * 2 >= votersAmong(nodes),
+    awaited: nodesByRegion(config, nodes.filter(mayJoin)),
+  };
+}
+
+/** Warns of keys that do not fit the plan, and of variables that an upload of the same file would not get. */
+export async function checkKeys(
+  { progress }: UpContext,
+  config: StackConfig,
+  { plan, loaded }: DeployedPlan,
+): Promise<void> {
+  const { baseline, uploadProfile, uploadVariables, variables = {} } = config;
+  if (baseline === undefined && plan.baselineThresholds !== undefined)
+    progress(
+      'warning: the thresholds on the baseline are skipped; set tutti:baseline to lastPassed, or to the URL of a result',
+    );
+  if (baseline !== undefined && plan.baselineThresholds === undefined)
+    progress(
+      'warning: tutti:baseline has no effect, because no threshold refers to it; write, for example, "p95 < baseline + 10%"',
+    );
+  // The plan may also be a URL.
+  if (uploadVariables || Object.keys(variables).length === 0 || !existsSync(config.plan!)) return;
+  const written = await readTextFile(config.plan!, planLimits.textBytes);
+  const { text } = applyOverrides(written, uploadProfile === undefined ? {} : { profile: uploadProfile });
+  const { differing } = withStackVariables(text, variables, loaded.files);
+  if (differing.length > 0) progress(`warning: ${variablesWarning(differing)}`);
+}
+
+/** Warns of the keys that nodes up to 0.6.0 ignore, unless the leader of this existing stack has said that it has none. */
+export async function checkUpgraded(context: UpContext, config: StackConfig): Promise<void> {
+  const { deploy, label, runtime, uploadVariables, variables = {} } = config;
+  const keys = [
+    ...(label === undefined ? [] : ['tutti:label']),
+    ...(uploadVariables && Object.keys(variables).length > 0 ? ['tutti:uploadVariables'] : []),
+  ];
+  // A new bundle replaces the nodes on Cloud Run.
+  if (keys.length === 0 || (runtime.kind === 'cloudrun' && deploy.kind === 'bundle')) return;
+  await unlessUnreadable(context, 'whether the nodes are upgraded', async () => {
+    const { format = 0 } = (await readProgress(context.storage, liveBucketOf(configBucketOf(config)))) ?? {};
+    if (format >= labelsFormat) return;
+    const remedy = deploy.kind === 'image' ? 'deploy a newer image' : 'restart them: tutti cloud roll --no-up';
+    context.progress(
+      `warning: ${keys.join(' and ')} ${keys.length === 1 ? 'has' : 'have'} no effect on nodes up to 0.6.0, and these nodes have not reported a newer version yet; unless they are just starting, ${remedy}`,
+    );
+  });
 }
 
 /** Warns and returns null if Google does not answer, so that a check never blocks the repair of a stack. */
-async function unlessUnreadable<Value>(
+export async function unlessUnreadable<Value>(
   { progress }: UpContext,
   question: string,
   check: () => Promise<Value>,

@@ -16,7 +16,7 @@ import { StackConfigError } from '../config/parse.ts';
 import { existingAccountNotes } from '../existing-account.ts';
 import type { StackOutputs } from '../outputs.ts';
 import { isPlainUp, upContext } from '../plain-up/context.ts';
-import { plainUpHooks } from '../plain-up/hooks.ts';
+import { updateHooks } from '../plain-up/hooks.ts';
 import { assumedResponseBytes, describeNodeCost } from '../plan/cost.ts';
 import { describeEgress } from '../plan/egress.ts';
 import type { Runtime } from '../plan/runtime.ts';
@@ -36,6 +36,10 @@ export class LoadTest extends ComponentResource {
   readonly exitCode: Output<number | null>;
   /** With `wait`, the gs:// URL of the HTML report or, if there is none, of the JSON result. */
   readonly report: Output<string | null>;
+  /** With `wait`, the https:// link to that report, for users who may read its bucket. Empty without a result. */
+  readonly verdictLink: Output<string | null>;
+  /** With `wait`, one line with the outcome, the label and the run. */
+  readonly verdictSummary: Output<string | null>;
   /** The addresses of the nodes' service accounts. For roles that the plan needs, use `grants`. */
   readonly accounts: Output<string[]>;
   /** The external addresses from which the load comes; empty if the nodes have none. */
@@ -65,6 +69,8 @@ export class LoadTest extends ComponentResource {
     const later = <Value>(pick: (deployment: Deployment) => Output<Value>): Output<Value> =>
       output(declared.then((known) => (known === null ? unknown : pick(known)))) as unknown as Output<Value>;
     this.verdict = later(({ outputs }) => outputs.verdict);
+    this.verdictLink = later(({ outputs }) => outputs.verdictLink);
+    this.verdictSummary = later(({ outputs }) => outputs.verdictSummary);
     this.exitCode = later(({ outputs }) => outputs.exitCode);
     this.report = later(({ outputs }) =>
       outputs.reports.apply((urls) => urls?.find((url) => url.endsWith('.html')) ?? urls?.[0] ?? null),
@@ -109,7 +115,7 @@ export class LoadTest extends ComponentResource {
     const { deployed, ...content } = await readContent(config, progress);
     if (isPlainUp() && deployed?.egress.caveats?.length) progress(describeEgress(deployed.egress));
     for (const note of existingAccountNotes(config, process.env)) progress(note);
-    const hooks = isPlainUp() ? plainUpHooks(context, config, deployed) : undefined;
+    const hooks = updateHooks(context, config, deployed, isPlainUp());
     // Up to 0.5.0, the children were at the top level of their stack.
     const children = { parent: this, aliases: [{ parent: rootStackResource }] };
     const deployment = await deploy(config, { ...content, grants }, hooks, children);

@@ -78,9 +78,8 @@ export function runOnPools(
     const args = { project, node, runtime, account: accounts.get(node.id)!, container, ...place, stop, sharedGrant };
     return new NodePool(node.name, args, { ...options, dependsOn: [...dependsOn, ...rights] });
   });
-  // Upload the plan after the pools. Otherwise the old cluster would start it, and the run would be lost with that
-  // cluster.
-  const plan = foundation.uploadPlan(pools);
+  // Before the pools have changed, the old cluster would start the test, and the run would be lost with that cluster.
+  const plan = foundation.requestTest(pools);
 
   return {
     resources: plan === null ? pools : [...pools, plan],

@@ -53,7 +53,7 @@ export function runOnMachines(foundation: Foundation, runtime: GceRuntime): Runn
       { ...options, dependsOn: [...network.needed, ...readers, ...needed] },
     );
   });
-  const plan = foundation.uploadPlan([]);
+  const plan = foundation.requestTest(machines);
   const resources = plan === null ? machines : [...machines, plan];
   const founding = new Founding(
     `${prefix}-founding`,

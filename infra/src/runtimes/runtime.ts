@@ -48,8 +48,8 @@ export interface Foundation {
   /** What must exist before a node starts, since it would fail without its permissions. */
   readonly needed: readonly Resource[];
   readonly setupOf: (node: PlannedNode) => Output<NodeSetup>;
-  /** Uploads the plan and its files once these resources exist, if the stack has a plan. Call it once. */
-  readonly uploadPlan: (after: readonly Resource[]) => BucketObject | null;
+  /** Asks for the stack's test once these resources exist, if the stack has a plan. Call it once. */
+  readonly requestTest: (after: readonly Resource[]) => BucketObject | null;
 }
 
 /** The pools change to the revision with this digest only once this check has resolved. */

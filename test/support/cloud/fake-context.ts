@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { CloudContext } from '../../../infra/src/cloud/command.ts';
@@ -7,7 +8,7 @@ import type { Inventory } from '../../../infra/src/cloud/google/inventory.ts';
 import type { ProjectFacts } from '../../../infra/src/cloud/google/project.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 import type { Secrets } from '../../../infra/src/cloud/google/secrets.ts';
-import type { Storage } from '../../../infra/src/cloud/google/storage.ts';
+import type { Storage, StoredVersion } from '../../../infra/src/cloud/google/storage.ts';
 import { parseStackConfig } from '../../../infra/src/config/parse.ts';
 import { stackOutputs } from './outputs.ts';
 
@@ -147,12 +148,32 @@ export class FakeStorage implements Storage {
   /** The time that new objects get. */
   now = '2026-11-22T00:00:00Z';
   #generation = 0;
+  readonly #versions: (Omit<StoredVersion, 'isLive'> & { readonly bucket: string })[] = [];
 
-  put(bucket: string, object: string, text: string): string {
+  put(bucket: string, object: string, text: string, more: Partial<StoredVersion> = {}): string {
     const generation = String(++this.#generation);
     this.objects.set(`${bucket}/${object}`, { text, generation, updated: this.now });
+    const md5 = createHash('md5').update(text).digest('base64');
+    this.#versions.push({
+      bucket,
+      name: object,
+      generation,
+      updated: this.now,
+      bytes: text.length,
+      md5,
+      cacheControl: null,
+      metadata: {},
+      ...more,
+    });
     return generation;
   }
+
+  versions: Storage['versions'] = (bucket, prefix) =>
+    Promise.resolve(
+      this.#versions
+        .filter((one) => one.bucket === bucket && one.name.startsWith(prefix))
+        .map((one) => ({ ...one, isLive: this.objects.get(`${bucket}/${one.name}`)?.generation === one.generation })),
+    );
 
   stat: Storage['stat'] = (bucket, object) => {
     const found = this.objects.get(`${bucket}/${object}`);
@@ -166,17 +187,17 @@ export class FakeStorage implements Storage {
   };
 
   read: Storage['read'] = (bucket, object) => {
-    this.reads += 1;
     const found = this.objects.get(`${bucket}/${object}`);
+    if (found !== undefined) this.reads += 1;
     return found === undefined
       ? Promise.reject(new GoogleFailure('missing', 'No such object', { status: 404 }))
       : Promise.resolve(found.text);
   };
 
-  write: Storage['write'] = async (bucket, object, text, _type, ifGeneration) => {
+  write: Storage['write'] = async (bucket, object, text, _type, ifGeneration, metadata = {}) => {
     if (ifGeneration !== undefined && ifGeneration !== (this.objects.get(`${bucket}/${object}`)?.generation ?? '0'))
       throw new GoogleFailure('permanent', 'Precondition Failed', { status: 412 });
-    this.put(bucket, object, text);
+    this.put(bucket, object, text, { metadata });
     return (await this.stat(bucket, object))!;
   };
 

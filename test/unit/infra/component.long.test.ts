@@ -83,7 +83,7 @@ describe.each(['gce', 'cloudrun'] as const)('a LoadTest on %s', (kind) => {
     const grants = graph.resources.filter(({ type }) => /iammember$/i.test(type)).map(({ inputs }) => inputs);
     expect(new Set(grants.map((inputs) => JSON.stringify(inputs))).size).toBe(grants.length);
     const own = grants.filter(({ member }) => member === `serviceAccount:${account}`);
-    expect(own).toHaveLength(kind === 'gce' ? 7 : 8);
+    expect(own).toHaveLength(kind === 'gce' ? 8 : 9);
     for (const { bucket, secretId } of own) expect(bucket ?? secretId).toContain('tutti-a-');
   });
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
-import { plainUpHooks } from '../../../infra/src/plain-up/hooks.ts';
+import { updateHooks } from '../../../infra/src/plain-up/hooks.ts';
 import { planCluster } from '../../../infra/src/plan/cluster-plan.ts';
 import { loadStackPlan } from '../../../infra/src/plan-file.ts';
 import type { DeployHooks } from '../../../infra/src/program.ts';
@@ -20,7 +20,7 @@ import {
 import { isMadeBefore, ofType, stackOf, three, valuesOf } from './stack.ts';
 import { storedRun } from './stored-run.ts';
 
-const submission = 'gs://my-project-tutti-dev-config/plan.yaml#7';
+const submission = 'gs://my-project-tutti-dev-config/plan.yaml#1';
 const denied = (): Promise<never> => Promise.reject(new GoogleFailure('permanent', 'no access', { status: 403 }));
 const machines = (status: string, ...ids: readonly string[]): Parts => ({
   compute: { machines: () => allOf(ids.map((id) => machine(`tutti-dev-${id}`, 'zone-a', status))) },
@@ -39,8 +39,9 @@ async function update(changes: Partial<StackConfig>, parts: Parts = {}, isPrevie
   const fail = (message: string): void => void failures.push(message);
   const abort = (message: string): Promise<never> => Promise.reject(new Error(message));
   const plan = await loadStackPlan({ ...config, plan: 'examples/minimal.yaml' });
-  const up = { ...context, isPreview, progress: context.printer.progress, fail, abort };
-  return { ...plainUpHooks(up, { ...config, ...changes }, plan), storage, lines, failures };
+  storage.put('my-project-tutti-dev-config', 'plan.yaml', plan!.text, { cacheControl: 'no-store' });
+  const up = { ...context, isPreview, progress: context.printer.progress, status: () => undefined, fail, abort };
+  return { ...updateHooks(up, { ...config, ...changes }, plan, true), storage, lines, failures };
 }
 
 describe('tutti:wait', () => {
@@ -63,13 +64,14 @@ describe('tutti:wait', () => {
   ])('ends with the verdict %s and the code %d', async (verdict, exitCode, objects, failure) => {
     const { afterChanges, storage, failures } = await update({ wait: true, waitMinutes: 2 });
     for (const [name, text] of objects) storage.put('results', name, text);
-    expect(await afterChanges('results', submission)).toMatchObject({ verdict, exitCode });
+    expect(await afterChanges('results', 'plan.yaml')).toMatchObject({ verdict, exitCode });
     expect(failures.join()).toMatch(failure);
   });
 
   it('does not wait in a preview, or unless it is set', async () => {
     const [preview, unset] = [await update({ wait: true }, {}, true), await update({})];
-    for (const { afterChanges } of [preview, unset]) expect(await afterChanges('results', submission)).toBeNull();
+    expect(await preview.afterChanges('results', 'plan.yaml')).toBe('unknown');
+    expect(await unset.afterChanges('results', 'plan.yaml')).toBeNull();
     expect(unset.lines.join()).toContain("gcloud storage cat 'gs://results/status/*'");
   });
 
@@ -78,7 +80,7 @@ describe('tutti:wait', () => {
     [['us-east1-1', 'asia-east1-1'], /within 0 s\nthe nodes have stopped/],
   ])('waits only while most voters run; stopped: %s', async (ids, failure) => {
     const up = await update({ wait: true, waitMinutes: 1 }, machines('TERMINATED', ...ids));
-    await up.afterChanges('results', submission);
+    await up.afterChanges('results', 'plan.yaml');
     expect(up.failures.join()).toMatch(failure);
     expect(up.lines.join()).toContain('instances start tutti-dev-us-east1-1 --zone=zone-a --project=my-project');
   });
@@ -110,7 +112,7 @@ describe('the checks of plain pulumi up', () => {
     const own = `${planCluster(config).nodes.find(({ id }) => id === 'us-east1-1')!.accountId}@my-project.iam.gserviceaccount.com`;
     const change = async (account: string, serviceAccount?: string): Promise<void> => {
       const compute = { machines: () => allOf([{ ...machine('tutti-dev-us-east1-1', 'zone-a', 'RUNNING'), account }]) };
-      return found(await update({ serviceAccount }, { compute })).beforeChanges();
+      await found(await update({ serviceAccount }, { compute })).beforeChanges();
     };
     await change(own);
     await change(shared, shared);
@@ -149,11 +151,16 @@ describe('the objects beside the plan', () => {
     const graph = await stackOf({ ...valuesOf(three), uploadProfile: 'staging' });
     const named = (name: string): typeof graph.resources =>
       graph.resources.filter(({ inputs }) => inputs.name === name);
-    const between = [...ofType(graph, 'compute/instance:Instance'), ...named('plan.yaml'), ...named('founders.txt')];
+    const between = [
+      ...ofType(graph, 'compute/instance:Instance'),
+      ...named('plan.yaml.test/'),
+      ...named('founders.txt'),
+    ];
     isMadeBefore(named('plan.yaml.profiles/'), between);
+    isMadeBefore(ofType(graph, 'compute/instance:Instance'), named('plan.yaml.test/'));
     isMadeBefore(between, named('plan.yaml.deployed/'));
     expect(named('plan.yaml.profiles/')[0]!.inputs.content).toMatchObject({
-      value: '{"profile":null,"uploadProfile":"staging"}\n',
+      value: expect.stringContaining('{"profile":null,"uploadProfile":"staging",') as unknown,
     });
   });
 

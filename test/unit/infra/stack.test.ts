@@ -54,7 +54,7 @@ describe.each(shapes.slice(0, byDepth({ quick: 1, all: 3, soak: 3 })))(
       for (const { type, parent } of graph.resources) {
         if (type.startsWith('tutti:infra:')) expect([type, parent]).toEqual([type, null]);
         else if (type === object) expect(parent).toMatch(/^tutti:infra:(ConfigBucket|Founding)$/);
-        else if (inEitherBucket.includes(type)) expect(parent).toMatch(/^tutti:infra:(Config|Results)Bucket$/);
+        else if (inEitherBucket.includes(type)) expect(parent).toMatch(/^tutti:infra:(Config|Live|Results)Bucket$/);
         else if (ofSecrets.includes(type))
           expect(parent).toMatch(/^tutti:infra:(Authority|NodeKeys|ApiToken|PlanValues)$/);
         else expect([type, parent]).toEqual([type, `tutti:infra:${homes[type] ?? 'no component'}`]);
@@ -131,7 +131,7 @@ describe.each(shapes.slice(0, byDepth({ quick: 1, all: 3, soak: 3 })))(
       ]);
     });
 
-    it('grants every service account exactly seven roles, before its machine starts', () => {
+    it('grants every service account exactly eight roles, before its machine starts', () => {
       const rights = graph.resources.filter(({ type }) => /IAMMember$/i.test(type));
       for (const { accountId, name } of plan.nodes) {
         const own = rights.filter(
@@ -147,6 +147,7 @@ describe.each(shapes.slice(0, byDepth({ quick: 1, all: 3, soak: 3 })))(
             ['roles/secretmanager.secretAccessor', `id of ${name}-keys`],
             ['roles/secretmanager.secretAccessor', 'id of tutti-dev-plan-values'],
             ['roles/storage.objectCreator', 'tutti-dev-results-1a2b3c4'],
+            ['roles/storage.objectUser', 'my-project-tutti-dev-live'],
             ['roles/storage.objectViewer', 'my-project-tutti-dev-config'],
           ].sort(),
         );
@@ -177,8 +178,8 @@ describe('the buckets', () => {
   it('are private, and the results bucket is kept unless keepResults is false', async () => {
     for (const keep of [true, false]) {
       const graph = await stackOf({ ...valuesOf(three), keepResults: String(keep) });
-      const [plans, results] = ofType(graph, 'storage/bucket:Bucket');
-      for (const { inputs } of [plans!, results!])
+      const [plans, live, results] = ofType(graph, 'storage/bucket:Bucket');
+      for (const { inputs } of [plans!, live!, results!])
         expect(inputs).toMatchObject({
           uniformBucketLevelAccess: true,
           publicAccessPrevention: 'enforced',
@@ -274,7 +275,7 @@ describe('load-only nodes', () => {
 describe('the bundle', () => {
   it('is an object in the config bucket, and a new build changes only it and the attribute that names it', async () => {
     const graph = await stackOf({ ...valuesOf(three), deploy: JSON.stringify({ kind: 'bundle' }) });
-    const uploaded = graph.resources.find(({ name }) => name === `tutti-dev-config-${bundle.name}`)!;
+    const uploaded = graph.resources.find(({ name }) => name === `tutti-dev-config-${bundle.name.slice(0, 15)}`)!;
     expect(uploaded.inputs).toMatchObject({ name: bundle.name, contentType: 'application/gzip' });
     for (const { inputs, askedAt } of ofType(graph, 'compute/instance:Instance')) {
       expect(inputs.metadata).toMatchObject({

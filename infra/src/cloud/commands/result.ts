@@ -101,7 +101,11 @@ async function awaited(
     );
   const upload = await currentUpload(context, outputs);
   if (upload !== null)
-    return awaitResult(context, { bucket, ...upload, timeoutMs, maxQueuedMs: timeoutMs }, onIncomplete);
+    return awaitResult(
+      context,
+      { bucket, ...upload, timeoutMs, maxQueuedMs: timeoutMs, wantsNewestRun: true },
+      onIncomplete,
+    );
   throw new CloudFailure(
     `${outputs.plan} does not exist; to upload a plan: tutti cloud upload PLAN`,
     exitCodes.noCluster,

@@ -18,6 +18,7 @@ import { deployedStack, runningNodes } from '../deployed.ts';
 import { awaitResult } from '../results.ts';
 import { profileWarnings, withUploadProfile } from '../uploads/profiles.ts';
 import { uploadPlan } from '../uploads/upload-plan.ts';
+import { explicitVariables, withUploadVariables } from '../uploads/variables.ts';
 
 /**
  * Time beyond the plan's own duration: for the leader to find the plan, prepare the run, drain requests and upload the
@@ -53,7 +54,11 @@ export const upload: CloudCommand = {
       context.printer.progress('warning: --verbose has no effect without --wait');
     const outputs = await deployedStack(context);
     const regions = outputs.nodes.map(({ region }) => region);
-    const overrides = withUploadProfile(context, options, outputs.uploadProfile);
+    const overrides = await withUploadVariables(
+      context,
+      withUploadProfile(context, options, outputs.uploadProfile),
+      outputs,
+    );
     const deployed = await loadCloudPlan(file, outputs, regions, overrides);
     const { egress, plan, text } = deployed;
     context.printer.progress(describeEgress(egress));
@@ -66,7 +71,12 @@ export const upload: CloudCommand = {
       for (const line of await profileWarnings(context, outputs, plan)) context.printer.progress(line);
     const areNodesStopped = (): Promise<boolean> => warnIfStopped(context, outputs);
     await areNodesStopped();
-    const { bytes, generation, submission, uploadedAt } = await uploadPlan(context, outputs, deployed);
+    const { bytes, generation, submission, uploadedAt } = await uploadPlan(
+      context,
+      outputs,
+      deployed,
+      explicitVariables(options),
+    );
     if (options.wait !== true) {
       const next = 'tutti cloud result --wait';
       context.printer.result({ submission, generation, bytes, next }, () => [

@@ -18,15 +18,33 @@ export interface StoredObject {
   readonly bytes: number;
 }
 
+/** One generation of an object, which a bucket with versions keeps after it was replaced or deleted. */
+export interface StoredVersion extends StoredObject {
+  readonly isLive: boolean;
+  /** In Base64. */
+  readonly md5: string | null;
+  readonly cacheControl: string | null;
+  readonly metadata: Readonly<Record<string, unknown>>;
+}
+
 /** The parts of Cloud Storage that tutti cloud uses. */
 export interface Storage {
   /** Returns the metadata of an object, or null if it does not exist. */
   stat(bucket: string, object: string): Promise<StoredObject | null>;
   /** Lists all objects, or those whose names have a prefix, sorted by name. */
   list(bucket: string, prefix?: string): Promise<readonly StoredObject[]>;
+  /** Lists all generations of the objects whose names have a prefix, oldest first. */
+  versions(bucket: string, prefix: string): Promise<readonly StoredVersion[]>;
   read(bucket: string, object: string): Promise<string>;
   /** Creates or overwrites an object and returns its new metadata. Fails with 412 unless it has `ifGeneration`, if given. */
-  write(bucket: string, object: string, text: string, type: string, ifGeneration?: string): Promise<StoredObject>;
+  write(
+    bucket: string,
+    object: string,
+    text: string,
+    type: string,
+    ifGeneration?: string,
+    metadata?: Readonly<Record<string, string>>,
+  ): Promise<StoredObject>;
   /** Creates or overwrites an object with the content of a file of any size. */
   writeFile(bucket: string, object: string, path: string): Promise<void>;
   /** Lists the names of a project's buckets that have a prefix, oldest first. */
@@ -65,17 +83,31 @@ export function storageOf(options: ApiOptions): Storage {
       const [files] = await request(bucket, 'retry', (library) => library.bucket(bucket).getFiles(query));
       return files.map(({ metadata }) => storedOf(metadata)).sort((a, b) => (a.name < b.name ? -1 : 1));
     },
+    async versions(bucket, prefix) {
+      const [files] = await request(bucket, 'retry', (library) =>
+        library.bucket(bucket).getFiles({ prefix, versions: true }),
+      );
+      return files
+        .map(({ metadata }) => versionOf(metadata))
+        .sort((a, b) => Date.parse(a.updated) - Date.parse(b.updated) || Number(a.generation) - Number(b.generation));
+    },
     read: (bucket, object) =>
       request(`${bucket}/${object}`, 'retry', async (library) => {
         const content = library.bucket(bucket).file(object).createReadStream({ validation: false });
         return bodyText(await readUpTo(content, maxResponseBytes));
       }),
-    write: (bucket, object, text, type, ifGeneration) =>
+    write: (bucket, object, text, type, ifGeneration, metadata) =>
       request(`${bucket}/${object}`, 'once', async (library) => {
         const file = library.bucket(bucket).file(object);
         const preconditionOpts = ifGeneration === undefined ? {} : { ifGenerationMatch: ifGeneration };
         // Validation is off, because the library would delete the object after a checksum mismatch.
-        await file.save(text, { contentType: type, resumable: false, validation: false, preconditionOpts });
+        await file.save(text, {
+          contentType: type,
+          resumable: false,
+          validation: false,
+          preconditionOpts,
+          ...(metadata && { metadata: { metadata } }),
+        });
         return storedOf(file.metadata);
       }),
     writeFile(bucket, object, path) {
@@ -137,4 +169,9 @@ function loadClient(options: ApiOptions, project?: string): Promise<StorageClien
 
 function storedOf({ name = '', generation = '', timeCreated, updated = '', size = 0 }: FileMetadata): StoredObject {
   return { name, generation: String(generation), updated: timeCreated ?? updated, bytes: Number(size) };
+}
+
+function versionOf(file: FileMetadata): StoredVersion {
+  const { timeDeleted, md5Hash: md5 = null, cacheControl = null, metadata = {} } = file;
+  return { ...storedOf(file), isLive: timeDeleted === undefined, md5, cacheControl, metadata };
 }

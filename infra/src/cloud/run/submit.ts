@@ -7,6 +7,7 @@ import { awaitResult, followUpload, type UploadOutcome } from '../results.ts';
 import { waitForCluster, waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
 import { withClient } from '../tunnel/with-client.ts';
 import { uploadPlan } from '../uploads/upload-plan.ts';
+import { explicitVariables } from '../uploads/variables.ts';
 import { awaitGrants, grantLines } from './invokers.ts';
 import { endingMinutes, formingMinutes, type PreparedRun, startingMinutes } from './prepare.ts';
 
@@ -27,7 +28,7 @@ export async function submitToStack(
     `the load comes from ${nodes.map(({ externalIp, internalIp }) => externalIp ?? internalIp).join(', ')}`,
   );
   if (needsGrants) await awaitGrants(context, options);
-  const { submission, uploadedAt } = await uploadPlan(context, outputs, deployed);
+  const { submission, uploadedAt } = await uploadPlan(context, outputs, deployed, explicitVariables(options));
   const upload = { bucket: bucketOf(outputs.results), submission, uploadedAt };
   const outcomeNow = (bound: CloudContext): Promise<UploadOutcome> =>
     followUpload({ ...bound, progress: () => undefined }, { ...upload, timeoutMs: 0 });

@@ -65,9 +65,18 @@ export const runOf = (record: StatusRecord | null): string | null =>
   record !== null && ['started', 'applied', 'ended'].includes(record.state) ? (record.run ?? null) : null;
 
 /** Formats a record and its warnings for a terminal. */
-export function recordLines({ message, run, state, warnings = [] }: Omit<StatusRecord, 'time'>): readonly string[] {
+export function recordLines({
+  label,
+  message,
+  run,
+  state,
+  warnings = [],
+}: Omit<StatusRecord, 'time'>): readonly string[] {
   const text = run === undefined || message.includes(run) ? message : `${run}: ${message}`;
-  return [`${state}: ${text}`, ...warnings.map((warning) => `warning: ${warning}`)].map((line) => visibleLines(line));
+  return [
+    `${state}: ${text}${label === undefined ? '' : ` [${label}]`}`,
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ].map((line) => visibleLines(line));
 }
 
 /** Returns the record that says where the plan in the bucket stands, given the objects of the results bucket. */

@@ -1,3 +1,4 @@
+import { metadataOf } from '../../../../node/src/for-infra/nodes.ts';
 import { objectOf, type StackOutputs } from '../../outputs.ts';
 import type { DeployedPlan } from '../../plan-file.ts';
 import type { CloudContext } from '../command.ts';
@@ -16,13 +17,15 @@ export async function uploadPlan(
   { printer, storage }: CloudContext,
   outputs: StackOutputs,
   { files, text }: DeployedPlan,
+  explicitVariables: readonly string[] = [],
 ): Promise<UploadedPlan> {
   const { bucket, object } = objectOf(outputs.plan);
   for (const file of files) {
     printer.progress(`uploading ${file.object} ...`);
     await storage.writeFile(bucket, file.object, file.location);
   }
-  return uploadOf(outputs, await storage.write(bucket, object, text, 'application/yaml'));
+  const metadata = explicitVariables.length === 0 ? undefined : metadataOf({ explicitVariables });
+  return uploadOf(outputs, await storage.write(bucket, object, text, 'application/yaml', undefined, metadata));
 }
 
 /** Returns the plan that is in the bucket now, or null. Rejects as Storage does. */

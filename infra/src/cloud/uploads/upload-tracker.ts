@@ -30,6 +30,8 @@ export interface Upload {
   readonly uploadedAt?: string;
   /** With older nodes, the plan is needed to recognize a run whose load it changed. */
   readonly deployed?: KnownPlan;
+  /** `tutti reload` can run a version again. Its uploader follows the first run, and others may want the newest. */
+  readonly wantsNewestRun?: true;
 }
 
 export interface UploadResult extends StoredResult {
@@ -86,8 +88,10 @@ export class UploadTracker {
     await this.#checkPlan();
     const all = await this.#storage.list(bucket);
     const objects = writtenSince(all, this.#uploadedAt);
-    const records = await this.#log.read(objects, (one) => isDecisionOn(one, submission));
-    const record = stateOf(records, submission);
+    const followsFirst = this.#uploadedAt !== null && !this.#upload.wantsNewestRun;
+    const records = await this.#log.read(objects, (one) => !followsFirst && isDecisionOn(one, submission));
+    const first = followsFirst ? records.find((one) => one.plan === submission && runOf(one) !== null) : undefined;
+    const record = stateOf(first === undefined ? records : records.filter(({ run }) => run === first.run), submission);
     if (record === null) return { record, ...(await this.#withoutRecord(all, objects, records)) };
     const run = runOf(record);
     const lines = records

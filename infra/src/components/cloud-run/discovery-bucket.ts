@@ -1,7 +1,6 @@
-import { Bucket } from '@pulumi/gcp/storage/bucket.js';
 import { BucketObject } from '@pulumi/gcp/storage/bucketObject.js';
 import { ComponentResource, type ComponentResourceOptions, type Input, type Output } from '@pulumi/pulumi';
-import { type BucketComponentArgs, grantRole, privateBucket } from '../buckets.ts';
+import { type BucketComponentArgs, createScratchBucket, grantRole } from '../buckets.ts';
 
 /** Holds an object named after the digest of the pools. */
 export const revisionsFolder = 'revisions/';
@@ -25,15 +24,7 @@ export class DiscoveryBucket extends ComponentResource {
 
   constructor(name: string, args: DiscoveryBucketArgs, options?: ComponentResourceOptions) {
     super('tutti:infra:DiscoveryBucket', name, {}, options);
-    // Turn soft delete off. The leader overwrites its health report every few seconds, and Google would keep and bill
-    // every version for a week.
-    const softDeletePolicy = { retentionDurationSeconds: 0 };
-    const { name: bucket } = new Bucket(
-      name,
-      { ...privateBucket(args), name: args.bucketName, softDeletePolicy, forceDestroy: true },
-      { parent: this },
-    );
-    grantRole(this, name, bucket, 'roles/storage.objectUser', args.members);
+    const bucket = createScratchBucket(this, name, args);
     grantRole(this, name, bucket, 'roles/storage.objectViewer', new Map([['relay', args.relay]]));
     const { generation } = new BucketObject(
       `${name}-revision`,

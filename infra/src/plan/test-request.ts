@@ -1,0 +1,55 @@
+import { createHash } from 'node:crypto';
+
+/** The name of the plan in the config bucket. */
+export const planObject = 'plan.yaml';
+
+/**
+ * The object with which a stack asks for a test. Nobody else writes it, so a refresh never finds it changed, and each of
+ * its generations is one request (ADR 151).
+ */
+export const requestObject = `${planObject}.test/`;
+
+/** What identifies a stack's test. A change of any part asks for a new run. */
+export interface TestIdentity {
+  /** With the variables written into it. */
+  readonly text: string;
+  /** `location` is the path on this machine. */
+  readonly files: readonly { readonly object: string; readonly location: string; readonly sha256: string }[];
+  readonly triggers: readonly string[];
+}
+
+/** Returns the metadata of a request, whose content is the text. Stacks of all releases have the same. */
+export const identityMetadata = ({
+  files,
+  triggers,
+}: TestIdentity): { readonly files?: string; readonly triggers?: string } => ({
+  ...(files.length > 0 && { files: digestOf(files.map(({ sha256 }) => sha256).join()) }),
+  ...(triggers.length > 0 && { triggers: digestOf(JSON.stringify(triggers)) }),
+});
+
+export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+/** The object that Pulumi manages for a test, and the changes of it that ask for no run. */
+export interface RequestPlace {
+  readonly object: string;
+  readonly ignoreChanges: readonly string[];
+}
+
+export const requestPlaces = {
+  usual: { object: requestObject, ignoreChanges: [] },
+  /** Up to 0.6.0, Pulumi managed the plan itself. Until the test changes, it must overlook what uploads have done to it. */
+  inherited: {
+    object: planObject,
+    ignoreChanges: [
+      'detectMd5hash',
+      'metadata',
+      'cacheControl',
+      'contentDisposition',
+      'contentEncoding',
+      'contentLanguage',
+      'contentType',
+    ],
+  },
+  /** If the program cannot reach the bucket, the provider uploads a changed test, and leaves an unchanged one where it is. */
+  unreachable: { object: planObject, ignoreChanges: ['name'] },
+} as const satisfies Record<string, RequestPlace>;

@@ -1,0 +1,32 @@
+import { filesDigestIn, versionOf } from '../../../node/src/for-infra/nodes.ts';
+import { type ExitCode, exitCodes } from '../../../node/src/lib/exit-codes.ts';
+import { regionsWithoutLoad, type RunReport } from '../../../node/src/load/results.ts';
+import type { TestVersion } from './versions.ts';
+
+/** Returns whether this version started the run, and was not just added to a run in progress. */
+export const isOwnRun = ({ run }: RunReport, { submission }: TestVersion): boolean =>
+  versionOf(run.submission ?? '') === submission;
+
+/** How a run differs from the test that the stack asked for. */
+export interface Deviation {
+  readonly exitCode: ExitCode;
+  readonly reason: string;
+}
+
+/**
+ * Returns why a test's own run proves no pass, whatever its verdict is, or null. `files` is the `filesDigest` of the test,
+ * if it is known. Older nodes check none of this before they start.
+ */
+export function deviationOf(report: RunReport, { test }: TestVersion, files = test?.files): Deviation | null {
+  if (files !== undefined && filesDigestIn(report.run.submission ?? '') !== files)
+    return {
+      exitCode: exitCodes.unexpected,
+      reason: "the run used other files than the stack's, because an upload had replaced them",
+    };
+  if (report.loadChanges.length > 0)
+    return { exitCode: exitCodes.unexpected, reason: 'the load was changed during the run' };
+  const silent = regionsWithoutLoad(report, Object.keys(test?.nodes ?? {}));
+  return silent.length === 0
+    ? null
+    : { exitCode: exitCodes.nodesLost, reason: `no load came from ${silent.join(', ')}` };
+}

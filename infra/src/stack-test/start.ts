@@ -1,0 +1,156 @@
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
+import { metadataOf, type StackTest } from '../../../node/src/for-infra/nodes.ts';
+import { filesDigest } from '../../../node/src/load/running.ts';
+import { mayRetry } from '../cloud/google/requests.ts';
+import type { Storage } from '../cloud/google/storage.ts';
+import type { StackConfig } from '../config/schema.ts';
+import type { DeployedPlan } from '../plan-file.ts';
+import { identityMetadata, planObject, type TestIdentity } from '../plan/test-request.ts';
+import { loadDigest, textWithBaseline } from './baseline.ts';
+import {
+  currentRequest,
+  providerUpload,
+  readVersions,
+  type StackVersions,
+  type TestVersion,
+  versionFor,
+} from './versions.ts';
+
+const maxAttempts = 3;
+/** Cloud Storage allows one write a second to an object. */
+const retryAfterMs = 2_000;
+
+export interface TestContext {
+  readonly storage: Storage;
+  readonly progress: (line: string) => void;
+  readonly pause: (ms: number) => Promise<void>;
+}
+
+/** The test that an update asks for. */
+export interface WantedTest {
+  readonly config: StackConfig;
+  readonly deployed: DeployedPlan;
+  readonly configBucket: string;
+  readonly resultsBucket: string;
+  /** The object that Pulumi manages for it. */
+  readonly object: string;
+}
+
+export const identityOf = ({ text, files }: DeployedPlan, { triggers = [] }: StackConfig): TestIdentity => ({
+  text,
+  files,
+  triggers,
+});
+
+interface FoundTest {
+  readonly versions: StackVersions;
+  /** The generation of the request, if the update has made one. */
+  readonly request?: string;
+  /** Absent until the plan is uploaded. */
+  readonly version?: TestVersion | undefined;
+}
+
+/** Finds out how far a test has come, and changes nothing. Rejects as Storage does. */
+export async function findTest(
+  storage: Storage,
+  { config, configBucket, deployed, object }: WantedTest,
+): Promise<FoundTest> {
+  const identity = identityOf(deployed, config);
+  const versions = await readVersions(storage, configBucket);
+  if (object === planObject) return { versions, version: providerUpload(versions, identity) };
+  const request = await currentRequest(storage, configBucket, versions, identity);
+  if (request === undefined) return { versions };
+  return { versions, request: request.generation, version: versionFor(versions, request, identity) };
+}
+
+/**
+ * Uploads the plan for the stack's request, unless an update has done so before, and returns that version. Resolves with
+ * null if this update has left out the request. Rejects as Storage does, or if the baseline cannot be read.
+ */
+export async function startTest(
+  context: TestContext,
+  wanted: WantedTest,
+  nodes: StackTest['nodes'],
+): Promise<TestVersion | null> {
+  for (let attempt = 1; ; attempt++) {
+    const { versions, request, version } = await findTest(context.storage, wanted);
+    if (version !== undefined || request === undefined) return version ?? null;
+    const text = await textWithBaseline(context, wanted, versions.tests);
+    try {
+      return await upload(context, wanted, text, { request, nodes, ...describeTest(wanted, versions) });
+    } catch (thrown) {
+      // The upload may have arrived all the same, so the next attempt looks for it first.
+      if (attempt === maxAttempts || !(thrown instanceof GoogleFailure) || !mayRetry(thrown)) throw thrown;
+      await context.pause(retryAfterMs);
+    }
+  }
+}
+
+/**
+ * Uploads a test again that older nodes have added to the run of another. Resolves with null if someone has replaced or
+ * deleted the plan since. Rejects as Storage does.
+ */
+export async function repeatUpload(
+  context: TestContext,
+  wanted: WantedTest,
+  submission: string,
+  test: StackTest,
+): Promise<TestVersion | null> {
+  const { storage } = context;
+  const stored = await storage.stat(wanted.configBucket, planObject);
+  if (stored === null || !submission.endsWith(`#${stored.generation}`)) return null;
+  return upload(context, wanted, await storage.read(wanted.configBucket, planObject), test, stored.generation);
+}
+
+function describeTest(
+  { config, deployed }: WantedTest,
+  { tests }: StackVersions,
+): Omit<StackTest, 'request' | 'nodes'> {
+  const { triggers = '' } = identityMetadata(identityOf(deployed, config));
+  const load = loadDigest(deployed.plan);
+  const last = tests.at(-1);
+  const isNewLoad =
+    last !== undefined &&
+    (last.test?.triggers ?? last.metadata.triggers ?? '') === triggers &&
+    last.test?.load !== load;
+  return {
+    label: config.label,
+    files: filesDigest(deployed.loaded.files),
+    triggers,
+    load,
+    ...(isNewLoad && { adjusts: last.submission }),
+  };
+}
+
+async function upload(
+  { progress, storage }: TestContext,
+  { configBucket: bucket, deployed }: WantedTest,
+  text: string,
+  test: StackTest,
+  replaces?: string,
+): Promise<TestVersion> {
+  // Pulumi uploads a file only when it changes on this machine, and misses that someone has overwritten it.
+  for (const { object, location } of deployed.files) {
+    const stored = (await storage.versions(bucket, object)).findLast(({ name, isLive }) => isLive && name === object);
+    if (stored?.md5 === (await md5Of(location))) continue;
+    progress(`restoring ${object}, because the bucket no longer has the stack's copy`);
+    await storage.writeFile(bucket, object, location);
+  }
+  const { generation, updated } = await storage.write(
+    bucket,
+    planObject,
+    text,
+    'application/yaml',
+    replaces,
+    metadataOf({ test }),
+  );
+  return { submission: `gs://${bucket}/${planObject}#${generation}`, uploadedAt: updated, test };
+}
+
+async function md5Of(path: string): Promise<string> {
+  const hash = createHash('md5');
+  for await (const piece of createReadStream(path)) hash.update(piece as Buffer);
+  return hash.digest('base64');
+}
