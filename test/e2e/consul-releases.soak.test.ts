@@ -11,16 +11,16 @@ const timeout = buildTimeoutMs + 600_000;
 it('nodes of all releases and of today share their keys in Consul', { timeout }, async (context) => {
   const [first, second] = [await releaseOrSkip(context, 'first'), await releaseOrSkip(context, 'second')];
   const [third, fourth] = [await releaseOrSkip(context, 'third'), await releaseOrSkip(context, 'fourth')];
-  const fifth = await releaseOrSkip(context, 'fifth');
+  const [fifth, sixth] = [await releaseOrSkip(context, 'fifth'), await releaseOrSkip(context, 'sixth')];
   const consul = await startConsul(context);
   onTestFinished(() => consul.stop());
-  const cluster = await ConsulCluster.prepare(consul, 6, { 'expect-nodes': '6' });
+  const cluster = await ConsulCluster.prepare(consul, 7, { 'expect-nodes': '7' });
   onTestFinished(() => cluster.stop());
-  for (const [node, program] of Object.entries({ a: first, b: second, c: third, d: fourth, e: fifth })) {
-    // These expect a seventh node, so only today's node can write the founders.
-    cluster.start([node], { 'expect-nodes': '7' }, {}, program);
+  for (const [node, program] of Object.entries({ a: first, b: second, c: third, d: fourth, e: fifth, f: sixth })) {
+    // These expect an eighth node, so only today's node can write the founders.
+    cluster.start([node], { 'expect-nodes': '8' }, {}, program);
   }
-  cluster.start(['f']);
+  cluster.start(['g']);
   const id = await cluster.formed();
 
   // With a new disk, today's node takes over the claim of an earlier release, and joins.

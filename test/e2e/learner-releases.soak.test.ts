@@ -12,7 +12,7 @@ it.for(['current', 'first'] as const)(
   { timeout: 600_000 },
   async (leader, context) => {
     const programs = [leader === 'current' ? current : await releaseOrSkip(context, leader), current, current];
-    for (const release of ['first', 'second', 'third', 'fourth', 'fifth'] as const)
+    for (const release of ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'] as const)
       programs.push(await releaseOrSkip(context, release));
     const [cluster, recorder] = await Promise.all([TestCluster.prepare(programs.length), startRecorder()]);
     context.onTestFinished(() => cluster.stop().then(() => recorder.stop()));

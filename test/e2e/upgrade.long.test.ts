@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ErrorBody } from '../../node/src/server/api/http/errors.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
+import { regionsWithoutLoad } from '../../node/src/load/results.ts';
 import { depth } from '../support/depth.ts';
 import { releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';
@@ -315,4 +316,33 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
   expect(await submitNewer('a', plan('2s').replace('model:', 'after: 1s, model:'))).toMatchObject(refusal('b'));
   expect((await runWith({ model: 'concurrent' }, 'b')).run.rules).toBe(3);
   expect((await runWith({ model: 'concurrent' })).run.rules).toBe(5);
+});
+
+it('nodes of the sixth release run plans with upgraded ones, which count skipped thresholds once all can', async (context) => {
+  const released = await releaseOrSkip(context, 'sixth');
+  const text = `${plan('1s').replace('duration:', 'workers: 1, duration:')}metadata: { run_id: nightly }
+thresholds: [{ metric: responseTime, expect: p95 < baseline }]`;
+  const start = (id: string, program?: string): void =>
+    cluster.startNode(id, snapshotsOften, { CLUSTER_REGION: id }, program);
+  const runUnder = async (leader: string, key: string): Promise<RunReport> => {
+    await cluster.formed();
+    await cluster.makeLeader(leader);
+    await cluster.submit(text, key);
+    await cluster.runReaches('finished');
+    const report = await cluster.report();
+    // With one iteration in flight, two of the regions have nothing to send.
+    expect([report.run.rules, regionsWithoutLoad(report, ['a', 'b', 'c', 'd'])]).toEqual([5, ['d']]);
+    return report;
+  };
+  start('a');
+  start('b');
+  start('c', released);
+  await runUnder('c', 'old-leader');
+  expect((await runUnder('a', 'new-leader')).skippedThresholds).toBeUndefined();
+  await cluster.processes.kill('c', 'SIGTERM');
+  start('c');
+  expect(await runUnder('c', 'upgraded')).toMatchObject({
+    run: { label: 'nightly' },
+    skippedThresholds: [{ text: 'responseTime p95 < baseline' }],
+  });
 });

@@ -69,6 +69,8 @@ export {
   exactValue,
   failedThresholdCount,
   isFlattered,
+  type ListedThreshold,
+  listedThresholds,
   metricWords,
   outcomeOf,
   thresholdSentence,

@@ -138,6 +138,7 @@ const laterColumns: readonly Column[] = [
   ['cut_off', ({ cutOff }) => cutOff && sum(Object.values(cutOff))],
   ['resources_cached', ({ resources }) => resources?.cached],
   ['resources_skipped', ({ resources }) => resources?.skipped],
+  ['label', (_row, { label }) => label],
 ];
 const allColumns = [...columns, ...metricColumns.map((name): Column => [name, () => null]), ...laterColumns];
 const header = allColumns.map(([name]) => name);

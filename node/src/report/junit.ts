@@ -10,10 +10,11 @@ import {
   headlineOf,
   headlineText,
   isTotalFailure,
+  type ListedThreshold,
+  listedThresholds,
   type RunReport,
   type StepReport,
   teardownFailure,
-  type ThresholdReport,
   timeNotes,
   totalFailure,
   verdictText,
@@ -26,6 +27,7 @@ import { assertionLines, exampleLines } from './text/failure-sections.ts';
 import { hookFacts, planNameOf } from './content/summary.ts';
 import { phaseText } from './content/phases.ts';
 import { kindsIn } from './kinds/kinds.ts';
+import { labelledId } from './title.ts';
 import { problemsOf } from './tables/run.ts';
 import { distanceLines } from './content/distance.ts';
 import { metricLines } from './tables/metrics.ts';
@@ -55,7 +57,8 @@ interface Suite {
  * one case fails exactly if the exit code is not 0. So a few failed requests do not fail a case.
  */
 export function renderJunit(report: RunReport): string {
-  const { run, scenarios, thresholds = [] } = report;
+  const { run, scenarios } = report;
+  const thresholds = listedThresholds(report);
   const suites: readonly Suite[] = [
     { name: 'run', cases: [verdictCase(report)], timeMs: run.durationMs },
     ...(thresholds.length === 0 ? [] : [{ name: 'thresholds', cases: thresholds.map(thresholdCase) }]),
@@ -73,12 +76,13 @@ ${suites.map((suite) => suiteOf(suite, report))}</testsuites>\n`;
 function verdictCase(report: RunReport): TestCase {
   const { sentence, reasons } = verdictText(report);
   const headline = headlineOf(report);
-  const { target } = report.run;
+  const { label, target } = report.run;
   const details = [
     ...reasons,
     headlineText(headline),
     ...headline.notes,
     ...(report.warnings ?? []).map((text) => `warning: ${text}`),
+    label === undefined ? null : `run: ${labelledId(report.run)}`,
     target === undefined ? null : `target: ${target}`,
     ...distanceLines(report),
     ...metricLines(report),
@@ -97,8 +101,9 @@ function verdictCase(report: RunReport): TestCase {
   };
 }
 
-function thresholdCase(threshold: ThresholdReport): TestCase {
-  const { text: name, passed, actual, stoppedRun } = threshold;
+function thresholdCase(threshold: ListedThreshold): TestCase {
+  const { text: name, passed, actual, stoppedRun, isSkipped } = threshold;
+  if (isSkipped) return { name, outcome: 'skipped', message: 'there is no baseline for this figure' };
   if (passed === null && actual !== null)
     return { name, outcome: 'skipped', message: `measured ${describeActual(threshold)} in a part of the run` };
   if (passed === null)

@@ -4,4 +4,8 @@ import { type RunReport, shortName } from '../load/results.ts';
 export const titleOf = ({ run }: Pick<RunReport, 'run'>): string =>
   shortName(run.planName ?? run.planFile ?? run.target ?? null) ?? 'Unnamed plan';
 
+/** Returns the id of a run, with its label if it has one. */
+export const labelledId = ({ id, label }: Pick<RunReport['run'], 'id' | 'label'>): string =>
+  label === undefined ? id : `${id} (${label})`;
+
 export const profileText = ({ profile }: RunReport['run']): string | undefined => profile && `profile ${profile}`;

@@ -16,7 +16,7 @@ export function metricsPage(): string {
   const report = buildReport(input);
   const regions = report.regions.map((region) => ({ ...region, roundTripMs: 1 }));
   const metrics = allMetrics(
-    { ...report, regions, loads: [], run: { ...report.run, rules: 2, target: '', profile: '' } },
+    { ...report, regions, loads: [], run: { ...report.run, rules: 2, target: '', profile: '', label: '' } },
     input,
     cluster,
   );

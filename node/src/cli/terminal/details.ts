@@ -2,6 +2,7 @@ import {
   caveatOf,
   eventsOf,
   failedShare,
+  listedThresholds,
   overviewOf,
   isDoubtful,
   type LiveRun,
@@ -246,7 +247,7 @@ function verdict(report: RunReport, width: number): Section {
   const overview = overviewOf(report);
   const { outcome, reason, tone } = overview.headline;
   const { title, reasons } = verdictText(report);
-  const { thresholds = [] } = report;
+  const thresholds = listedThresholds(report);
   const lines = thresholdLines(thresholds);
   const judged = thresholds.map((each, at) => {
     const caveat = caveatOf(each);

@@ -18,7 +18,7 @@ import { alarmText, drainingText, hasStarted, timeText, wholeRunTime } from './p
 import { paint, type Row, rowWidth, sideBySide, span, type Span } from './rows.ts';
 import type { Size } from './screen.ts';
 import { perSecond } from '../../report/series.ts';
-import { profileText } from '../../report/title.ts';
+import { labelledId, profileText } from '../../report/title.ts';
 import { compactTime } from '../../report/content/figures.ts';
 
 export interface ViewInput {
@@ -63,7 +63,7 @@ function title({ progress: { planName, runId }, live }: ViewInput, width: number
   const rest = [
     live ? profileText(live.report.run) : undefined,
     live?.report.run.target,
-    runId,
+    labelledId(live?.report.run ?? { id: runId }),
     live?.report.run.load,
   ].filter((part) => part !== undefined);
   const name = planName ?? live?.report.run.planFile ?? 'unnamed plan';

@@ -9,6 +9,8 @@ import {
   type LoadChange,
   termFields,
   termsOf,
+  unresolvedThresholds,
+  withBaselineOf,
 } from '../../load/accounting.ts';
 import type { LiveRun, RunReport } from '../../load/results.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
@@ -79,6 +81,7 @@ export async function submitAsLeader(
   const absent = missing.flatMap((node) => context.lastAgentOf(node) ?? []);
   const annotations = {
     ...(label && { label }),
+    ...(checked.baselineThresholds && { skippedThresholds: unresolvedThresholds(checked) }),
     ...(expectedRegions ? { expectedRegions } : rememberRegions([...command.expected, ...absent], command.expected)),
   };
   const result = await proposeRun(context, command, {
@@ -128,15 +131,16 @@ const peersOf = (context: LeaderContext): readonly string[] =>
 /**
  * Gives the current run the load of this plan. Returns null if the plan differs in more than its load, or if the run
  * has ended or is about to. Rejects with BUSY until the start of the run is scheduled; the load can change after that.
+ * The run keeps the limits from its baseline.
  */
 export async function changeLoadAsLeader(
   context: LeaderContext,
   { planText, files, submissionId, source, fileName }: PlanSubmission,
 ): Promise<{ readonly runId: string } | null> {
-  const { warnings: _warnings, baselineThresholds: _, ...plan } = await context.checkPlan(planText, fileName, files);
+  const plan = await context.checkPlan(planText, fileName, files);
   return context.exclusively(async () => {
     const { run } = context.state();
-    if (run === null || !differInLoadAlone(run.plan, plan) || !takesNewLoad(run)) return null;
+    if (run === null || !differInLoadAlone(run.plan, withBaselineOf(run.plan, plan)) || !takesNewLoad(run)) return null;
     const result = await context.propose({
       kind: 'changeLoad',
       runId: run.id,

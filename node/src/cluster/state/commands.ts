@@ -48,6 +48,7 @@ export type CommandBody =
       readonly hasPassedValues?: true;
       readonly label?: string;
       readonly expectedRegions?: readonly string[];
+      readonly skippedThresholds?: readonly string[];
       readonly planHash: string;
       readonly expected: readonly AgentRef[];
       readonly missing: readonly string[];

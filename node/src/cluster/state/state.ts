@@ -1,5 +1,6 @@
 import type { Block, MeasuredRegion, NodeCounts, StripeTable, TimeSeries, Visits } from '../../load/accounting.ts';
 import type { Plan } from '../../load/plans.ts';
+import type { RunAnnotations } from './annotations.ts';
 import type { Journal } from './journal.ts';
 
 /** One process of a node. A node that restarts becomes a new agent with a new session (ADR 2). */
@@ -84,7 +85,7 @@ export interface ClusterState {
   readonly journal?: Journal;
 }
 
-export interface Run extends TimeSeries {
+export interface Run extends TimeSeries, RunAnnotations {
   readonly id: string;
   readonly submissionId: string;
   readonly planText: string;
@@ -96,10 +97,6 @@ export interface Run extends TimeSeries {
   readonly rules?: 2 | 3 | 4 | 5;
   /** Present if the client has passed values for this run. They are only in the memory of the nodes (ADR 130). */
   readonly hasPassedValues?: true;
-  /** The label that was submitted with the plan. Read it with `labelOf`. */
-  readonly label?: string;
-  /** The regions that should take part. Without this field, they are the regions of `expected`. */
-  readonly expectedRegions?: readonly string[];
   /** Wall-clock times serve only as labels; nothing is computed from them. */
   readonly submittedAtUnixMs: number;
   readonly startedAtUnixMs: number | null;

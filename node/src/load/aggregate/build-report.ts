@@ -7,6 +7,7 @@ import { neverRan, tooShortFor, withLoadTimes } from './build-rates.ts';
 import { totalsOf } from './build-steps.ts';
 import { prepareReport, summaryOf } from './report-summary.ts';
 import type { ReportInput } from './report-input.ts';
+import { partsWithoutLimit } from '../judge/thresholds/applied-baseline.ts';
 import { judgeIncomplete, judgeThresholds } from '../judge/thresholds/judge.ts';
 import { withBatches, withTimelines } from './periods.ts';
 import { stallsAndOutages } from './build-stalls.ts';
@@ -75,7 +76,12 @@ export function buildReport(input: ReportInput): RunReport {
     ...(stalls.length > 0 && { stalls }),
     ...(outages.length > 0 && { outages }),
   };
-  return withWarnings(withSent(report, summary.whole, input), input);
+  return withWarnings(withSent(withSkipped(report, input), summary.whole, input), input);
+}
+
+function withSkipped(report: RunReport, { plan, skippedThresholds = [] }: ReportInput): RunReport {
+  const texts = [...skippedThresholds, ...partsWithoutLimit(plan, report)];
+  return texts.length === 0 ? report : { ...report, skippedThresholds: texts.map((text) => ({ text })) };
 }
 
 /** Like `buildReport`, but awaits `pause` between slices of the work. The measurements must not change meanwhile. */

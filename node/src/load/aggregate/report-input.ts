@@ -16,7 +16,7 @@ type Copied = 'missing' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | '
 export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardown' | Copied> {
   /** The names of scenarios and steps, in the order of the measurements. A `Plan` has this shape. */
   readonly plan: Pick<JudgedPlan, 'thresholds'> &
-    Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics' | 'code'>> & {
+    Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics' | 'code' | 'metadata'>> & {
       readonly scenarios: readonly ReportedScenario[];
       readonly tables?: readonly DataTable[];
     };
@@ -28,6 +28,8 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
   readonly mostConnections?: number;
   /** The regions that the report lists as missing if they should have sent load and sent none. */
   readonly expectedRegions?: readonly string[];
+  /** The texts of the thresholds that got no limit from a baseline. */
+  readonly skippedThresholds?: readonly string[];
   /** The position of the threshold that stopped the run. */
   readonly stoppedBy?: number;
   /** The arrivals planned up to the end or the stop, or all if the run never started. Null for closed models. */

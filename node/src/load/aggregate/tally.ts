@@ -1,4 +1,5 @@
 import { sumBy, sumOfKnown } from '../../lib/sum.ts';
+import { baselineTag, unresolvedThresholds, valueOfTag } from '../judge/thresholds/applied-baseline.ts';
 import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
 import { zeroCounts, type IterationCounts } from '../measure/measurements.ts';
 import { addCounts } from '../measure/merge.ts';
@@ -28,6 +29,8 @@ export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'su
   readonly incomplete?: true;
   readonly label?: string | undefined;
   readonly plan: Plan;
+  /** Replaces `plan.baselineThresholds`, which a plan from the log lacks. */
+  readonly skippedThresholds?: readonly string[];
   readonly rules: RunReport['run']['rules'];
   readonly startedAtUnixMs: number | null;
   readonly tables: readonly StripeTable[];
@@ -86,9 +89,6 @@ function reportedLoads(
   });
 }
 
-/** `--baseline` names its run in a tag with this key, because nodes of every release accept tags. */
-export const baselineTag = 'tutti.baseline=';
-
 /** Completes the input of a report. `durationMs` becomes `run.durationMs`. */
 export function reportInputOf(
   tally: RunTally,
@@ -99,7 +99,7 @@ export function reportInputOf(
   const loads = reportedLoads(tally, durationMs, outcomes);
   const planned = loads.map((load) => load.planned);
   const iterations = fixedIterations(plan);
-  const baseline = plan.metadata.tags.findLast((tag) => tag.startsWith(baselineTag))?.slice(baselineTag.length);
+  const baseline = valueOfTag(plan, baselineTag);
   return {
     run: {
       id,
@@ -126,6 +126,7 @@ export function reportInputOf(
     plan,
     ...(plan.warnings && { tooShortWarnings: schedulesOf(plan).flatMap((each) => longJourneys(plan, each)) }),
     ...(rulesOf(tally).recordsSent && { observedPlan: plan }),
+    skippedThresholds: tally.skippedThresholds ?? unresolvedThresholds(plan),
     settled: isOver(tally),
     ...hookReports(plan, tally.hooks, ended),
     planned: planned.includes(null) ? null : sumOfKnown(planned),

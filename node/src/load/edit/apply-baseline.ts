@@ -1,7 +1,7 @@
 import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap } from 'yaml';
-import { baselineTag } from '../aggregate/tally.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
 import { describeActual } from '../judge/findings/thresholds.ts';
+import { baselineTag, originTagOf } from '../judge/thresholds/applied-baseline.ts';
 import { baselineValue, limitFrom } from '../judge/thresholds/baseline.ts';
 import { splitByPlan, splitByRegion } from '../judge/thresholds/each.ts';
 import { describeLoad } from '../plan/describe-load.ts';
@@ -38,18 +38,21 @@ export async function applyBaseline(
     .flatMap((part) => splitByRegion(part, baseline.regions))
     .map((part) => ({ ...part, condition: conditionOf(part, baseline, say) }));
   const hasEach = baselineThresholds.some(({ each }) => each !== undefined);
-  const limited = (hasEach ? withParts : withConditions)(textToEdit(loaded), parts);
-  const tags = [...loaded.plan.metadata.tags, tagOf(baseline)].slice(-planLimits.itemsPerList);
-  const isJudged = parts.some(({ condition }) => condition !== null);
-  const text = isJudged ? withValue(limited, ['metadata', 'tags'], tags) : limited;
+  let text = (hasEach ? withParts : withConditions)(textToEdit(loaded), parts);
+  const limited = parts.filter(({ condition }) => condition !== null);
+  if (limited.length > 0) {
+    const origin = originTagOf(loaded.plan, await checkPlanHere(text, loaded.displayName, loaded.files), limited);
+    const tags = [...loaded.plan.metadata.tags, origin, tagOf(baseline)].slice(-planLimits.itemsPerList);
+    text = withValue(text, ['metadata', 'tags'], tags);
+  }
   const plan = await checkPlanHere(text, loaded.displayName, loaded.files);
   const located = largeFiles === undefined ? plan : withWarnings({ ...plan, largeFiles });
   return { ...loaded, text, plan: { ...located, ...(fileName !== undefined && { fileName }) } };
 }
 
-function tagOf({ run: { id, startedAt, target, incomplete } }: RunReport): string {
+function tagOf({ run: { id, label, startedAt, target, incomplete } }: RunReport): string {
   const started = startedAt && `${startedAt.slice(0, 16).replace('T', ' ')} UTC`;
-  return baselineTag + [incomplete ? `${id} (incomplete)` : id, started, target].filter(Boolean).join(', ');
+  return baselineTag + [incomplete ? `${id} (incomplete)` : id, label, started, target].filter(Boolean).join(', ');
 }
 
 function doubtsAbout(baseline: RunReport, plan: Plan): readonly string[] {

@@ -4,6 +4,7 @@ import { clip } from '../../lib/text/clip.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
 import { shortName } from '../plan/limits.ts';
 import type { RunReport } from '../result/schema/report.ts';
+import { deviationText } from '../judge/findings/deviations.ts';
 import { headlineOf } from '../judge/findings/headline.ts';
 import { stepsOf } from '../judge/figures/steps.ts';
 import { attemptsOf } from '../judge/figures/times.ts';
@@ -44,10 +45,11 @@ export function summarize(report: RunReport, key: string, fallbackAt: string): K
   const { run, totals } = report;
   const { outcome, tone, reason } = headlineOf(report);
   const { only, ...failures } = worstFailures(totals);
-  const isAsPlanned = doubtAbout(report) === null && run.ended === 'completed' && report.loadChanges.length === 0;
+  const isAsPlanned = doubtAbout(report) === null && run.ended === 'completed' && deviationText(report) === null;
   return {
     key,
     id: run.id,
+    ...(run.label !== undefined && { label: run.label }),
     at: run.startedAt ?? fallbackAt,
     plan: (shortName(run.planName ?? run.target ?? null) ?? 'Unnamed plan') + (run.profile ? ` (${run.profile})` : ''),
     load: run.load ?? null,

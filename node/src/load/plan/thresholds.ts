@@ -176,7 +176,7 @@ function limitOf(figure: Figure, written: string): ParseResult<number> {
 }
 
 /** Describes a threshold in the words of the plan, as in `responseTime p95 < 500ms (step Log in, from 1m to 5m)`. */
-export function describeThreshold(threshold: Threshold): string {
+export function describeThreshold(threshold: Threshold | BaselineThreshold): string {
   const { metric, statistic, operator, scenario, step, region, status, outcome, error, fromMs, toMs } = threshold;
   const where = [
     ...(threshold.only === undefined ? [] : [`only ${threshold.only}`]),
@@ -189,7 +189,8 @@ export function describeThreshold(threshold: Threshold): string {
     ...(threshold.each === undefined ? [] : [`each ${threshold.each}`]),
     ...(fromMs === undefined && toMs === undefined ? [] : [describeWindow(fromMs, toMs)]),
   ];
-  const condition = `${metric} ${statistic} ${operator} ${describeLimit(threshold)}`;
+  const limit = 'limit' in threshold ? describeLimit(threshold) : describeBaseline(threshold);
+  const condition = `${metric} ${statistic} ${operator} ${limit}`;
   return where.length === 0 ? condition : `${condition} (${where.join(', ')})`;
 }
 
@@ -199,6 +200,15 @@ export function describeLimit(condition: Condition): string {
   if (unitOf(condition) === 'ms') return formatDurationMs(limit);
   // The product of decimal fractions is rarely exact.
   return statistic === 'share' ? `${Number((limit * 100).toPrecision(12))}%` : String(limit);
+}
+
+function describeBaseline({ baseline: { factor, offset }, ...condition }: BaselineThreshold): string {
+  if (factor === 1 && offset === 0) return 'baseline';
+  const margin =
+    offset === 0
+      ? `${Number((Math.abs(factor - 1) * 100).toFixed(9))}%`
+      : describeLimit({ ...condition, limit: Math.abs(offset) });
+  return `baseline ${factor < 1 || offset < 0 ? '-' : '+'} ${margin}`;
 }
 
 function describeWindow(fromMs: number | undefined, toMs: number | undefined): string {

@@ -8,7 +8,7 @@ import {
   type ComparedStep,
   type Comparison,
 } from '../../load/comparisons.ts';
-import { profileText, titleOf as titleOfRun } from '../title.ts';
+import { labelledId, profileText, titleOf as titleOfRun } from '../title.ts';
 import { type Column, figure as figureColumn, type Table, tableOf, titleColumn, type Tone } from '../tables/table.ts';
 import { formatMetric } from '../tables/metrics.ts';
 
@@ -26,7 +26,7 @@ export const titleOf = ({ after }: Comparison): string => titleOfRun({ run: afte
 /** Identifies a run in one line. */
 export function runText(run: RunReport['run']): string {
   const started = run.startedAt === null ? null : `${run.startedAt.slice(0, 16).replace('T', ' ')} UTC`;
-  return [run.id, started, runTimeText(run), profileText(run), run.load].filter(Boolean).join(' · ');
+  return [labelledId(run), started, runTimeText(run), profileText(run), run.load].filter(Boolean).join(' · ');
 }
 
 export interface Found extends Change {

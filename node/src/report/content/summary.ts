@@ -17,6 +17,7 @@ export function factsOf(report: RunReport): readonly Fact[] {
     Target: run.target ?? null,
     Profile: run.profile ?? null,
     Run: run.id,
+    Label: run.label ?? null,
     Tenant: run.tenant,
     Started: run.startedAt?.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC') ?? null,
     Duration: runTimeText(run),

@@ -66,8 +66,8 @@ const grid = (axis: TimeAxis, all: readonly MetricChart[]): Markup | null =>
 
 /** The table lists the failed thresholds first, and none of them is folded. */
 export function thresholds(report: RunReport, axis: TimeAxis, rowsShown: number): Markup | null {
-  const { thresholds: all = [] } = report;
-  if (all.length === 0) return null;
+  const { thresholds: all = [], skippedThresholds = [] } = report;
+  if (all.length + skippedThresholds.length === 0) return null;
   const failed = all.filter(({ passed }) => passed === false);
   const rest = all.filter(({ passed }) => passed !== false);
   const others = grid({ ...axis, isSmall: true }, thresholdCharts(report, rest, maxThresholdCharts.others));

@@ -229,11 +229,12 @@ function stepQuantiles(report: RunReport, timesOf: TimesOf, valueOf = inSeconds,
   return { labelNames: [...Object.keys(labels), 'scenario', 'step', 'quantile'], samples: samples() };
 }
 
-function runInfo({ run: { target, profile } }: RunReport): readonly NumberMetric[] {
-  if (target === undefined) return [];
-  const labels = { target: label(target), ...(profile !== undefined && { profile: label(profile) }) };
-  const samples = [{ labels, value: 1 }];
-  return [gauge('run_info', 'Always 1; the target is a label', { labelNames: Object.keys(labels), samples })];
+function* runInfo({ run: { target, profile, label: own } }: RunReport): Iterable<NumberMetric> {
+  const info = (name: string, help: string, labels: Labels): NumberMetric =>
+    gauge(name, `Always 1; ${help}`, { labelNames: Object.keys(labels), samples: [{ labels, value: 1 }] });
+  const ofProfile = profile !== undefined && { profile: label(profile) };
+  if (target !== undefined) yield info('run_info', 'the target is a label', { target: label(target), ...ofProfile });
+  if (own !== undefined) yield info('run_label_info', 'present if the run has a label', { label: label(own) });
 }
 
 const unansweredCounter: StepCounter = [

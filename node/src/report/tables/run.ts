@@ -7,6 +7,7 @@ import {
   lossCounters,
   lostTimeText,
   type NodeReport,
+  listedThresholds,
   outcomeOf,
   type RunReport,
   type ScenarioReport,
@@ -28,8 +29,10 @@ export const scenarioTable = ({ scenarios }: RunReport): Table =>
   ]);
 
 /** Lists the failed thresholds first. */
-export function thresholdTable({ thresholds = [] }: RunReport): Table {
-  const failedFirst = thresholds.toSorted((a, b) => Number(b.passed === false) - Number(a.passed === false));
+export function thresholdTable(report: RunReport): Table {
+  const failedFirst = listedThresholds(report).toSorted(
+    (a, b) => Number(b.passed === false) - Number(a.passed === false),
+  );
   return tableOf('Thresholds', failedFirst, [
     text('Outcome', (each) => outcomeOf(each) + (each.stoppedRun === true ? ', stopped the run' : ''), {
       tone: (each) => (isFlattered(each) ? 'warning' : each.passed === false ? 'bad' : null),

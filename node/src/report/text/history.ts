@@ -5,12 +5,14 @@ import type { TextOptions } from './render-report.ts';
 import { paddingOf, shortenAll, widthOf } from './width.ts';
 import { type KeptRun, nameOf, type Trend, trendsOf } from '../../load/comparisons.ts';
 import { formatTime } from '../content/figures.ts';
+import { labelledId } from '../title.ts';
 import { shareText } from '../../load/results.ts';
 
 const headings = ['run', 'started (UTC)', 'plan', 'outcome', 'per s', 'p95', 'failed'];
 const planColumn = 2;
 const firstFigure = 4;
 const minPlanWidth = 16;
+const maxLabelWidth = 24;
 const bars = '▁▂▃▄▅▆▇█';
 const maxBars = 30;
 
@@ -19,8 +21,12 @@ export function renderRuns(all: readonly KeptRun[], limit: number, { color, widt
   const colors = colorsFor(color);
   const runs = mapTexts(all, visibleText);
   const shown = runs.slice(0, limit);
-  const rows = shown.map((run) => [
-    nameOf(run, runs),
+  const labels = shortenAll(
+    shown.map(({ label = '' }) => label),
+    maxLabelWidth,
+  );
+  const rows = shown.map((run, at) => [
+    labelledId({ id: nameOf(run, runs), ...(run.label && { label: labels[at]! }) }),
     run.at.slice(0, 16).replace('T', ' '),
     run.plan,
     run.headline.outcome,

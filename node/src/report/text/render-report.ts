@@ -21,7 +21,7 @@ import type { Table } from '../tables/table.ts';
 import { phaseSection } from './phase-bars.ts';
 import { headingOf, tableLines, withoutMinorColumns, withTitle } from './table.ts';
 import { compactLoadTable } from './load-table.ts';
-import { profileText } from '../title.ts';
+import { labelledId, profileText } from '../title.ts';
 import { regionSection } from './region-section.ts';
 import { arrange, type Content } from '../sections.ts';
 import { usageTable } from '../tables/usage.ts';
@@ -169,7 +169,7 @@ function title({ run }: RunReport, colors: Colors, width: number): TextLines {
   const parts = [
     shortName(run.planName ?? run.planFile ?? null) ?? 'unnamed plan',
     profileText(run),
-    `run ${run.id}`,
+    `run ${labelledId(run)}`,
     runTimeText(run),
     how,
     run.load,

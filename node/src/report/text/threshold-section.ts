@@ -3,6 +3,7 @@ import {
   caveatOf,
   describeActual,
   isFlattered,
+  listedThresholds,
   outcomeOf,
   type RunReport,
   type ThresholdReport,
@@ -10,12 +11,8 @@ import {
 import { alignColumns, wrap, type Colors, type TextLines } from './layout.ts';
 
 /** Lists the thresholds. If there are more than `maxShown`, it only counts some of those that passed. */
-export function thresholdSection(
-  { thresholds = [] }: RunReport,
-  colors: Colors,
-  width: number,
-  maxShown: number,
-): TextLines {
+export function thresholdSection(report: RunReport, colors: Colors, width: number, maxShown: number): TextLines {
+  const thresholds = listedThresholds(report);
   if (thresholds.length === 0) return [];
   const passed = thresholds.filter((each) => each.passed === true && caveatOf(each) === null);
   const excess = thresholds.length <= maxShown ? 0 : thresholds.length - maxShown + 1;

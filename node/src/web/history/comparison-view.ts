@@ -57,8 +57,10 @@ function Compared({ names, before, controls }: ComparedProps): ComponentChild {
   const { steps, leftOut } = notableChanges(comparison, maxSteps, 'tutti compare --json');
   const shown = steps.filter((step) => showsAll || changed.has(step));
   const runs = sides.map((side) => {
-    const { id, startedAt, durationMs, load } = comparison[side];
-    const facts = [startedAt && dateText(startedAt), formatRunTime(durationMs), load].filter(Boolean).join(' · ');
+    const { id, label, startedAt, durationMs, load } = comparison[side];
+    const facts = [label, startedAt && dateText(startedAt), formatRunTime(durationMs), load]
+      .filter(Boolean)
+      .join(' · ');
     const link = h(Link, { to: { view: 'run', run: names[side] } }, id);
     const key = h(Key, { name: capitalized(side), color: seriesColors[side] });
     return muted(key, link, ` · ${facts}`);

@@ -9,6 +9,7 @@ import { goTo, Link } from './place.ts';
 import { TrendChart } from './trend-chart.ts';
 import { Pending, useFetched } from './use-fetched.ts';
 import { badIfFailed, figure, tableOf, text } from '../../report/tables/table.ts';
+import { labelledId } from '../../report/title.ts';
 import { heading, muted } from '../parts.ts';
 import { formatTime } from '../../report/content/figures.ts';
 import { shareText } from '../../load/results.ts';
@@ -72,7 +73,7 @@ function Runs({ runs, chosenKeys, choose }: RunsProps): ComponentChild {
   const started = (run: KeptRun, date: string): ComponentChild => {
     const box = { type: 'checkbox', 'aria-label': `Compare ${run.id}`, checked: chosenKeys.includes(run.key) } as const;
     const link = h(Link, { to: { view: 'run', run: run.key } }, date);
-    const name = h('div', null, link, h('small', null, run.id));
+    const name = h('div', null, link, h('small', null, labelledId(run)));
     return h('div', { class: 'pick' }, h('input', { ...box, onChange: () => choose(run) }), name);
   };
   const outcome = ({ headline }: KeptRun): ComponentChildren => [

@@ -8,6 +8,7 @@ import {
   headlineText,
   isFlattered,
   type LiveRun,
+  listedThresholds,
   outcomeOf,
   overviewOf,
   type RecentFigures,
@@ -22,7 +23,7 @@ import { clockTime, dateText, eventTone } from '../charts/plot-data.ts';
 import { loadText, type ShownRun } from '../status.ts';
 import { perSecond } from '../../report/series.ts';
 import { card, muted } from '../parts.ts';
-import { profileText } from '../../report/title.ts';
+import { labelledId, profileText } from '../../report/title.ts';
 import { httpVersionsText } from '../../report/kinds/request.ts';
 import { formatTime } from '../../report/content/figures.ts';
 
@@ -40,7 +41,7 @@ export function runFacts({ run, totals }: RunReport, live?: LiveRun): ComponentC
     standby !== undefined && `standby load of ${formatRate(standby)}/s`,
     run.startedAt !== null && `started ${dateText(run.startedAt)}`,
     run.tenant !== null && `tenant ${run.tenant}`,
-    run.id,
+    labelledId(run),
   ];
   const state = run.ended === 'stopped' ? 'stopped' : (live?.progress ?? run).state;
   return [h('span', { class: `state ${state}`, role: 'status' }, state), muted(facts.filter(Boolean).join(' · '))];
@@ -56,7 +57,7 @@ function toneOf(threshold: ThresholdReport): string {
 const maxThresholdsAtOnce = 10;
 
 export function Thresholds({ report }: { readonly report: RunReport }): ComponentChild {
-  const { thresholds: all = [] } = report;
+  const all = listedThresholds(report);
   if (all.length === 0) return null;
   const isLong = all.length > maxThresholdsAtOnce;
   const ordered = isLong ? all.toSorted((a, b) => Number(b.passed === false) - Number(a.passed === false)) : all;

@@ -32,7 +32,7 @@ export const brakeFormat = 24;
 /** The first log format whose nodes understand notices of progress. */
 export const noticesFormat = 24;
 
-/** A node of this format also knows the label and the expected regions of a run. */
+/** A node of this format also knows the label, the expected regions and the skipped thresholds of a run. */
 export const labelsFormat = 26;
 
 /**
@@ -144,9 +144,10 @@ export const laterFormats: readonly LogFormat[] = [
   },
   {
     number: labelsFormat,
-    feature: 'the label or the expected regions of a run',
+    feature: 'the label, the expected regions or the skipped thresholds of a run',
     isUsedBy: (command) =>
-      (command.kind === 'submitRun' && (command.label ?? command.expectedRegions) !== undefined) ||
+      (command.kind === 'submitRun' &&
+        (command.label ?? command.expectedRegions ?? command.skippedThresholds) !== undefined) ||
       (command.kind === 'changeJournal' && command.records.some(({ label }) => label !== undefined)),
   },
 ];

@@ -2,6 +2,7 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { withoutNewerFields } from '../../../load/accounting.ts';
 import { type Plan, withFileName } from '../../../load/plans.ts';
 import { toLiteralFields, withJsonSpelling } from '../../../load/stored-plans.ts';
+import type { RunAnnotations } from '../annotations.ts';
 import type { CommandBody, CommandResult } from '../commands.ts';
 import { formatOf } from './formats.ts';
 import { templatesFormat } from './literal-fields.ts';
@@ -24,8 +25,8 @@ interface RunDetails {
   readonly fileName: string | undefined;
   /** Members before version 0.5 cannot read them. */
   readonly forReports: Pick<Plan, 'warnings' | 'shownTarget'>;
-  /** Members before version 0.7 cannot read them. The run then starts without them. */
-  readonly annotations?: Pick<Submission, 'label' | 'expectedRegions'>;
+  /** Members before version 0.7 cannot read them. */
+  readonly annotations?: RunAnnotations;
   /** Whether the plan itself has warnings, as it does whenever the parser has escaped literal text. */
   readonly hasWarnings: boolean;
 }

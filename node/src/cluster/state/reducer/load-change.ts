@@ -95,7 +95,7 @@ function rest(plan: Plan): string {
     load: owner.load && { ...withoutChainedStart(owner.load), ratePerSecond: null, curve: null, changes: null },
   });
   const scenarios = plan.scenarios.map(withoutAmount);
-  const ignored = { durationMs: null, fileName: null, shownTarget: null, warnings: null };
+  const ignored = { durationMs: null, fileName: null, shownTarget: null, warnings: null, baselineThresholds: null };
   return JSON.stringify({ ...withoutAmount(plan), scenarios, ...ignored }, inKeyOrder);
 }
 

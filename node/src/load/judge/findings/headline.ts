@@ -3,13 +3,14 @@ import { clip } from '../../../lib/text/clip.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { attemptNoun } from '../figures/steps.ts';
 import { exitCodeOf } from '../exit-code.ts';
+import { deviationText } from './deviations.ts';
 import { endedEarly, failedRequests, failedResources, totalFailure } from './failed-requests.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import { heldText, ratesText } from './held-text.ts';
 import { cappedIterations, iterationsText, teardownFailure } from './setup-teardown.ts';
 import { slowdownTexts } from './slowdown-text.ts';
 import { stallsText } from './stalls.ts';
-import { flatteredThresholds, partlyJudged, thresholdFailure } from './thresholds.ts';
+import { flatteredThresholds, partlyJudged, thresholdCount, thresholdFailure } from './thresholds.ts';
 import { isDoubtful, runTimeText } from './verdict-text.ts';
 import { outageTexts } from './outages.ts';
 
@@ -41,7 +42,23 @@ export function headlineOf(report: RunReport): Headline {
     tooShortText(report),
     heldText(report),
   ].filter((text) => text !== null);
-  return { ...headline, notes: [...headline.notes, ...more] };
+  return withDeviations({ ...headline, notes: [...headline.notes, ...more] }, report);
+}
+
+/** Deviations are part of the reason, because lists and status records show no notes. A missing region is never green. */
+function withDeviations(headline: Headline, report: RunReport): Headline {
+  const text = deviationText(report);
+  if (text === null) return headline;
+  const isFine = headline.tone === 'good' || headline.tone === 'neutral';
+  if (isFine)
+    return {
+      ...headline,
+      ...(report.missingRegions && { tone: 'warning' }),
+      reason: `${headline.reason}, but ${text}`,
+    };
+  // The reason for an abort stays last, because it may be long and end with a remedy.
+  const parts = report.run.state === 'aborted' ? [text, headline.reason] : [headline.reason, text];
+  return { ...headline, reason: parts.join('; ') };
 }
 
 /** No total has these failures, but they leave gaps in what the scenario watches. */
@@ -137,7 +154,7 @@ export function failureTexts(report: RunReport): readonly string[] {
 }
 
 function outcomeOf(report: RunReport): Headline {
-  const { run, verdict, thresholds = [] } = report;
+  const { run, verdict, thresholds = [], skippedThresholds = [] } = report;
   if (verdict.kind === 'aborted') {
     const [outcome, tone] = run.ended === 'stopped' ? (['Stopped', 'warning'] as const) : (['Aborted', 'bad'] as const);
     return { outcome, tone, reason: 'the run ended before it sent any load', notes: [] };
@@ -183,9 +200,13 @@ function outcomeOf(report: RunReport): Headline {
   if (report.outages) return headline(`${word} with outages`, 'warning');
   if (stalled !== null)
     return { ...headline(`${word} with stalls`, 'warning', stalled), notes: failed ? [failed.text] : [] };
-  if (judged === 0)
-    return headline(word, 'good', `no ${attemptNoun(report)} failed, and no threshold checks the response times`);
-  return headline(word, 'good', `${judged} of ${formatCounted(thresholds.length, 'threshold')} passed`);
+  if (judged > 0) return headline(word, 'good', thresholdCount(report, 'passed'));
+  const skipped = skippedThresholds.length;
+  const unjudged =
+    skipped === 0
+      ? 'no threshold checks the response times'
+      : `${formatCounted(skipped, 'threshold')} ${skipped === 1 ? 'was' : 'were'} skipped`;
+  return headline(word, 'good', `no ${attemptNoun(report)} failed, and ${unjudged}`);
 }
 
 /** Returns the headline as one sentence, without a full stop. */

@@ -54,9 +54,11 @@ function mainNotes(report: RunReport, notes: readonly string[]): readonly string
   return notes.filter((note) => main.includes(note) || note === held);
 }
 
-function mainReasons({ verdict }: RunReport, headline: Headline): readonly string[] {
+function mainReasons({ run, verdict }: RunReport, headline: Headline): readonly string[] {
   // The headline of an aborted or incomplete run has already said why it ended.
-  const reasons = verdict.reasons.filter((reason) => !reason.endsWith(headline.reason));
+  const said =
+    run.state === 'aborted' && run.ended && headline.reason.endsWith(run.ended) ? run.ended : headline.reason;
+  const reasons = verdict.reasons.filter((reason) => !reason.endsWith(said));
   // This verdict names what limited the generators either before or after all the effects.
   if (verdict.kind === 'generator-limited') return reasons.filter((_, at) => at === 0 || at === reasons.length - 1);
   return reasons.slice(0, maxSentencesInPart);

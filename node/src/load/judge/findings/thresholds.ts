@@ -10,11 +10,33 @@ import {
 import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
 import { formatBound } from '../figures/times.ts';
 
-/** Says how many thresholds failed, as in "1 of 2 thresholds failed". */
-export function failedThresholdCount({ run, thresholds = [] }: RunReport): string {
-  const failed = formatCount(thresholds.filter(({ passed }) => passed === false).length);
-  return `${failed} of ${formatCounted(thresholds.length, 'threshold')} failed${run.ended === null ? ' so far' : ''}`;
+/** A line in a list of thresholds. A skipped threshold has neither a limit nor a value. */
+export type ListedThreshold = ThresholdReport & { readonly isSkipped?: true };
+
+/** Lists all thresholds for a reader, with the skipped ones last. */
+export const listedThresholds = ({
+  thresholds = [],
+  skippedThresholds = [],
+}: RunReport): readonly ListedThreshold[] => [
+  ...thresholds,
+  ...skippedThresholds.map(
+    ({ text }) => ({ text, unit: 'count', limit: NaN, actual: null, passed: null, isSkipped: true }) as const,
+  ),
+];
+
+/** Returns, for example, "1 of 2 thresholds passed, 1 skipped". */
+export function thresholdCount(
+  { run, thresholds = [], skippedThresholds = [] }: RunReport,
+  outcome: 'passed' | 'failed',
+): string {
+  const count = formatCount(thresholds.filter(({ passed }) => passed === (outcome === 'passed')).length);
+  const all = formatCounted(thresholds.length + skippedThresholds.length, 'threshold');
+  const skipped = skippedThresholds.length === 0 ? '' : `, ${formatCount(skippedThresholds.length)} skipped`;
+  return `${count} of ${all} ${outcome}${run.ended === null ? ' so far' : ''}${skipped}`;
 }
+
+/** Says how many thresholds failed, as in "1 of 2 thresholds failed". */
+export const failedThresholdCount = (report: RunReport): string => thresholdCount(report, 'failed');
 
 /** Says how many thresholds failed, and how the first of them did. Returns null if none did. */
 export function thresholdFailure(report: RunReport): string | null {
@@ -174,7 +196,8 @@ export function caveatOf(threshold: ThresholdReport): string | null {
   return `only because failed requests are included: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;
 }
 
-export function outcomeOf({ passed }: ThresholdReport): string {
+export function outcomeOf({ passed, isSkipped }: ListedThreshold): string {
+  if (isSkipped) return 'skipped';
   return passed === null ? 'not judged' : passed ? 'passed' : 'FAILED';
 }
 

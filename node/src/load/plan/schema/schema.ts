@@ -27,7 +27,10 @@ const metadata = z
       'text',
       'Owner of the run, used as a label in metrics. `POST /stop` for another tenant is refused.',
     ).optional(),
-    run_id: plainText('text', 'Your own label for the run.').optional(),
+    run_id: plainText(
+      'text',
+      'Your own label for the run. `tutti run` uses it as the id; a cluster shows it beside the id.',
+    ).optional(),
   })
   .meta({ title: 'a mapping', description: 'Names and labels.', mask: 'prose' });
 

@@ -5,6 +5,7 @@ export const keptRunShape = object({
   /** Identifies the result even if a plan gives several runs the same id. In a bucket, this is the gs:// name. */
   key: text,
   id: text,
+  label: optional(text),
   /** When the load started or, if it never did, when the run was submitted. */
   at: z.iso.datetime(),
   /** The name of the plan, or else its target, followed by any profile in brackets. */

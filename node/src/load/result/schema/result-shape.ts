@@ -38,7 +38,7 @@ const run = object({
   target: optional(text),
   /** `config.traceUrl` of the plan. */
   traceUrl: optional(text),
-  /** The id, start and target of the run from which `--baseline` took the limits of thresholds. */
+  /** The id, label, start and target of the run from which `--baseline` took the limits of thresholds. */
   baseline: optional(text),
   /**
    * The version of the counting rules. A later release may add versions.
@@ -109,6 +109,8 @@ export const resultShape = object({
   ...each(optional(hook), 'setup', 'teardown'),
   /** In the order of the plan, with an element for each part that `each` names. Omitted if the plan has none. */
   thresholds: optional(list(threshold)),
+  /** The thresholds that refer to a baseline and got no limit. They are not in `thresholds`. Omitted if there are none. */
+  skippedThresholds: optional(list(object({ text }))),
   /** Present only after a run whose load grew. */
   held: optional(held),
   /** Only after the run. The slowdown that cost the most time comes first. Omitted if there are none. */

@@ -1,3 +1,4 @@
+import { hashOfText } from '../../../lib/text/hash.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import type { SharedValues } from '../../generator/run-context.ts';
 import type { SampleBatch } from '../../generator/sample-recorder.ts';
@@ -82,11 +83,7 @@ export type CreateGenerators = (job: GeneratorsJob, listener: GeneratorsListener
 
 /** Computes the seed of a run from its id with FNV-1a, so that all nodes use the same seed. */
 export function seedOf(runId: string): number {
-  let hash = 0x811c9dc5;
-  for (let index = 0; index < runId.length; index++) {
-    hash = Math.imul(hash ^ runId.charCodeAt(index), 0x01000193);
-  }
-  return hash >>> 0;
+  return hashOfText(runId);
 }
 
 /** Returns how much longer a plan may take to prepare because of its large files: the time to read them at 10 MB/s. */

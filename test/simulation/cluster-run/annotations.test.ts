@@ -1,0 +1,123 @@
+import { describe, expect, it } from 'vitest';
+import type { PlanSubmission } from '../../../node/src/cluster/coordinator/run-service.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
+import { reportInput } from '../../../node/src/cluster/state/views.ts';
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
+import { exitCodeOf, regionsWithoutLoad } from '../../../node/src/load/results.ts';
+import { closedPlanText, planText, SimulatedCluster } from './simulated-cluster.ts';
+
+const plan = planText(30, 4);
+const withBaseline = `${plan}thresholds: [{ metric: responseTime, expect: p95 < baseline + 10% }]\n`;
+
+/** n0 and n1 are in the north, and n2 is in the south. */
+async function formed(): Promise<SimulatedCluster> {
+  const sim = new SimulatedCluster(1, 3);
+  await sim.untilFormed();
+  return sim;
+}
+
+const stateOf = (sim: SimulatedCluster) => sim.nodes.get('n0')!.consensus.replicated.state();
+const reportOf = (sim: SimulatedCluster) => buildReport(reportInput(decodeSnapshot(encodeSnapshot(stateOf(sim))).run!));
+
+async function run(sim: SimulatedCluster, given: Partial<PlanSubmission> = {}, meanwhile?: () => Promise<void>) {
+  const submitted = sim.nodes.get('n0')!.runtime.runs.submit({ planText: plan, submissionId: 'one', ...given });
+  await meanwhile?.();
+  expect(await sim.untilOver()).toBe(true);
+  expect((await submitted).warning).toBeUndefined();
+  return reportOf(sim);
+}
+
+describe('the label, the expected regions and the skipped thresholds', () => {
+  const all = { planText: `${withBaseline}metadata: { run_id: nightly }`, label: 'v2', expectedRegions: ['west'] };
+
+  it('reach the result', async () => {
+    const sim = await formed();
+    const report = await run(sim, all);
+    expect(report).toMatchObject({
+      run: { label: 'v2' },
+      verdict: { kind: 'valid' },
+      missingRegions: ['west'],
+      skippedThresholds: [{ text: 'responseTime p95 < baseline + 10%' }],
+    });
+    expect([stateOf(sim).format, exitCodeOf(report)]).toEqual([26, 0]);
+  });
+
+  it('are dropped while a member cannot read them', async () => {
+    const sim = await formed();
+    sim.kill('n2');
+    sim.cluster.formats.set('n2', 25);
+    sim.boot('n2');
+    await sim.untilFormed();
+    const report = await run(sim, all);
+    expect([stateOf(sim).format, report.run.rules, report.run.label]).toEqual([25, 5, 'nightly']);
+    expect(sim.lines.filter(({ message }) => message.includes('old rules'))).toEqual([]);
+    expect(regionsWithoutLoad(report, ['north', 'south', 'west'])).toEqual(['west']);
+  });
+});
+
+describe('a region', () => {
+  it.each([
+    ['one user', closedPlanText(1, 4)],
+    ['one arrival', planText(0.1, 4)],
+    ['one iteration in flight', plan.replace('  duration', '  workers: 1\n  duration')],
+    ['its load elsewhere', plan.replace('  target', '  regions: { north: 1, south: 0 }\n  target')],
+  ])('is not missing if the plan has %s', async (_, text) => {
+    const report = await run(await formed(), { planText: text, expectedRegions: ['north', 'south'] });
+    expect(report.nodes.at(-1)).toMatchObject({ region: 'south', books: { fired: 0 } });
+    expect(report.missingRegions).toBeUndefined();
+  });
+
+  it.each([
+    ['its only node is down', 'n2', {}, ['south'], 26],
+    ['one of its two nodes is down', 'n1', {}, undefined, 25],
+    ['it is down, and the stack no longer has it', 'n2', { expectedRegions: ['north'] }, undefined, 26],
+    [
+      'it is down, and the plan does not use it',
+      'n2',
+      { planText: plan.replace('  target', '  regions: { north: 1 }\n  target') },
+      undefined,
+      26,
+    ],
+  ])('is judged correctly if %s', async (_, node, given, missing, format) => {
+    const sim = await formed();
+    sim.kill(node);
+    await sim.until(() => false, 3_000);
+    expect([(await run(sim, given)).missingRegions, stateOf(sim).format]).toEqual([missing, format]);
+  });
+
+  it.each(['preparing', 'ready', 'scheduled'])('is missing if its node dies while the run is %s', async (phase) => {
+    const sim = await formed();
+    const report = await run(sim, {}, async () => {
+      await sim.until(() => sim.run('n0')?.phase.name === phase);
+      sim.kill('n2');
+    });
+    expect([report.missingRegions, stateOf(sim).format]).toEqual([['south'], 25]);
+  });
+
+  it.each([
+    [1_000, undefined],
+    [9_000, ['south']],
+  ])('whose node comes after %i ms of 10 s is missing until it sends load', async (atMs, missing) => {
+    const sim = await formed();
+    sim.kill('n2');
+    const report = await run(sim, { planText: planText(30, 10) }, async () => {
+      await sim.until(() => (sim.runMs() ?? -Infinity) > -100);
+      expect(reportOf(sim).missingRegions).toEqual(['south']);
+      await sim.until(() => sim.runMs()! >= atMs);
+      sim.boot('n2');
+    });
+    expect(report.missingRegions).toEqual(missing);
+  });
+
+  it.each(['preparing', 'scheduled', 'running'])(
+    'is not missing because the run is stopped while it is %s',
+    async (phase) => {
+      const sim = await formed();
+      const report = await run(sim, {}, async () => {
+        await sim.until(() => sim.run('n0')?.phase.name === phase);
+        void sim.nodes.get('n0')!.runtime.runs.stop({ runId: null, tenant: null });
+      });
+      expect([report.run.ended, report.missingRegions]).toEqual(['stopped', undefined]);
+    },
+  );
+});
