@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
 import { metadataOf, type StackTest } from '../../../node/src/for-infra/nodes.ts';
 import { filesDigest } from '../../../node/src/load/running.ts';
@@ -134,7 +134,7 @@ async function upload(
   // Pulumi uploads a file only when it changes on this machine, and misses that someone has overwritten it.
   for (const { object, location } of deployed.files) {
     const stored = (await storage.versions(bucket, object)).findLast(({ name, isLive }) => isLive && name === object);
-    if (stored?.md5 === (await md5Of(location))) continue;
+    if (stored?.md5 === md5Of(location)) continue;
     progress(`restoring ${object}, because the bucket no longer has the stack's copy`);
     await storage.writeFile(bucket, object, location);
   }
@@ -149,8 +149,15 @@ async function upload(
   return { submission: `gs://${bucket}/${planObject}#${generation}`, uploadedAt: updated, test };
 }
 
-async function md5Of(path: string): Promise<string> {
+function md5Of(path: string): string {
   const hash = createHash('md5');
-  for await (const piece of createReadStream(path)) hash.update(piece as Buffer);
+  const piece = Buffer.allocUnsafe(1024 * 1024);
+  const file = openSync(path, 'r');
+  try {
+    for (let bytes = readSync(file, piece); bytes > 0; bytes = readSync(file, piece))
+      hash.update(piece.subarray(0, bytes));
+  } finally {
+    closeSync(file);
+  }
   return hash.digest('base64');
 }

@@ -25,7 +25,7 @@ export class FakeCluster {
   readonly world: World;
   readonly nodes = new Map<string, FakeConsensus>();
   readonly log: LogEntry[] = [];
-  readonly listed: readonly string[];
+  readonly listed: string[];
   committed = 0;
   /** The longest time from a proposal to its commit. */
   maxCommitMs = 15;
@@ -37,6 +37,8 @@ export class FakeCluster {
   electionDelayMs = 0;
   /** Delete the entry of a node that is down to give it an empty log and history. */
   readonly disks = new Map<string, SimulatedDisk>();
+  /** The region of a node, if it is not the default. */
+  readonly regions = new Map<string, string>();
   term = 1;
   leader: FakeConsensus | null = null;
   readonly #cutOff = new Set<string>();

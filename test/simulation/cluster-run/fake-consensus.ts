@@ -54,7 +54,7 @@ export class FakeConsensus implements Consensus<CommandResult> {
 
   get identity(): PeerIdentity {
     const { id: nodeId, session } = this;
-    const region = nodeId < 'n2' ? 'north' : 'south';
+    const region = this.#cluster.regions.get(nodeId) ?? (nodeId < 'n2' ? 'north' : 'south');
     return {
       nodeId,
       session,

@@ -67,6 +67,8 @@ export interface SimulatedTarget {
   fails: Hook | null;
   /** The extras that each request of a rate counts. */
   counts?: readonly ExtraCounter[];
+  /** Sees each request of a rate, and returns the response time that is recorded for it. */
+  respond?: (job: GeneratorsJob) => number;
 }
 
 export const setupValues: SharedValues = [{ name: 'token', text: 'from-the-setup', isJson: false }];
@@ -92,6 +94,7 @@ class FakeGenerator {
   #second: number | null = null;
   #books = zeroCounts();
   #endsAtMs: number[] = [];
+  readonly #responsesMs: number[] = [];
 
   constructor(of: {
     world: World;
@@ -169,6 +172,7 @@ class FakeGenerator {
       if (plannedMs >= this.#horizonMs || plannedMs >= (this.drain?.atMs ?? Infinity)) continue;
       this.#witness.fired(arrival, this.#job.slot);
       this.#books.fired++;
+      if (this.#target.respond) this.#responsesMs.push(this.#target.respond(this.#job));
       this.#endsAtMs.push(plannedMs + this.#world.random.between(5, 1_500));
     }
     this.#decidedMs = untilMs;
@@ -180,7 +184,9 @@ class FakeGenerator {
     this.#endsAtMs = this.#endsAtMs.filter((endMs) => endMs > atMs);
     measurements.scenarios[0]!.succeeded = ended;
     measurements.scenarios[0]!.steps[0]!.requests = ended;
-    measurements.scenarios[0]!.steps[0]!.responseUs.record(1_000 + this.#second!, ended);
+    const { responseUs } = measurements.scenarios[0]!.steps[0]!;
+    if (this.#target.respond) for (const ms of this.#responsesMs.splice(0, ended)) responseUs.record(ms * 1_000);
+    else responseUs.record(1_000 + this.#second!, ended);
     for (const name of this.#target.counts ?? []) countExtra(measurements.scenarios[0]!.steps[0]!, name, ended);
     // Each response records the number of its second in every metric.
     for (const { name, type } of this.#job.plan.metrics ?? [])

@@ -50,7 +50,7 @@ async function declare(
 }
 
 const planOf = ({ resources }: Graph): Graph['resources'] =>
-  resources.filter(({ inputs }) => inputs.name === 'plan.yaml');
+  resources.filter(({ name }) => name.endsWith('-config-plan'));
 
 describe.each(['gce', 'cloudrun'] as const)('a LoadTest on %s', (kind) => {
   it("holds all of its resources, and uploads the plan with its variables after the caller's grants", async () => {

@@ -201,6 +201,8 @@ describe('a fourth region', () => {
       const { metadata, sourceServiceAccounts, targetServiceAccounts, ...inputs } = one.inputs;
       // The real engine ignores changes to the founders (see below), but the mock does not.
       if (one.name === 'tutti-dev-founding-list') delete inputs.content;
+      // The stack's settings list the regions.
+      if (one.name === 'tutti-dev-config-profiles') delete inputs.content;
       const lists = [metadata, sourceServiceAccounts, targetServiceAccounts].map((value) => value !== undefined);
       return {
         ...one,

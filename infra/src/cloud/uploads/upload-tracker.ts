@@ -74,6 +74,7 @@ export class UploadTracker {
   readonly #laterVersions = new Set<string>();
   readonly #results = new Map<string, StoredResult>();
   #uploadedAt: string | null;
+  #isDeleted = false;
 
   constructor(storage: ReadableStorage, upload: Upload) {
     this.#storage = storage;
@@ -105,6 +106,7 @@ export class UploadTracker {
     const [url = '', generation] = this.#upload.submission.split('#');
     const { bucket, object } = objectOf(url);
     const plan = await this.#storage.stat(bucket, object);
+    this.#isDeleted = plan === null;
     if (plan === null) return;
     if (plan.generation === generation) this.#uploadedAt ??= plan.updated;
     else this.#laterVersions.add(`${url}#${plan.generation}`);
@@ -167,6 +169,8 @@ export class UploadTracker {
     const ofLater = records.filter(({ plan = '' }) => this.#laterVersions.has(plan));
     if (hasEarlierRecords && ofLater.length > 0)
       return { lines, conclusion: this.#overwritten('before the leader read it', lateRecordMs) };
+    if (hasEarlierRecords && this.#isDeleted)
+      return { lines, conclusion: this.#overwritten('or deleted before the leader read it', lateResultMs) };
     // Older nodes may have started the upload before they were upgraded. Only a later run rules that out.
     const hasLaterRun = ofLater.some(({ state }) => state === 'started') || others.some(isLater);
     return { lines, conclusion: hasLaterRun ? this.#overwritten('and has no result of its own', lateResultMs) : null };

@@ -20,6 +20,8 @@ export interface SavingOptions extends RetryTiming, JournalOptions {
   readonly state: () => ClusterState;
   /** Lets other work run between the slices of a report. */
   readonly nextTurn: () => Promise<void>;
+  /** By default, each result gets a thread of its own. */
+  readonly renderer?: Pick<ReportRenderer, 'render' | 'maskPlan' | 'close'>;
   readonly log: Log;
 }
 
@@ -131,13 +133,13 @@ async function resultOf({ history, nextTurn }: SavingOptions, run: Run | string)
 
 /** Yields the URL of each report. JSON comes first, because programs wait for it and the others can be made from it. */
 export async function* writeReports(
-  { clock, log, random, writeResult }: SavingOptions,
+  { clock, log, random, renderer: given, writeResult }: SavingOptions,
   { report, name, planText }: Result,
   signal: AbortSignal,
 ): AsyncGenerator<string> {
   if (writeResult === null) return;
   const { id: run } = report.run;
-  const renderer = new ReportRenderer({ clock });
+  const renderer = given ?? new ReportRenderer({ clock });
   const interrupt = (): void => void renderer.close();
   signal.addEventListener('abort', interrupt);
   const shownPlan = async (): Promise<ShownPlan> =>
