@@ -1,7 +1,6 @@
 import type { StatusRecord } from '../../../node/src/for-infra/nodes.ts';
 import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { formatRunTime } from '../../../node/src/lib/text/format-number.ts';
 import { liveBucketOf, objectOf } from '../outputs.ts';
 import type { CloudContext } from './command.ts';
 import { CloudFailure } from './failure.ts';
@@ -89,7 +88,7 @@ export async function followUpload(context: FollowContext, upload: FollowedUploa
       const message = `no result of ${submission} within ${passed}`;
       return withIncomplete(context, upload, state, { kind: 'timeout', exitCode: exitCodes.noCluster, message });
     }
-    const figures = describeWait(record, live, checkedMs - startedMs);
+    const figures = describeWait(record, live);
     context.onWait?.(figures, runOf(record));
     if (checkedMs - reportedMs >= reportEveryMs) {
       reportedMs = checkedMs;
@@ -104,13 +103,11 @@ export async function followUpload(context: FollowContext, upload: FollowedUploa
 }
 
 /** Only the upload's own run has its figures shown, so that nobody takes those of another run for them. */
-function describeWait(record: StatusRecord | null, live: LiveRun | null, waitedMs: number): readonly string[] {
+function describeWait(record: StatusRecord | null, live: LiveRun | null): readonly string[] {
   const run = runOf(record);
   if (live !== null && live.id === run) return [live.stage, ...live.figures].map(visibleText);
   if (live !== null && record?.state === 'queued') return [`queued behind ${live.id}`, live.stage].map(visibleText);
-  const state =
-    run !== null ? `waiting for ${visibleText(run)}` : record === null ? 'waiting for the leader' : record.state;
-  return [state, `${formatRunTime(waitedMs)} so far`];
+  return [run === null ? (record?.state ?? 'waiting for the leader') : `waiting for ${visibleText(run)}`];
 }
 
 /** Adds to a failure what surviving nodes have saved of the run. */

@@ -34,7 +34,7 @@ export const gcsSettings = {
   ),
   gcsStackObjects: toggle(
     'GCS_STACK_OBJECTS',
-    'Whether the nodes read the two objects that the Pulumi program keeps beside the plan: the profile for uploads, and a marker whose deletion stops the run. The program sets this.',
+    "Whether the nodes belong to a stack of the Pulumi program, which sets this. They then read the stack's profile, variables and regions beside the plan, show their progress in its live bucket, and stop the run when its marker is deleted.",
   ),
   gcsResultsBucket: optional(
     'GCS_RESULTS_BUCKET',

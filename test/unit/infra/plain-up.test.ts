@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
+import { checkNodes } from '../../../infra/src/plain-up/checks.ts';
+import type { UpContext } from '../../../infra/src/plain-up/context.ts';
 import { updateHooks } from '../../../infra/src/plain-up/hooks.ts';
 import { planCluster } from '../../../infra/src/plan/cluster-plan.ts';
 import { loadStackPlan } from '../../../infra/src/plan-file.ts';
@@ -38,7 +40,7 @@ async function update(changes: Partial<StackConfig>, parts: Parts = {}, isPrevie
   const failures: string[] = [];
   const fail = (message: string): void => void failures.push(message);
   const abort = (message: string): Promise<never> => Promise.reject(new Error(message));
-  const plan = await loadStackPlan({ ...config, plan: 'examples/minimal.yaml' });
+  const plan = await loadStackPlan({ ...config, plan: 'examples/minimal.yaml', ...changes });
   storage.put('my-project-tutti-dev-config', 'plan.yaml', plan!.text, { cacheControl: 'no-store' });
   const up = { ...context, isPreview, progress: context.printer.progress, status: () => undefined, fail, abort };
   return { ...updateHooks(up, { ...config, ...changes }, plan, true), storage, lines, failures };
@@ -124,6 +126,37 @@ describe('the checks of plain pulumi up', () => {
     const { beforeChanges, lines } = found(await update({}, { compute: { machines: denied } }));
     await beforeChanges();
     expect(lines.join('\n')).toMatch(/^warning: .*connect to itself\nwarning: could not check .*no access$/);
+  });
+
+  it.each([
+    [{ site: 'https://staging.example' }, undefined, true],
+    [{ site: 'https://staging.example' }, true, false],
+    [{ site: 'https://shop.example' }, undefined, false],
+  ])('with %j and uploadVariables: %s, warn that uploads differ: %s', async (variables, uploadVariables, isWarned) => {
+    const settings = { PLAN_GOOGLE_AUDIENCES: variables.site };
+    const { beforeChanges, lines } = await update({
+      plan: 'examples/pulumi/plan.yaml',
+      variables,
+      uploadVariables,
+      settings,
+    });
+    await beforeChanges();
+    expect(lines.join().includes('own value for the variable site')).toBe(isWarned);
+    expect(lines.join()).toContain('set tutti:baseline');
+  });
+
+  it('leave the upload to the provider if the bucket is out of reach, unless the test has a baseline', async () => {
+    const [plain, compared] = [await update({}), await update({ baseline: 'lastPassed' })];
+    plain.storage.versions = compared.storage.versions = denied;
+    expect(await plain.beforeChanges()).toMatchObject({ object: 'plan.yaml' });
+    await expect(compared.beforeChanges()).rejects.toThrow('tutti:baseline');
+  });
+
+  it('let a test wait for stopped machines, but not for preempted or deleted ones', async () => {
+    const { context } = fakeContext(machines('TERMINATED', 'us-east1-1', 'us-east1-load-1', 'asia-east1-load-1'));
+    const spot = { ...config, loadNodesPerRegion: 1, runtime: { ...config.runtime, spot: true } };
+    const { awaited } = await checkNodes({ ...context, progress: () => undefined } as unknown as UpContext, spot);
+    expect(awaited).toEqual({ 'us-east1': 1, 'asia-east1': 0, 'europe-west1': 0 });
   });
 
   it('refuse a new revision on Cloud Run during a run', async () => {

@@ -152,7 +152,7 @@ describe.each(shapes.slice(0, byDepth({ quick: 1, all: 3, soak: 3 })))(
           ].sort(),
         );
       }
-      expect(rights).toHaveLength(7 * plan.nodes.length);
+      expect(rights).toHaveLength(8 * plan.nodes.length);
       isMadeBefore(rights, ofType(graph, 'compute/instance:Instance'));
     });
 

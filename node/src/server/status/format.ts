@@ -42,7 +42,7 @@ export const clusterProgress = z.object({
       id: z.string(),
       /** When the leader wrote this, so that the object changes even if the figures do not. */
       unixMs: z.number(),
-      /** For people, such as "4:10 left" or "preparing". */
+      /** For people, such as "50 s left" or "preparing". */
       stage: z.string(),
       /** For people: the rate, p95 and the failures. */
       figures: z.array(z.string()).readonly(),

@@ -5,7 +5,7 @@ import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { startPolling } from '../../lib/async/polling.ts';
 import { LastMessage } from '../../lib/log-throttle.ts';
-import { formatCount, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
+import { formatCount, formatRate, shortTime } from '../../lib/text/format-number.ts';
 import { formatBound, isLowerBound, isUnlimited, type RunProgress } from '../../load/results.ts';
 import type { LeaderTask } from '../member/while-leading.ts';
 import type { ClusterProgress } from './format.ts';
@@ -54,9 +54,11 @@ function stageOf({ state, stage, elapsedMs, durationMs, plannedIterations, perce
   if (state !== 'running') return state === 'draining' ? 'finishing' : 'preparing';
   if (plannedIterations !== undefined) return `${Math.floor(percent)} % done`;
   return isUnlimited(durationMs)
-    ? `${formatRunTime(elapsedMs)} so far`
-    : `${formatRunTime(Math.max(0, durationMs - elapsedMs))} left`;
+    ? `${inSeconds(elapsedMs)} so far`
+    : `${inSeconds(Math.max(0, durationMs - elapsedMs))} left`;
 }
+
+const inSeconds = (ms: number): string => shortTime(Math.ceil(ms / 1_000) * 1_000);
 
 /** The rate and p95 are those of the last seconds, and the failures those of the whole run. */
 function figuresOf({ recent, failedRequests }: RunProgress): readonly string[] {

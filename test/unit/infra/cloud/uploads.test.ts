@@ -41,6 +41,13 @@ describe('following an upload', () => {
     expect(await follow({}, { submission: plan, timeoutMs: 0 })).toEqual(outcome);
   });
 
+  it('ends if the plan is deleted before the leader has read it', async () => {
+    leader.end('run-1', leader.upload());
+    expect(await follow({ 4: () => leader.storage.objects.delete('my-plans/plan.yaml') })).toMatchObject({
+      kind: 'overwritten',
+    });
+  });
+
   it.each([
     [{}, 'result'],
     [{ maxQueuedMs: 60_000 }, 'timeout'],
@@ -166,6 +173,25 @@ describe('upload', () => {
     await upload.run(context, ['examples/mix.yaml'], { ...options, ...given });
     expect(progress.some((line) => line.includes('profile "smoke" does not apply'))).toBe(isWarned);
     expect(/^"?profile"?: .?smoke/m.test(await leader.storage.read('my-plans', 'plan.yaml'))).toBe(!isWarned);
+  });
+
+  it.each([
+    [true, {}, 'staging', /the stack sets site/],
+    [true, { var: [['site', 'https://mine.example']] }, 'mine', /^$/],
+    [false, {}, 'shop', /^warning: .*own value for the variable site/],
+  ])('with uploadVariables: %s and %j, sends the load to %s', async (uploadVariables, given, host, told) => {
+    const variables = { site: 'https://staging.example', unused: '1' };
+    leader.storage.put(
+      'my-plans',
+      'plan.yaml.profiles/',
+      JSON.stringify({ profile: null, uploadProfile: null, variables, uploadVariables }),
+    );
+    const { context, progress } = leader.context({}, stackWith({ googleAudiences: `https://${host}.example` }));
+    await upload.run(context, ['examples/pulumi/plan.yaml'], { ...options, ...given });
+    expect(progress.filter((line) => line.includes('uploadVariables')).join()).toMatch(told);
+    expect(await leader.storage.read('my-plans', 'plan.yaml')).toContain(`https://${host}.example`);
+    const { metadata } = (await leader.storage.versions('my-plans', 'plan.yaml')).at(-1)!;
+    expect(metadata).toEqual('var' in given ? { tutti: '{"explicitVariables":["site"]}' } : {});
   });
 
   it('refuses a profile that the nodes would override, as run does', async () => {

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { withStackVariables } from '../../../../node/src/load/editing.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import { withProfile } from '../../../../node/src/load/plan/yaml/edit.ts';
@@ -99,4 +100,26 @@ it('a watched plan is delivered with its files, even if they can be read only la
   clock.advance(5_000);
   await next.promise;
   expect(seen).toEqual(['a storm', { 'users.csv': base64('id\n7\n') }]);
+});
+
+it("lets the stack's variables choose an included file, and sets those that the file reads", async () => {
+  const text = 'variables: { flow: a, kept: a }\nscenarios: [{ steps: [{ include: "${flow}.yaml" }] }]';
+  const variables = { flow: 'b', page: 'cart', kept: 'b', unused: 'b' };
+  const settings = {
+    profile: null,
+    uploadProfile: null,
+    variables,
+    uploadVariables: true,
+    explicitVariables: ['kept'],
+  };
+  const read = await withFiles(
+    fileSource('plan.yaml', () => Promise.resolve(text)),
+    {
+      ...common,
+      readFile: () => Promise.resolve(Buffer.from('[{ request: { path: "/${page}" } }]')),
+      stack: { ...editor, read: () => Promise.resolve(settings) },
+    },
+  ).fetch(patient, null);
+  expect(Object.keys(read.files!)).toEqual(['b.yaml']);
+  expect(parse(read.text)).toHaveProperty('variables', { flow: 'b', kept: 'a', page: 'cart' });
 });

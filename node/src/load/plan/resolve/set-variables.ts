@@ -49,6 +49,18 @@ export function withStackVariables(
   variables: Readonly<Record<string, string>>,
   files: PlanFiles = noFiles,
 ): PlanWithVariables {
+  const first = setVariables(original, variables, files);
+  if (first.text === original) return first;
+  // The new values may choose other included files, which read further variables.
+  const second = setVariables(first.text, variables, files);
+  return { ...second, differing: [...new Set([...first.differing, ...second.differing])] };
+}
+
+function setVariables(
+  original: string,
+  variables: Readonly<Record<string, string>>,
+  files: PlanFiles,
+): PlanWithVariables {
   const readable = editable(original);
   if (readable === null) return { text: original, differing: [], problems: [] };
   const root = readable.document.value;
