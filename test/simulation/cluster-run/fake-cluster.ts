@@ -61,6 +61,9 @@ export class FakeCluster {
   /** Starts a process with a new session, the state of its snapshot if it has one, and the log to replay. */
   boot(id: string, session: string, clock: MachineClock): FakeConsensus {
     const node = new FakeConsensus(this, id, session, clock);
+    const { leader, term } = this;
+    // A leader that gets its majority back commits what it has appended meanwhile.
+    if (leader?.isAlive && !this.hasQuorum(leader)) this.world.after(200, () => this.#commit(leader, term));
     this.nodes.set(id, node);
     for (const other of this.nodes.values()) if (other !== node) this.#meet(node, other);
     if (node.disk.snapshot === null) node.catchUp();

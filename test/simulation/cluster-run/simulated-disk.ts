@@ -11,6 +11,9 @@ import { summarize } from '../../../node/src/load/history/kept-run.ts';
 import type { RunReport } from '../../../node/src/load/results.ts';
 import type { FakeConsensus } from './fake-consensus.ts';
 
+const keyOf = ({ id, submittedAtUnixMs }: Run): string =>
+  `${new Date(submittedAtUnixMs).toISOString().replaceAll(':', '')}-${id}`;
+
 /** What a node keeps across restarts: a snapshot, the entries that it has applied, and its history. */
 export class SimulatedDisk {
   snapshot: { readonly index: number; readonly bytes: Uint8Array } | null = null;
@@ -24,7 +27,7 @@ export class SimulatedDisk {
 
   readonly history: Pick<History, 'list' | 'open' | 'json' | 'problemOf'> = {
     list: () => {
-      const runs = [...this.#runs.keys()].reverse().map((id) => summarize(this.#reportOf(id), id, ''));
+      const runs = [...this.#runs].reverse().map(([id, { run }]) => summarize(this.#reportOf(id), keyOf(run), ''));
       return Promise.resolve({ runs, problems: [] });
     },
     open: (id) => Promise.resolve(this.#reportOf(id)),
@@ -55,8 +58,8 @@ export class SimulatedDisk {
     return replica;
   }
 
-  #reportOf(id: string): RunReport {
-    const kept = this.#runs.get(id)!;
+  #reportOf(name: string): RunReport {
+    const kept = [...this.#runs.values()].find(({ run }) => name === run.id || name === keyOf(run))!;
     return (kept.report ??= buildReport(reportInput(kept.run)));
   }
 }

@@ -212,7 +212,8 @@ describe('a source that is watched', () => {
       await sim.until(() => (sim.runMs() ?? -1) > 1_000);
       const { id: runId } = cluster.state().run!;
       source.put(otherPlan(20, 2));
-      if (!isWatched) expect(await cluster.reload('n1')).toMatchObject({ waitsFor: runId, created: false });
+      if (!isWatched)
+        expect(await cluster.reload('n1')).toMatchObject({ waitsFor: runId, version: 'consul-kv:k@2', created: false });
       await sim.until(() =>
         cluster.problems().every((reason) => reason?.includes(`until run ${runId} has ended`) === true),
       );

@@ -4,9 +4,12 @@ import type { CloudContext, CommandOptions } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
 import { awaitResult, followUpload, type UploadOutcome } from '../results.ts';
+import type { ClusterReport } from '../tunnel/cluster-report.ts';
 import { waitForCluster, waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
 import { withClient } from '../tunnel/with-client.ts';
+import { runOf } from '../uploads/status-log.ts';
 import { uploadPlan } from '../uploads/upload-plan.ts';
+import { UploadTracker } from '../uploads/upload-tracker.ts';
 import { explicitVariables } from '../uploads/variables.ts';
 import { awaitGrants, grantLines } from './invokers.ts';
 import { endingMinutes, formingMinutes, type PreparedRun, startingMinutes } from './prepare.ts';
@@ -40,12 +43,21 @@ export async function submitToStack(
   return {
     nodeCount: nodes.length,
     pushesMetrics: 'OTLP_ENABLED' in definition.config.settings,
-    awaitStart() {
+    async awaitStart() {
       printer.progress('waiting for the run to start ...');
       // The leader cannot see that a machine has stopped, so it first waits five minutes for it (PLAN_MIN_NODES).
       const minutes = startingMinutes + (nodes.length < outputs.nodes.length ? 5 : 0);
       const started = { what: 'the run to start', timeoutMs: minutes * 60_000, throwIfHopeless };
-      return waitForCluster(context, outputs, nodes[0]!, { ...started, isTrue: ({ run }) => run !== null });
+      let runId = '';
+      const tracker = new UploadTracker(context.storage, upload);
+      const isTrue = async ({ run }: ClusterReport): Promise<boolean> => {
+        const { record } = await tracker.check();
+        // Nodes up to 0.5.0 write no records, and the first run of their new cluster has this plan.
+        runId = (record === null ? run?.runId : runOf(record)) ?? '';
+        return runId !== '';
+      };
+      await waitForCluster(context, outputs, nodes[0]!, { ...started, isTrue });
+      return { run: { runId } };
     },
     withClient: (attempt, signal, use) =>
       withClient(context.boundTo(signal), outputs, nodes[attempt % nodes.length]!, use),

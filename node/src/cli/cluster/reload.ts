@@ -12,6 +12,8 @@ interface ReloadAnswer extends Omit<Accepted, 'run_id'> {
   /** Null while the plan waits for another run to end, and empty if another upload has replaced it meanwhile. */
   readonly run_id: string | null;
   readonly waits_for?: string;
+  /** The version that waits. Nodes up to 0.6.0 omit it. */
+  readonly plan?: string;
   readonly status: 'accepted' | 'changed' | 'waiting';
 }
 
@@ -39,7 +41,7 @@ export async function reloadedRun(client: RunClient, say: (note: string) => void
   if (runId === '') throw new TuttiError('RUN_NOT_FOUND', superseded);
   if (runId === null) {
     // A queued plan may still be replaced or dropped, so the next run need not be its run.
-    const version = await queuedVersion(client);
+    const version = answer.plan ?? (await queuedVersion(client));
     if (version === null)
       throw new TuttiError('RUN_IN_PROGRESS', `${describeQueued(answer)}; repeat this command then`);
     say(`${describeQueued(answer)}, even if you end this command; waiting for the run of ${version}`);

@@ -38,6 +38,8 @@ export interface Submitted {
 export interface Reloaded extends Submitted {
   /** The run that must end before the new plan runs (CLUSTER_ON_RELOAD=next), or null. */
   readonly waitsFor: string | null;
+  /** The version that waits, as status records name it. Leaders up to 0.6.0 omit it. */
+  readonly version?: string;
   /** Whether the current run continues with this plan's load, because nothing else differs. */
   readonly changed: boolean;
 }

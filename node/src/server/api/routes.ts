@@ -177,12 +177,12 @@ export function runRoutes(
 function answerSubmitted(
   reply: FastifyReply,
   backend: RunsBackend,
-  { runId, changed, created, missing, waitsFor, warning }: Reloaded,
+  { runId, changed, created, missing, version, waitsFor, warning }: Reloaded,
 ): FastifyReply {
   const { nodeId } = backend.status();
   const common = { created, missing, warning, node_id: nodeId, region: backend.region };
   if (waitsFor !== null)
-    return reply.code(202).send({ status: 'waiting', run_id: null, waits_for: waitsFor, ...common });
+    return reply.code(202).send({ status: 'waiting', run_id: null, waits_for: waitsFor, plan: version, ...common });
   return reply.code(created ? 202 : 200).send({ status: changed ? 'changed' : 'accepted', run_id: runId, ...common });
 }
 

@@ -134,7 +134,7 @@ export class PlanSubmitter {
       const message = `the plan is waiting until run ${waitsFor} has ended`;
       await journal.answer({ state: 'queued', plan: version, message, warnings }, isAsked);
       await this.#versions.note(isStopping ? message : `${message} (CLUSTER_ON_RELOAD=next)`, true);
-      return { ...unchanged, waitsFor };
+      return { ...unchanged, waitsFor, version };
     }
     const started = await this.#start(submission, isAsked);
     await journal.recordDecision(warnings);

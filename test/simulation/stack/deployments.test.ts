@@ -1,0 +1,200 @@
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
+import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
+import { config } from '../../support/cloud/fake-context.ts';
+import { settled } from '../cluster-run/simulated-client.ts';
+import { buckets } from './buckets.ts';
+import { type Checkout, planText, rowsOf, SimulatedStack, type Update, type UpOptions } from './stack.ts';
+
+class Stack extends SimulatedStack {
+  constructor(changes: Partial<Checkout> = {}) {
+    super(1);
+    this.checkout = { ...this.checkout, seconds: 4, ...changes };
+    onTestFinished(() => this.close());
+  }
+
+  async end(update: Update) {
+    const outcome = (await settled(this.sim, update.outcome, 7_200_000)) as TestOutcome;
+    return { ...update, ...outcome, printed: [...update.lines, ...update.failures].join('\n') };
+  }
+
+  deploy(changes: Partial<Checkout> = {}, options: UpOptions = {}) {
+    return this.end(this.up(changes, options));
+  }
+
+  /** Starts an update, and waits for the first request of its test. */
+  async begin(changes: Partial<Checkout> = {}): Promise<Update> {
+    const { length } = this.hits;
+    const update = this.up(changes);
+    await this.sim.until(() => this.hits.length > length);
+    return update;
+  }
+
+  upload(changes: Partial<Checkout> = {}): Promise<void> {
+    this.storage.put(buckets.config, 'plan.yaml', planText({ ...this.checkout, ...changes }));
+    return this.pass(25_000);
+  }
+
+  get runs(): number {
+    return new Set(this.hits.map(({ run }) => run)).size;
+  }
+}
+
+const long = { tags: 'long' };
+const keys = { baseline: 'lastPassed' };
+
+describe('the baseline', () => {
+  it('is the last test that passed with the same load, and no upload', async () => {
+    const stack = new Stack({ keys });
+    expect((await stack.deploy()).summary).toMatch(/^Passed: 1 of 2 thresholds passed, 1 skipped \(revision-1, run-/);
+    expect((await stack.deploy({ revision: 2, responseMs: 140 })).summary).toContain('2 of 2 thresholds passed');
+    expect((await stack.deploy({ revision: 3, responseMs: 300 })).exitCode).toBe(99);
+    await stack.upload();
+    expect((await stack.deploy({ revision: 4, rate: 9 })).printed).toContain('no test of this stack has passed');
+    const fifth = await stack.deploy({ revision: 5, rate: 5, responseMs: 200 });
+    expect([fifth.exitCode, fifth.printed]).toEqual([0, expect.stringContaining('the baseline is revision-2')]);
+  });
+
+  it('is no run that lasted into the next deployment', long, async () => {
+    const stack = new Stack({ keys, seconds: 20 });
+    (await stack.begin()).cancel();
+    await stack.deploy({ revision: 2, responseMs: 500, rate: 6 });
+    expect((await stack.deploy({ revision: 3, rate: 5 })).printed).toContain('no test of this stack has passed');
+  });
+
+  it('may be a result of 0.6.0 or the link to a report, and no load starts if it cannot be read', long, async () => {
+    const stack = new Stack();
+    const { link } = await stack.deploy({}, { asReleased: true });
+    expect(link).toMatch(/^https:\/\/storage.cloud.google.com\/results\/.*\.html$/);
+    const unread = await stack.deploy({ revision: 2, responseMs: 200, keys: { baseline: 'gs://results/none.json' } });
+    await stack.pass(20_000);
+    expect([unread.exitCode, stack.runs]).toEqual([104, 1]);
+    expect((await stack.deploy({ keys: { baseline: link } })).exitCode).toBe(99);
+    expect((await stack.deploy({ revision: 3, keys })).exitCode).toBe(99);
+  });
+});
+
+it('a region, the new keys, a preview and a reload keep the outcome of a test', async () => {
+  const stack = new Stack();
+  const { summary } = await stack.deploy();
+  const changes = { regions: 4, keys: { ...keys, label: 'other', uploadVariables: false } };
+  expect((await stack.deploy(changes, { preview: true })).summary).toBe(summary);
+  expect((await stack.deploy()).summary).toBe(summary);
+  await stack.pass(20_000);
+  expect(stack.records().map(({ state, label }) => [state, label])).toEqual([
+    ['started', 'revision-1'],
+    ['ended', 'revision-1'],
+  ]);
+  stack.storage.put(buckets.config, 'pages.csv', rowsOf('page-other'));
+  await settled(stack.sim, stack.deliveries.get('n0')!.reload());
+  await stack.pass(15_000);
+  expect([stack.runs, (await stack.deploy()).summary]).toEqual([2, summary]);
+  expect(await settled(stack.sim, stack.up({ revision: 2 }, { preview: true }).outcome)).toBe('unknown');
+  expect(JSON.stringify([...stack.storage.objects, await stack.storage.versions(buckets.config, '')])).not.toContain(
+    'trigger-',
+  );
+});
+
+it('waits out an earlier run of any length, and shows only the figures of its own', long, async () => {
+  const stack = new Stack({ seconds: 1_400, rate: 1 });
+  (await stack.begin()).cancel();
+  expect((await stack.deploy({ revision: 2, seconds: 20, rate: 5, keys: { waitMinutes: 1 } })).verdict).toBe('timeout');
+  const { exitCode, statuses } = await stack.deploy({ keys: {} });
+  expect(exitCode).toBe(0);
+  const shown = statuses.map(({ figures, hints }) => [...figures, ...hints].join(', '));
+  expect(shown[0]).toMatch(/^queued behind run-\S+, 22 min \d+ s left, to stop: echo stop all \|/);
+  expect(shown).toContainEqual(
+    expect.stringMatching(/^\d+ s left, [\d.]+\/s, p95 \S+ ms, 0 failed, to stop: echo stop \|.*Ctrl-C$/),
+  );
+});
+
+it.for(['an upload', 'an update'])(
+  '%s changes the load of a test with a baseline, which then is no pass',
+  long,
+  async (by) => {
+    const stack = new Stack({ keys, seconds: 30 });
+    await stack.deploy();
+    const update = await stack.begin({ revision: 2 });
+    if (by === 'an upload') await stack.upload({ rate: 20 });
+    else expect(await stack.deploy({ rate: 20 })).toMatchObject({ verdict: 'applied', exitCode: 1, reports: [] });
+    expect(await stack.end(update)).toMatchObject({ verdict: 'valid', exitCode: 1 });
+    expect([stack.runs, stack.hits.length > 500]).toEqual([2, true]);
+  },
+);
+
+describe('a node that does not come', () => {
+  it('delays a test for five minutes, fails it by its region, and tops the result of an upload', long, async () => {
+    const stack = new Stack();
+    await stack.deploy();
+    const late = await stack.deploy({ revision: 2, regions: 4 }, { bootMs: 900_000 });
+    expect(late).toMatchObject({
+      verdict: 'valid',
+      exitCode: 121,
+      summary: expect.stringContaining('no load came from us-west1') as unknown,
+    });
+    expect(late.printed).toContain('waiting for nodes in us-west1');
+    await stack.upload();
+    expect(stack.records().at(-1)).toMatchObject({
+      exitCode: 0,
+      message: expect.stringMatching(/^.*us-west1/) as unknown,
+    });
+  });
+
+  it('fails nothing if it is a Spot node, and its region has another', long, async () => {
+    const runtime = { ...config.runtime, spot: true };
+    expect((await new Stack({ keys: { runtime, loadNodesPerRegion: 1 } }).deploy()).exitCode).toBe(0);
+  });
+
+  it('does not keep a stop from cancelling the test', long, async () => {
+    const stack = new Stack();
+    await stack.deploy();
+    const update = stack.up({ revision: 2, regions: 4 }, { bootMs: 60_000 });
+    await stack.pass(30_000);
+    stack.storage.put(buckets.config, 'plan.yaml.stop', 'stop');
+    expect((await stack.end(update)).verdict).toBe('superseded');
+    await stack.pass(60_000);
+    expect(stack.runs).toBe(1);
+  });
+});
+
+it('without uploadVariables, an upload keeps its values, and its record says so', async () => {
+  const stack = new Stack({ keys: { uploadVariables: false } });
+  await stack.deploy();
+  await stack.upload();
+  const warnings = stack.records().flatMap((record) => (record.state === 'started' ? String(record.warnings) : []));
+  expect(warnings.map((text) => text.includes('own value for the variable site'))).toEqual([false, true]);
+  expect(stack.hits.at(-1)!.site).toBe('production');
+});
+
+it('with a member of 0.6.0, tests run without their label, and the update warns of that', long, async () => {
+  const stack = new Stack();
+  stack.sim.cluster.formats.set('n1', 25).set('n2', 25);
+  await stack.deploy();
+  const { exitCode, printed } = await stack.deploy({ revision: 2 });
+  expect([exitCode, printed]).toEqual([
+    0,
+    expect.stringContaining('tutti:label and tutti:uploadVariables have no effect'),
+  ]);
+  expect(stack.records().map(({ label }) => label)).toEqual(Array(4).fill(undefined));
+  stack.sim.cluster.formats.clear();
+  for (const id of ['n1', 'n2']) {
+    stack.kill(id);
+    stack.boot(id);
+    await stack.pass(8_000);
+  }
+  expect((await stack.deploy()).printed).not.toContain('no effect');
+});
+
+it('uploads a test once, even if the response to the upload is lost', async () => {
+  const stack = new Stack();
+  const { write } = stack.storage;
+  stack.storage.write = async (...given) => {
+    const stored = await write(...given);
+    if (stored.name === 'plan.yaml') throw new GoogleFailure('transient', 'no response');
+    return stored;
+  };
+  expect((await stack.deploy()).exitCode).toBe(0);
+  expect(
+    (await stack.storage.versions(buckets.config, 'plan.yaml')).filter(({ name }) => name === 'plan.yaml'),
+  ).toHaveLength(1);
+});

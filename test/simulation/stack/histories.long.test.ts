@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { run } from '../../e2e/support/tutti.ts';
+import { byDepth } from '../../support/depth.ts';
+import { runHistory } from './history.ts';
+import { editedSources, undoneFixes } from './undone-fixes.ts';
+
+it('generated histories send no load unasked, answer each request once, and pass only on their own traffic', async () => {
+  const outcomes = new Set<string>();
+  for (let seed = 1; seed <= byDepth({ all: 6, soak: 80 }); seed++)
+    for (const outcome of await runHistory(seed)) outcomes.add(outcome);
+  expect([...outcomes]).toEqual(
+    expect.arrayContaining(['test result 0', 'test result 99', 'upload result 0', 'submit result 0']),
+  );
+});
+
+it('the edits that undo the fixes still fit the source', () => {
+  for (const { edits } of Object.values(undoneFixes)) expect(editedSources(edits).size).toBeGreaterThan(0);
+});
+
+it.for(Object.entries(undoneFixes))(
+  'the histories find the fault %s',
+  { tags: 'soak' },
+  async ([name, { foundAs }]) => {
+    const { stdout } = await run('scripts/with-node', [
+      'test/simulation/stack/simulate.ts',
+      '--seeds',
+      '80',
+      '--undo',
+      name,
+    ]);
+    expect(stdout.split('\n')[0]).toMatch(foundAs);
+  },
+);

@@ -1,0 +1,24 @@
+import { parseArgs } from 'node:util';
+import { undo } from './undone-fixes.ts';
+
+// scripts/with-node test/simulation/stack/simulate.ts [--from SEED] [--seeds COUNT] [--undo FIX]
+const { values } = parseArgs({
+  options: {
+    from: { type: 'string', default: '1' },
+    seeds: { type: 'string', default: '20' },
+    undo: { type: 'string' },
+  },
+});
+if (values.undo !== undefined) undo(values.undo);
+const { runHistory } = await import('./history.ts');
+
+const outcomes = new Map<string, number>();
+for (let seed = Number(values.from); seed < Number(values.from) + Number(values.seeds); seed++) {
+  const kinds = await runHistory(seed).catch((error: unknown) => {
+    console.log((error as Error).message);
+    process.exit(1);
+  });
+  for (const kind of kinds) outcomes.set(kind, (outcomes.get(kind) ?? 0) + 1);
+  console.error(`seed ${seed} holds`);
+}
+for (const kind of [...outcomes.keys()].sort()) console.log(`${kind}: ${outcomes.get(kind)!}`);

@@ -1,0 +1,208 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { StackConfig } from '../../../infra/src/config/schema.ts';
+import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
+import type { UpContext, WaitStatus } from '../../../infra/src/plain-up/context.ts';
+import { updateHooks } from '../../../infra/src/plain-up/hooks.ts';
+import { checkCloudPlan, type DeployedPlan, overridesOf, provisionsOf } from '../../../infra/src/plan-file.ts';
+import { planCluster } from '../../../infra/src/plan/cluster-plan.ts';
+import { identityMetadata, type RequestPlace } from '../../../infra/src/plan/test-request.ts';
+import { settingsOf } from '../../../infra/src/program.ts';
+import { identityOf } from '../../../infra/src/stack-test/start.ts';
+import { sleep } from '../../../node/src/lib/clock.ts';
+import { applyOverrides, type PlanOverrides } from '../../../node/src/load/editing.ts';
+import { checkPlanHere } from '../../../node/src/load/validate/check-plan.ts';
+import { allOf, config as defaults, fakeContext, machine } from '../../support/cloud/fake-context.ts';
+import { MachineClock } from '../cluster-run/world.ts';
+import { buckets, planUrl } from './buckets.ts';
+import { allRegions, StackNodes } from './nodes.ts';
+
+export interface PlanChoice {
+  readonly rate: number;
+  readonly seconds: number;
+  readonly path: string;
+  /** The only row of pages.csv. */
+  readonly page: string;
+}
+
+/** A response time above this fails every plan. */
+export const limitMs = 800;
+
+export const planText = ({
+  rate,
+  seconds,
+  path,
+}: PlanChoice): string => `variables: { site: 'https://production.example' }
+config: { baseUrl: '\${site}', duration: ${seconds}s }
+load: { model: rps, target: ${rate} }
+scenarios:
+  - { name: visit, dataFile: { path: pages.csv }, steps: [{ name: page, request: { path: '/${path}/\${name}' } }] }
+thresholds:
+  - { metric: responseTime, expect: p50 < ${limitMs}ms }
+  - { metric: responseTime, expect: p50 < baseline + 50% }
+`;
+
+export const rowsOf = (page: string): string => `name\n${page}\n`;
+
+/** What is in the user's repository. */
+export interface Checkout extends PlanChoice {
+  readonly revision: number;
+  readonly responseMs: number;
+  readonly regions: number;
+  readonly keys: Partial<StackConfig>;
+}
+
+export interface UpOptions {
+  readonly preview?: boolean;
+  readonly refresh?: boolean;
+  readonly replace?: boolean;
+  /** The update fails at a machine. */
+  readonly fails?: boolean;
+  /** Pulumi's provider uploads the plan, as in 0.6.0. */
+  readonly asReleased?: boolean;
+  /** How long a new machine takes to boot. */
+  readonly bootMs?: number;
+  /** Called when the update has reached its test, and then with each version of the plan that it writes. */
+  readonly onTest?: () => void;
+  readonly onPlan?: (version: string) => void;
+}
+
+export interface Update {
+  readonly lines: string[];
+  readonly statuses: WaitStatus[];
+  readonly failures: string[];
+  /** Never settles after `cancel`. */
+  readonly outcome: Promise<TestOutcome | 'unknown' | null>;
+  readonly cancel: () => void;
+}
+
+/** A stack whose updates run the real hooks of the program, around a model of what Pulumi does to objects and machines. */
+export class SimulatedStack extends StackNodes {
+  checkout: Checkout = {
+    rate: 5,
+    seconds: 20,
+    path: 'shop',
+    page: 'page-0',
+    revision: 1,
+    responseMs: 100,
+    regions: 3,
+    keys: {},
+  };
+  /** Pulumi's state: what it has last written for each resource. */
+  readonly #state = new Map<
+    string,
+    { readonly object: string; readonly inputs: string; readonly generation: string }
+  >();
+  readonly #folder = mkdtempSync(join(tmpdir(), 'tutti-stack-'));
+  #machines = 0;
+
+  close(): void {
+    rmSync(this.#folder, { recursive: true });
+  }
+
+  /** Starts a command on a user's machine. */
+  command(onPlan: (version: string) => void = () => undefined) {
+    const clock = new MachineClock(this.sim.world, 0, 0);
+    const { context, progress: lines } = fakeContext({ nowMs: () => clock.nowMs(), pause: (ms) => sleep(clock, ms) });
+    const storage = this.storage.forCommand(clock, onPlan);
+    return {
+      context: { ...context, storage, progress: context.printer.progress },
+      lines: lines as string[],
+      cancel: () => void (clock.gate = () => undefined),
+    };
+  }
+
+  async load(choice: PlanChoice, overrides: PlanOverrides): Promise<DeployedPlan> {
+    const folder = join(this.#folder, choice.page);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'pages.csv'), rowsOf(choice.page));
+    const { text } = applyOverrides(planText(choice), overrides);
+    const files = { 'pages.csv': btoa(rowsOf(choice.page)) };
+    const loaded = {
+      displayName: 'plan.yaml',
+      text,
+      files,
+      folder,
+      credentials: {},
+      plan: await checkPlanHere(text, 'plan.yaml', files),
+    };
+    return checkCloudPlan(loaded, provisionsOf(defaults), allRegions, null);
+  }
+
+  up(changes: Partial<Checkout> = {}, options: UpOptions = {}): Update {
+    const checkout = (this.checkout = { ...this.checkout, ...changes });
+    const config: StackConfig = {
+      ...defaults,
+      plan: join(this.#folder, 'unread.yaml'),
+      regions: allRegions.slice(0, checkout.regions),
+      votingRegions: 3,
+      variables: { site: 'https://staging.example' },
+      uploadVariables: true,
+      triggers: [`trigger-${checkout.revision}`],
+      label: `revision-${checkout.revision}`,
+      wait: true,
+      ...checkout.keys,
+    };
+    const { context, lines, cancel } = this.command(options.onPlan);
+    const update = { lines, cancel, statuses: [] as WaitStatus[], failures: [] as string[] };
+    const machines = () => allOf(planCluster(config).nodes.map(({ name, zone }) => machine(name, zone)));
+    const up: UpContext = {
+      ...context,
+      compute: { ...context.compute, machines },
+      isPreview: options.preview === true,
+      status: (status) => void (status && update.statuses.push(status)),
+      fail: (message) => void update.failures.push(message),
+      abort: (message) => Promise.reject(new Error(message)),
+    };
+    return { ...update, outcome: this.#update(up, config, checkout, options) };
+  }
+
+  async #update(context: UpContext, config: StackConfig, checkout: Checkout, options: UpOptions): Update['outcome'] {
+    const deployed = await this.load(checkout, overridesOf(config));
+    const hooks = updateHooks(context, config, deployed, true);
+    const place = options.asReleased ? plainly('plan.yaml') : await hooks.beforeChanges();
+    if (options.preview) return hooks.afterChanges(buckets.results, place.object);
+
+    this.service = { revision: checkout.revision, responseMs: checkout.responseMs };
+    this.#apply('settings', plainly('plan.yaml.profiles/'), JSON.stringify(settingsOf(config, buckets.live)), options);
+    this.#apply('file', plainly('pages.csv'), readFileSync(deployed.files[0]!.location, 'utf8'), options);
+    await context.pause(1_000);
+    if (options.fails) return null;
+    while (this.#machines < checkout.regions) {
+      const id = `n${this.#machines++}`;
+      this.sim.world.after(options.bootMs ?? 0, () => this.boot(id));
+    }
+    options.onTest?.();
+    if (options.replace) this.#delete('plan');
+    this.#apply('plan', place, deployed.text, options, identityMetadata(identityOf(deployed, config)));
+    return hooks.afterChanges(buckets.results, place.object);
+  }
+
+  /** Writes an object if its inputs have changed, or if a refresh finds it overwritten or deleted. */
+  #apply(
+    resource: string,
+    { object, ignoreChanges }: RequestPlace,
+    text: string,
+    options: UpOptions,
+    metadata = {},
+  ): void {
+    const inputs = JSON.stringify([object, text, metadata]);
+    const known = this.#state.get(resource);
+    const live = this.storage.objects.get(`${buckets.config}/${object}`);
+    const hasDrifted =
+      live === undefined || (live.generation !== known?.generation && !ignoreChanges.includes('detectMd5hash'));
+    if (known?.inputs === inputs && !(options.refresh && hasDrifted)) return;
+    this.#delete(resource);
+    const generation = this.storage.put(buckets.config, object, text, { metadata, cacheControl: 'no-store' });
+    this.#state.set(resource, { object, inputs, generation });
+    if (object === 'plan.yaml') options.onPlan?.(`${planUrl}#${generation}`);
+  }
+
+  #delete(resource: string): void {
+    this.storage.objects.delete(`${buckets.config}/${this.#state.get(resource)?.object ?? ''}`);
+    this.#state.delete(resource);
+  }
+}
+
+const plainly = (object: string): RequestPlace => ({ object, ignoreChanges: [] });

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { registerHooks } from 'node:module';
+
+/** Replaces a text in a source file. */
+type Edit = readonly [file: string, text: string, replacement: string];
+
+const submitter = 'node/src/server/plan-source/plan-submitter.ts';
+const deviation = 'infra/src/stack-test/deviation.ts';
+
+const joinsRun: Edit = [submitter, 'if (test === undefined) return true;', 'return true;'];
+const keepsFile: Edit = ['infra/src/stack-test/start.ts', 'stored?.md5 === md5Of(location)', 'true'];
+const startsAtOnce: Edit = [submitter, 'stackJoinsWithinMs = 300_000', 'stackJoinsWithinMs = 0'];
+
+/** The faults that the histories must find, each with the edits that bring it back and the promise that it breaks. */
+export const undoneFixes: Readonly<Record<string, { readonly foundAs: RegExp; readonly edits: readonly Edit[] }>> = {
+  'older-run-passes': {
+    foundAs: /false pass|needless failure/,
+    edits: [joinsRun, [deviation, "versionOf(run.submission ?? '') === submission", 'true']],
+  },
+  'uploaded-file-stays': {
+    foundAs: /another file/,
+    edits: [
+      keepsFile,
+      [submitter, 'test.files === filesDigestIn(plan.submissionId)', 'true'],
+      [deviation, 'files !== undefined', 'false'],
+    ],
+  },
+  'uploaded-file-blocks-tests': { foundAs: /needless failure/, edits: [keepsFile] },
+  'late-region-passes': {
+    foundAs: /false pass.*no load from/,
+    edits: [startsAtOnce, [deviation, 'silent.length === 0', 'true']],
+  },
+  'late-region-fails': { foundAs: /needless failure/, edits: [startsAtOnce] },
+  'changed-load-passes': { foundAs: /false pass/, edits: [[deviation, 'report.loadChanges.length > 0', 'false']] },
+  'upload-forgets-variables': {
+    foundAs: /did not go to staging/,
+    edits: [['node/src/server/plan-source/with-files.ts', 'if (!uploadVariables)', 'if (true)']],
+  },
+  'refresh-starts-load': {
+    foundAs: /started again/,
+    edits: [
+      ['infra/src/plan/test-request.ts', "'detectMd5hash',", ''],
+      ['infra/src/stack-test/versions.ts', 'requestPlaces.usual;', 'requestPlaces.inherited;'],
+    ],
+  },
+  'next-run-takes-result': {
+    foundAs: /no outcome: submit/,
+    edits: [['node/src/cli/cluster/follow-run.ts', 'await keptResult(client, runId)', 'null']],
+  },
+  'stop-hits-earlier-run': {
+    foundAs: /load after its stop/,
+    edits: [['node/src/cluster/replica-result.ts', 'this.#unconfirmed = entries;', '']],
+  },
+};
+
+/** Edits the source as it is loaded, so call this first. Throws if an edit no longer fits its file. */
+export function undo(name: string): void {
+  const fix = undoneFixes[name];
+  assert.ok(fix !== undefined, `expected one of ${Object.keys(undoneFixes).join(', ')}`);
+  const sources = editedSources(fix.edits);
+  registerHooks({
+    load: (url, context, next) => ({ ...next(url, context), ...(sources.has(url) && { source: sources.get(url)! }) }),
+  });
+}
+
+/** Returns the edited files by their URLs. Throws if an edit no longer fits. */
+export function editedSources(edits: readonly Edit[]): ReadonlyMap<string, string> {
+  const sources = new Map<string, string>();
+  for (const [file, text, replacement] of edits) {
+    const url = new URL(`../../../${file}`, import.meta.url);
+    const source = sources.get(url.href) ?? readFileSync(url, 'utf8');
+    assert.ok(source.includes(text), `${file} no longer has: ${text}`);
+    sources.set(url.href, source.replace(text, replacement));
+  }
+  return sources;
+}
