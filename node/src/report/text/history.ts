@@ -12,7 +12,9 @@ const headings = ['run', 'started (UTC)', 'plan', 'outcome', 'per s', 'p95', 'fa
 const planColumn = 2;
 const firstFigure = 4;
 const minPlanWidth = 16;
-const maxLabelWidth = 24;
+const minLabelWidth = 16;
+/** About what the table needs without labels. */
+const usualWidth = 96;
 const bars = '▁▂▃▄▅▆▇█';
 const maxBars = 30;
 
@@ -23,7 +25,7 @@ export function renderRuns(all: readonly KeptRun[], limit: number, { color, widt
   const shown = runs.slice(0, limit);
   const labels = shortenAll(
     shown.map(({ label = '' }) => label),
-    maxLabelWidth,
+    Math.max(minLabelWidth, width - usualWidth),
   );
   const rows = shown.map((run, at) => [
     labelledId({ id: nameOf(run, runs), ...(run.label && { label: labels[at]! }) }),
