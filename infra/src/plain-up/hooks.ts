@@ -48,13 +48,16 @@ export function updateHooks(
       if (versions?.isNew === false) await checkUpgraded(context, config);
       if (deployed === null) return requestPlaces.usual;
       await checkKeys(context, config, deployed);
-      if (versions !== null) return placeFor(versions, identityOf(deployed, config));
-      // A test that the provider uploads has no baseline, and could pass without its thresholds.
-      if ((config.baseline ?? config.label) !== undefined)
-        return context.abort(
-          `tutti:baseline and tutti:label need access to gs://${configBucket}; try again, or remove them`,
-        );
-      return requestPlaces.unreachable;
+      const place = versions === null ? requestPlaces.unreachable : placeFor(versions, identityOf(deployed, config));
+      if (place === requestPlaces.usual || (config.baseline ?? config.label) === undefined) return place;
+      // A test that the provider uploads has neither, and could pass without its thresholds.
+      const keys = 'tutti:baseline and tutti:label';
+      if (versions === null)
+        await context.abort(`${keys} need access to gs://${configBucket}; try again, or remove them`);
+      progress(
+        `warning: ${keys} apply only once the plan or a trigger changes, because this test dates from before them`,
+      );
+      return place;
     },
     async beforeRevision(bucket, digest) {
       const problem = isPlain ? await revisionProblem(context, config, bucket, digest) : null;

@@ -90,7 +90,9 @@ async function waitForTest(
   const report = outcome.kind === 'result' ? outcome.report : outcome.incomplete?.report;
   if (report !== undefined && judged.reports.length > 0)
     context.progress(renderReport(report, { color: false, width: 100 }));
-  const again = `to run the same plan again: pulumi up --replace '**tutti-${wanted.config.stack}-config-plan'`;
+  // Only a refresh makes the provider restore the files of a plan that it uploads itself.
+  const refresh = wanted.object === planObject && wanted.deployed.files.length > 0 ? ' --refresh' : '';
+  const again = `to run the same plan again: pulumi up${refresh} --replace '**tutti-${wanted.config.stack}-config-plan'`;
   const verdict = [judged.summary, ...(judged.link === '' ? [] : [`report: ${judged.link}`])];
   if (judged.exitCode === exitCodes.ok) context.progress([again, '', ...verdict].join('\n'));
   else if (outcome.kind === 'result') {

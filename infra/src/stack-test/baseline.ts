@@ -28,7 +28,7 @@ export const loadDigest = (plan: Plan): string =>
 export async function textWithBaseline(
   { progress, storage }: { readonly progress: (line: string) => void; readonly storage: Storage },
   {
-    config: { baseline },
+    config: { baseline, regions },
     deployed,
     resultsBucket,
   }: { readonly config: StackConfig; readonly deployed: DeployedPlan; readonly resultsBucket: string },
@@ -46,7 +46,9 @@ export async function textWithBaseline(
   }
   const { id, label } = report.run;
   progress(`the baseline is ${label === undefined ? id : `${label} (${id})`}`);
-  return (await applyBaseline(deployed.loaded, report, progress)).text;
+  // A limit for a region that the stack no longer has would fail every later test.
+  const comparable = { ...report, regions: report.regions.filter(({ region }) => regions.includes(region)) };
+  return (await applyBaseline(deployed.loaded, comparable, progress)).text;
 }
 
 /** The outputs name the HTML report, so its URL and its link stand for the JSON result beside it. */

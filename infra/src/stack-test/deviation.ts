@@ -25,7 +25,7 @@ export function deviationOf(report: RunReport, { test }: TestVersion, files = te
     };
   if (report.loadChanges.length > 0)
     return { exitCode: exitCodes.unexpected, reason: 'the load was changed during the run' };
-  const silent = regionsWithoutLoad(report, Object.keys(test?.nodes ?? {}));
+  const silent = report.missingRegions ?? regionsWithoutLoad(report, Object.keys(test?.nodes ?? {}));
   return silent.length === 0
     ? null
     : { exitCode: exitCodes.nodesLost, reason: `no load came from ${silent.join(', ')}` };

@@ -61,7 +61,7 @@ export { middleOf } from './measure/histogram/histogram.ts';
 export { exitCodeOf } from './judge/exit-code.ts';
 export { totalFailure } from './judge/findings/failed-requests.ts';
 export { type Headline, headlineOf, headlineText } from './judge/findings/headline.ts';
-export { type Overview, overviewOf } from './judge/findings/overview.ts';
+export { type Overview, overviewOf, reasonsBeyond } from './judge/findings/overview.ts';
 export { ratesText, shortRate } from './judge/findings/held-text.ts';
 export {
   caveatOf,

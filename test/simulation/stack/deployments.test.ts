@@ -55,6 +55,13 @@ describe('the baseline', () => {
     expect([fifth.exitCode, fifth.printed]).toEqual([0, expect.stringContaining('the baseline is revision-2')]);
   });
 
+  it('sets no limit for a region that was removed since', long, async () => {
+    const stack = new Stack({ keys, regions: 4, each: 'region' });
+    await stack.deploy();
+    stack.kill('n3');
+    expect((await stack.deploy({ revision: 2, regions: 3 })).summary).toMatch(/^Passed: 4 of 4 thresholds/);
+  });
+
   it('is no run that lasted into the next deployment', long, async () => {
     const stack = new Stack({ keys, seconds: 20 });
     (await stack.begin()).cancel();

@@ -24,6 +24,8 @@ export interface PlanChoice {
   readonly path: string;
   /** The only row of pages.csv. */
   readonly page: string;
+  /** Splits the threshold on the baseline. */
+  readonly each?: 'region';
 }
 
 /** A response time above this fails every plan. */
@@ -33,6 +35,7 @@ export const planText = ({
   rate,
   seconds,
   path,
+  each,
 }: PlanChoice): string => `variables: { site: 'https://production.example' }
 config: { baseUrl: '\${site}', duration: ${seconds}s }
 load: { model: rps, target: ${rate} }
@@ -40,7 +43,7 @@ scenarios:
   - { name: visit, dataFile: { path: pages.csv }, steps: [{ name: page, request: { path: '/${path}/\${name}' } }] }
 thresholds:
   - { metric: responseTime, expect: p50 < ${limitMs}ms }
-  - { metric: responseTime, expect: p50 < baseline + 50% }
+  - { metric: responseTime, expect: p50 < baseline + 50%${each ? `, each: ${each}` : ''} }
 `;
 
 export const rowsOf = (page: string): string => `name\n${page}\n`;

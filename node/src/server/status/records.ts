@@ -4,7 +4,7 @@ import { formatRunTime } from '../../lib/text/format-number.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
 import { shownTargetOf } from '../../load/accounting.ts';
 import { hasChains } from '../../load/plans.ts';
-import { exitCodeOf, headlineOf, type RunReport } from '../../load/results.ts';
+import { exitCodeOf, headlineOf, reasonsBeyond, type RunReport } from '../../load/results.ts';
 import { keyFigures } from '../../report/content/summary.ts';
 import { versionOf } from '../plan-source/names.ts';
 
@@ -84,7 +84,7 @@ export function endRecord(run: string, report: RunReport | null, reports: readon
   }
   const { outcome, reason } = headlineOf(report);
   // Consul has no reports, so the record itself must say why a run was aborted or cannot be trusted.
-  const causes = report.verdict.reasons.filter((text) => !text.endsWith(reason)).slice(0, maxCauses);
+  const causes = reasonsBeyond(report, reason).slice(0, maxCauses);
   return {
     state: 'ended',
     run,

@@ -54,11 +54,15 @@ function mainNotes(report: RunReport, notes: readonly string[]): readonly string
   return notes.filter((note) => main.includes(note) || note === held);
 }
 
-function mainReasons({ run, verdict }: RunReport, headline: Headline): readonly string[] {
-  // The headline of an aborted or incomplete run has already said why it ended.
-  const said =
-    run.state === 'aborted' && run.ended && headline.reason.endsWith(run.ended) ? run.ended : headline.reason;
-  const reasons = verdict.reasons.filter((reason) => !reason.endsWith(said));
+/** Returns the reasons of the verdict that the headline has not given. That of an aborted run says why it ended. */
+export function reasonsBeyond({ run, verdict }: RunReport, headline: string): readonly string[] {
+  const said = run.state === 'aborted' && run.ended && headline.endsWith(run.ended) ? run.ended : headline;
+  return verdict.reasons.filter((reason) => !reason.endsWith(said));
+}
+
+function mainReasons(report: RunReport, headline: Headline): readonly string[] {
+  const { verdict } = report;
+  const reasons = reasonsBeyond(report, headline.reason);
   // This verdict names what limited the generators either before or after all the effects.
   if (verdict.kind === 'generator-limited') return reasons.filter((_, at) => at === 0 || at === reasons.length - 1);
   return reasons.slice(0, maxSentencesInPart);

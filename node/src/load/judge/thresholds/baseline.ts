@@ -40,7 +40,7 @@ export function skippedBaselines({ baselineThresholds = [] }: Pick<Plan, 'baseli
   if (baselineThresholds.length === 0) return [];
   const skipped = formatCounted(baselineThresholds.length, 'threshold');
   return [
-    `skipping ${skipped} with a baseline, unless tutti run, submit or capacity gets a --baseline that has measured the same metric`,
+    `skipping ${skipped} with a baseline, unless --baseline or a stack's tutti:baseline names a result that has measured the same metric`,
   ];
 }
 
