@@ -1,7 +1,9 @@
 import { log, runtime } from '@pulumi/pulumi';
 import { isPlainUp } from './src/plain-up/context.ts';
+import { withdrawEarlierVerdict } from './src/pulumi/earlier-verdict.ts';
 import { ConfiguredTest } from './src/pulumi/stack.ts';
 
+await withdrawEarlierVerdict();
 const outputs = await new ConfiguredTest().stackOutputs();
 export const { project, stack, clusterNodes, plan, planValues, results, keepResults, keys, network } = outputs;
 export const { status, stop, profile, uploadProfile } = outputs;
