@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installPackages } from '../test/cloud/rehearsal/install-packages.ts';
-import { rehearseIsolated, scenarios } from '../test/cloud/rehearsal/run-isolated.ts';
+import { installedScenarios, rehearseIsolated, scenarios } from '../test/cloud/rehearsal/run-isolated.ts';
 import { Unavailable } from '../test/support/unavailable.ts';
 
 /** Runs infra/ with the real Pulumi engine on a simulated Google Cloud. Exits with 1 if a check fails. */
@@ -26,7 +26,7 @@ try {
   let tutti: string | undefined;
   for (const scenario of chosen) {
     console.log(`== ${scenario}`);
-    if (!scenario.startsWith('pulumi-') && tutti === undefined) {
+    if (installedScenarios.some((one) => one === scenario) && tutti === undefined) {
       tutti = await installPackages(installed);
       console.log('npm: packed and installed tutti and tutti-cloud');
     }

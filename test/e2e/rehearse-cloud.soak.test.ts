@@ -5,9 +5,12 @@ import { it, onTestFinished } from 'vitest';
 import { installPackages } from '../cloud/rehearsal/install-packages.ts';
 import { expectRehearsed, timeout } from './support/cloud-rehearsal.ts';
 
-it('infra/ works on the simulated Cloud Run, with plain Pulumi commands', { timeout }, (context) =>
-  expectRehearsed(context, { scenario: 'pulumi-cloudrun' }),
-);
+it.for([
+  ['infra/ works on the simulated Cloud Run, with plain Pulumi commands', 'pulumi-cloudrun'],
+  ['of five deployments on Compute Engine, the slow one fails', 'revisions-gce'],
+  ['of five deployments on Cloud Run, the slow one fails', 'revisions-cloudrun'],
+  ['an upgraded stack tests each revision with the nodes of 0.6.0', 'old-nodes'],
+] as const)('%s', { timeout }, ([, scenario], context) => expectRehearsed(context, { scenario }));
 
 it.for([
   ['tutti cloud run works from installed packages, also after Ctrl-C and a kill', 'run-gce'],

@@ -48,8 +48,8 @@ export class Stack {
   }
 
   /** Updates the stack and returns all changes. */
-  async up(): Promise<readonly Step[]> {
-    return this.#steps('up', '--yes', '--skip-preview');
+  async up(...flags: readonly string[]): Promise<readonly Step[]> {
+    return this.#steps('up', '--yes', '--skip-preview', ...flags);
   }
 
   async preview(): Promise<readonly Step[]> {

@@ -12,6 +12,13 @@ load: { model: rps, target: 5 }
 scenarios: [{ name: visit, steps: [{ request: { method: GET, path: / } }] }]
 `;
 
+/** Values for a stack without keys and bundle, whose updates are quicker. */
+export const small = {
+  'tutti:keys': 'none',
+  'tutti:deploy.kind': 'image',
+  'tutti:deploy.image': `docker.io/me/tutti@sha256:${'0'.repeat(64)}`,
+};
+
 /** Returns a stack with a plan and three regions, and `values` on top. They may name the file ../password. */
 export async function stackWith(sandbox: PulumiSandbox, values: Readonly<Record<string, string>>): Promise<Stack> {
   writeFileSync(join(sandbox.directory, 'plan.yaml'), plan);

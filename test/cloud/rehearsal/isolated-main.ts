@@ -4,6 +4,9 @@ import { owner, Principal } from '../../support/cloud/iam/principal.ts';
 import { documentedRoles } from '../../support/cloud/iam/roles.ts';
 import { depth } from '../../support/depth.ts';
 import { rehearseCloudRun } from './cloud-run-rehearsal.ts';
+import { Deployer } from './deployments/deployer.ts';
+import { rehearseOldNodes } from './deployments/old-nodes.ts';
+import { rehearseRevisions } from './deployments/revisions.ts';
 import { rehearseOneCommand } from './one-command.ts';
 import { rehearseOwnNetwork } from './own-network.ts';
 import { rehearse } from './rehearsal.ts';
@@ -43,12 +46,17 @@ const withRolesFor = (runtime: 'gce' | 'cloudrun'): Setup => ({
 });
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const { signal } = interrupted;
-// Each runtime is rehearsed once by an Owner of the project, and once by a user with exactly the roles of the manual.
+const revisionsOn = (runtime: 'gce' | 'cloudrun'): Promise<void> =>
+  Deployer.rehearse(withRolesFor(runtime), signal, (deployer) => rehearseRevisions(deployer, runtime, say));
+// Each runtime is rehearsed by an Owner of the project, and by a user with exactly the roles of the manual.
 // CI runs only one scenario, as an Owner. With an existing network or account, a scenario
 // switches to the roles that the manual lists for that case.
 const rehearsals: Readonly<Record<Scenario, () => Promise<void>>> = {
   'pulumi-gce': () => rehearse(depth === 'all' ? asOwner : withRolesFor('gce'), say, signal),
   'pulumi-cloudrun': () => rehearseCloudRun(asOwner, say, signal),
+  'revisions-gce': () => revisionsOn('gce'),
+  'revisions-cloudrun': () => revisionsOn('cloudrun'),
+  'old-nodes': () => Deployer.rehearse(asOwner, signal, (deployer) => rehearseOldNodes(deployer, say)),
   'own-network': () => rehearseOwnNetwork(asOwner, values.tutti!, say, signal),
   'run-gce': () => rehearseOneCommand(asOwner, { tutti: values.tutti!, runtime: 'gce' }, say, signal),
   'run-cloudrun': () =>

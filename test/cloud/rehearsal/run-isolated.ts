@@ -25,8 +25,17 @@ mkfs.ext4 -q disk
 mount disk m`;
 const namespaces = ['--net', '--mount', '--uts', '--ipc', '--pid', '--mount-proc', '--fork', '--kill-child'];
 
-/** With plain Pulumi commands or with `tutti cloud run`, on each runtime; and the component in an existing network. */
-export const scenarios = ['pulumi-gce', 'pulumi-cloudrun', 'run-gce', 'run-cloudrun', 'own-network'] as const;
+/** These need installed packages: `tutti cloud run` on each runtime, and the component in an existing network. */
+export const installedScenarios = ['run-gce', 'run-cloudrun', 'own-network'] as const;
+/** The others use plain Pulumi commands: those of the README, five deployments in a row, and an upgrade. */
+export const scenarios = [
+  'pulumi-gce',
+  'pulumi-cloudrun',
+  'revisions-gce',
+  'revisions-cloudrun',
+  'old-nodes',
+  ...installedScenarios,
+] as const;
 export type Scenario = (typeof scenarios)[number];
 
 export interface Options {

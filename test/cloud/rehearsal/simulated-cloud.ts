@@ -137,6 +137,11 @@ export class SimulatedCloud {
     return (await (await fetch(`${targetUrl}/seen-paths`)).json()) as Record<string, number>;
   }
 
+  /** Makes the target answer this much later from now on. */
+  async slowTarget(delayMs: number): Promise<void> {
+    await (await fetch(`${targetUrl}/slow-by/${delayMs}`)).text();
+  }
+
   /** Lists the X-Key headers with which metrics were pushed to the target. */
   async keysOfPushes(): Promise<readonly string[]> {
     return Object.keys((await (await fetch(`${targetUrl}/seen-keys`)).json()) as object);

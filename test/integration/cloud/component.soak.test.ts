@@ -4,17 +4,16 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, expect, it, onTestFinished, type TestContext } from 'vitest';
+import { FakeLeader } from '../../cloud/engine/fake-leader.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import { Stack } from '../../cloud/engine/stack.ts';
 import { GoogleProvider } from '../../cloud/proof/google-provider.ts';
 import { googleResources, stackWith } from '../../cloud/proof/stacks.ts';
 import { findGooglePrograms } from '../../cloud/proof/tools.ts';
-import type { ResourceHooks } from '../../cloud/provider/fake-project.ts';
 import { installPackages } from '../../cloud/rehearsal/install-packages.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
-import { storedRun } from '../../unit/infra/stored-run.ts';
 
 const timeout = buildTimeoutMs + 900_000;
 const run = promisify(execFile);
@@ -80,8 +79,8 @@ interface Project {
 }
 
 /** Compiles the program against the types of the installed package, and gives it a stack. */
-async function projectOf(test: TestContext, type: 'module' | 'commonjs', hooks: ResourceHooks = {}): Promise<Project> {
-  const sandbox = await PulumiSandbox.open(await availableOrSkip(test, findPulumi), hooks);
+async function projectOf(test: TestContext, type: 'module' | 'commonjs'): Promise<Project> {
+  const sandbox = await PulumiSandbox.open(await availableOrSkip(test, findPulumi));
   onTestFinished(() => sandbox.close());
   const tutti = await (installed ??= installPackages(installation, { dependencies }));
   const folder = join(installation, type);
@@ -116,18 +115,8 @@ async function projectOf(test: TestContext, type: 'module' | 'commonjs', hooks: 
 }
 
 it('a CommonJS program tests each revision of its service with the installed package', { timeout }, async (test) => {
-  let runs = 0;
-  const { sandbox, stack, tuttiCloud }: Project = await projectOf(test, 'commonjs', {
-    made({ inputs, outputs }) {
-      const bucket = inputs.bucket as string;
-      if (inputs.name !== 'plan.yaml' || !bucket.includes('checkout')) return Promise.resolve();
-      const { id } = sandbox.project.resources.find((one) => /^tutti-checkout-\w+-results-\w+$/.test(one.id))!;
-      const submission = `gs://${bucket}/plan.yaml#${outputs.generation as number}`;
-      for (const [name, text] of storedRun(submission, ++runs, runs === 1 ? 'valid' : 'degraded'))
-        sandbox.google.put(id, name, text);
-      return Promise.resolve();
-    },
-  });
+  const { sandbox, stack, tuttiCloud } = await projectOf(test, 'commonjs');
+  const leader = new FakeLeader(sandbox, 'checkout');
   const previewed = await stack.preview();
   const created = await stack.up();
   expect(created.map(({ type }) => type).sort()).toEqual(previewed.map(({ type }) => type).sort());
@@ -153,7 +142,8 @@ it('a CommonJS program tests each revision of its service with the installed pac
   for (const command of ['up', 'destroy'])
     await expect(tuttiCloud(command, '--yes')).rejects.toThrow('of your own program');
 
-  expect(runs).toBe(1);
+  expect(leader.runs).toBe(1);
+  leader.verdict = 'degraded';
   await stack.configure({ image: 'shop:2' });
   await expect(stack.up()).rejects.toThrow('LoadTest checkout: the test failed with exit code 121');
   expect(await stack.outputs()).toMatchObject({ verdict: 'degraded' });

@@ -1,19 +1,14 @@
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
 import { objectOf, outputsSchema } from '../../../infra/src/outputs.ts';
+import { FakeLeader } from '../../cloud/engine/fake-leader.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
-import { stackWith } from '../../cloud/proof/stacks.ts';
+import { small, stackWith } from '../../cloud/proof/stacks.ts';
 import type { ResourceHooks } from '../../cloud/provider/fake-project.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
-import { storedRun } from '../../unit/infra/stored-run.ts';
 
 const timeout = buildTimeoutMs + 900_000;
-const small = {
-  'tutti:keys': 'none',
-  'tutti:deploy.kind': 'image',
-  'tutti:deploy.image': `docker.io/me/tutti@sha256:${'0'.repeat(64)}`,
-};
 
 async function open(context: TestContext, hooks: ResourceHooks): Promise<PulumiSandbox> {
   const sandbox = await PulumiSandbox.open(await availableOrSkip(context, findPulumi), hooks);
@@ -22,20 +17,9 @@ async function open(context: TestContext, hooks: ResourceHooks): Promise<PulumiS
 }
 
 it('with tutti:wait, `pulumi up` fails until the test passes, and has its outputs', { timeout }, async (test) => {
-  let runs = 0;
-  const sandbox: PulumiSandbox = await open(test, {
-    made({ inputs, outputs }) {
-      if (inputs.name !== 'plan.yaml') return Promise.resolve();
-      const submission = `gs://${inputs.bucket as string}/plan.yaml#${outputs.generation as number}`;
-      const objects = storedRun(submission, ++runs, runs === 1 ? 'degraded' : 'valid');
-      // The results bucket may not exist yet.
-      sandbox.google.onRequest = () => {
-        const { id } = sandbox.project.resources.find((one) => one.id.startsWith('tutti-dev-results'))!;
-        for (const [name, text] of objects.splice(0)) sandbox.google.put(id, name, text);
-      };
-      return Promise.resolve();
-    },
-  });
+  const sandbox = await open(test, {});
+  const leader = new FakeLeader(sandbox);
+  leader.verdict = 'degraded';
   const stack = await stackWith(sandbox, { ...small, 'tutti:wait': 'true' });
   await expect(stack.up()).rejects.toThrow(/DEGRADED[^]*the test failed with exit code 121/);
   const outputs = await stack.outputs();
@@ -44,8 +28,9 @@ it('with tutti:wait, `pulumi up` fails until the test passes, and has its output
   expect(await stack.preview()).toEqual([]);
 
   await expect(stack.up()).rejects.toThrow('the test failed with exit code 121');
-  expect(runs).toBe(1);
+  expect(leader.runs).toBe(1);
 
+  leader.verdict = 'valid';
   const printed = await stack.run('up', '--yes', '--skip-preview', '--replace', '**-config-plan');
   expect(printed).toContain('1 replaced');
   expect(await stack.outputs()).toMatchObject({ verdict: 'valid', exitCode: 0 });
@@ -54,7 +39,7 @@ it('with tutti:wait, `pulumi up` fails until the test passes, and has its output
   await stack.configure({ 'tutti:regions[1]': 'us-east1', 'tutti:regions[2]': 'us-west1' });
   await expect(stack.up()).rejects.toThrow('error: this would remove 2 of 3 voters');
   expect(sandbox.project.resources).toEqual(before);
-  expect(await stack.outputs()).toMatchObject({ results: outputs.results });
+  expect(await stack.outputs()).toMatchObject({ results: outputs.results, verdict: 'unknown' });
 });
 
 it('during a run on Cloud Run, `pulumi up` refuses only what replaces the nodes', { timeout }, async (test) => {
@@ -94,7 +79,7 @@ it.for(['gce', 'cloudrun'])(
     expect(deleted.splice(0).filter((one) => !one.includes(':Instance '))).toEqual([]);
     await stack.destroy();
     const lastNode = deleted.findLastIndex((one) => /:(Instance|WorkerPool) /.test(one));
-    const unneeded = /:(Instance|WorkerPool) |-(plan\.yaml|founders\.txt|relay)$/;
+    const unneeded = /:(Instance|WorkerPool) |-(plan\.yaml\.test\/|founders\.txt|relay)$/;
     expect(deleted[0]).toMatch(/plan\.yaml\.deployed\/$/);
     expect(deleted.slice(1, lastNode).filter((one) => !unneeded.test(one))).toEqual([]);
   },

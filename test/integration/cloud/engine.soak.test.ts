@@ -63,10 +63,7 @@ it('the real engine creates a stack, updates only what has changed, and deletes 
     expect(new Set(replaced.map(({ type, name }) => `${type} ${name}`))).toEqual(
       new Set(['gcp:storage/bucketObject:BucketObject tutti-dev-config-plan']),
     );
-    expect(
-      sandbox.project.get('gcp:storage/bucketObject:BucketObject', 'my-project-tutti-dev-config-plan.yaml')?.inputs
-        .content,
-    ).toBe(planOf('/second'));
+    expect(sandbox.google.objects.get('my-project-tutti-dev-config/plan.yaml')?.text).toBe(planOf('/second'));
 
     await setRegions(four);
     expect(opsOf(google(await stack.preview()))).toEqual(['create', 'update']);
@@ -74,8 +71,13 @@ it('the real engine creates a stack, updates only what has changed, and deletes 
     expect(opsOf(more)).toEqual(['create', 'update']);
     const updated = more.filter(({ op }) => op === 'update');
     expect(new Set(updated.map(({ type }) => type))).toEqual(
-      new Set(['gcp:compute/instance:Instance', 'gcp:compute/firewall:Firewall']),
+      new Set([
+        'gcp:compute/instance:Instance',
+        'gcp:compute/firewall:Firewall',
+        'gcp:storage/bucketObject:BucketObject',
+      ]),
     );
+    expect(more.map(({ name }) => name)).not.toContain('tutti-dev-config-plan');
     expect(more.filter(({ op }) => op === 'create').every(({ name }) => name.includes('us-west1'))).toBe(true);
     expect(await stack.up()).toEqual([]);
 

@@ -39,6 +39,7 @@ interface Rehearsed {
 async function withStack(context: TestContext, use: (rehearsed: Rehearsed) => Promise<void>): Promise<void> {
   const sandbox = await PulumiSandbox.open(await availableOrSkip(context, findPulumi));
   const google = await FakeGoogleCloud.start();
+  sandbox.store = google.storage;
   try {
     const stack = await Stack.init(sandbox.workspace, 'dev');
     await stack.configure(config);

@@ -1,7 +1,5 @@
-import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { useRelease } from '../../cloud/engine/release.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import { GoogleProvider } from '../../cloud/proof/google-provider.ts';
 import { altered, googleResources, regions, stackWith } from '../../cloud/proof/stacks.ts';
@@ -10,35 +8,18 @@ import type { Resource } from '../../cloud/provider/fake-project.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
-import { type Release, releases } from '../../support/releases.ts';
 
 const timeout = buildTimeoutMs + 600_000;
 
-/** Makes the workspace run the program of a release, until the returned function is called. */
-function useRelease({ directory, workspace }: PulumiSandbox, release: Release): () => void {
-  const tree = join(directory, 'release');
-  mkdirSync(tree);
-  const parts = ['package.json', 'LICENSE', 'infra', 'node', 'proto', 'scripts', 'tsconfig.base.json'];
-  execFileSync('git', ['archive', '--output', join(tree, 'tree.tar'), releases[release], ...parts]);
-  execFileSync('tar', ['-xf', 'tree.tar'], { cwd: tree });
-  // Its bundle gets the packages that are installed here, since no node runs it.
-  copyFileSync('package-lock.json', join(tree, 'package-lock.json'));
-  symlinkSync(join(directory, 'node_modules'), join(tree, 'node_modules'));
-  const entry = join(workspace.folder, 'index.ts');
-  const current = readlinkSync(entry);
-  const linkTo = (target: string): void => {
-    rmSync(entry);
-    symlinkSync(target, entry);
-  };
-  linkTo(join(tree, 'infra/index.ts'));
-  return () => linkTo(current);
-}
+const objectIn = ({ google }: PulumiSandbox, name: string): unknown =>
+  google.storage.describe('my-project-tutti-dev-config', name);
 
 it.for([
   { release: 'second', replication: Array<string>(4).fill('auto') },
   { release: 'third', replication: Array<string>(5).fill('userManaged') },
   { release: 'fourth', replication: Array<string>(5).fill('userManaged') },
   { release: 'fifth', replication: Array<string>(5).fill('userManaged') },
+  { release: 'sixth', replication: Array<string>(5).fill('userManaged') },
 ] as const)(
   '`pulumi up` on a stack of the $release release deletes only its bundle, and that last, whatever zones are chosen',
   { timeout },
@@ -60,15 +41,17 @@ it.for([
     useCurrent();
     await stack.configure({ 'tutti:zones[0]': 'us-central1-f' });
     events.length = 0;
+    const plan = objectIn(sandbox, 'plan.yaml');
     const steps = await stack.up();
     expect(steps.filter(({ op }) => op.includes('replace'))).toEqual([]);
     expect(events.filter((event) => event.startsWith('deleted'))).toEqual([expect.stringContaining('-config-bundle-')]);
     // A new version of the plan would start a run.
-    expect(events.filter((event) => event.endsWith('-plan.yaml'))).toEqual([]);
-    expect(events).toContainEqual(expect.stringMatching(/^made .*plan\.yaml\.deployed\/$/));
+    expect(objectIn(sandbox, 'plan.yaml')).toEqual(plan);
+    expect(objectIn(sandbox, 'plan.yaml.deployed/')).not.toBeNull();
     expect(events.at(-1)).toMatch(/^deleted/);
-    expect(events.filter((event) => event.startsWith('changed')).map((event) => event.split('/').at(-2))).toEqual([
-      ...Array<string>(3).fill('firewalls'),
+    const changed = events.filter((event) => event.startsWith('changed') && !event.includes('plan.yaml.profile'));
+    expect(changed.map((event) => event.split('/').at(-2))).toEqual([
+      ...Array<string>(release === 'sixth' ? 0 : 3).fill('firewalls'),
       ...regions.map(() => 'instances'),
     ]);
   },
@@ -79,6 +62,8 @@ it.for([
   ['third', 'cloudrun'],
   ['fifth', 'gce'],
   ['fifth', 'cloudrun'],
+  ['sixth', 'gce'],
+  ['sixth', 'cloudrun'],
 ] as const)(
   "Google's own provider replaces no machine, disk, secret or plan of a stack of the %s release on %s",
   { timeout },
@@ -91,6 +76,7 @@ it.for([
     const useCurrent = useRelease(sandbox, release);
     await stack.up();
     const before = googleResources(sandbox);
+    const plan = objectIn(sandbox, 'plan.yaml');
     useCurrent();
     const steps = await stack.up();
     const after = googleResources(sandbox);
@@ -99,6 +85,7 @@ it.for([
     const removals = steps.filter(({ op, type }) => /delete|replace/.test(op) && /^(gcp|tls):/.test(type));
     expect(removals.filter(({ type }) => !type.endsWith(':BucketObject'))).toEqual([]);
     expect(steps.filter(({ name }) => name.endsWith('-config-plan'))).toEqual([]);
+    expect(objectIn(sandbox, 'plan.yaml')).toEqual(plan);
     const lasting = (resources: readonly Resource[]): readonly Resource[] =>
       resources.filter(({ type }) => !type.endsWith(':BucketObject'));
     expect(await provider.losses(lasting(before), lasting(after))).toEqual({});

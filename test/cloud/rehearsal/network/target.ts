@@ -1,7 +1,8 @@
 // The target of the load, with HTTP on port 8080 and HTTPS on 8443. It answers all requests, and reports how many came
 // from each address at /seen, and how many asked for each path at /seen-paths. It is also an OTLP collector, and lists
 // the X-Key headers of the pushes at /seen-keys. Its argument is the directory with its certificate. The process holds
-// the network namespace that simulates the internet, and ends when its standard input closes.
+// the network namespace that simulates the internet, and ends when its standard input closes. After a request for
+// /slow-by/MS, it answers the load that much later.
 import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
@@ -16,16 +17,20 @@ const reports = new Map([
   ['/seen-keys', keys],
 ]);
 const count = (seen: Map<string, number>, key: string): unknown => seen.set(key, (seen.get(key) ?? 0) + 1);
+let delayMs = 0;
 
 const answer: RequestListener = (request, response) => {
   const report = reports.get(request.url!);
-  if (request.url === '/v1/metrics') count(keys, String(request.headers['x-key']));
+  const slowBy = /^\/slow-by\/(\d+)$/.exec(request.url!)?.[1];
+  if (slowBy !== undefined) delayMs = Number(slowBy);
+  else if (request.url === '/v1/metrics') count(keys, String(request.headers['x-key']));
   else if (report === undefined) {
     count(addresses, request.socket.remoteAddress!.replace(/^::ffff:/, ''));
     count(paths, request.url!);
   }
   response.setHeader('Content-Type', 'application/json');
-  response.end(JSON.stringify(report === undefined ? { ok: true } : Object.fromEntries(report)));
+  if (report === undefined) setTimeout(() => response.end('{"ok":true}'), delayMs);
+  else response.end(JSON.stringify(Object.fromEntries(report)));
 };
 const read = (name: string): Buffer => readFileSync(join(process.argv[2]!, name));
 process.stdin.on('close', () => process.exit(0)).resume();

@@ -1,0 +1,67 @@
+import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
+import { input, node } from '../../unit/load/result/sample.ts';
+import { regions } from '../proof/stacks.ts';
+import type { PulumiSandbox } from './sandbox.ts';
+
+type Verdict = 'valid' | 'degraded';
+
+/** Answers each upload of plan.yaml in a sandbox with a run, as the nodes of a stack would. The runs count from run-1. */
+export class FakeLeader {
+  /** The verdict with which new runs end at once. With null, they go on until `end`. */
+  verdict: Verdict | null = 'valid';
+  readonly #submissions: string[] = [];
+  /** The results bucket may not exist yet when a plan arrives. */
+  readonly #unwritten: [name: string, text: string][] = [];
+
+  /** `stack` is the beginning of the stack's name. */
+  constructor({ google, project }: PulumiSandbox, stack = 'dev') {
+    google.storage.onUpload = (bucket, { name, generation }) => {
+      if (name !== 'plan.yaml' || !bucket.includes(`tutti-${stack}`)) return;
+      this.#submissions.push(`gs://${bucket}/${name}#${generation}`);
+      this.#record(1, 'started');
+      if (this.verdict !== null) this.end(this.verdict);
+    };
+    const bucketOf = (kind: string): string | undefined =>
+      project.resources.find(
+        ({ type, id }) => type.endsWith(':Bucket') && new RegExp(`tutti-${stack}.*-${kind}`).test(id),
+      )?.id;
+    google.onRequest = () => {
+      const [results, live] = [bucketOf('results'), bucketOf('live')];
+      if (results !== undefined) for (const [name, text] of this.#unwritten.splice(0)) google.put(results, name, text);
+      const figures = ['12,000/s', 'p95 85.0 ms', '1,003 failed'];
+      const run = { id: `run-${this.runs}`, unixMs: Date.now(), stage: '14 min 10 s left', figures };
+      if (live !== undefined)
+        google.put(live, 'progress.json', JSON.stringify({ format: 26, run: this.verdict === null ? run : null }));
+    };
+  }
+
+  get runs(): number {
+    return this.#submissions.length;
+  }
+
+  /** Ends the last run, with load from all regions that the tests use. */
+  end(kind: Verdict): void {
+    const nodes = [...regions, 'us-east1', 'us-west1'].map((region) =>
+      node(`${region}-1`, { fired: 400, answered: 400 }, { region }),
+    );
+    const run = { ...input().run, id: `run-${this.runs}`, submission: this.#submissions.at(-1)! };
+    const report = { ...buildReport(input({ run, nodes })), verdict: { kind, reasons: [] } };
+    this.#unwritten.push([`${this.#time}-${run.id}.json`, JSON.stringify(report)]);
+    this.#record(2, 'ended');
+  }
+
+  get #time(): string {
+    return `2026-11-22T${String(this.runs).padStart(6, '0')}Z`;
+  }
+
+  #record(position: number, state: string): void {
+    const record = {
+      time: this.#time,
+      state,
+      plan: this.#submissions.at(-1),
+      run: `run-${this.runs}`,
+      message: `run-${this.runs}`,
+    };
+    this.#unwritten.push([`status/${this.#time}-${position}-${state}.yaml`, JSON.stringify([record])]);
+  }
+}
