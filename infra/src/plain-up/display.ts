@@ -31,6 +31,8 @@ export class StatusLog {
   #shownAtMs = -Infinity;
   #hints = '';
   #rowsSinceHints = 0;
+  /** Whether a hint was too long for Name. It has widened Type then, which pushes Name off the screen. */
+  #isWide = false;
   readonly #reword: (message: string) => string;
 
   /** `reword` adds the name of the test, since a program may have several. */
@@ -48,12 +50,16 @@ export class StatusLog {
     if (!isNewPhase && nowMs - this.#shownAtMs < gapMs) return [];
     this.#shownAtMs = nowMs;
     const time = this.#reword(`after ${shortTime(Math.round((nowMs - this.#startedAtMs) / 1000) * 1000)}`);
-    const rows = wrap(figures.join(', '), widths.name).map((line, at): Row => [at === 0 ? time : '...', line]);
+    const text = figures.join(', ');
+    this.#isWide ||= hints.some((hint) => split(hint)[1].length > widths.name);
+    const rows = this.#isWide
+      ? wideRows(`${time}: ${text}`)
+      : wrap(text, widths.name).map((line, at): Row => [at === 0 ? time : '...', line]);
     this.#rowsSinceHints += rows.length;
     if (hints.join() === this.#hints && this.#rowsSinceHints <= rowsBetweenHints) return rows;
     this.#hints = hints.join();
     this.#rowsSinceHints = rows.length;
-    return [...hints.flatMap(hintRows), ...rows];
+    return [...(this.#isWide ? hints.flatMap(wideRows) : hints.map(split)), ...rows];
   }
 }
 
@@ -61,11 +67,16 @@ function wrap(text: string, width: number): readonly string[] {
   return text.match(new RegExp(String.raw`\S.{0,${width - 1}}(?= |$)|\S+`, 'g')) ?? [];
 }
 
-/** Keeps a command in one row if it fits, so that it can be copied. What Name would cut off widens Type instead. */
-function hintRows(hint: string): readonly Row[] {
+/** Spreads a hint over both columns. A shell ignores the gap, so a command can still be copied. */
+function split(hint: string): Row {
   const [head = ''] = wrap(hint, widths.type);
-  const rest = hint.slice(head.length).trim();
-  return rest.length <= widths.name ? [[head, rest]] : wrap(hint, widths.whole).map((line) => [line, '']);
+  return [head, hint.slice(head.length).trim()];
+}
+
+/** Uses only Type. A long text breaks first after a colon, to keep the command in "to stop: COMMAND" together. */
+function wideRows(text: string): readonly Row[] {
+  const parts = text.length > widths.whole ? text.split(/(?<=:) /) : [text];
+  return parts.flatMap((part) => wrap(part, widths.whole)).map((line) => [line, '']);
 }
 
 /** Returns the URN of a resource that does not exist, and that Pulumi shows as this row. Each row needs its own number. */

@@ -55,10 +55,10 @@ it('neither a preview nor a refresh starts a run or drops the verdict', { timeou
   upload();
   expect(await stack.run('preview', '--refresh')).not.toMatch(/^ +[-+~] (verdict|exitCode|reports)/m);
   expect(await up('--refresh')).toEqual([0, 'run-1']);
+  await stack.run('refresh', '--yes', '--skip-preview', '--run-program');
   // This updates the request in place.
   appendFileSync(join(sandbox.directory, 'plan.yaml'), 'metadata: { name: edited }\n');
   await stack.preview();
-  await stack.run('refresh', '--yes', '--skip-preview', '--run-program');
   expect(leader.runs).toBe(2);
   expect(await up()).toEqual([1, 'run-3']);
 });

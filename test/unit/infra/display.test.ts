@@ -27,13 +27,18 @@ it('shows a new phase at once, with the name of its test', () => {
   expect(rowsAt(12, '119.0 s left', '6/s')).toEqual([]);
 });
 
-it.for([10, 42, 43, 63])('keeps the stop command for a bucket of %i characters in a row of 120 columns', (length) => {
-  const hint = stopIn('b'.repeat(length));
-  const rows = newLog().rowsFor({ figures: [], hints: [hint] }, 0);
-  // Pulumi indents a row by 8 columns.
-  const lines = rows.map(([type, name]) => `${' '.repeat(8)}${type.padEnd(46)}   ${name}`.slice(0, 119));
-  expect(lines.join(' ').replaceAll(/ +/g, ' ').trim()).toBe(hint);
-});
+it.for([10, 42, 43, 63])(
+  'keeps figures and the stop command for a bucket of %i characters within 120 columns',
+  (length) => {
+    const hint = stopIn('b'.repeat(length));
+    const rows = newLog().rowsFor({ figures: ['f'.repeat(50)], hints: [hint] }, 0);
+    const typeWidth = Math.max(46, ...rows.map(([type]) => type.length));
+    // Pulumi indents a row by 8 columns.
+    const lines = rows.map(([type, name]) => `${' '.repeat(8)}${type.padEnd(typeWidth)}   ${name}`.slice(0, 119));
+    expect(lines.join(' ').replaceAll(/ +/g, ' ')).toContain(hint);
+    expect(lines.at(-1)).toContain('f'.repeat(50));
+  },
+);
 
 it('wraps long figures', () => {
   const rows = newLog().rowsFor({ figures: ['a'.repeat(40), 'b'.repeat(40)], hints: [] }, 0);

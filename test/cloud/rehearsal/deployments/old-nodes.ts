@@ -7,7 +7,8 @@ import { targetUrl } from '../simulated-cloud.ts';
 const longRunSecs = 120;
 
 const planOf = (path: string, durationSecs: number): string => `version: '1.0'
-config: { baseUrl: '${targetUrl}', duration: ${durationSecs}s }
+variables: { site: '${targetUrl}' }
+config: { baseUrl: '\${site}', duration: ${durationSecs}s }
 load: { model: rps, target: 6 }
 scenarios: [{ name: visit, steps: [{ request: { method: GET, path: ${path} } }] }]
 `;
@@ -17,7 +18,7 @@ export async function rehearseOldNodes(deployer: Deployer, say: (line: string) =
   const { world, stack } = deployer;
   const useCurrent = useRelease(world.sandbox, 'sixth');
   deployer.write('plan.yaml', planOf('/old', 3));
-  await stack.configure({ 'tutti:triggers[0]': 'first' });
+  await stack.configure({ 'tutti:triggers[0]': 'first', 'tutti:variables.site': targetUrl });
   const old = await deployer.outcomeOf(deployer.startUp());
   await deployer.runUpload(planOf('/uploaded', 3));
   say('0.6.0: ran the plan of its stack, and then an upload');
@@ -52,7 +53,7 @@ async function deployDuringRun(deployer: Deployer, say: (line: string) => void):
 
   await stack.configure({ 'tutti:triggers[0]': 'second', 'tutti:label': 'v2', 'tutti:uploadVariables': 'true' });
   const { printed, report } = await deployer.outcomeOf(deployer.startUp());
-  for (const key of ['label', 'uploadVariables']) assert.match(printed, new RegExp(`warning: .*${key}`));
+  for (const key of ['label', 'uploadVariables']) assert.match(printed, new RegExp(`warning: .*${key}.* no effect`));
   const [earlier, own, ...more] = (
     await deployer.until('the records', async () => {
       const ended = await deployer.records('ended');
