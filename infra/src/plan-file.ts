@@ -11,7 +11,7 @@ import {
 import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import { TuttiError } from '../../node/src/lib/errors.ts';
 import { readTextFile } from '../../node/src/lib/text/read-text.ts';
-import type { LoadedPlan, PlanOverrides } from '../../node/src/load/editing.ts';
+import type { PlanOverrides } from '../../node/src/load/editing.ts';
 import { isOutside, normalized, type Plan, planLimits, secretsIn } from '../../node/src/load/plans.ts';
 import { planHash } from '../../node/src/load/running.ts';
 import { StackConfigError } from './config/parse.ts';
@@ -32,8 +32,8 @@ export interface DeployedPlan {
   /** The hash by which a result names this plan. */
   readonly hash: string;
   readonly egress: Egress;
-  /** The plan with its profile and the content of its files, from which other texts can be derived. */
-  readonly loaded: LoadedPlan;
+  /** The plan as it was read, with its profile and the content of its files, and without a baseline. */
+  readonly loaded: GivenPlan;
   /** The files must be in the bucket before the plan, which starts as soon as it is there. */
   readonly files: readonly { readonly object: string; readonly location: string; readonly sha256: string }[];
 }
@@ -89,8 +89,7 @@ export async function checkCloudPlan(
   regions: readonly string[],
   options: BaselineOptions | null,
 ): Promise<DeployedPlan> {
-  const limited = options === null ? loaded : await withBaseline(loaded, options);
-  const { displayName, files = {}, plan, text } = limited;
+  const { displayName, files = {}, plan, text } = options === null ? loaded : await withBaseline(loaded, options);
   const problems = [
     ...Object.keys(files).flatMap(fileProblem),
     ...secretsIn(plan).flatMap((name) => (given.planValues.includes(name) ? [] : [valueProblem(name)])),
@@ -111,7 +110,7 @@ export async function checkCloudPlan(
     plan,
     hash: planHash(text, files),
     egress: egressOf(plan),
-    loaded: limited,
+    loaded,
     files: [...unique.values()],
   };
 }

@@ -1,5 +1,6 @@
+import { loadEditedPlan } from '../../../node/src/for-infra/commands.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { applyBaseline } from '../../../node/src/load/editing.ts';
+import { applyBaseline, type LoadedPlan } from '../../../node/src/load/editing.ts';
 import { describeLoad } from '../../../node/src/load/parsing.ts';
 import { type Plan, schedulesOf } from '../../../node/src/load/plans.ts';
 import { type RunReport } from '../../../node/src/load/results.ts';
@@ -22,10 +23,10 @@ export const loadDigest = (plan: Plan): string =>
   ).slice(0, 16);
 
 /**
- * Returns the text of a stack's plan with the limits that follow from its baseline. `earlier` are the stack's tests so far.
+ * Returns a stack's plan with the limits that follow from its baseline. `earlier` are the stack's tests so far.
  * Rejects if the baseline cannot be read.
  */
-export async function textWithBaseline(
+export async function withStackBaseline(
   { progress, storage }: { readonly progress: (line: string) => void; readonly storage: Storage },
   {
     config: { baseline, regions },
@@ -33,8 +34,9 @@ export async function textWithBaseline(
     resultsBucket,
   }: { readonly config: StackConfig; readonly deployed: DeployedPlan; readonly resultsBucket: string },
   earlier: readonly TestVersion[],
-): Promise<string> {
-  if (baseline === undefined || deployed.plan.baselineThresholds === undefined) return deployed.text;
+): Promise<Pick<LoadedPlan, 'text' | 'files'>> {
+  const unchanged = { ...deployed.loaded, text: deployed.text };
+  if (baseline === undefined || deployed.plan.baselineThresholds === undefined) return unchanged;
   const report = await (baseline === 'lastPassed'
     ? lastPassed(storage, resultsBucket, deployed.plan, earlier)
     : resultAt(storage, baseline));
@@ -42,13 +44,15 @@ export async function textWithBaseline(
     progress(
       'warning: no test of this stack has passed with the same load yet, so the thresholds on the baseline are skipped',
     );
-    return deployed.text;
+    return unchanged;
   }
   const { id, label } = report.run;
   progress(`the baseline is ${label === undefined ? id : `${label} (${id})`}`);
   // A limit for a region that the stack no longer has would fail every later test.
   const comparable = { ...report, regions: report.regions.filter(({ region }) => regions.includes(region)) };
-  return (await applyBaseline(deployed.loaded, comparable, progress)).text;
+  const limited = await applyBaseline(deployed.loaded, comparable, progress);
+  // The new text lacks the scenarios that are turned off, so the nodes will not read their files.
+  return deployed.plan.turnedOff === undefined ? limited : loadEditedPlan(deployed.loaded, limited.text);
 }
 
 /** The outputs name the HTML report, so its URL and its link stand for the JSON result beside it. */

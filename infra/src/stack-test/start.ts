@@ -8,7 +8,7 @@ import type { Storage } from '../cloud/google/storage.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
 import { identityMetadata, planObject, type TestIdentity } from '../plan/test-request.ts';
-import { loadDigest, textWithBaseline } from './baseline.ts';
+import { loadDigest, withStackBaseline } from './baseline.ts';
 import {
   currentRequest,
   providerUpload,
@@ -77,9 +77,14 @@ export async function startTest(
   for (let attempt = 1; ; attempt++) {
     const { versions, request, version } = await findTest(context.storage, wanted);
     if (version !== undefined || request === undefined) return version ?? null;
-    const text = await textWithBaseline(context, wanted, versions.tests);
+    const { text, files } = await withStackBaseline(context, wanted, versions.tests);
     try {
-      return await upload(context, wanted, text, { request, nodes, ...describeTest(wanted, versions) });
+      return await upload(context, wanted, text, {
+        request,
+        nodes,
+        files: filesDigest(files),
+        ...describeTest(wanted, versions),
+      });
     } catch (thrown) {
       // The upload may have arrived all the same, so the next attempt looks for it first.
       if (attempt === maxAttempts || !(thrown instanceof GoogleFailure) || !mayRetry(thrown)) throw thrown;
@@ -107,7 +112,7 @@ export async function repeatUpload(
 function describeTest(
   { config, deployed }: WantedTest,
   { tests }: StackVersions,
-): Omit<StackTest, 'request' | 'nodes'> {
+): Omit<StackTest, 'request' | 'nodes' | 'files'> {
   const { triggers = '' } = identityMetadata(identityOf(deployed, config));
   const load = loadDigest(deployed.plan);
   const last = tests.at(-1);
@@ -117,7 +122,7 @@ function describeTest(
     last.test?.load !== load;
   return {
     label: config.label,
-    files: filesDigest(deployed.loaded.files),
+
     triggers,
     load,
     ...(isNewLoad && { adjusts: last.submission }),

@@ -10,7 +10,7 @@ export { type NodeRequest, sendRequest } from '../cli/cluster/node-request.ts';
 export { describeLoadEnd, stopCurrentRun, stopRun } from '../cli/cluster/stop-run.ts';
 export { addSummaryOptions, checkOutputFiles, fail, filesOf, printReport, wantsColor } from '../cli/output.ts';
 export { addFlagHints } from '../cli/help/flag-hints.ts';
-export { type GivenPlan, loadPlanOrUrl } from '../cli/plan/plan-file.ts';
+export { type GivenPlan, loadEditedPlan, loadPlanOrUrl } from '../cli/plan/plan-file.ts';
 export { addPlanOptions } from '../cli/plan/plan-overrides.ts';
 export { addBaselineOption, type BaselineOptions, withBaseline } from '../cli/results/baseline-option.ts';
 export {
