@@ -94,6 +94,6 @@ export function describeStack(
  * without its keys.
  */
 function nextCommand({ keys, plan, stack }: StackConfig): string {
-  const withKeys = plan === undefined ? 'upload PLAN --wait' : 'result --wait';
+  const withKeys = plan === undefined ? 'upload PLAN --wait' : 'result --wait --test';
   return `tutti cloud ${keys === 'external' ? 'keys' : withKeys} --stack ${stack}`;
 }

@@ -227,5 +227,6 @@ export const settingsOf = (config: StackConfig, liveBucket: string): StackSettin
   variables: Object.fromEntries(overridesOf(config).var ?? []),
   uploadVariables: config.uploadVariables ?? false,
   regions: config.regions.toSorted(),
+  hasPlan: config.plan !== undefined,
   liveBucket,
 });

@@ -26,7 +26,7 @@ async function startSite(): Promise<{ readonly planText: string; readonly seen: 
 
 /** Runs the Pulumi program with a mock engine. Returns its estimate, and its objects in the order of their upload. */
 async function deploy(args: Partial<LoadTestArgs>) {
-  // Without this variable, the component would ask Google.
+  // This skips the checks. The component cannot look for its bucket either, because the mock engine gives it no token.
   vi.stubEnv('TUTTI_CLOUD_COMMAND', 'true');
   onTestFinished(() => void vi.unstubAllEnvs());
   const graph = await graphOf(

@@ -148,7 +148,7 @@ export async function awaitResult(
   if (outcome.incomplete) await onIncomplete?.(outcome.incomplete);
   const whileUp = 'to see what the cluster is doing: tutti cloud status, tutti cloud logs';
   throw new CloudFailure(
-    outcome.message,
+    outcome.kind === 'overwritten' ? `${outcome.message}; to run it, upload it again` : outcome.message,
     outcome.exitCode,
     outcome.exitCode === exitCodes.noCluster ? { whileUp } : {},
   );

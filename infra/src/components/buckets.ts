@@ -85,7 +85,7 @@ export class ConfigBucket extends ComponentResource {
         name: place.object,
         content: derived(text),
         contentType: 'application/yaml',
-        cacheControl: 'no-store',
+        cacheControl: place.cacheControl ?? 'no-store',
         ...marked,
       },
       // `pulumi up --replace` would otherwise upload the plan first, and then delete the new object by its name.

@@ -140,7 +140,7 @@ export async function checkKeys(
   if (uploadVariables || Object.keys(variables).length === 0 || !existsSync(config.plan!)) return;
   const written = await readTextFile(config.plan!, planLimits.textBytes);
   const { text } = applyOverrides(written, uploadProfile === undefined ? {} : { profile: uploadProfile });
-  const { differing } = withStackVariables(text, variables, loaded.files);
+  const { declared: differing } = withStackVariables(text, variables, loaded.files);
   if (differing.length > 0) progress(`warning: ${variablesWarning(differing)}`);
 }
 

@@ -5,8 +5,8 @@ import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
 import { planObject, requestPlaces } from '../plan/test-request.ts';
 import type { DeployHooks } from '../program.ts';
-import { identityOf } from '../stack-test/start.ts';
-import { placeFor, readVersions } from '../stack-test/versions.ts';
+import { identityOf, noteNewRevision } from '../stack-test/start.ts';
+import { placeFor, readVersions, type StackVersions } from '../cloud/uploads/stack-tests.ts';
 import {
   checkKeys,
   checkNodes,
@@ -33,6 +33,7 @@ export function updateHooks(
   const { isPreview, progress, storage } = context;
   const configBucket = configBucketOf(config);
   const waits = isPlain && config.wait;
+  let before: StackVersions | null = null;
   return {
     async beforeChanges() {
       if (isPlain) {
@@ -45,11 +46,17 @@ export function updateHooks(
       const versions = await unlessUnreadable(context, 'which tests have run', () =>
         readVersions(storage, configBucket),
       );
+      before = versions;
       if (versions?.isNew === false) await checkUpgraded(context, config);
       if (deployed === null) return requestPlaces.usual;
       await checkKeys(context, config, deployed);
-      const place = versions === null ? requestPlaces.unreachable : placeFor(versions, identityOf(deployed, config));
-      if (place === requestPlaces.usual || (config.baseline ?? config.label) === undefined) return place;
+      const identity = identityOf(deployed, config);
+      if (versions !== null && !isPreview)
+        await unlessUnreadable(context, 'whether the last test overlaps this update', () =>
+          noteNewRevision(storage, configBucket, versions, identity),
+        );
+      const place = versions === null ? requestPlaces.unreachable : placeFor(versions, identity);
+      if (place.object !== planObject || (config.baseline ?? config.label) === undefined) return place;
       // A test that the provider uploads has neither, and could pass without its thresholds.
       const keys = 'tutti:baseline and tutti:label';
       if (versions === null)
@@ -65,7 +72,7 @@ export function updateHooks(
     },
     async afterChanges(resultsBucket, object) {
       const wanted =
-        deployed === null || object === null ? null : { config, deployed, configBucket, resultsBucket, object };
+        deployed === null || object === null ? null : { config, deployed, configBucket, resultsBucket, object, before };
       if (isPreview) return waits ? previewTest(context, wanted) : null;
       if (isPlain) progress(directions(config, resultsBucket));
       // `tutti cloud up` starts stopped machines afterwards.

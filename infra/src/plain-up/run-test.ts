@@ -8,11 +8,12 @@ import { followUpload, type UploadOutcome } from '../cloud/results.ts';
 import type { TestOutcome } from '../describe-stack.ts';
 import { linkPrefix } from '../outputs.ts';
 import { planObject } from '../plan/test-request.ts';
-import { deviationOf, isOwnRun } from '../stack-test/deviation.ts';
+import { deviationOf, isOwnRun, withoutOwnRun } from '../cloud/uploads/deviation.ts';
 import { findTest, repeatUpload, startTest, type WantedTest } from '../stack-test/start.ts';
-import type { TestVersion } from '../stack-test/versions.ts';
+import type { TestVersion } from '../cloud/uploads/stack-tests.ts';
 import { type NodesState, stopCommandOf } from './checks.ts';
 import type { UpContext } from './context.ts';
+import { withoutMarkup } from './display.ts';
 
 /** Time beyond the plan's own: for the nodes to boot and form a cluster, prepare the run and save its result. */
 const overheadMs = 20 * 60_000;
@@ -36,12 +37,12 @@ export async function runTest(
   try {
     const version = await startTest(context, wanted, nodes.awaited);
     if (version === null) {
-      const message =
-        'this update has left it out, or its request was deleted; run pulumi up --refresh without --target';
-      if (waits) throw new CloudFailure(message);
-      context.progress(`warning: cannot ${step}: ${message}`);
-      return null;
+      // A failure would keep `pulumi destroy --run-program` from deleting the stack.
+      const message = 'the test has not run, because this command has left it out; to run it: pulumi up';
+      context.progress(`warning: ${message}`);
+      return waits ? withoutResult('unknown', exitCodes.unexpected, message) : null;
     }
+    warnOfLaterChanges(context, wanted, version);
     step = 'read the result';
     return waits ? await waitForTest(context, wanted, version, nodes) : null;
   } catch (thrown) {
@@ -66,6 +67,19 @@ export async function previewTest(context: UpContext, wanted: WantedTest | null)
     context.progress(`warning: cannot read the result: ${(thrown as Error).message}`);
     return 'unknown';
   }
+}
+
+/** These keys start no run, so the user must not take the result for one that reflects them. */
+function warnOfLaterChanges({ progress }: UpContext, { config }: WantedTest, { test }: TestVersion): void {
+  if (test === undefined) return;
+  const added = [
+    ...config.regions.filter((region) => !(region in test.nodes)),
+    ...(config.baseline === undefined || config.baseline === test.baseline ? [] : ['tutti:baseline']),
+  ];
+  if (added.length > 0)
+    progress(
+      `warning: this test was uploaded before the stack had ${added.join(', ')}; that applies from the next test`,
+    );
 }
 
 async function waitForTest(
@@ -103,7 +117,9 @@ async function waitForTest(
     );
   } else {
     const longer = isStopped ? 'the nodes have stopped' : 'to wait longer, run pulumi up again';
-    context.fail([visibleLines(outcome.message), outcome.kind === 'timeout' ? longer : again, costNote].join('\n'));
+    context.fail(
+      [visibleLines(outcome.message), ...(outcome.kind === 'timeout' ? [longer] : []), again, costNote].join('\n'),
+    );
   }
   return judged;
 }
@@ -136,7 +152,8 @@ function follow(
   const onWait = (figures: readonly string[], run: string | null): void => {
     // A plain stop would end the run ahead of a queued test, and so start it.
     const stop = stopCommandOf(config, run === null ? 'stop all' : 'stop');
-    context.status({ figures, hints: [`to stop: ${stop}`, 'the load goes on after Ctrl-C'] });
+    const others = run === null ? ['that also stops any run ahead of this test'] : [];
+    context.status({ figures, hints: [`to stop: ${stop}`, ...others, 'the load goes on after Ctrl-C'] });
   };
   const upload = { ...version, bucket, deployed, ...limits, ...(isStopped && { timeoutMs: 0 }) };
   return followUpload({ ...context, onWait }, upload).finally(() => context.status(null));
@@ -149,12 +166,7 @@ function judge(outcome: UploadOutcome, version: TestVersion, { deployed }: Wante
   }
   const { report, reports, exitCode } = outcome;
   const { id, label = version.test?.label } = report.run;
-  if (!isOwnRun(report, version))
-    return withoutResult(
-      'applied',
-      exitCodes.unexpected,
-      `the plan only set the load of ${id}, which had begun before, and got no run of its own`,
-    );
+  if (!isOwnRun(report, version)) return withoutResult('applied', exitCodes.unexpected, withoutOwnRun(report));
   const files = version.test?.files ?? filesDigest(deployed.loaded.files);
   const deviation = exitCode === exitCodes.ok ? deviationOf(report, version, files) : null;
   const headline = deviation === null ? headlineText(headlineOf(report)) : `Failed: ${deviation.reason}`;
@@ -178,5 +190,4 @@ const withoutResult = (verdict: string, exitCode: number, message: string): Test
   summary: asOutput(`No result: ${message.split('\n')[0]!}`),
 });
 
-/** Pulumi takes `<{%` for the start of a colour, and crashes on one that it does not know. */
-const asOutput = (text: string): string => visibleText(text).replaceAll('<{%', '<{ %');
+const asOutput = (text: string): string => withoutMarkup(visibleText(text));

@@ -9,6 +9,9 @@ export const planObject = 'plan.yaml';
  */
 export const requestObject = `${planObject}.test/`;
 
+/** An update with new triggers writes this object before any change, because it may never get as far as its request. */
+export const revisionObject = `${planObject}.revision/`;
+
 /** What identifies a stack's test. A change of any part asks for a new run. */
 export interface TestIdentity {
   /** With the variables written into it. */
@@ -33,6 +36,8 @@ export const digestOf = (text: string): string => createHash('sha256').update(te
 export interface RequestPlace {
   readonly object: string;
   readonly ignoreChanges: readonly string[];
+  /** `no-store` by default. The other value changes nothing for readers, but makes Pulumi write the object again. */
+  readonly cacheControl?: 'no-cache';
 }
 
 export const requestPlaces = {
@@ -51,5 +56,5 @@ export const requestPlaces = {
     ],
   },
   /** If the program cannot reach the bucket, the provider uploads a changed test, and leaves an unchanged one where it is. */
-  unreachable: { object: planObject, ignoreChanges: ['name'] },
+  unreachable: { object: planObject, ignoreChanges: ['name', 'cacheControl'] },
 } as const satisfies Record<string, RequestPlace>;

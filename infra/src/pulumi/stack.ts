@@ -33,7 +33,9 @@ function configuredArgs(): LoadTestArgs {
   try {
     const { wait } = parseStackConfig({ project: runtime.getConfig('gcp:project'), stack: getStack(), values });
     if (wait && !isPlainUp())
-      void log.warn('tutti:wait applies only to plain pulumi up; to wait for the result: tutti cloud result --wait');
+      void log.warn(
+        'tutti:wait applies only to plain pulumi up; to wait for the result: tutti cloud result --wait --test',
+      );
   } catch (error) {
     throw error instanceof StackConfigError ? new RunError(error.message) : error;
   }

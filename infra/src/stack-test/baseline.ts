@@ -13,8 +13,8 @@ import type { StackConfig } from '../config/schema.ts';
 import { linkPrefix, objectOf } from '../outputs.ts';
 import type { DeployedPlan } from '../plan-file.ts';
 import { digestOf } from '../plan/test-request.ts';
-import { deviationOf } from './deviation.ts';
-import type { TestVersion } from './versions.ts';
+import { deviationOf } from '../cloud/uploads/deviation.ts';
+import type { TestVersion } from '../cloud/uploads/stack-tests.ts';
 
 /** Identifies the rates, users, stages and lengths of all loads of a plan. */
 export const loadDigest = (plan: Plan): string =>
@@ -46,8 +46,10 @@ export async function withStackBaseline(
     );
     return unchanged;
   }
-  const { id, label } = report.run;
-  progress(`the baseline is ${label === undefined ? id : `${label} (${id})`}`);
+  const { id, label, target } = report.run;
+  progress(
+    `the baseline is ${label === undefined ? id : `${label} (${id})`}${target === undefined ? '' : `, which tested ${target}`}`,
+  );
   // A limit for a region that the stack no longer has would fail every later test.
   const comparable = { ...report, regions: report.regions.filter(({ region }) => regions.includes(region)) };
   const limited = await applyBaseline(deployed.loaded, comparable, progress);

@@ -3,20 +3,23 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
 import { metadataOf, type StackTest } from '../../../node/src/for-infra/nodes.ts';
 import { filesDigest } from '../../../node/src/load/running.ts';
+import { CloudFailure } from '../cloud/failure.ts';
 import { mayRetry } from '../cloud/google/requests.ts';
 import type { Storage } from '../cloud/google/storage.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
-import { identityMetadata, planObject, type TestIdentity } from '../plan/test-request.ts';
+import { identityMetadata, planObject, revisionObject, type TestIdentity } from '../plan/test-request.ts';
 import { loadDigest, withStackBaseline } from './baseline.ts';
 import {
   currentRequest,
+  hasTriggersOf,
+  ownTests,
   providerUpload,
   readVersions,
   type StackVersions,
   type TestVersion,
   versionFor,
-} from './versions.ts';
+} from '../cloud/uploads/stack-tests.ts';
 
 const maxAttempts = 3;
 /** Cloud Storage allows one write a second to an object. */
@@ -36,6 +39,8 @@ export interface WantedTest {
   readonly resultsBucket: string;
   /** The object that Pulumi manages for it. */
   readonly object: string;
+  /** What the bucket held before this update, if it could be read. */
+  readonly before: StackVersions | null;
 }
 
 export const identityOf = ({ text, files }: DeployedPlan, { triggers = [] }: StackConfig): TestIdentity => ({
@@ -67,7 +72,8 @@ export async function findTest(
 
 /**
  * Uploads the plan for the stack's request, unless an update has done so before, and returns that version. Resolves with
- * null if this update has left out the request. Rejects as Storage does, or if the baseline cannot be read.
+ * null if this command has written no request, as with `--target` or `destroy --run-program`. Rejects as Storage does, or
+ * if the request or the baseline cannot be read.
  */
 export async function startTest(
   context: TestContext,
@@ -76,8 +82,15 @@ export async function startTest(
 ): Promise<TestVersion | null> {
   for (let attempt = 1; ; attempt++) {
     const { versions, request, version } = await findTest(context.storage, wanted);
-    if (version !== undefined || request === undefined) return version ?? null;
-    const { text, files } = await withStackBaseline(context, wanted, versions.tests);
+    if (version !== undefined) return version;
+    const written = lastWritten(versions, wanted.object);
+    if (written !== undefined && wanted.before !== null && written === lastWritten(wanted.before, wanted.object))
+      return null;
+    if (request === undefined)
+      throw new CloudFailure(
+        `gs://${wanted.configBucket}/${wanted.object} was changed or deleted; restore it with --refresh`,
+      );
+    const { text, files } = await withStackBaseline(context, wanted, ownTests(versions));
     try {
       return await upload(context, wanted, text, {
         request,
@@ -93,6 +106,21 @@ export async function startTest(
   }
 }
 
+const lastWritten = ({ requests, tests }: StackVersions, object: string): string | undefined =>
+  (object === planObject ? tests : requests.filter(({ isLive }) => isLive)).at(-1)?.generation;
+
+/** Notes in the bucket that the stack's last test no longer measures its revision, if the triggers have changed. */
+export async function noteNewRevision(
+  storage: Storage,
+  bucket: string,
+  versions: StackVersions,
+  identity: TestIdentity,
+): Promise<void> {
+  const last = ownTests(versions).at(-1);
+  if (last === undefined || last.outdatedAt !== undefined || hasTriggersOf(last, identity)) return;
+  await storage.write(bucket, revisionObject, 'deploying\n', 'text/plain');
+}
+
 /**
  * Uploads a test again that older nodes have added to the run of another. Resolves with null if someone has replaced or
  * deleted the plan since. Rejects as Storage does.
@@ -106,22 +134,27 @@ export async function repeatUpload(
   const { storage } = context;
   const stored = await storage.stat(wanted.configBucket, planObject);
   if (stored === null || !submission.endsWith(`#${stored.generation}`)) return null;
-  return upload(context, wanted, await storage.read(wanted.configBucket, planObject), test, stored.generation);
+  return upload(
+    context,
+    wanted,
+    await storage.read(wanted.configBucket, planObject),
+    { ...test, repeats: submission },
+    stored.generation,
+  );
 }
 
 function describeTest(
   { config, deployed }: WantedTest,
-  { tests }: StackVersions,
+  versions: StackVersions,
 ): Omit<StackTest, 'request' | 'nodes' | 'files'> {
-  const { triggers = '' } = identityMetadata(identityOf(deployed, config));
+  const identity = identityOf(deployed, config);
+  const { triggers = '' } = identityMetadata(identity);
   const load = loadDigest(deployed.plan);
-  const last = tests.at(-1);
-  const isNewLoad =
-    last !== undefined &&
-    (last.test?.triggers ?? last.metadata.triggers ?? '') === triggers &&
-    last.test?.load !== load;
+  const last = ownTests(versions).at(-1);
+  const isNewLoad = last !== undefined && hasTriggersOf(last, identity) && last.test?.load !== load;
   return {
     label: config.label,
+    baseline: config.baseline,
 
     triggers,
     load,

@@ -74,7 +74,7 @@ it('scripts/cloud creates and deletes a stack with the real engine', { timeout }
       expect.stringMatching(/^ {2}created Instance tutti-dev-us-central1-1/m),
     ]);
     expect(made.stderr).not.toContain('RPC');
-    expect(made.stdout).toMatch(/^next: tutti cloud result --wait --stack dev$/m);
+    expect(made.stdout).toMatch(/^next: tutti cloud result --wait --test --stack dev$/m);
     expect(count(sandbox, 'Instance')).toBe(3);
 
     const again = await cloud('up', '--yes', '--no-wait', '--json');

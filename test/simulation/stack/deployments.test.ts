@@ -1,9 +1,13 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { result } from '../../../infra/src/cloud/commands/result.ts';
 import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
+import { settingsOf } from '../../../infra/src/program.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 import { config } from '../../support/cloud/fake-context.ts';
+import { stackOutputs } from '../../support/cloud/outputs.ts';
 import { settled } from '../cluster-run/simulated-client.ts';
-import { buckets } from './buckets.ts';
+import { planText as simplePlan } from '../cluster-run/simulated-cluster.ts';
+import { buckets, planUrl } from './buckets.ts';
 import { type Checkout, planText, rowsOf, SimulatedStack, type Update, type UpOptions } from './stack.ts';
 
 class Stack extends SimulatedStack {
@@ -69,14 +73,36 @@ describe('the baseline', () => {
     expect((await stack.deploy({ revision: 3, rate: 5 })).printed).toContain('no test of this stack has passed');
   });
 
+  it('is no run that measured a revision whose update failed, nor does that run pass a rollback', long, async () => {
+    const stack = new Stack({ keys, seconds: 20 });
+    (await stack.begin()).cancel();
+    await stack.deploy({ revision: 2, responseMs: 600 }, { fails: true });
+    expect((await stack.deploy({ revision: 1 })).summary).toMatch(/^Failed: another revision was deployed/);
+    expect((await stack.deploy({ revision: 2 })).printed).toContain('no test of this stack has passed');
+  });
+
+  it("is no upload that looks like the stack's", long, async () => {
+    const stack = new Stack({ keys });
+    await stack.deploy();
+    const { metadata } = (await stack.storage.versions(buckets.config, 'plan.yaml')).at(-1)!;
+    await stack.deploy({ revision: 2, responseMs: 500 });
+    for (const more of [{ metadata }, { cacheControl: 'no-store' }]) {
+      stack.storage.put(buckets.config, 'plan.yaml', planText(stack.checkout), more);
+      await stack.pass(25_000);
+    }
+    expect([(await stack.deploy({ revision: 3 })).exitCode, stack.runs]).toEqual([99, 5]);
+  });
+
   it('may be a result of 0.6.0 or the link to a report, and no load starts if it cannot be read', long, async () => {
     const stack = new Stack();
     const { link } = await stack.deploy({}, { asReleased: true });
     expect(link).toMatch(/^https:\/\/storage.cloud.google.com\/results\/.*\.html$/);
     const unread = await stack.deploy({ revision: 2, responseMs: 200, keys: { baseline: 'gs://results/none.json' } });
+    expect(await stack.deploy({ keys: {} }, { onlyProgram: true })).toMatchObject({ verdict: 'unknown', failures: [] });
     await stack.pass(20_000);
     expect([unread.exitCode, stack.runs]).toEqual([104, 1]);
     expect((await stack.deploy({ keys: { baseline: link } })).exitCode).toBe(99);
+    expect([(await stack.deploy()).exitCode, stack.runs]).toEqual([99, 2]);
     expect((await stack.deploy({ revision: 3, keys })).exitCode).toBe(99);
   });
 });
@@ -86,7 +112,10 @@ it('a region, the new keys, a preview and a reload keep the outcome of a test', 
   const { summary } = await stack.deploy();
   const changes = { regions: 4, keys: { ...keys, label: 'other', uploadVariables: false } };
   expect((await stack.deploy(changes, { preview: true })).summary).toBe(summary);
-  expect((await stack.deploy()).summary).toBe(summary);
+  expect(await stack.deploy()).toMatchObject({
+    summary,
+    printed: expect.stringContaining('before the stack had us-west1, tutti:baseline') as unknown,
+  });
   await stack.pass(20_000);
   expect(stack.records().map(({ state, label }) => [state, label])).toEqual([
     ['started', 'revision-1'],
@@ -141,6 +170,14 @@ describe('a node that does not come', () => {
     });
     expect(late.printed).toContain('waiting for nodes in us-west1');
     await stack.upload();
+    const { context } = stack.command();
+    const outputs = () => Promise.resolve({ ...stackOutputs, plan: planUrl, results: `gs://${buckets.results}` });
+    const asked = result.run({ ...context, engine: { ...context.engine, outputs } }, [], {
+      wait: true,
+      test: true,
+      timeout: '60',
+    });
+    expect(await settled(stack.sim, asked, Infinity)).toBe(121);
     expect(stack.records().at(-1)).toMatchObject({
       exitCode: 0,
       message: expect.stringMatching(/^.*us-west1/) as unknown,
@@ -204,4 +241,29 @@ it('uploads a test once, even if the response to the upload is lost', async () =
   expect(
     (await stack.storage.versions(buckets.config, 'plan.yaml')).filter(({ name }) => name === 'plan.yaml'),
   ).toHaveLength(1);
+});
+
+it('a queued test does not run once the stack has no plan', long, async () => {
+  const stack = new Stack({ seconds: 30 });
+  (await stack.begin()).cancel();
+  const queued = stack.up({ revision: 2 });
+  await stack.pass(15_000);
+  stack.storage.put(
+    buckets.config,
+    'plan.yaml.profiles/',
+    JSON.stringify(settingsOf({ ...config, plan: undefined }, buckets.live)),
+  );
+  expect([(await stack.end(queued)).verdict, stack.runs]).toEqual(['superseded', 1]);
+});
+
+it('a test waits for a run that a client submits just before its start', long, async () => {
+  const stack = new Stack();
+  await stack.deploy();
+  const update = stack.up({ revision: 2 });
+  // The leader notes the id of the test's run when it checks for a stop, which is its last step but one.
+  const stoppable = () => stack.sim.leader()!.consensus.replicated.state().journal!.marks.stoppableRun;
+  await stack.sim.until(() => stoppable() === null);
+  await stack.sim.until(() => stoppable() !== null);
+  await stack.sim.submit(simplePlan(5, 3), stack.sim.leader()!.id);
+  expect([(await stack.end(update)).exitCode, stack.runs]).toEqual([0, 3]);
 });

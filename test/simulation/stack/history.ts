@@ -170,8 +170,11 @@ class History {
     const { stack } = this;
     const random = this.#random;
     const operations = {
-      upload: () => this.#upload(),
-      'upload again': () => this.#upload(),
+      upload: () => this.#upload(random.pick([{}, { page: 'page-other' }, { path: 'other' }])),
+      'change the load': async () => {
+        await stack.sim.until(() => this.#runWithLoad() !== undefined, 15_000);
+        await this.#upload({ rate: 11 });
+      },
       'overwrite the file': () => void stack.storage.put(buckets.config, 'pages.csv', rowsOf('page-other')),
       'delete the plan': () => void stack.storage.objects.delete(`${buckets.config}/plan.yaml`),
       'upload a stop': () =>
@@ -189,9 +192,8 @@ class History {
     if (name !== 'submit twice') this.#disturbances += 1;
   }
 
-  async #upload(): Promise<void> {
+  async #upload(changes: Partial<Checkout>): Promise<void> {
     const { stack } = this;
-    const changes = this.#random.pick([{}, { rate: 11 }, { page: 'page-other' }, { path: 'other' }]);
     const isExplicit = this.#random.chance(0.25);
     const request = this.#request('upload', { site: isExplicit ? 'production' : 'staging' });
     const { context } = stack.command((version) => request.versions.push(version));

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { undo } from './undone-fixes.ts';
+import { undo, undoneFixes } from './undone-fixes.ts';
 
 // scripts/with-node test/simulation/stack/simulate.ts [--from SEED] [--seeds COUNT] [--undo FIX]
 const { values } = parseArgs({
@@ -15,10 +15,13 @@ const { runHistory } = await import('./history.ts');
 const outcomes = new Map<string, number>();
 for (let seed = Number(values.from); seed < Number(values.from) + Number(values.seeds); seed++) {
   const kinds = await runHistory(seed).catch((error: unknown) => {
-    console.log((error as Error).message);
+    const { message } = error as Error;
+    // An undone fix may break further promises, so the search goes on for the one that it is known for.
+    if (values.undo !== undefined && !undoneFixes[values.undo]!.foundAs.test(message.split('\n')[0]!)) return [];
+    console.log(message);
     process.exit(1);
   });
   for (const kind of kinds) outcomes.set(kind, (outcomes.get(kind) ?? 0) + 1);
-  console.error(`seed ${seed} holds`);
+  console.error(`seed ${seed} is done`);
 }
 for (const kind of [...outcomes.keys()].sort()) console.log(`${kind}: ${outcomes.get(kind)!}`);

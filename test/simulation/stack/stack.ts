@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
-import type { UpContext, WaitStatus } from '../../../infra/src/plain-up/context.ts';
+import type { UpContext } from '../../../infra/src/plain-up/context.ts';
+import type { WaitStatus } from '../../../infra/src/plain-up/display.ts';
 import { updateHooks } from '../../../infra/src/plain-up/hooks.ts';
 import { checkCloudPlan, type DeployedPlan, overridesOf, provisionsOf } from '../../../infra/src/plan-file.ts';
 import { planCluster } from '../../../infra/src/plan/cluster-plan.ts';
@@ -58,6 +59,8 @@ export interface Checkout extends PlanChoice {
 
 export interface UpOptions {
   readonly preview?: boolean;
+  /** Runs the program without changing a resource, as `refresh --run-program` and `destroy --run-program` do. */
+  readonly onlyProgram?: boolean;
   readonly refresh?: boolean;
   readonly replace?: boolean;
   /** The update fails at a machine. */
@@ -165,7 +168,7 @@ export class SimulatedStack extends StackNodes {
     const deployed = await this.load(checkout, overridesOf(config));
     const hooks = updateHooks(context, config, deployed, true);
     const place = options.asReleased ? plainly('plan.yaml') : await hooks.beforeChanges();
-    if (options.preview) return hooks.afterChanges(buckets.results, place.object);
+    if (options.preview || options.onlyProgram) return hooks.afterChanges(buckets.results, place.object);
 
     this.service = { revision: checkout.revision, responseMs: checkout.responseMs };
     this.#apply('settings', plainly('plan.yaml.profiles/'), JSON.stringify(settingsOf(config, buckets.live)), options);
@@ -185,19 +188,22 @@ export class SimulatedStack extends StackNodes {
   /** Writes an object if its inputs have changed, or if a refresh finds it overwritten or deleted. */
   #apply(
     resource: string,
-    { object, ignoreChanges }: RequestPlace,
+    { object, ignoreChanges, cacheControl }: RequestPlace,
     text: string,
     options: UpOptions,
     metadata = {},
   ): void {
-    const inputs = JSON.stringify([object, text, metadata]);
+    const inputs = JSON.stringify([object, text, metadata, cacheControl]);
     const known = this.#state.get(resource);
     const live = this.storage.objects.get(`${buckets.config}/${object}`);
     const hasDrifted =
       live === undefined || (live.generation !== known?.generation && !ignoreChanges.includes('detectMd5hash'));
     if (known?.inputs === inputs && !(options.refresh && hasDrifted)) return;
     this.#delete(resource);
-    const generation = this.storage.put(buckets.config, object, text, { metadata, cacheControl: 'no-store' });
+    const generation = this.storage.put(buckets.config, object, text, {
+      metadata,
+      cacheControl: cacheControl ?? 'no-store',
+    });
     this.#state.set(resource, { object, inputs, generation });
     if (object === 'plan.yaml') options.onPlan?.(`${planUrl}#${generation}`);
   }

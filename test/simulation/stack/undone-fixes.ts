@@ -6,7 +6,7 @@ import { registerHooks } from 'node:module';
 type Edit = readonly [file: string, text: string, replacement: string];
 
 const submitter = 'node/src/server/plan-source/plan-submitter.ts';
-const deviation = 'infra/src/stack-test/deviation.ts';
+const deviation = 'infra/src/cloud/uploads/deviation.ts';
 
 const joinsRun: Edit = [submitter, 'if (test === undefined) return true;', 'return true;'];
 const keepsFile: Edit = ['infra/src/stack-test/start.ts', 'stored?.md5 === md5Of(location)', 'true'];
@@ -15,7 +15,7 @@ const startsAtOnce: Edit = [submitter, 'stackJoinsWithinMs = 300_000', 'stackJoi
 /** The faults that the histories must find, each with the edits that bring it back and the promise that it breaks. */
 export const undoneFixes: Readonly<Record<string, { readonly foundAs: RegExp; readonly edits: readonly Edit[] }>> = {
   'older-run-passes': {
-    foundAs: /false pass|needless failure/,
+    foundAs: /false pass/,
     edits: [joinsRun, [deviation, "versionOf(run.submission ?? '') === submission", 'true']],
   },
   'uploaded-file-stays': {
@@ -41,7 +41,7 @@ export const undoneFixes: Readonly<Record<string, { readonly foundAs: RegExp; re
     foundAs: /started again/,
     edits: [
       ['infra/src/plan/test-request.ts', "'detectMd5hash',", ''],
-      ['infra/src/stack-test/versions.ts', 'requestPlaces.usual;', 'requestPlaces.inherited;'],
+      ['infra/src/plan/test-request.ts', 'object: requestObject', 'object: planObject'],
     ],
   },
   'next-run-takes-result': {

@@ -23,7 +23,7 @@ async function declare(
   args: object & Partial<LoadTestArgs>,
   preview = false,
 ): Promise<Graph & { readonly failure: string }> {
-  // Without this variable, the component would ask Google.
+  // This skips the checks. The component cannot look for its bucket either, because the mock engine gives it no token.
   vi.stubEnv('TUTTI_CLOUD_COMMAND', 'true');
   onTestFinished(() => void vi.unstubAllEnvs());
   let failure = '';

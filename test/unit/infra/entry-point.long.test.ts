@@ -9,7 +9,7 @@ describe('the entry point', () => {
   /** Runs the program. `refused` receives what it throws, which the SDK would turn into an unhandled rejection. */
   const run = (config: Record<string, string>, refused?: (error: unknown) => void): Promise<Graph> => {
     vi.resetModules();
-    // Without this variable, the program would ask Google.
+    // This skips the checks. The program cannot look for its bucket either, because the mock engine gives it no token.
     vi.stubEnv('TUTTI_CLOUD_COMMAND', 'true');
     onTestFinished(() => void vi.unstubAllEnvs());
     const own = Object.fromEntries(Object.entries(config).map(([key, value]) => [`tutti:${key}`, value]));

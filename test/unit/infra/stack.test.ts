@@ -111,7 +111,7 @@ describe.each(shapes.slice(0, byDepth({ quick: 1, all: 3, soak: 3 })))(
         stack: 'dev',
         results: 'gs://tutti-dev-results-1a2b3c4',
         apiToken: 'projects/my-project/secrets/tutti-dev-api-token',
-        next: 'tutti cloud result --wait --stack dev',
+        next: 'tutti cloud result --wait --test --stack dev',
         keys: 'state',
       });
     });

@@ -46,7 +46,7 @@ it.each([undefined, 'gs://results/main.json'])(
     const context = { storage, progress: () => undefined, pause: () => Promise.resolve() };
     const version = await startTest(
       context,
-      { config, deployed, configBucket: 'config', resultsBucket: 'results', object: requestObject },
+      { config, deployed, configBucket: 'config', resultsBucket: 'results', before: null, object: requestObject },
       {},
     );
 

@@ -1,14 +1,16 @@
 import { checkOutputFiles, printBeforeFailure, printReport } from '../../../../node/src/for-infra/commands.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results.ts';
-import { bucketOf, type StackOutputs } from '../../outputs.ts';
+import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
 import { CloudFailure } from '../failure.ts';
 import { unlessRefused } from '../google/requests.ts';
 import type { StoredObject } from '../google/storage.ts';
 import { awaitResult } from '../results.ts';
 import { findKeptBucket } from '../stacks/kept-results.ts';
+import { deviationOf, isOwnRun, withoutOwnRun } from '../uploads/deviation.ts';
 import { awaitRun } from '../uploads/save-run.ts';
+import { latestTest, readVersions } from '../uploads/stack-tests.ts';
 import { readStateOf, recordLines, runOf, StatusLog } from '../uploads/status-log.ts';
 import { readIncomplete, readResult, resultNameOf, resultNames, type StoredResult } from '../uploads/stored-results.ts';
 import { currentUpload } from '../uploads/upload-plan.ts';
@@ -30,6 +32,7 @@ export const result: CloudCommand = {
     ['--run <id>', 'print the result of this run instead'],
     ['--list', 'list all results, oldest first'],
     ['--wait', 'wait for the result of --run, or else of the plan that is currently in the bucket'],
+    ['--test', "with --wait: follow the stack's own test, whatever was uploaded since, and judge it as pulumi up does"],
     ['--timeout <seconds>', 'how long to wait; time in the queue has a separate limit of the same length', '3600'],
     ['--bucket <name>', 'read this results bucket, which needs no stack'],
   ],
@@ -55,6 +58,22 @@ export const result: CloudCommand = {
       return print(report, { json: printer.json, verbose: options.verbose === true, out, plan });
     };
     const onIncomplete: OnIncomplete = (incomplete) => show(incomplete, printBeforeFailure);
+    if (options.test === true) {
+      if (options.wait !== true || run !== null || source.outputs === null)
+        throw CloudFailure.input('--test needs --wait and a deployed stack, and excludes --run');
+      const version = latestTest(await readVersions(storage, objectOf(source.outputs.plan).bucket));
+      if (version === undefined)
+        throw new CloudFailure(
+          'the stack has no plan, or its last update has not started its test',
+          exitCodes.noCluster,
+        );
+      const own = await awaitResult(context, { ...version, bucket, timeoutMs, maxQueuedMs: timeoutMs }, onIncomplete);
+      if (!isOwnRun(own.report, version)) throw new CloudFailure(withoutOwnRun(own.report));
+      await show(own, printReport);
+      const deviation = own.exitCode === exitCodes.ok ? deviationOf(own.report, version) : null;
+      if (deviation !== null) printer.progress(`the test failed: ${deviation.reason}`);
+      return deviation?.exitCode ?? own.exitCode;
+    }
     const found = await (options.wait === true
       ? awaited(context, source, run, timeoutMs, onIncomplete)
       : stored(context, source, run, onIncomplete));

@@ -1,8 +1,10 @@
 import { type StatusRecord, versionOf } from '../../../../node/src/for-infra/nodes.ts';
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/results.ts';
-import { objectOf } from '../../outputs.ts';
+import { liveBucketOf, objectOf } from '../../outputs.ts';
+import { unlessRefused } from '../google/requests.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';
+import { readProgress } from './live-progress.ts';
 import { changesAfter, type KnownPlan, wasAppliedTo } from './older-nodes.ts';
 import { isDecisionOn, isRecord, recordLines, runOf, stateOf, StatusLog, writtenSince } from './status-log.ts';
 import {
@@ -169,15 +171,23 @@ export class UploadTracker {
     const ofLater = records.filter(({ plan = '' }) => this.#laterVersions.has(plan));
     if (hasEarlierRecords && ofLater.length > 0)
       return { lines, conclusion: this.#overwritten('before the leader read it', lateRecordMs) };
-    if (hasEarlierRecords && this.#isDeleted)
+    if (this.#isDeleted && (hasEarlierRecords || (await this.#hasProgress())))
       return { lines, conclusion: this.#overwritten('or deleted before the leader read it', lateResultMs) };
     // Older nodes may have started the upload before they were upgraded. Only a later run rules that out.
     const hasLaterRun = ofLater.some(({ state }) => state === 'started') || others.some(isLater);
     return { lines, conclusion: hasLaterRun ? this.#overwritten('and has no result of its own', lateResultMs) : null };
   }
 
+  /** A leader that shows its progress writes records too, even if the bucket has none yet. */
+  async #hasProgress(): Promise<boolean> {
+    return (
+      (await unlessRefused(readProgress(this.#storage, liveBucketOf(objectOf(this.#upload.submission).bucket)))) !==
+      null
+    );
+  }
+
   #overwritten(detail: string, graceMs: number): Conclusion {
-    const message = `${this.#upload.submission} was overwritten ${detail}; to run it, upload it again`;
+    const message = `${this.#upload.submission} was overwritten ${detail}`;
     return failure('overwritten', message, graceMs);
   }
 

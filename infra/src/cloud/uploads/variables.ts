@@ -26,15 +26,12 @@ export async function withUploadVariables(
   const entries = Object.entries(variables).filter(([name]) => !explicitVariables(options).includes(name));
   if (entries.length === 0) return options;
   const moreVariables: PlanOverrides['moreVariables'] = (text, files) => {
-    const { differing, problems } = withStackVariables(text, Object.fromEntries(entries), files);
-    if (differing.length === 0) return [];
-    if (uploadVariables && problems.length > 0) throw CloudFailure.input(problems.join('\n'));
-    printer.progress(
-      uploadVariables
-        ? `the stack sets ${differing.join(', ')} (tutti:uploadVariables)`
-        : `warning: ${variablesWarning(differing)}`,
-    );
-    return uploadVariables ? entries.filter(([name]) => differing.includes(name)) : [];
+    const { differing, declared, problems } = withStackVariables(text, Object.fromEntries(entries), files);
+    if (!uploadVariables && declared.length > 0) printer.progress(`warning: ${variablesWarning(declared)}`);
+    if (!uploadVariables || differing.length === 0) return [];
+    if (problems.length > 0) throw CloudFailure.input(problems.join('\n'));
+    printer.progress(`the stack sets ${differing.join(', ')} (tutti:uploadVariables)`);
+    return entries.filter(([name]) => differing.includes(name));
   };
   return { ...options, moreVariables };
 }

@@ -43,15 +43,23 @@ export class UnfitPlanError extends TuttiError {}
 
 /**
  * Commits a new run for the agents that are connected to this leader. A new leader first waits a few seconds for
- * missing members. Those still missing after that are named in the result, and may join the run later.
+ * missing members. Those still missing after that are named in the result, and may join the run later. If another run
+ * gets in first, a plan that `queues` rejects with BUSY, because the log would refuse it for good.
  */
 export async function submitAsLeader(
   context: LeaderContext,
   { planText, files, submissionId, source, fileName, passed, label, expectedRegions }: PlanSubmission,
   runId: string,
+  queues = false,
 ): Promise<Submitted> {
   const checked = await context.checkPlan(planText, fileName, files, passed);
   const { warnings, shownTarget, baselineThresholds: _, ...plan } = checked;
+  const checkTurn = (): void => {
+    const { run } = context.state();
+    if (queues && run !== null && !isOver(run.phase) && run.submissionId !== submissionId)
+      throw new TuttiError('BUSY', `run ${run.id} has started first`);
+  };
+  checkTurn();
   const mayStart = mayStartRun(context.state(), { planText, submissionId });
   const missing = mayStart ? await context.waitForMembers(missingRegions(plan, context.members()) !== null) : [];
   const refusal = mayStart ? missingRegions(plan, context.members()) : null;
@@ -84,12 +92,12 @@ export async function submitAsLeader(
     ...(checked.baselineThresholds && { skippedThresholds: unresolvedThresholds(checked) }),
     ...(expectedRegions ? { expectedRegions } : rememberRegions([...command.expected, ...absent], command.expected)),
   };
-  const result = await proposeRun(context, command, {
-    fileName,
-    forReports,
-    annotations,
-    hasWarnings: warnings !== undefined,
-  });
+  const propose = (): Promise<CommandResult> => {
+    checkTurn();
+    return proposeRun(context, command, { fileName, forReports, annotations, hasWarnings: warnings !== undefined });
+  };
+  // A submission during a run must not delay the horizon of that run.
+  const result = await (mayStart ? context.exclusively(propose) : propose());
   const accepted = runIdOrThrow(result);
   const created = accepted === runId;
   if (created && missing.length > 0)

@@ -136,7 +136,7 @@ export class PlanSubmitter {
       await this.#versions.note(isStopping ? message : `${message} (CLUSTER_ON_RELOAD=next)`, true);
       return { ...unchanged, waitsFor, version };
     }
-    const started = await this.#start(submission, isAsked);
+    const started = await this.#start(plan, submission, isAsked);
     await journal.recordDecision(warnings);
     return started;
   }
@@ -160,14 +160,14 @@ export class PlanSubmitter {
     await untilReady(() => lacking().length === 0 || clock.nowMs() >= untilMs || !isWanted()).finally(cancel);
   }
 
-  #start(submission: PlanSubmission, isAsked: boolean): Promise<Reloaded> {
+  #start(plan: SourcedPlan, submission: PlanSubmission, isAsked: boolean): Promise<Reloaded> {
     const { context, journal, log, newRunId, stops } = this.#options;
     const { submissionId } = submission;
     const version = versionOf(submissionId);
     const runId = newRunId();
     const start = async (isChecked = true): Promise<Reloaded> => {
       if (!isChecked && !isAsked) throw new TuttiError('BUSY', 'could not check for a stop request');
-      if (!isAsked) await this.#confirm(version);
+      if (!isAsked) await this.#confirm(version, plan);
       if (
         (await this.#versions.isReplaced(version)) ||
         (!isAsked && journal.answerTo(version)?.state === 'superseded')
@@ -176,7 +176,7 @@ export class PlanSubmitter {
         return unchanged;
       }
       if (!(await this.#versions.take(version)) && !isAsked) return this.#skip();
-      const submitted = await submitAsLeader(context, submission, runId);
+      const submitted = await submitAsLeader(context, submission, runId, this.#options.onReload === 'next');
       const message = submitted.created
         ? 'submitted the plan from its source'
         : 'the plan from the source has already started this run';
@@ -188,9 +188,12 @@ export class PlanSubmitter {
   }
 
   /** The watch may be seconds behind, so this supersedes a version that the source no longer holds. Rejects with BUSY. */
-  async #confirm(version: string): Promise<void> {
+  async #confirm(version: string, { isWithdrawn }: SourcedPlan): Promise<void> {
     try {
-      const stored = await this.#options.source.stopRequests?.storedPlan(new AbortController().signal, version);
+      const { signal } = new AbortController();
+      const stored = (await isWithdrawn?.(signal))
+        ? null
+        : await this.#options.source.stopRequests?.storedPlan(signal, version);
       if (stored !== undefined) await this.#versions.supersede(version, stored?.version ?? null);
     } catch (thrown) {
       throw new TuttiError('BUSY', TuttiError.from(thrown).message, { cause: thrown });

@@ -26,6 +26,8 @@ export interface SourcedPlan {
   readonly stackRegions?: readonly string[];
   /** Present if this version is the stack's own test. */
   readonly test?: StackTest;
+  /** For such a test, resolves with whether the stack has given up its plan since. Rejects with GCS_FAILED. */
+  readonly isWithdrawn?: (signal: AbortSignal) => Promise<boolean>;
 }
 
 /** A version of the plan was found, but it or its files could not be read. It has the code and message of its cause. */

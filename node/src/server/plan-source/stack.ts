@@ -12,6 +12,8 @@ export const stackSettings = z.object({
   /** Whether `variables` apply to uploaded plans too. */
   uploadVariables: z.boolean().optional(),
   regions: z.array(z.string()).readonly().optional(),
+  /** False once the stack has no tutti:plan, which withdraws a test that is still queued. */
+  hasPlan: z.boolean().optional(),
   /** The bucket in which the leader shows its progress. */
   liveBucket: z.string().optional(),
 });
@@ -21,6 +23,8 @@ const stackTest = z.object({
   /** The generation of the object with which the stack has asked for this test. */
   request: z.string(),
   label: z.string().optional(),
+  /** tutti:baseline at the time of the upload. */
+  baseline: z.string().optional(),
   /** The digests of its files (`filesDigest`), its triggers and its load. */
   files: z.string(),
   triggers: z.string(),
@@ -29,6 +33,8 @@ const stackTest = z.object({
   nodes: z.record(z.string(), z.number()),
   /** The earlier version whose run may take on this plan's load. Without one, the test needs a run of its own. */
   adjusts: z.string().optional(),
+  /** The earlier version for the same request, to which older nodes gave no run of its own. */
+  repeats: z.string().optional(),
 });
 export type StackTest = Readonly<z.output<typeof stackTest>>;
 

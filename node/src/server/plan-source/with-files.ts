@@ -100,7 +100,10 @@ async function complete(plan: SourcedPlan, options: FilesOptions, signal: AbortS
       ...(profile !== null && uploadProfile === null && { stackProfile: profile }),
       ...(differing?.length && { differingVariables: differing }),
       ...(stackRegions && { stackRegions }),
-      ...(test && { test }),
+      ...(test && {
+        test,
+        isWithdrawn: async (later) => (await stack!.read(plan.submissionId, later)).hasPlan === false,
+      }),
     };
   } catch (thrown) {
     const error = TuttiError.from(thrown);
@@ -128,7 +131,7 @@ async function readWithVariables(
   const set = (files?: PlanFiles): ReturnType<PlanChecker['withVariables']> =>
     options.stack!.withVariables(text, Object.fromEntries(entries), files);
   const first = await set();
-  if (!uploadVariables) return { ...(await readFiles(text, options, signal)), differing: first.differing };
+  if (!uploadVariables) return { ...(await readFiles(text, options, signal)), differing: first.declared };
   // Variables may choose the included files, which may read further variables.
   const content = await readFiles(first.text, options, signal);
   const second = await set(content.files);

@@ -187,7 +187,7 @@ describe('upload', () => {
       JSON.stringify({ profile: null, uploadProfile: null, variables, uploadVariables }),
     );
     const { context, progress } = leader.context({}, stackWith({ googleAudiences: `https://${host}.example` }));
-    await upload.run(context, ['examples/pulumi/plan.yaml'], { ...options, ...given });
+    await upload.run(context, ['examples/pulumi/plan.yaml'], { ...options, ...(given as object) });
     expect(progress.filter((line) => line.includes('uploadVariables')).join()).toMatch(told);
     expect(await leader.storage.read('my-plans', 'plan.yaml')).toContain(`https://${host}.example`);
     const { metadata } = (await leader.storage.versions('my-plans', 'plan.yaml')).at(-1)!;

@@ -39,6 +39,8 @@ export interface PlanWithVariables {
   readonly text: string;
   /** The variables for which the plan had another value, or none. */
   readonly differing: readonly string[];
+  /** Those that the plan declares. Any other name may also be a column of its data, and is no reason for a warning. */
+  readonly declared: readonly string[];
   /** Why some of them could not be set. */
   readonly problems: readonly string[];
 }
@@ -53,7 +55,7 @@ export function withStackVariables(
   if (first.text === original) return first;
   // The new values may choose other included files, which read further variables.
   const second = setVariables(first.text, variables, files);
-  return { ...second, differing: [...new Set([...first.differing, ...second.differing])] };
+  return { ...second, declared: first.declared, differing: [...new Set([...first.differing, ...second.differing])] };
 }
 
 function setVariables(
@@ -62,7 +64,7 @@ function setVariables(
   files: PlanFiles,
 ): PlanWithVariables {
   const readable = editable(original);
-  if (readable === null) return { text: original, differing: [], problems: [] };
+  if (readable === null) return { text: original, differing: [], declared: [], problems: [] };
   const root = readable.document.value;
   const resolved = new ResolvedDocument(readable.document, files).value;
   const read = new Set(namesRead([root, resolved]));
@@ -84,7 +86,8 @@ function setVariables(
     }
     differing.push(name);
   }
-  return { text: differing.length === 0 ? original : text, differing, problems };
+  const declared = differing.filter((name) => declaredValues(root, name).length > 0);
+  return { text: differing.length === 0 ? original : text, differing, declared, problems };
 }
 
 /** Returns the names in all placeholders. A minus may be part of a name, or stand between two: `${count-1}`. */

@@ -21,6 +21,7 @@ it.each<[string, object, string[]]>([
   expect({ ...set, text: parse(set.text) as unknown }).toEqual({
     text: { scenarios: [], ...plan },
     differing,
+    declared: text.startsWith('config') ? [] : differing,
     problems: [],
   });
 });
@@ -31,7 +32,7 @@ it.each([
   'variables: { site: [',
   '',
 ])('leaves %j as it is', (text) => {
-  expect(withStackVariables(text, stack)).toEqual({ text, differing: [], problems: [] });
+  expect(withStackVariables(text, stack)).toEqual({ text, differing: [], declared: [], problems: [] });
 });
 
 it('says why a value does not fit', () => {

@@ -1,15 +1,17 @@
 import { createHash } from 'node:crypto';
-import { unlessMissing } from '../../../node/src/for-infra/google.ts';
-import { notesIn, type StackTest } from '../../../node/src/for-infra/nodes.ts';
-import type { Storage, StoredVersion } from '../cloud/google/storage.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { unlessMissing } from '../../../../node/src/for-infra/google.ts';
+import { notesIn, type StackTest } from '../../../../node/src/for-infra/nodes.ts';
+import type { Storage, StoredVersion } from '../google/storage.ts';
 import {
   identityMetadata,
   planObject,
   requestObject,
   type RequestPlace,
   requestPlaces,
+  revisionObject,
   type TestIdentity,
-} from '../plan/test-request.ts';
+} from '../../plan/test-request.ts';
 
 /** A version of the plan that the stack has uploaded. */
 export interface TestVersion {
@@ -18,6 +20,8 @@ export interface TestVersion {
   readonly uploadedAt: string;
   /** Absent if Pulumi's provider has uploaded the plan, as it did up to 0.6.0. */
   readonly test?: StackTest | undefined;
+  /** When an update began to deploy another revision, if one has. */
+  readonly outdatedAt?: string | undefined;
 }
 
 /** What the config bucket remembers of a stack's tests. All lists begin with the oldest. */
@@ -34,26 +38,37 @@ export interface StackVersions {
 export async function readVersions(storage: Pick<Storage, 'versions'>, bucket: string): Promise<StackVersions> {
   const all = (await unlessMissing(storage.versions(bucket, planObject))) ?? [];
   const plans = all.filter(({ name }) => name === planObject);
+  const requests = all.filter(({ name }) => name === requestObject);
+  const seen = new Set<string>();
   const tests = plans.flatMap((version) => {
     const { test } = notesIn(version.metadata);
     // Unlike a stack, neither gcloud nor `tutti cloud upload` turns caching off.
     if (test === undefined && version.cacheControl !== 'no-store') return [];
+    // A copy of an earlier version has its metadata too, but is somebody's upload.
+    if (test !== undefined && seen.has(JSON.stringify(test))) return [];
+    seen.add(JSON.stringify(test));
     return {
       ...version,
       submission: `gs://${bucket}/${planObject}#${version.generation}`,
       uploadedAt: version.updated,
+      outdatedAt: all.slice(all.indexOf(version)).find(({ name }) => name === revisionObject)?.updated,
       test,
     };
   });
-  const requests = all.filter(({ name }) => name === requestObject);
   return { isNew: all.length === 0, requests, tests, hasPlan: plans.some(({ isLive }) => isLive) };
 }
 
 /** Chooses the object that Pulumi manages, so that upgrading a stack neither repeats its test nor deletes an upload. */
 export function placeFor(versions: StackVersions, identity: TestIdentity): RequestPlace {
+  const request = versions.requests.findLast(({ isLive }) => isLive);
   // After a refresh, Pulumi would upload a deleted plan again.
-  const isManaged = versions.hasPlan && !versions.requests.some(({ isLive }) => isLive);
-  return isManaged && providerUpload(versions, identity) !== undefined ? requestPlaces.inherited : requestPlaces.usual;
+  if (request === undefined)
+    return versions.hasPlan && providerUpload(versions, identity) ? requestPlaces.inherited : requestPlaces.usual;
+  // Only the update that writes a request may start it, so a request that an earlier update has left open is written anew.
+  const isOpen = versionFor(versions, request, identity) === undefined;
+  return isOpen === (request.cacheControl === 'no-cache')
+    ? requestPlaces.usual
+    : { ...requestPlaces.usual, cacheControl: 'no-cache' };
 }
 
 /** Returns the stack's last version if the provider has uploaded it for this very test. */
@@ -89,6 +104,28 @@ export async function currentRequest(
   if (request === undefined || !hasMetadataOf(request, identity)) return undefined;
   return (await storage.read(bucket, requestObject)).normalize() === identity.text.normalize() ? request : undefined;
 }
+
+/** Returns the tests that are certainly the stack's. Once it makes requests, a version without one may be anybody's. */
+export function ownTests({ requests: [first], tests }: StackVersions): StackVersions['tests'] {
+  return tests.filter(
+    ({ test, updated }) =>
+      test !== undefined || first === undefined || Date.parse(updated) <= Date.parse(first.updated),
+  );
+}
+
+/** Returns the test that the stack's last update has asked for, unless that update has not uploaded it. */
+export function latestTest(versions: StackVersions): TestVersion | undefined {
+  const request = versions.requests.findLast(({ isLive }) => isLive);
+  if (request === undefined) return versions.tests.at(-1);
+  const last = ownTests(versions).at(-1);
+  const isTakenOver =
+    last?.test === undefined && last?.md5 === request.md5 && isDeepStrictEqual(last.metadata, request.metadata);
+  return last?.test?.request === request.generation || isTakenOver ? last : undefined;
+}
+
+/** Returns whether a version was uploaded with the triggers of this test. */
+export const hasTriggersOf = ({ test, metadata }: StackVersions['tests'][number], identity: TestIdentity): boolean =>
+  (test?.triggers ?? metadata.triggers ?? '') === (identityMetadata(identity).triggers ?? '');
 
 function hasMetadataOf({ metadata }: StoredVersion, identity: TestIdentity): boolean {
   const { files, triggers } = identityMetadata(identity);

@@ -1,11 +1,15 @@
-import { filesDigestIn, versionOf } from '../../../node/src/for-infra/nodes.ts';
-import { type ExitCode, exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { regionsWithoutLoad, type RunReport } from '../../../node/src/load/results.ts';
-import type { TestVersion } from './versions.ts';
+import { filesDigestIn, versionOf } from '../../../../node/src/for-infra/nodes.ts';
+import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { regionsWithoutLoad, type RunReport } from '../../../../node/src/load/results.ts';
+import type { TestVersion } from './stack-tests.ts';
 
 /** Returns whether this version started the run, and was not just added to a run in progress. */
 export const isOwnRun = ({ run }: RunReport, { submission }: TestVersion): boolean =>
   versionOf(run.submission ?? '') === submission;
+
+/** Says why a version that was added to this run has no result. */
+export const withoutOwnRun = ({ run }: RunReport): string =>
+  `the plan only set the load of ${run.id}, which had begun before, and got no run of its own`;
 
 /** How a run differs from the test that the stack asked for. */
 export interface Deviation {
@@ -17,7 +21,11 @@ export interface Deviation {
  * Returns why a test's own run proves no pass, whatever its verdict is, or null. `files` is the `filesDigest` of the test,
  * if it is known. Older nodes check none of this before they start.
  */
-export function deviationOf(report: RunReport, { test }: TestVersion, files = test?.files): Deviation | null {
+export function deviationOf(
+  report: RunReport,
+  { test, outdatedAt }: TestVersion,
+  files = test?.files,
+): Deviation | null {
   if (files !== undefined && filesDigestIn(report.run.submission ?? '') !== files)
     return {
       exitCode: exitCodes.unexpected,
@@ -25,6 +33,11 @@ export function deviationOf(report: RunReport, { test }: TestVersion, files = te
     };
   if (report.loadChanges.length > 0)
     return { exitCode: exitCodes.unexpected, reason: 'the load was changed during the run' };
+  if (
+    outdatedAt !== undefined &&
+    Date.parse(report.run.startedAt ?? '') + report.run.durationMs > Date.parse(outdatedAt)
+  )
+    return { exitCode: exitCodes.unexpected, reason: 'another revision was deployed before the run had ended' };
   const silent = report.missingRegions ?? regionsWithoutLoad(report, Object.keys(test?.nodes ?? {}));
   return silent.length === 0
     ? null
