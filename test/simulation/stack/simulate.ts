@@ -18,10 +18,10 @@ for (let seed = Number(values.from); seed < Number(values.from) + Number(values.
     const { message } = error as Error;
     // An undone fix may break further promises, so the search goes on for the one that it is known for.
     if (values.undo !== undefined && !undoneFixes[values.undo]!.foundAs.test(message.split('\n')[0]!)) return [];
-    console.log(message);
+    process.stdout.write(`${message}\n`);
     process.exit(1);
   });
   for (const kind of kinds) outcomes.set(kind, (outcomes.get(kind) ?? 0) + 1);
-  console.error(`seed ${seed} is done`);
+  process.stderr.write(`seed ${seed} is done\n`);
 }
-for (const kind of [...outcomes.keys()].sort()) console.log(`${kind}: ${outcomes.get(kind)!}`);
+for (const kind of [...outcomes.keys()].sort()) process.stdout.write(`${kind}: ${outcomes.get(kind)!}\n`);

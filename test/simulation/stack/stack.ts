@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { CloudContext } from '../../../infra/src/cloud/command.ts';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
 import type { UpContext } from '../../../infra/src/plain-up/context.ts';
@@ -83,6 +84,12 @@ export interface Update {
   readonly cancel: () => void;
 }
 
+interface Command {
+  readonly context: CloudContext & { readonly progress: (line: string) => void };
+  readonly lines: string[];
+  readonly cancel: () => void;
+}
+
 /** A stack whose updates run the real hooks of the program, around a model of what Pulumi does to objects and machines. */
 export class SimulatedStack extends StackNodes {
   checkout: Checkout = {
@@ -108,13 +115,13 @@ export class SimulatedStack extends StackNodes {
   }
 
   /** Starts a command on a user's machine. */
-  command(onPlan: (version: string) => void = () => undefined) {
+  command(onPlan: (version: string) => void = () => undefined): Command {
     const clock = new MachineClock(this.sim.world, 0, 0);
     const { context, progress: lines } = fakeContext({ nowMs: () => clock.nowMs(), pause: (ms) => sleep(clock, ms) });
     const storage = this.storage.forCommand(clock, onPlan);
     return {
       context: { ...context, storage, progress: context.printer.progress },
-      lines: lines as string[],
+      lines,
       cancel: () => void (clock.gate = () => undefined),
     };
   }
@@ -157,7 +164,7 @@ export class SimulatedStack extends StackNodes {
       ...context,
       compute: { ...context.compute, machines },
       isPreview: options.preview === true,
-      status: (status) => void (status && update.statuses.push(status)),
+      status: (status) => void update.statuses.push(...(status ? [status] : [])),
       fail: (message) => void update.failures.push(message),
       abort: (message) => Promise.reject(new Error(message)),
     };

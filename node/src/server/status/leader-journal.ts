@@ -166,7 +166,7 @@ export class LeaderJournal {
       } catch (thrown) {
         const { code, message } = TuttiError.from(thrown);
         if (code === 'UPGRADE_NEEDED' && change.records.some(({ label }) => label !== undefined))
-          return this.#commit({ ...change, records: change.records.map(({ label: _, ...record }) => record) });
+          return this.#commit({ ...change, records: change.records.map(({ label: _label, ...record }) => record) });
         if (code === 'UPGRADE_NEEDED') return void (this.#local = journal);
         log.debug({ why: message }, 'could not commit a status record yet; retrying');
         await waitUntil(clock, clock.nowMs() + retryAfterMs, signal);

@@ -175,7 +175,7 @@ describe('upload', () => {
     expect(/^"?profile"?: .?smoke/m.test(await leader.storage.read('my-plans', 'plan.yaml'))).toBe(!isWarned);
   });
 
-  it.each([
+  it.each<[boolean, object, string, RegExp]>([
     [true, {}, 'staging', /the stack sets site/],
     [true, { var: [['site', 'https://mine.example']] }, 'mine', /^$/],
     [false, {}, 'shop', /^warning: .*own value for the variable site/],
@@ -187,7 +187,7 @@ describe('upload', () => {
       JSON.stringify({ profile: null, uploadProfile: null, variables, uploadVariables }),
     );
     const { context, progress } = leader.context({}, stackWith({ googleAudiences: `https://${host}.example` }));
-    await upload.run(context, ['examples/pulumi/plan.yaml'], { ...options, ...(given as object) });
+    await upload.run(context, ['examples/pulumi/plan.yaml'], { ...options, ...given });
     expect(progress.filter((line) => line.includes('uploadVariables')).join()).toMatch(told);
     expect(await leader.storage.read('my-plans', 'plan.yaml')).toContain(`https://${host}.example`);
     const { metadata } = (await leader.storage.versions('my-plans', 'plan.yaml')).at(-1)!;
