@@ -89,6 +89,7 @@ async function deployNext(
   say(
     `pulumi up: ${outputs.verdictSummary as string}; ${received!} requests from ${senders.length} addresses; baseline: ${baseline?.label ?? 'none'}`,
   );
+  if (report.verdict.kind !== 'valid') say(`verdict: ${JSON.stringify(report.verdict)}`);
   return deployed;
 }
 
@@ -114,7 +115,8 @@ async function changeNothing(deployer: Deployer, last: Deployed, say: Say): Prom
   const before = await observe();
   assert.doesNotMatch(await stack.run('preview'), /^ +[-+~] (verdict|exitCode|reports)/m);
   const { outputs } = await deployer.outcomeOf(deployer.startUp('--refresh'));
-  assert.deepEqual(outputs, last.outputs);
+  // Each update postpones the time limit on Cloud Run.
+  assert.deepEqual({ ...outputs, cloudRun: null }, { ...last.outputs, cloudRun: null });
   assert.deepEqual(await observe(), before);
   say('pulumi preview, pulumi up --refresh: started no load, and kept the verdict');
 }
