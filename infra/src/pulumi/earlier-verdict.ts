@@ -18,11 +18,12 @@ const noVerdict = {
  */
 export async function withdrawEarlierVerdict(): Promise<void> {
   const stack = runtime.getStackResource();
-  if (runtime.isDryRun() || stack === undefined) return;
+  if (stack === undefined) return;
   // An engine that cannot show the earlier outputs must not block the update.
   const found: unknown = await runtime.invoke('pulumi:pulumi:getResource', { urn: stack.urn }).catch(() => ({}));
   const { state } = found as { readonly state?: Readonly<Record<string, unknown>> };
-  if (typeof state?.verdict !== 'string') return;
+  // A preview asks too. Otherwise it would plan to delete the built-in provider that answers.
+  if (runtime.isDryRun() || typeof state?.verdict !== 'string') return;
   // After an exception, the SDK would register no outputs, which brings the earlier ones back. But it registers only once.
   stack['registerOutputs']({ ...state, ...noVerdict });
   stack['getData']().then(

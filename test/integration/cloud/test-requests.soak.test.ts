@@ -6,6 +6,7 @@ import { useRelease } from '../../cloud/engine/release.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import type { Stack } from '../../cloud/engine/stack.ts';
 import { small, stackWith } from '../../cloud/proof/stacks.ts';
+import type { ResourceHooks } from '../../cloud/provider/fake-project.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { owner, Principal } from '../../support/cloud/iam/principal.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
@@ -25,8 +26,8 @@ interface Opened {
   readonly upload: () => void;
 }
 
-async function open(test: TestContext): Promise<Opened> {
-  const sandbox = await PulumiSandbox.open(await availableOrSkip(test, findPulumi));
+async function open(test: TestContext, hooks: ResourceHooks = {}): Promise<Opened> {
+  const sandbox = await PulumiSandbox.open(await availableOrSkip(test, findPulumi), hooks);
   onTestFinished(() => sandbox.close());
   const leader = new FakeLeader(sandbox);
   const stack = await stackWith(sandbox, {
@@ -110,4 +111,26 @@ it('each test runs once while only the provider reaches the bucket', { timeout }
   sandbox.google.user = owner;
   await stack.configure({ 'tutti:wait': 'true' });
   expect(await up()).toEqual([0, 'run-2']);
+});
+
+it('`up` starts a test that an earlier update could not upload, and `destroy` does not', { timeout }, async (test) => {
+  let losesAccess = false;
+  const { sandbox, stack, leader, up }: Opened = await open(test, {
+    made({ inputs }) {
+      if (losesAccess && inputs.name === 'plan.yaml.test/') sandbox.google.user = Principal.user();
+      return Promise.resolve();
+    },
+  });
+  const leaveRequestOpen = async (...flags: readonly string[]): Promise<void> => {
+    losesAccess = true;
+    await expect(up(...flags)).rejects.toThrow('cannot start the test');
+    losesAccess = false;
+    sandbox.google.user = owner;
+  };
+  await leaveRequestOpen();
+  expect(await up()).toEqual([1, 'run-1']);
+  expect(await up()).toEqual([0, 'run-1']);
+  await leaveRequestOpen(...rerun);
+  await stack.run('destroy', '--yes', '--skip-preview', '--run-program');
+  expect([leader.runs, sandbox.google.machines]).toEqual([1, []]);
 });
