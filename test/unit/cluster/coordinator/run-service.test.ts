@@ -255,6 +255,7 @@ it.each([
       checkPlan: checkPlanHere,
       state: () => ({ run: null, submissions: [], sources: [] }),
       timingsAdvice: () => null,
+      exclusively: (step: () => unknown) => step(),
       waitForMembers: () => [],
       shareDigestKey: () => Promise.resolve(),
       members: () => [],
