@@ -13,7 +13,7 @@ import { ManualClock } from '../../support/manual-clock.ts';
 
 const plain = { token: null, ca: null, cert: null, key: null, serverName: null, verify: true };
 const readers: Record<string, (url: URL) => Promise<unknown>> = {
-  'a node': (url) => sendRequest(url.origin, { method: 'GET', path: '/runs/1', headers: {}, body: null }, 3_000),
+  'a node': (url) => sendRequest(url.origin, { method: 'GET', path: '/runs/1/report', headers: {}, body: null }, 3_000),
   Consul: (url) => keysBeside({ consul: { url, ...plain }, key: 'plan.yaml' })('users.csv', neverAborted),
   async 'Cloud Storage'(endpoint) {
     const client = await loadStorageClient({ endpoint, credentials: noCredentials });
