@@ -46,16 +46,20 @@ const loadLayers = 'plan schedule result measure secrets generator judge validat
   ' ',
 );
 
+/** These folders of load/ only compute, so other parts may import any of their files. */
+const pureFolders = '(plan|schedule|result|measure|secrets|judge|aggregate)';
+const pureLoad = `load/${pureFolders}/`;
+
 export default {
   forbidden: [
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'no-unresolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
     enteredThrough('consensus', 'index', 'hosting', 'joining', 'consul', 'network'),
     // `tutti run` starts its generators before it loads the rest, so that both load at the same time.
-    enteredThrough('load', '[^/]+', 'run/generators/generator-launcher'),
+    enteredThrough('load', '[^/]+', `${pureFolders}/.+`, 'run/generators/generator-launcher'),
     {
       name: 'infra-uses-entry-files',
-      comment: 'import from node/src/for-infra or lib/, or from an entry file of load/',
+      comment: 'import from node/src/for-infra or lib/, or from an entry file or a pure folder of load/',
       severity: 'error',
       from: { path: '^infra/' },
       to: { path: ours, pathNot: `${ours}(for-infra|load|lib)/` },
@@ -92,17 +96,17 @@ export default {
     ),
     only('load/generator/http', 'load/generator/(event-loop|queue|response)', 'load/(plan|measure|secrets)/', 'lib/'),
     only('load', 'settings/', 'lib/'),
-    only('report', 'load/(plans|plan-text|results|comparisons|saved-results|accounting).ts', 'lib/'),
-    only('cluster/state', 'load/(plans|stored-plans|results|accounting).ts', 'lib/'),
+    only('report', pureLoad, 'load/(plan-text|comparisons|saved-results).ts', 'lib/'),
+    only('cluster/state', pureLoad, 'load/stored-plans.ts', 'lib/'),
     only('cluster/coordinator', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster/agent', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster', 'consensus/', 'load/', 'lib/'),
     only('integrations', 'lib/'),
     only('settings', 'lib/'),
     // Only a replay's play sends anything. The rest reads a page with the generators' parser, so that it finds what they do.
-    except(only('import', 'load/(plans|parsing).ts', 'lib/'), 'import/replay/play.ts'),
+    except(only('import', 'load/(plan|secrets)/', 'load/parsing.ts', 'lib/'), 'import/replay/play.ts'),
     only('import/replay', 'import/', 'load/', 'settings/', 'lib/'),
-    only('web', 'report/', 'load/(plans|results|comparisons).ts', 'lib/'),
+    only('web', 'report/', pureLoad, 'load/comparisons.ts', 'lib/'),
     only('outputs', 'report/', 'load/', 'integrations/google/credentials.ts', 'settings/', 'lib/'),
     only('server', 'cluster/', 'consensus/', 'integrations/', 'outputs/', 'report/', 'load/', 'settings/', 'lib/'),
     {
@@ -122,7 +126,7 @@ export default {
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
     except(pureOfPlatform('load/plan'), 'load/plan/expression/'),
     except(pureOfPlatform('report'), 'report/thread/'),
-    onlyInfra('plan', 'outputs.ts', `${ours}(load/traffic|load/plans|for-infra/settings).ts`),
+    onlyInfra('plan', 'outputs.ts', `${ours}load/plan/`, `${ours}(load/traffic|for-infra/settings).ts`),
     onlyInfra('config', 'plan/'),
     onlyInfra('boot', 'plan/', `${ours}for-infra/settings.ts`),
     onlyInfra('bundle', 'config/', 'plan/', `${ours}for-infra/nodes.ts`),

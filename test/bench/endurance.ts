@@ -6,7 +6,7 @@ import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { RunReport } from '../../node/src/load/results.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { TestCluster } from '../e2e/support/cluster.ts';
 import { tutti } from '../e2e/support/tutti.ts';
 import { exitOnSignals } from '../support/end-with-us.ts';

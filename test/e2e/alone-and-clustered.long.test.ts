@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { type RunReport, stepsOf } from '../../node/src/load/results.ts';
+import { stepsOf } from '../../node/src/load/judge/figures/steps.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 import { planFile } from './support/plan-file.ts';
 import { tutti } from './support/tutti.ts';

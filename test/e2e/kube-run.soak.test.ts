@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { roleRules } from '../../node/src/cli/kube/rights.ts';
-import type { RunReport } from '../../node/src/load/results.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import type { ClusterHealth } from '../../node/src/server/api/health.ts';
 import { pipeThrough } from '../support/kubernetes/tools.ts';
 import { kubeTimeoutMs, type KubeUser, patiently, smallPods, useKubernetes } from './support/kube-run.ts';

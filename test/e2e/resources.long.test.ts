@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { sumBy } from '../../node/src/lib/sum.ts';
-import type { RunReport } from '../../node/src/load/results.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { renderJunit } from '../../node/src/report/junit.ts';
 import { openServer } from '../integration/load/generator/run-iterations.ts';
 import { TestCluster } from './support/cluster.ts';

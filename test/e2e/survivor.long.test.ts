@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { RunReport } from '../../node/src/load/results.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 import { bucketStore, statusReader } from './support/plan-stores.ts';
 import { tutti } from './support/tutti.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { RunReport } from '../../node/src/load/results.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 import { bucketStore, consulStore, statusReader } from './support/plan-stores.ts';
 import { Started } from './support/started.ts';

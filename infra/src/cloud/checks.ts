@@ -1,6 +1,6 @@
 /** The checks before a change of a stack, which both `tutti cloud up` and plain `pulumi up` make. */
 
-import type { Plan } from '../../../node/src/load/plans.ts';
+import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import type { StackConfig } from '../config/schema.ts';
 import { natWarnings, spotWarnings, timeLimitWarnings } from '../plan-limits.ts';
 import { planCluster } from '../plan/cluster-plan.ts';

@@ -1,4 +1,6 @@
-import { hostsOf, type Plan, type SecretValues } from '../../../node/src/load/plans.ts';
+import { hostsOf } from '../../../node/src/load/plan/destinations.ts';
+import type { Plan } from '../../../node/src/load/plan/plan.ts';
+import type { SecretValues } from '../../../node/src/load/plan/secrets.ts';
 import { type Obstacle, whyUnreachable } from '../plan-limits.ts';
 import type { Reach } from '../plan/network.ts';
 

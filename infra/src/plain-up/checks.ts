@@ -8,7 +8,7 @@ import { GoogleFailure, unlessMissing } from '../../../node/src/for-infra/google
 import { healthObject, labelsFormat, stopNameOf, variablesWarning } from '../../../node/src/for-infra/nodes.ts';
 import { readTextFile } from '../../../node/src/lib/text/read-text.ts';
 import { applyOverrides, withStackVariables } from '../../../node/src/load/editing.ts';
-import { planLimits } from '../../../node/src/load/plans.ts';
+import { planLimits } from '../../../node/src/load/plan/limits.ts';
 import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../cloud/checks.ts';
 import { readProgress } from '../cloud/uploads/live-progress.ts';
 import { configBucketOf, foundersObject } from '../components/buckets.ts';

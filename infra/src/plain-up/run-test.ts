@@ -1,7 +1,7 @@
 import { allowedMsOf, renderReport } from '../../../node/src/for-infra/commands.ts';
 import { visibleLines, visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { exitCodeMeanings, exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { courseTexts, headlineOf, headlineText } from '../../../node/src/load/results.ts';
+import { courseTexts, headlineOf, headlineText } from '../../../node/src/load/judge/findings/headline.ts';
 import { filesDigest } from '../../../node/src/load/running.ts';
 import { CloudFailure } from '../cloud/failure.ts';
 import { followUpload, type NodesState, type UploadOutcome } from '../cloud/results.ts';

@@ -1,4 +1,5 @@
-import { peakOf, type Plan } from '../../../node/src/load/plans.ts';
+import { peakOf } from '../../../node/src/load/plan/estimates.ts';
+import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import { type Traffic, trafficOf } from '../../../node/src/load/traffic.ts';
 import { egressUsdPerGb } from './prices.ts';
 

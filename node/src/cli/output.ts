@@ -4,7 +4,7 @@ import { visibleJson } from '../lib/escape/json.ts';
 import { visibleLines, visibleText } from '../lib/escape/terminal.ts';
 import { type ExitCode, exitCodes } from '../lib/exit-codes.ts';
 import { sourceStack } from '../lib/process/source-stack.ts';
-import type { RunReport } from '../load/results.ts';
+import type { RunReport } from '../load/result/schema/report.ts';
 import { renderReport, type TextOptions } from '../report/text/render-report.ts';
 import type { PlanOrigin } from './results/out/report-plan.ts';
 import type * as Writer from './results/out/write-reports.ts';

@@ -1,4 +1,4 @@
-import type { RunProgress } from '../load/results.ts';
+import type { RunProgress } from '../load/result/progress.ts';
 import { openOutputs, type Output, type RunOutput } from '../load/running.ts';
 import { isOver } from './state/reducer/transitions.ts';
 import type { ClusterState, Run } from './state/state.ts';

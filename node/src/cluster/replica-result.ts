@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Consensus, Entry } from '../consensus/index.ts';
 import { TuttiError } from '../lib/errors.ts';
-import { buildReportInSlices } from '../load/accounting.ts';
-import type { RunReport } from '../load/results.ts';
+import { buildReportInSlices } from '../load/aggregate/build-report.ts';
+import type { RunReport } from '../load/result/schema/report.ts';
 import { incompleteInput } from './state/incomplete-run.ts';
 import { apply, decodeCommand } from './state/reducer/reducer.ts';
 import { isOver } from './state/reducer/transitions.ts';

@@ -1,5 +1,5 @@
 import { TuttiError } from '../lib/errors.ts';
-import { isStoppable, type RunProgress } from '../load/results.ts';
+import { isStoppable, type RunProgress } from '../load/result/progress.ts';
 import type { ClusterState } from './state/state.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { sampleIntervals } from '../load/running.ts';
+import { withoutData } from '../load/plan/files/without-data.ts';
 import { Outbox } from './agent/outbox.ts';
 import { decodeInterval, encodeInterval } from './state/agent-messages.ts';
 import type { CommandBody } from './state/commands.ts';
@@ -9,9 +9,10 @@ import { IntervalCollector } from './coordinator/controllers/interval-collector.
 import { mergeBatch } from './coordinator/controllers/merge-batch.ts';
 import type { Clock } from '../lib/clock.ts';
 import { invariant } from '../lib/invariant.ts';
-import { type Plan, withoutData } from '../load/plans.ts';
+import type { Plan } from '../load/plan/plan.ts';
+import { newestRules } from '../load/result/compat/counting-rules.ts';
 import { createReplicatedState } from './replicated-state.ts';
-import { newestRules } from '../load/results.ts';
+import { sampleIntervals } from '../load/running.ts';
 
 const name = 'warm-up';
 const agent: AgentRef = { node: name, session: name, region: '' };

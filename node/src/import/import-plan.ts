@@ -1,8 +1,10 @@
 import { TuttiError } from '../lib/errors.ts';
 import { sumBy } from '../lib/sum.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
-import { longerTimesFor, type Plan, secretsIn, type SecretValues } from '../load/plans.ts';
 import { parsePlan } from '../load/parsing.ts';
+import { longerTimesFor } from '../load/plan/extent.ts';
+import type { Plan } from '../load/plan/plan.ts';
+import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';
 import { withOrigin, withPlanHeaders } from './http/headers.ts';
 import { changesSomething, hasStandIn } from './http/request.ts';
 import { Omissions, tooLarge } from './omissions.ts';

@@ -1,5 +1,5 @@
 import { isNestedDeeper } from '../lib/text/json-depth.ts';
-import { planLimits } from '../load/plans.ts';
+import { planLimits } from '../load/plan/limits.ts';
 import { parseLenientJson, parseLenientYaml } from './pasted/documents.ts';
 import { isCurl, isDocument, isJson, withoutWrapping } from './pasted/wrapping.ts';
 import { refuse } from './reader.ts';

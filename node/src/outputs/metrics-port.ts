@@ -5,7 +5,7 @@ import { hasBearerToken } from '../lib/net/bearer-token.ts';
 import { isOwnHost, ownHostNames } from '../lib/net/host-header.ts';
 import { limitConnections } from '../lib/net/limit-connections.ts';
 import { nodeHttp } from '../lib/net/node-http.ts';
-import { buildReport, type ReportInput } from '../load/accounting.ts';
+import { buildReport, type ReportInput } from '../load/aggregate/build-report.ts';
 import type { Output } from '../load/running.ts';
 import type { Log } from '../lib/log.ts';
 

@@ -1,13 +1,7 @@
 import { clip } from '../lib/text/clip.ts';
 import { formatCounted } from '../lib/text/format-number.ts';
-import {
-  type LoadPeriod,
-  type LoadReport,
-  type Period,
-  ratesText,
-  type RunReport,
-  type ScenarioReport,
-} from '../load/results.ts';
+import { ratesText } from '../load/judge/findings/held-text.ts';
+import type { LoadPeriod, LoadReport, Period, RunReport, ScenarioReport } from '../load/result/schema/report.ts';
 import { columnsOf, valueOver } from './columns.ts';
 import type { Color } from './series-colors.ts';
 import { counted, level, percentileSeries, type Series, type Span } from './series.ts';

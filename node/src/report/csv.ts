@@ -1,23 +1,20 @@
 import { csvLine } from '../lib/escape/csv.ts';
 import { sum, sumBy } from '../lib/sum.ts';
-import { errorCategories } from '../load/accounting.ts';
-import { phases } from '../load/plans.ts';
-import {
-  type Breakdown,
-  type Features,
-  groupsOf,
-  headlineOf,
-  measuredSteps,
-  type MetricReport,
-  type Percentiles,
-  type Period,
-  requestRateOf,
-  type RunReport,
-  stalledMs,
-  type StepReport,
-  stepsOf,
-  timeOfScenario,
-} from '../load/results.ts';
+import { groupsOf, measuredSteps, stepsOf } from '../load/judge/figures/steps.ts';
+import { headlineOf } from '../load/judge/findings/headline.ts';
+import { stalledMs } from '../load/judge/findings/stalls.ts';
+import { errorCategories } from '../load/measure/measurements.ts';
+import { phases } from '../load/measure/phases.ts';
+import { requestRateOf, timeOfScenario } from '../load/result/rates.ts';
+import type {
+  Breakdown,
+  Features,
+  MetricReport,
+  Percentiles,
+  Period,
+  RunReport,
+  StepReport,
+} from '../load/result/schema/report.ts';
 import { kinds } from './kinds/kinds.ts';
 import { requestsOfRegion, requestsOfRun } from './tables/requests.ts';
 import { unmeasuredColumns } from './compat/figures.ts';

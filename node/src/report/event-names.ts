@@ -1,4 +1,4 @@
-import type { TimelineEvent } from '../load/results.ts';
+import type { TimelineEvent } from '../load/judge/findings/stalls.ts';
 
 const eventNames = {
   nodeLost: 'Node lost',

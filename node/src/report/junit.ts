@@ -1,26 +1,17 @@
 import { visibleText } from '../lib/escape/terminal.ts';
 import { type Markup, markup, markupLines } from '../lib/escape/markup.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
-import {
-  attemptsOf,
-  caveatOf,
-  describeActual,
-  exitCodeOf,
-  type GroupReport,
-  headlineOf,
-  headlineText,
-  isTotalFailure,
-  type ListedThreshold,
-  listedThresholds,
-  type RunReport,
-  type StepReport,
-  teardownFailure,
-  timeNotes,
-  totalFailure,
-  verdictText,
-  wordsOf,
-} from '../load/results.ts';
-import { phases } from '../load/plans.ts';
+import { exitCodeOf } from '../load/judge/exit-code.ts';
+import { attemptsOf, timeNotes } from '../load/judge/figures/times.ts';
+import { totalFailure } from '../load/judge/findings/failed-requests.ts';
+import { headlineOf, headlineText } from '../load/judge/findings/headline.ts';
+import { teardownFailure } from '../load/judge/findings/setup-teardown.ts';
+import { caveatOf, describeActual, type ListedThreshold, listedThresholds } from '../load/judge/findings/thresholds.ts';
+import { verdictText } from '../load/judge/findings/verdict-text.ts';
+import { isTotalFailure } from '../load/judge/total-failure.ts';
+import { wordsOf } from '../load/measure/kinds/kinds.ts';
+import { phases } from '../load/measure/phases.ts';
+import type { GroupReport, RunReport, StepReport } from '../load/result/schema/report.ts';
 import { formatCount, formatCounted } from '../lib/text/format-number.ts';
 import { bodiesNote, exampleTime, traceLink } from './content/examples.ts';
 import { assertionLines, exampleLines } from './text/failure-sections.ts';

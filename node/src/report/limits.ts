@@ -1,5 +1,6 @@
 import { formatRunTime } from '../lib/text/format-number.ts';
-import { exactValue, type RunReport, type ThresholdCondition, type ThresholdReport } from '../load/results.ts';
+import { exactValue } from '../load/judge/findings/thresholds.ts';
+import type { RunReport, ThresholdCondition, ThresholdReport } from '../load/result/schema/report.ts';
 import type { Color } from './series-colors.ts';
 import type { Span } from './series.ts';
 

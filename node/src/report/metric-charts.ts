@@ -1,17 +1,17 @@
 import { capitalized } from '../lib/text/format-number.ts';
-import {
-  attemptsOf,
-  choosesStep,
-  type MetricPeriod,
-  type MetricReport,
-  type Period,
-  type RunReport,
-  stepsOf,
-  type ThresholdCondition,
-  type ThresholdReport,
-  thresholdSentence,
-} from '../load/results.ts';
-import { isServerTiming, serverTimingPrefix } from '../load/plans.ts';
+import { stepsOf } from '../load/judge/figures/steps.ts';
+import { attemptsOf } from '../load/judge/figures/times.ts';
+import { thresholdSentence } from '../load/judge/findings/thresholds.ts';
+import { isServerTiming, serverTimingPrefix } from '../load/plan/metrics.ts';
+import { choosesStep } from '../load/plan/step-classes.ts';
+import type {
+  MetricPeriod,
+  MetricReport,
+  Period,
+  RunReport,
+  ThresholdCondition,
+  ThresholdReport,
+} from '../load/result/schema/report.ts';
 import { palette } from './activity.ts';
 import { isFiltered, type Limit, limitOf, limitsOn, thresholdsOn } from './limits.ts';
 import type { Color } from './series-colors.ts';

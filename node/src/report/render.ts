@@ -2,7 +2,7 @@ import { capacityHtmlStart, capacityMarkdownStart } from './capacity/render.ts';
 import { comparisonHtmlStart } from './compare/render-html.ts';
 import { comparisonMarkdownStart } from './compare/render-markdown.ts';
 import { htmlStart, renderHtml } from './html/page.ts';
-import type { RunReport } from '../load/results.ts';
+import type { RunReport } from '../load/result/schema/report.ts';
 import { csvStart, renderCsv } from './csv.ts';
 import type { DerivedFormat, ShownPlan } from './formats.ts';
 import { junitStart, renderJunit } from './junit.ts';

@@ -1,4 +1,4 @@
-import type { RunReport } from '../load/results.ts';
+import type { RunReport } from '../load/result/schema/report.ts';
 import { lossList, lostRowList, warningList } from './content/problems.ts';
 import { assertionTable, classTable } from './tables/requests.ts';
 import type { List, Table } from './tables/table.ts';

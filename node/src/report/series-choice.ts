@@ -1,4 +1,5 @@
-import { type Bins, errorsByCount, type Period, type RunReport } from '../load/results.ts';
+import { errorsByCount } from '../load/judge/findings/errors.ts';
+import type { Bins, Period, RunReport } from '../load/result/schema/report.ts';
 import type { KindReport } from './kinds/kind.ts';
 import { kindsIn } from './kinds/kinds.ts';
 import { isSigned, series, type Series, type Span, valueIn } from './series.ts';

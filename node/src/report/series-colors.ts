@@ -1,5 +1,5 @@
-import type { ErrorCategory } from '../load/accounting.ts';
-import type { Phase } from '../load/plans.ts';
+import type { ErrorCategory } from '../load/measure/measurements.ts';
+import type { Phase } from '../load/measure/phases.ts';
 
 /** Each colour of the charts has a value for the light theme and one for the dark theme. web/page.css repeats them. */
 export const colors = {

@@ -1,5 +1,6 @@
-import type { ErrorCategory } from '../load/accounting.ts';
-import { type Bins, isLowerBound, type Period, type RunPeriod } from '../load/results.ts';
+import { isLowerBound } from '../load/judge/figures/times.ts';
+import type { ErrorCategory } from '../load/measure/measurements.ts';
+import type { Bins, Period, RunPeriod } from '../load/result/schema/report.ts';
 import { type Color, colorOfCause, seriesColors } from './series-colors.ts';
 import { formatNumber } from '../lib/text/format-number.ts';
 

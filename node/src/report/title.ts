@@ -1,4 +1,5 @@
-import { type RunReport, shortName } from '../load/results.ts';
+import { shortName } from '../load/plan/limits.ts';
+import type { RunReport } from '../load/result/schema/report.ts';
 
 /** Returns the name of the plan, or else the name of its file, or else its target. */
 export const titleOf = ({ run }: Pick<RunReport, 'run'>): string =>

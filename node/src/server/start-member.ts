@@ -10,7 +10,7 @@ import { warmUpIntervals } from '../cluster/warm-up.ts';
 import { unsentIntervalWriter } from '../cluster/agent/unsent-interval-saver.ts';
 import { systemClock } from '../lib/clock.ts';
 import { ownContainer } from '../lib/process/container.ts';
-import { createGeneratorPool } from '../load/running.ts';
+import { buildReportInSlices } from '../load/aggregate/build-report.ts';
 import type { ApiBackend } from './api/backend.ts';
 import { createBackend, createAdminBackend } from './api/member-backend.ts';
 import { withOfferedFiles } from './large-files/node-files.ts';
@@ -26,7 +26,7 @@ import { statusWriter } from './status/writers.ts';
 import { reportInput } from '../cluster/state/views.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
-import { buildReportInSlices } from '../load/accounting.ts';
+import { createGeneratorPool } from '../load/running.ts';
 import type { History } from '../load/saved-results.ts';
 import type { Consensus } from '../consensus/index.ts';
 

@@ -1,7 +1,7 @@
 import { type ComponentChild, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { visibleText } from '../lib/escape/terminal.ts';
-import type { LiveView } from '../load/results.ts';
+import type { LiveView } from '../load/result/progress.ts';
 import type { Handover } from './connection/handover.ts';
 import type { Alert } from './status.ts';
 import { quietButton } from './parts.ts';

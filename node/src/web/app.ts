@@ -1,6 +1,6 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { isStoppable, type LiveView } from '../load/results.ts';
+import { isStoppable, type LiveView } from '../load/result/progress.ts';
 import { titleOf } from '../report/title.ts';
 import { Banner, Notices } from './alerts.ts';
 import { follow } from './connection/follow.ts';

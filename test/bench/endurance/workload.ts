@@ -5,7 +5,7 @@ import { createSecureServer, type ServerHttp2Session } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { sumBy } from '../../../node/src/lib/sum.ts';
-import type { RunReport } from '../../../node/src/load/results.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { makeTlsIdentity } from '../../integration/consensus/transport/support/certificates.ts';
 
 const users = 12;

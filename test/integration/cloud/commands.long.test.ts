@@ -11,7 +11,7 @@ import { upload } from '../../../infra/src/cloud/commands/upload.ts';
 import { CloudFailure } from '../../../infra/src/cloud/failure.ts';
 import { storageOf } from '../../../infra/src/cloud/google/storage.ts';
 import { noCredentials } from '../../../node/src/for-infra/google.ts';
-import type { RunReport } from '../../../node/src/load/results.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { TestCluster } from '../../e2e/support/cluster.ts';
 import { clusterForTest, recorderForTest } from '../../e2e/support/for-test.ts';
 import { availableOrSkip } from '../../support/available.ts';

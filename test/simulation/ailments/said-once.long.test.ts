@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
-import { findingsOf, overviewOf, type RunReport } from '../../../node/src/load/results.ts';
+import { overviewOf } from '../../../node/src/load/judge/findings/overview.ts';
+import { findingsOf } from '../../../node/src/load/result/findings.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { byDepth } from '../../support/depth.ts';
 import { drawCase } from './cases.ts';
 import { runCase } from './run-case.ts';

@@ -3,7 +3,8 @@ import type { PlanSubmission } from '../../../node/src/cluster/coordinator/run-s
 import { decodeSnapshot, encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
-import { exitCodeOf, regionsWithoutLoad } from '../../../node/src/load/results.ts';
+import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
+import { regionsWithoutLoad } from '../../../node/src/load/judge/missing-regions.ts';
 import { closedPlanText, planText, SimulatedCluster } from './simulated-cluster.ts';
 
 const plan = planText(30, 4);

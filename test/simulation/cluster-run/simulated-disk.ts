@@ -8,7 +8,7 @@ import { sleep } from '../../../node/src/lib/clock.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import type { History } from '../../../node/src/load/history/history.ts';
 import { summarize } from '../../../node/src/load/history/kept-run.ts';
-import type { RunReport } from '../../../node/src/load/results.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { FakeConsensus } from './fake-consensus.ts';
 
 const keyOf = ({ id, submittedAtUnixMs }: Run): string =>

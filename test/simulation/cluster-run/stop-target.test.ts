@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterClient } from '../../../node/src/cli/cluster/client.ts';
 import { stopCurrentRun, stopRun } from '../../../node/src/cli/cluster/stop-run.ts';
-import type { LiveView } from '../../../node/src/load/results.ts';
+import type { LiveView } from '../../../node/src/load/result/progress.ts';
 import { settled, simulatedClient } from './simulated-client.ts';
 import { others, planText, runningAt, SimulatedCluster } from './simulated-cluster.ts';
 

@@ -4,7 +4,7 @@ import { uploadAndWake } from '../../../infra/src/cloud/commands/upload.ts';
 import { followRun } from '../../../node/src/cli/cluster/follow-run.ts';
 import { sleep } from '../../../node/src/lib/clock.ts';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
-import { exitCodeOf } from '../../../node/src/load/results.ts';
+import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
 import { settled, simulatedClient } from '../cluster-run/simulated-client.ts';
 import { planText as simplePlan } from '../cluster-run/simulated-cluster.ts';
 import type { Random } from '../world/random.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { LoadReport, RunPeriod, RunReport } from '../../../node/src/load/results.ts';
 import { courseCodes } from '../../../node/src/load/judge/course/codes.ts';
 import { mapSteps } from '../../../node/src/load/judge/figures/steps.ts';
+import type { LoadReport, RunPeriod, RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { pictureMarkup } from '../../../node/src/report/html/picture.ts';
 import { thresholdCharts } from '../../../node/src/report/metric-charts.ts';
 import { comparisonPicture } from '../../../node/src/report/picture/comparison-picture.ts';

@@ -1,5 +1,5 @@
 import { mapSteps } from '../../../node/src/load/judge/figures/steps.ts';
-import type { RunReport } from '../../../node/src/load/results.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 
 /** The words with which every medium names the problems that `withProblems` adds. */
 export const problems = [

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { renderView } from '../../../node/src/cli/terminal/view.ts';
-import type { RunReport } from '../../../node/src/load/results.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
 import { liveRun, progress } from '../cli/terminal/sample.ts';

@@ -1,6 +1,6 @@
 import { checkOutputFiles, printBeforeFailure, printReport } from '../../../../node/src/for-infra/commands.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { exitCodeOf } from '../../../../node/src/load/results.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
 import { CloudFailure } from '../failure.ts';

@@ -3,7 +3,10 @@ import { allowedMsOf, checkOutputFiles, loadPlanOrUrl } from '../../../../node/s
 import { valuesByName } from '../../../../node/src/for-infra/nodes.ts';
 import type { PlanPayload } from '../../../../node/src/for-infra/google.ts';
 import { sumBy } from '../../../../node/src/lib/sum.ts';
-import { mayUseTls, type Plan, planLimits, withBaseUrl } from '../../../../node/src/load/plans.ts';
+import { mayUseTls } from '../../../../node/src/load/plan/destinations.ts';
+import { planLimits } from '../../../../node/src/load/plan/limits.ts';
+import type { Plan } from '../../../../node/src/load/plan/plan.ts';
+import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import { existingAccountNotes } from '../../existing-account.ts';
 import { maxRunSecs } from '../../plan/runtime.ts';

@@ -1,6 +1,7 @@
 import { filesDigestIn, versionOf } from '../../../../node/src/for-infra/nodes.ts';
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { regionsWithoutLoad, type RunReport } from '../../../../node/src/load/results.ts';
+import { regionsWithoutLoad } from '../../../../node/src/load/judge/missing-regions.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import type { TestVersion } from './stack-tests.ts';
 
 /** Returns whether this version started the run, and was not just added to a run in progress. */

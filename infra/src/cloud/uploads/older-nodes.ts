@@ -1,8 +1,8 @@
 /** Nodes up to 0.5.0 write no status records, so only the result of a run can show that an upload changed its load. */
 
-import { termsOf } from '../../../../node/src/load/accounting.ts';
-import { schedulesOf } from '../../../../node/src/load/plans.ts';
-import type { RunReport } from '../../../../node/src/load/results.ts';
+import { schedulesOf } from '../../../../node/src/load/plan/schedules.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { termsOf } from '../../../../node/src/load/schedule/load-changes.ts';
 import type { DeployedPlan } from '../../plan-file.ts';
 
 /** The leader looks for a plan every ten seconds, and a change takes effect at the horizon. */

@@ -1,4 +1,4 @@
-import type { Plan } from '../../../../node/src/load/plans.ts';
+import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type { StackOutputs } from '../../outputs.ts';
 import { type CloudContext, type CommandOptions, textOf } from '../command.ts';
 import { CloudFailure } from '../failure.ts';

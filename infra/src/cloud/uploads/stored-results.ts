@@ -1,6 +1,6 @@
 import { incompleteFolder } from '../../../../node/src/for-infra/nodes.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import type { RunReport } from '../../../../node/src/load/results.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { CloudFailure } from '../failure.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';
 

@@ -1,6 +1,4 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { describeLoads, planFor, type SearchedPlan, warmUpMs } from '../../load/editing.ts';
-import { describeThreshold, planOf, PlanValueMask, type Threshold } from '../../load/plans.ts';
 import {
   type Capacity,
   concluded,
@@ -12,8 +10,13 @@ import {
   type SearchLimits,
   type SearchRun,
 } from '../../load/comparisons.ts';
+import { describeLoads, planFor, type SearchedPlan, warmUpMs } from '../../load/editing.ts';
+import { shortRate } from '../../load/judge/findings/held-text.ts';
+import { planOf } from '../../load/plan/schedules.ts';
+import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
 import { resultText } from '../../report/capacity/words.ts';
-import { type Overload, shortRate } from '../../load/results.ts';
+import type { Overload } from '../../load/result/schema/report.ts';
+import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
 import type { Runner } from './runners.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { createLog } from '../../lib/logger.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { runStandalone, withShownTarget } from '../../load/running.ts';
 import { configuredOutputs } from '../../outputs/configured.ts';
 import { readSettings } from '../../settings/read.ts';

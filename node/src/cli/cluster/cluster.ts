@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { ClusterHealth } from '../../server/api/health.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { addClusterOptions, clientOf, type ClusterOptions } from './connect.ts';
 import { addSummaryOptions, checkOutputFiles, printJson, printLine, printNote, printReport } from '../output.ts';
 import { describeProgress } from '../terminal/progress-line.ts';

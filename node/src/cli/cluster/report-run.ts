@@ -1,7 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
-import { exitCodeOf, type RunReport } from '../../load/results.ts';
+import { exitCodeOf } from '../../load/judge/exit-code.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { printNote, printReport, type ReportOptions } from '../output.ts';
 import { type ProgressLine, progressLine } from '../terminal/progress-line.ts';
 import type { ClusterClient } from './client.ts';

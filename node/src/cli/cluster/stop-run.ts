@@ -1,6 +1,6 @@
 import { stopTarget } from '../../cluster/stop-target.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { RunProgress } from '../../load/results.ts';
+import type { RunProgress } from '../../load/result/progress.ts';
 import type { RunClient } from './client.ts';
 import { survivorResult } from './survivors.ts';
 

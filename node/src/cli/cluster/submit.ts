@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan, PlanOverrides } from '../../load/editing.ts';
-import { clusterRatesProblem } from '../../load/results.ts';
-import type { PlanFiles } from '../../load/plans.ts';
+import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import { clusterRatesProblem } from '../../load/result/compat/notes.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts';

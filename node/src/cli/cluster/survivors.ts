@@ -1,5 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { printNote, printReport, type ReportOptions } from '../output.ts';
 import type { RunClient } from './client.ts';
 

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
-import type { RunProgress } from '../../load/results.ts';
+import type { RunProgress } from '../../load/result/progress.ts';
 import type { ClusterClient } from './client.ts';
 import { addClusterOptions, clientOf, type ClusterOptions } from './connect.ts';
 import { currentRun, pollIntervalMs } from './follow-run.ts';

@@ -2,7 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { RunList } from '../../load/comparisons.ts';
 import { apiCodeOf } from '../cluster/node-request.ts';
 import { newestFormat, passedValuesFormat } from '../../cluster/state/compat/formats.ts';
-import type { PlanFiles } from '../../load/plans.ts';
+import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 
 // Explains the answers of nodes that run an earlier release.

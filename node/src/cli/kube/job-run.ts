@@ -1,8 +1,10 @@
 import { unlessAborted } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { type Plan, planLimits } from '../../load/plans.ts';
-import type { RunProgress, RunReport } from '../../load/results.ts';
+import { planLimits } from '../../load/plan/limits.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import type { RunProgress } from '../../load/result/progress.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { runOfKey } from '../cluster/find-run.ts';
 import { currentRun, followRun } from '../cluster/follow-run.ts';

@@ -5,15 +5,11 @@ import { TuttiError } from '../../lib/errors.ts';
 import { isLoopback } from '../../lib/net/loopback.ts';
 import { generatorsFor } from '../../lib/process/container.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
-import {
-  isOutside,
-  isSecretName,
-  normalized,
-  type Plan,
-  regionsNamedIn,
-  secretsIn,
-  withBaseUrl,
-} from '../../load/plans.ts';
+import { isOutside, normalized } from '../../load/plan/files/plan-files.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import { regionsNamedIn } from '../../load/plan/schedules.ts';
+import { secretsIn, withBaseUrl } from '../../load/plan/secrets.ts';
+import { isSecretName } from '../../load/plan/template/template.ts';
 import { neededMemoryBytes } from '../../load/running.ts';
 import { readOtlpSettings } from '../../settings/outputs.ts';
 import { readSettings } from '../../settings/read.ts';

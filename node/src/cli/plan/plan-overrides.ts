@@ -1,7 +1,8 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDurationMs } from '../../lib/text/units.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
-import { isVariableName, planLimits, variableNameSyntax } from '../../load/plans.ts';
+import { planLimits } from '../../load/plan/limits.ts';
+import { isVariableName, variableNameSyntax } from '../../load/plan/template/template.ts';
 
 export const urlDefaults = { rate: 10, duration: '10s' } as const;
 

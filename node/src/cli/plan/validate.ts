@@ -1,14 +1,18 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { sumBy } from '../../lib/sum.ts';
-import { arrivalTimeMs, awaitedLoads, totalAt } from '../../load/accounting.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
-import { hasNoTimeLimit, type Plan, type Schedule, schedulesOf } from '../../load/plans.ts';
+import { describeLoadAndLength, describePlan, withWarnings } from '../../load/parsing.ts';
+import { hasNoTimeLimit } from '../../load/plan/estimates.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import { type Schedule, schedulesOf } from '../../load/plan/schedules.ts';
+import { arrivalTimeMs } from '../../load/schedule/arrivals.ts';
+import { awaitedLoads } from '../../load/schedule/chains.ts';
 import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
 import { sparkline } from '../../report/text/layout.ts';
 import { clip } from '../../report/text/width.ts';
 import { printJson, printLine } from '../output.ts';
 import { loadPlanSilently } from './plan-file.ts';
-import { describeLoadAndLength, describePlan, withWarnings } from '../../load/parsing.ts';
+import { totalAt } from '../../load/schedule/curve.ts';
 import { toStoredPlan } from '../../load/stored-plans.ts';
 
 const plotWidth = 60;

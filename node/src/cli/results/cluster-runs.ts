@@ -1,5 +1,5 @@
 import { newestFirst, type RunList } from '../../load/comparisons.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { explainMissingRuns } from '../compat/old-nodes.ts';
 

@@ -1,7 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { isSamePlan, type KeptRun } from '../../load/comparisons.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { clientOf, type ConnectionOptions, namesCluster } from '../cluster/connect.ts';
 import { printNote } from '../output.ts';
 import { clusterResult, clusterRuns } from './cluster-runs.ts';

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { TuttiError } from '../../lib/errors.ts';
 import { readBinaryFile, readBytes } from '../../lib/text/read-text.ts';
-import { maxResultBytes, readResult, unreadableResult } from '../../load/saved-results.ts';
 import { findRun, type RunList } from '../../load/comparisons.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import { maxResultBytes, readResult, unreadableResult } from '../../load/saved-results.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { clientOf, type ConnectionOptions, namesCluster } from '../cluster/connect.ts';
 import { survivorResult } from '../cluster/survivors.ts';

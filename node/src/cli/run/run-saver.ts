@@ -1,4 +1,4 @@
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { History, HistoryLimits } from '../../load/saved-results.ts';
 
 /** Saves one run in the user's history. Never rejects: a failure is only a warning, and keeps the exit code. */

@@ -1,7 +1,7 @@
 import { type ExitCode, exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
-import type { Plan } from '../../load/plans.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 
 /** A cluster that exists for one run. `tutti cloud run` and `tutti kube run` each provide one to `runOnce`. */

@@ -1,6 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { LastMessage } from '../../lib/log-throttle.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import { describeLoadEnd, type StopAnswer, stopCurrentRun, stopRun } from '../cluster/stop-run.ts';
 import { currentRun, outputProblems, showRun } from '../cluster/follow-run.ts';

@@ -5,7 +5,10 @@ import { createSecureContext } from 'node:tls';
 import type { PlanPayload } from '../../integrations/google/secrets/plan-payload.ts';
 import { visibleLines } from '../../lib/escape/terminal.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
-import { type Plan, RunSecrets, type SecretValues, type TrafficMask } from '../../load/plans.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import type { SecretValues } from '../../load/plan/secrets.ts';
+import { RunSecrets } from '../../load/secrets/run-secrets.ts';
+import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import { isFileSetting } from './setting-kinds.ts';
 
 type Texts = Readonly<Record<string, string>>;

@@ -1,5 +1,7 @@
 import { sum } from '../../lib/sum.ts';
-import { type Bins, binStartMs, isLowerBound, type RunPeriod, worstFailures } from '../../load/results.ts';
+import { isLowerBound } from '../../load/judge/figures/times.ts';
+import { worstFailures } from '../../load/judge/figures/undiluted.ts';
+import { type Bins, binStartMs, type RunPeriod } from '../../load/result/schema/report.ts';
 import { formatCount, formatMs, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';

@@ -1,19 +1,12 @@
-import {
-  caveatOf,
-  eventsOf,
-  failedShare,
-  listedThresholds,
-  overviewOf,
-  isDoubtful,
-  type LiveRun,
-  meaningsIn,
-  type NodeReport,
-  type RunProgress,
-  type RunReport,
-  stepsOf,
-  type UsageReport,
-  verdictText,
-} from '../../load/results.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { failedShare } from '../../load/judge/figures/times.ts';
+import { meaningsIn } from '../../load/judge/findings/errors.ts';
+import { overviewOf } from '../../load/judge/findings/overview.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
+import { caveatOf, listedThresholds } from '../../load/judge/findings/thresholds.ts';
+import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
+import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
+import type { NodeReport, RunReport, UsageReport } from '../../load/result/schema/report.ts';
 import { formatCount, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
 import { wrap, toneColors } from '../../report/text/layout.ts';
 import { shorten } from '../../report/text/width.ts';

@@ -1,6 +1,6 @@
 import { monotonicMs } from '../../lib/clock.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import type { LiveRun, RunProgress } from '../../load/results.ts';
+import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import { wantsColor } from '../output.ts';
 import { alarmText, describeProgress, hasEnded, hasStarted, warningsOf } from './progress-text.ts';
 import { Screen } from './screen.ts';

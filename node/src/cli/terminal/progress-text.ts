@@ -1,20 +1,11 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
-import {
-  errorsByCount,
-  failedThresholdCount,
-  formatBound,
-  isDoubtful,
-  isUnlimited,
-  iterationsText,
-  type LiveRun,
-  type RecentFigures,
-  type RunProgress,
-  shareText,
-  stageText,
-  type TimeName,
-  verdictText,
-  worstFailures,
-} from '../../load/results.ts';
+import { formatBound, type TimeName } from '../../load/judge/figures/times.ts';
+import { shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
+import { errorsByCount } from '../../load/judge/findings/errors.ts';
+import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
+import { failedThresholdCount } from '../../load/judge/findings/thresholds.ts';
+import { isDoubtful, isUnlimited, verdictText } from '../../load/judge/findings/verdict-text.ts';
+import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
 import { formatCount, formatCounted, formatRate, formatRunTime, shortTime } from '../../lib/text/format-number.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
 import { perSecond } from '../../report/series.ts';

@@ -1,13 +1,8 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import {
-  type Failures,
-  type LiveRun,
-  type RunProgress,
-  shareText,
-  stageText,
-  type TimeName,
-  worstFailures,
-} from '../../load/results.ts';
+import type { TimeName } from '../../load/judge/figures/times.ts';
+import { type Failures, shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
+import { stageText } from '../../load/judge/findings/setup-teardown.ts';
+import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import { formatCount, formatCounted, formatRate, shortTime } from '../../lib/text/format-number.ts';
 import { colorsFor } from '../../report/text/layout.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';

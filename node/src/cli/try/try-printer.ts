@@ -1,4 +1,6 @@
-import { hidden, type Scenario, type TrafficMask } from '../../load/plans.ts';
+import type { Scenario } from '../../load/plan/plan.ts';
+import { hidden } from '../../load/secrets/known-values.ts';
+import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import type {
   Decision,
   EndedIteration,

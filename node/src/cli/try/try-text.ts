@@ -2,6 +2,13 @@ import { isUtf8 } from 'node:buffer';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { sum } from '../../lib/sum.ts';
 import { clip } from '../../lib/text/clip.ts';
+import { withStatuses } from '../../load/judge/findings/errors.ts';
+import type { StepWords } from '../../load/measure/kinds/kind.ts';
+import { reportedKind, wordsOfKind } from '../../load/measure/kinds/kinds.ts';
+import { phases } from '../../load/measure/phases.ts';
+import { defaultStepName } from '../../load/plan/draft/steps.ts';
+import type { Scenario } from '../../load/plan/plan.ts';
+import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import type {
   Decision,
   ExtractedValue,
@@ -12,8 +19,6 @@ import type {
   TriedStep,
   Variables,
 } from '../../load/trial.ts';
-import { defaultStepName, phases, type Scenario, type TrafficMask } from '../../load/plans.ts';
-import { reportedKind, type StepWords, withStatuses, wordsOfKind } from '../../load/results.ts';
 import { paddingOf, widthOf } from '../../report/text/width.ts';
 import { formatBytes, formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';

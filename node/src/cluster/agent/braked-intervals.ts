@@ -1,13 +1,14 @@
-import { accountedIn, type EncodedInterval, type LoadCounts, loadsAfter, loadsOf } from '../../load/accounting.ts';
-import { schedulesOf } from '../../load/plans.ts';
-import { idleInterval } from '../../load/running.ts';
+import type { EncodedInterval, LoadCounts } from '../../load/measure/measurements.ts';
+import { accountedIn, loadsAfter, loadsOf } from '../../load/measure/merge.ts';
+import { schedulesOf } from '../../load/plan/schedules.ts';
+import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 import { brakeFormat } from '../state/compat/formats.ts';
 import { heldStripes } from '../state/reducer/held-stripes.ts';
 import { plannedEndMs } from '../state/reducer/settle.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
 import { agentKey, type Run } from '../state/state.ts';
 import { type AgentContext, readsFormat } from './context.ts';
-import { rulesOf } from '../../load/results.ts';
+import { idleInterval } from '../../load/running.ts';
 
 type AgentInterval = EncodedInterval & { readonly brakedAtMs?: number };
 

@@ -3,7 +3,8 @@ import type { AgentRef, ClusterState } from '../state/state.ts';
 import type { Consensus } from '../../consensus/index.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import type { LargeFile, Plan, SecretValues } from '../../load/plans.ts';
+import type { LargeFile, Plan } from '../../load/plan/plan.ts';
+import type { SecretValues } from '../../load/plan/secrets.ts';
 import type { CreateGenerators, RunOutput } from '../../load/running.ts';
 
 /** The part of the consensus that an agent needs. It talks to members and knows the leader, but never proposes. */

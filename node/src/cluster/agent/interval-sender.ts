@@ -2,7 +2,7 @@ import { agentMethods, encodeInterval } from '../state/agent-messages.ts';
 import { handOverFormat } from '../state/compat/formats.ts';
 import type { StartQuality } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import type { EncodedInterval } from '../../load/accounting.ts';
+import type { EncodedInterval } from '../../load/measure/measurements.ts';
 import { type AgentContext, readsFormat } from './context.ts';
 import { announceTransfer } from './announce-transfer.ts';
 import { Outbox } from './outbox.ts';

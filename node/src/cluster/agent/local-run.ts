@@ -1,6 +1,6 @@
-import { sendableUnder } from '../../load/accounting.ts';
+import { sendableUnder } from '../../load/measure/encoding/newer-fields.ts';
+import { brakeLeadMs, gracefulStopMsOf } from '../../load/plan/graceful-stop.ts';
 import type { Generators, GeneratorsListener, SharedValues } from '../../load/running.ts';
-import { brakeLeadMs, gracefulStopMsOf } from '../../load/plans.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
 import { tracksVisits } from '../state/reducer/visits.ts';

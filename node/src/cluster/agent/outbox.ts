@@ -1,4 +1,4 @@
-import type { EncodedInterval } from '../../load/accounting.ts';
+import type { EncodedInterval } from '../../load/measure/measurements.ts';
 
 /**
  * How many bytes of uncounted intervals a node keeps: about twenty minutes at the 50 KB a second that a busy plan with

@@ -1,5 +1,5 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { SecretValues } from '../../load/plans.ts';
+import type { SecretValues } from '../../load/plan/secrets.ts';
 import { agentMethods, decodePassedValues, decodeRunQuestion, encodePassedValues } from '../state/agent-messages.ts';
 import { isOver } from '../state/reducer/transitions.ts';
 import { standbyOf } from '../state/standby.ts';

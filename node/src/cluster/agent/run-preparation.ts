@@ -8,8 +8,8 @@ import { announceTransfer } from './announce-transfer.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext, ProvidedFiles } from './context.ts';
 import type { ValuesState } from './setup-teardown.ts';
-import { withEstimatedStarts } from '../../load/accounting.ts';
-import type { LargeFile } from '../../load/plans.ts';
+import type { LargeFile } from '../../load/plan/plan.ts';
+import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 import {
   type Generators,
   type GeneratorsListener,
@@ -17,7 +17,7 @@ import {
   readingTimeMs,
   seedOf,
 } from '../../load/running.ts';
-import { rulesOf } from '../../load/results.ts';
+import { withEstimatedStarts } from '../../load/schedule/chains.ts';
 
 /**
  * The leader commits an acknowledgement within a round trip or two. After this time, the acknowledgement counts as lost

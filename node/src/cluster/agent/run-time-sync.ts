@@ -3,7 +3,7 @@ import { mayResume } from '../state/reducer/horizon.ts';
 import type { StartInstant } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { type AgentContext, connectedNodes } from './context.ts';
-import { nodeSlew, SlewingClock, type StartMeasurement } from '../../load/accounting.ts';
+import { nodeSlew, SlewingClock, type StartMeasurement } from '../../load/schedule/slewing-clock.ts';
 
 /** A later reply would be too imprecise, and an unreachable node must not delay the next request. */
 const requestTimeoutMs = 1_000;

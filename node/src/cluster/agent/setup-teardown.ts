@@ -1,5 +1,6 @@
+import { type Hook, hooks } from '../../load/aggregate/setup-teardown.ts';
+import { countRows, findsRows } from '../../load/plan/found-rows.ts';
 import type { Generators, SharedValues } from '../../load/running.ts';
-import { type Hook, hooks, countRows, findsRows } from '../../load/accounting.ts';
 import { agentMethods, decodeSetupValues, encodeHookEnded } from '../state/agent-messages.ts';
 import { agentKey, type HookOutcome, type Run } from '../state/state.ts';
 import { askPeers } from './ask-peers.ts';

@@ -1,7 +1,9 @@
 import { agentKey } from '../state/state.ts';
 import { standbyOf, type StandbyOrder } from '../state/standby.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
-import { plainGet, type Plan, withoutData } from '../../load/plans.ts';
+import { withoutData } from '../../load/plan/files/without-data.ts';
+import { plainGet } from '../../load/plan/kinds/request/request-step.ts';
+import type { Plan } from '../../load/plan/plan.ts';
 import { type Generators, seedOf } from '../../load/running.ts';
 import type { AgentContext } from './context.ts';
 

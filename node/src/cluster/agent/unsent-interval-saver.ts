@@ -6,7 +6,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext } from './context.ts';
 import type { Generators } from '../../load/running.ts';
 import { maxUnsentBytesAfterStop, type Outbox } from './outbox.ts';
-import type { SlewingClock } from '../../load/accounting.ts';
+import type { SlewingClock } from '../../load/schedule/slewing-clock.ts';
 
 /** How long a cluster may commit nothing after the end of the plan before a node gives up and saves its intervals. */
 const quorumLostAfterMs = 60_000;

@@ -1,8 +1,10 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import { type Plan, regionsNamedIn, type SecretValues } from '../../load/plans.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import { regionsNamedIn } from '../../load/plan/schedules.ts';
+import type { SecretValues } from '../../load/plan/secrets.ts';
 import type { CheckSubmission } from '../../load/running.ts';
-import { totalConcurrency } from '../../load/accounting.ts';
+import { totalConcurrency } from '../../load/schedule/schedule-tables.ts';
 import type { BrakeMessage } from '../state/agent-messages.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { currentTerms } from '../state/reducer/load-change.ts';

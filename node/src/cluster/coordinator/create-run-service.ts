@@ -1,5 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { isStoppable, newestRules, type RunReport } from '../../load/results.ts';
+import { newestRules } from '../../load/result/compat/counting-rules.ts';
+import { isStoppable } from '../../load/result/progress.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { CheckSubmission } from '../../load/running.ts';
 import { asVersionMismatch, earlierRulesWarning } from '../state/compat/format-readers.ts';
 import { mayResume } from '../state/reducer/horizon.ts';

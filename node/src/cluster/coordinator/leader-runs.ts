@@ -1,19 +1,18 @@
 import { sleepUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { schedulesOf, type SecretValues, travellingBytes, warning } from '../../load/plans.ts';
+import { buildReportInSlices, prepareReport } from '../../load/aggregate/build-report.ts';
+import { unresolvedThresholds, withBaselineOf } from '../../load/judge/thresholds/applied-baseline.ts';
+import { travellingBytes } from '../../load/plan/files/plan-files.ts';
+import { pausesUnderRate } from '../../load/plan/pauses.ts';
+import { schedulesOf } from '../../load/plan/schedules.ts';
+import type { SecretValues } from '../../load/plan/secrets.ts';
+import { warning } from '../../load/plan/warning.ts';
+import type { LiveRun } from '../../load/result/progress.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { planHash } from '../../load/running.ts';
-import {
-  buildReportInSlices,
-  prepareReport,
-  changedLoads,
-  type LoadChange,
-  termFields,
-  termsOf,
-  unresolvedThresholds,
-  withBaselineOf,
-  pausesUnderRate,
-} from '../../load/accounting.ts';
-import type { LiveRun, RunReport } from '../../load/results.ts';
+import { termsOf } from '../../load/schedule/load-changes.ts';
+import { changedLoads, type LoadChange } from '../../load/schedule/requested-change.ts';
+import { termFields } from '../../load/schedule/schedule-tables.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { passedValuesFormat } from '../state/compat/formats.ts';
 import { rememberRegions } from '../state/expected-regions.ts';

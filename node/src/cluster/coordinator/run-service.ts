@@ -1,8 +1,10 @@
-import type { PlanFiles, SecretValues } from '../../load/plans.ts';
-import type { LoadChange } from '../../load/accounting.ts';
-import type { LiveRun, RunProgress, RunReport } from '../../load/results.ts';
+import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import type { SecretValues } from '../../load/plan/secrets.ts';
+import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
+import type { LoadChange } from '../../load/schedule/requested-change.ts';
 
-export type { RunProgress } from '../../load/results.ts';
+export type { RunProgress } from '../../load/result/progress.ts';
 
 export interface PlanSubmission {
   readonly planText: string;

@@ -1,13 +1,9 @@
 import { z } from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
-import {
-  byUsageField,
-  countNames,
-  type IntervalCounts,
-  type IterationCounts,
-  type NodeUsage,
-  optionalFields,
-} from '../../load/accounting.ts';
+import type { IntervalCounts } from '../../load/aggregate/counting.ts';
+import type { IterationCounts } from '../../load/measure/measurements.ts';
+import { countNames } from '../../load/measure/merge.ts';
+import { byUsageField, type NodeUsage, optionalFields } from '../../load/measure/node-usage.ts';
 import { blockRequest, hook, hookOutcome, loadCounts, visits } from './codec.ts';
 import type { CommandBody } from './commands.ts';
 import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';

@@ -1,5 +1,5 @@
-import { accountedIn, loadsOf } from '../../load/accounting.ts';
-import { type Schedule, schedulesOf } from '../../load/plans.ts';
+import { accountedIn, loadsOf } from '../../load/measure/merge.ts';
+import { type Schedule, schedulesOf } from '../../load/plan/schedules.ts';
 import { byAgent, agentOfKey, store } from './by-agent.ts';
 import { heldStripes, type Brakes } from './reducer/held-stripes.ts';
 import { lostSpans, plannedArrivals, plannedEndMs } from './reducer/settle.ts';

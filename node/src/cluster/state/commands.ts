@@ -1,14 +1,11 @@
-import type {
-  BlockRequest,
-  EncodedRegion,
-  Hook,
-  IntervalCounts,
-  LoadEnd,
-  LoadTerms,
-  NodeUsage,
-  Visits,
-} from '../../load/accounting.ts';
-import type { Plan } from '../../load/plans.ts';
+import type { IntervalCounts } from '../../load/aggregate/counting.ts';
+import type { EncodedRegion } from '../../load/aggregate/regions.ts';
+import type { Hook } from '../../load/aggregate/setup-teardown.ts';
+import type { NodeUsage } from '../../load/measure/node-usage.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import type { BlockRequest } from '../../load/schedule/blocks.ts';
+import type { LoadEnd, LoadTerms } from '../../load/schedule/types.ts';
+import type { Visits } from '../../load/schedule/visits.ts';
 import type { Journal } from './journal.ts';
 import type {
   Acknowledgement,

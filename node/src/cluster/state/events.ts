@@ -1,6 +1,6 @@
 import { formatRunTime } from '../../lib/text/format-number.ts';
-import type { RunEvent } from '../../load/results.ts';
-import { stopEvent } from '../../load/accounting.ts';
+import { stopEvent } from '../../load/aggregate/live-run.ts';
+import type { RunEvent } from '../../load/result/schema/report.ts';
 import { brakedRun } from './braked-run.ts';
 import { byAgent } from './by-agent.ts';
 import type { Run } from './state.ts';

@@ -1,4 +1,4 @@
-import { regionsNamedIn } from '../../load/plans.ts';
+import { regionsNamedIn } from '../../load/plan/schedules.ts';
 import { neverBegan } from './reducer/settle.ts';
 import { isOver } from './reducer/transitions.ts';
 import type { AgentRef, Run } from './state.ts';

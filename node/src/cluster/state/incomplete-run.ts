@@ -1,5 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
-import { accountedIn, type ReportInput, type ReportNode } from '../../load/accounting.ts';
+import type { ReportInput, ReportNode } from '../../load/aggregate/build-report.ts';
+import { accountedIn } from '../../load/measure/merge.ts';
 import { eventsOf } from './events.ts';
 import { lostSpans } from './reducer/settle.ts';
 import type { Run } from './state.ts';

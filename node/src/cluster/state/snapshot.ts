@@ -1,12 +1,8 @@
 import { invariant } from '../../lib/invariant.ts';
-import {
-  decodeRegion,
-  emptySeries,
-  type EncodedRegion,
-  encodeSample,
-  encodeScenario,
-  encodeStep,
-} from '../../load/accounting.ts';
+import { emptySeries } from '../../load/aggregate/counting.ts';
+import { decodeRegion, type EncodedRegion } from '../../load/aggregate/regions.ts';
+import { encodeSample } from '../../load/judge/thresholds/sample.ts';
+import { encodeScenario, encodeStep } from '../../load/measure/encoding/encoding.ts';
 import { checkReadable, firstFormat } from './compat/formats.ts';
 import { jsonPieces } from './json-pieces.ts';
 import { readPlan, writePlan } from './compat/literal-fields.ts';

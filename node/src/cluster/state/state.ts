@@ -1,5 +1,9 @@
-import type { Block, MeasuredRegion, NodeCounts, StripeTable, TimeSeries, Visits } from '../../load/accounting.ts';
-import type { Plan } from '../../load/plans.ts';
+import type { NodeCounts, TimeSeries } from '../../load/aggregate/counting.ts';
+import type { MeasuredRegion } from '../../load/judge/thresholds/windows.ts';
+import type { Plan } from '../../load/plan/plan.ts';
+import type { Block } from '../../load/schedule/blocks.ts';
+import type { StripeTable } from '../../load/schedule/types.ts';
+import type { Visits } from '../../load/schedule/visits.ts';
 import type { RunAnnotations } from './annotations.ts';
 import type { Journal } from './journal.ts';
 

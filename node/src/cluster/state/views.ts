@@ -1,21 +1,17 @@
 import { sumOfKnown } from '../../lib/sum.ts';
-import {
-  arrivalsBefore,
-  buildLiveRun,
-  createRegion,
-  hooks,
-  mayEndEarly,
-  noIntervals,
-  progressOf,
-  type ReportInput,
-  reportInputOf,
-  type ReportNode,
-  type RunTally,
-  sumOfLoads,
-  termsOf,
-} from '../../load/accounting.ts';
-import { countsByLoad, type Schedule, schedulesOf } from '../../load/plans.ts';
-import { type LiveRun, type RunProgress, shortName } from '../../load/results.ts';
+import type { ReportInput, ReportNode } from '../../load/aggregate/build-report.ts';
+import { noIntervals } from '../../load/aggregate/counting.ts';
+import { buildLiveRun } from '../../load/aggregate/live-run.ts';
+import { createRegion } from '../../load/aggregate/regions.ts';
+import { hooks } from '../../load/aggregate/setup-teardown.ts';
+import { progressOf, reportInputOf, type RunTally } from '../../load/aggregate/tally.ts';
+import { sumOfLoads } from '../../load/measure/merge.ts';
+import { shortName } from '../../load/plan/limits.ts';
+import { countsByLoad, type Schedule, schedulesOf } from '../../load/plan/schedules.ts';
+import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
+import { arrivalsBefore } from '../../load/schedule/arrivals.ts';
+import { termsOf } from '../../load/schedule/load-changes.ts';
+import { mayEndEarly } from '../../load/schedule/pools.ts';
 import { brakedRun, runEndMs } from './braked-run.ts';
 import { agentOfKey, assignedNow, byAgent, everAssigned, isReady } from './by-agent.ts';
 import { eventsOf } from './events.ts';

@@ -1,4 +1,4 @@
-import { planLimits } from '../../load/plans.ts';
+import { planLimits } from '../../load/plan/limits.ts';
 import { mostFrequent } from '../../lib/collections.ts';
 import { type Request } from '../http/request.ts';
 import { tooLarge } from '../omissions.ts';

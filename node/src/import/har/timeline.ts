@@ -1,4 +1,4 @@
-import { planLimits } from '../../load/plans.ts';
+import { planLimits } from '../../load/plan/limits.ts';
 import type { Omissions } from '../omissions.ts';
 import { type DraftNode, type DraftStep, isMessage, stepsOf, type ThinkTime } from '../plan/draft-plan.ts';
 

@@ -1,4 +1,4 @@
-import { planLimits } from '../../load/plans.ts';
+import { planLimits } from '../../load/plan/limits.ts';
 import { mostFrequent } from '../../lib/collections.ts';
 import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
 import type { Reader, ReaderParts } from '../reader.ts';

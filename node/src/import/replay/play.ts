@@ -1,6 +1,8 @@
 import { randomInt } from 'node:crypto';
-import { type Plan, type SecretValues, type Step, type TrafficMask, withBaseUrl } from '../../load/plans.ts';
+import type { Plan, Step } from '../../load/plan/plan.ts';
+import { type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
 import { NodeTokens } from '../../load/running.ts';
+import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import { type TriedStep, tryScenario, withShortPauses } from '../../load/trial.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { headerOf } from '../http/request.ts';

@@ -1,4 +1,4 @@
-import { builtinVariables } from '../../load/plans.ts';
+import { builtinVariables } from '../../load/plan/template/template.ts';
 import { getOrAdd } from '../../lib/collections.ts';
 
 /** Splits a name such as `X-CSRFToken` or `order_id` into words in lower case. */

@@ -1,4 +1,4 @@
-import { credentialField, credentialHeader } from '../../load/plans.ts';
+import { credentialField, credentialHeader } from '../../load/secrets/traffic-mask.ts';
 import { getOrAdd } from '../../lib/collections.ts';
 import { inSubprotocol, mapValues, type Place, type Request } from '../http/request.ts';
 import { looksRandom, Names, spaced, wordsOf } from '../text/names.ts';

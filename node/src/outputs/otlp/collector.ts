@@ -7,7 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { nodeHttp } from '../../lib/net/node-http.ts';
 import { retryAfterMs } from '../../lib/net/retry-after.ts';
-import { hideCredentials } from '../../load/plans.ts';
+import { hideCredentials } from '../../load/secrets/known-values.ts';
 import type { OtlpSettings } from '../../settings/outputs.ts';
 import { encodings, errorMessageOf, partialSuccessOf } from './messages.ts';
 

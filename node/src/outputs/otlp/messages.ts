@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs';
 import { orNull } from '../../lib/or-null.ts';
-import { type Histogram, middleOf } from '../../load/accounting.ts';
+import { type Histogram, middleOf } from '../../load/measure/histogram/histogram.ts';
 import { boundsUs, countsInBounds, type Labels, type Metric } from '../../report/metrics/metrics-page.ts';
 import type { OtlpSettings } from '../../settings/outputs.ts';
 

@@ -1,6 +1,6 @@
 import { type Clock, sleepUntil, waitUntil } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import { buildReport, type ReportInput } from '../../load/accounting.ts';
+import { buildReport, type ReportInput } from '../../load/aggregate/build-report.ts';
 import type { ObservedRun, Output, RunOutput } from '../../load/running.ts';
 import type { Metric } from '../../report/metrics/metrics-page.ts';
 import { runMetrics } from '../../report/metrics/run-metrics.ts';

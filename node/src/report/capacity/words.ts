@@ -1,6 +1,8 @@
-import { type Headline, ratesText, shortName, shortRate } from '../../load/results.ts';
-import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
 import { type Capacity, decisiveRuns, type SearchRun } from '../../load/comparisons.ts';
+import type { Headline } from '../../load/judge/findings/headline.ts';
+import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
+import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
+import { shortName } from '../../load/plan/limits.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 import { formatTime } from '../content/figures.ts';
 

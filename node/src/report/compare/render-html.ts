@@ -4,11 +4,11 @@ import { documentOf } from '../html/document.ts';
 import { highest, linearScale, logScale } from '../scales.ts';
 import { pictureMarkup } from '../html/picture.ts';
 import { comparisonPicture } from '../picture/comparison-picture.ts';
-import type { RunReport } from '../../load/results.ts';
+import { type Both, type ComparedStep, type Comparison, distributionsOf, sides } from '../../load/comparisons.ts';
 import { note, table } from '../html/table.ts';
 import { seriesColors } from '../series-colors.ts';
 import { capitalized, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import { type Both, type ComparedStep, type Comparison, distributionsOf, sides } from '../../load/comparisons.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { whatChanged } from './changes.ts';
 import {
   comparedMetricTable,

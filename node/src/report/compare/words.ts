@@ -1,5 +1,3 @@
-import { formatBound, type Headline, metricWords, type RunReport, runTimeText } from '../../load/results.ts';
-import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import {
   type Change,
   type ComparedFigure,
@@ -9,6 +7,12 @@ import {
   type Comparison,
   isLargeRise,
 } from '../../load/comparisons.ts';
+import { formatBound } from '../../load/judge/figures/times.ts';
+import type { Headline } from '../../load/judge/findings/headline.ts';
+import { metricWords } from '../../load/judge/findings/thresholds.ts';
+import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
+import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { labelledId, profileText, titleOf as titleOfRun } from '../title.ts';
 import { type Column, figure as figureColumn, type Table, tableOf, titleColumn, type Tone } from '../tables/table.ts';
 import { formatMetric } from '../tables/metrics.ts';

@@ -1,4 +1,5 @@
-import { rulesOf, type RunEvent, type RunPeriod, type RunReport } from '../../load/results.ts';
+import { rulesOf } from '../../load/result/compat/counting-rules.ts';
+import type { RunEvent, RunPeriod, RunReport } from '../../load/result/schema/report.ts';
 import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
 
 interface ImpliedEvent {

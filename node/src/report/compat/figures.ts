@@ -1,4 +1,5 @@
-import { rulesOf, type RunReport } from '../../load/results.ts';
+import { rulesOf } from '../../load/result/compat/counting-rules.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../series-colors.ts';
 import { counted, series } from '../series.ts';
 import { type Picture, traceOf } from '../picture/picture.ts';

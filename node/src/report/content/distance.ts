@@ -1,5 +1,5 @@
 import { formatMs } from '../../lib/text/format-number.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { Color } from '../series-colors.ts';
 import { requestsOfRegion, type RequestRow, roundTripColumns } from '../tables/requests.ts';
 import { figure, type Table, tableOf, titleColumn } from '../tables/table.ts';

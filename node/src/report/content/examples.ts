@@ -1,13 +1,8 @@
-import {
-  formatBound,
-  measuredSteps,
-  type NamedStep,
-  type RequestExample,
-  type RunReport,
-  stepsOf,
-  type StepWords,
-  wordsOf,
-} from '../../load/results.ts';
+import { measuredSteps, type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import { formatBound } from '../../load/judge/figures/times.ts';
+import type { StepWords } from '../../load/measure/kinds/kind.ts';
+import { wordsOf } from '../../load/measure/kinds/kinds.ts';
+import type { RequestExample, RunReport } from '../../load/result/schema/report.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
 
 /** Describes single requests. Their texts come from the target, so the caller must escape them. */

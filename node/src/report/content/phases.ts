@@ -1,14 +1,9 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
-import {
-  type Breakdown,
-  type NamedStep,
-  type PhaseReport,
-  type RunReport,
-  stepsOf,
-  wordsOf,
-} from '../../load/results.ts';
-import { type Phase, phases } from '../../load/plans.ts';
+import { type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import { wordsOf } from '../../load/measure/kinds/kinds.ts';
+import { type Phase, phases } from '../../load/measure/phases.ts';
+import type { Breakdown, PhaseReport, RunReport } from '../../load/result/schema/report.ts';
 import { formatTime } from './figures.ts';
 
 /** Where the time of requests went. Every medium draws these rows as stacked bars. */

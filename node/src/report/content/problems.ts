@@ -1,4 +1,5 @@
-import { lossCounters, type RunReport } from '../../load/results.ts';
+import { lossCounters } from '../../load/measure/counters.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { List } from '../tables/table.ts';
 import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';

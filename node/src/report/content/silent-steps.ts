@@ -1,4 +1,7 @@
-import { type LiveRun, type Period, type StepReport, type StepWords, wordsOf } from '../../load/results.ts';
+import type { StepWords } from '../../load/measure/kinds/kind.ts';
+import { wordsOf } from '../../load/measure/kinds/kinds.ts';
+import type { LiveRun } from '../../load/result/progress.ts';
+import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import { liveSteps } from '../tables/live.ts';
 

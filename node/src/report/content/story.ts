@@ -1,4 +1,7 @@
-import { attemptNoun, errorsByCount, eventsOf, type RunPeriod, type RunReport } from '../../load/results.ts';
+import { attemptNoun } from '../../load/judge/figures/steps.ts';
+import { errorsByCount } from '../../load/judge/findings/errors.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
+import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
 import { impliedEvents } from '../compat/events.ts';
 
 export interface Moment {

@@ -1,4 +1,7 @@
-import { failedLabel, type RunReport, runTimeText, shareText, shortName, worstFailures } from '../../load/results.ts';
+import { failedLabel, shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
+import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
+import { shortName } from '../../load/plan/limits.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { capitalized, formatCount, formatMs, formatRate } from '../../lib/text/format-number.ts';
 import type { Fact } from '../kinds/kind.ts';
 import { kindFacts } from '../kinds/kinds.ts';

@@ -1,5 +1,5 @@
 import type { Markup } from '../../lib/escape/markup.ts';
-import { type Bins, binStartMs, type Percentiles, type RunPeriod } from '../../load/results.ts';
+import { type Bins, binStartMs, type Percentiles, type RunPeriod } from '../../load/result/schema/report.ts';
 import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
 import { type Box, boxes, chart } from './chart.ts';
 import { xOf, yOf } from '../paths.ts';

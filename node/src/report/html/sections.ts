@@ -1,6 +1,7 @@
 import { type Markup, markup, markupLines } from '../../lib/escape/markup.ts';
 import type { ShownPlan } from '../formats.ts';
-import { missingDetailsNote, type RunReport } from '../../load/results.ts';
+import { missingDetailsNote } from '../../load/result/compat/notes.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatBytes, formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import { heatMap, histogramChart } from './distribution-charts.ts';
 import { note, shortTable, table } from './table.ts';

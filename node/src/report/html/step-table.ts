@@ -1,6 +1,7 @@
 import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
-import { type RunReport, stepsOf } from '../../load/results.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { phaseNames, type PhaseRow, phaseRows, phaseSegments, phasesIn } from '../content/phases.ts';
 import { hasResponses, varies } from '../series-choice.ts';
 import { phaseColors } from '../series-colors.ts';

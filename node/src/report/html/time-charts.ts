@@ -1,6 +1,7 @@
 import type { Markup } from '../../lib/escape/markup.ts';
 import { sumBy } from '../../lib/sum.ts';
-import { errorsByCount, type Period, type StepReport } from '../../load/results.ts';
+import { errorsByCount } from '../../load/judge/findings/errors.ts';
+import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { hasResponses, isSparse } from '../series-choice.ts';
 import { formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
 import { boxes, chart, dots, line, type Mark, sparkline, type Tip, type Chart } from './chart.ts';

@@ -1,4 +1,5 @@
-import type { Features, NamedStep, Percentiles, Period, RunReport, StepReport } from '../../load/results.ts';
+import type { NamedStep } from '../../load/judge/figures/steps.ts';
+import type { Features, Percentiles, Period, RunReport, StepReport } from '../../load/result/schema/report.ts';
 import type { Series } from '../series.ts';
 import type { Table } from '../tables/table.ts';
 

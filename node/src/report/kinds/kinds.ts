@@ -1,4 +1,5 @@
-import { type Features, type RunReport, stepsOf } from '../../load/results.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
+import type { Features, RunReport } from '../../load/result/schema/report.ts';
 import { groupTable } from '../tables/requests.ts';
 import type { Table } from '../tables/table.ts';
 import { conversations } from './conversation.ts';

@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatCounted, formatShare } from '../../lib/text/format-number.ts';
-import type { Features } from '../../load/results.ts';
+import type { Features } from '../../load/result/schema/report.ts';
 import { figure, tableOf, titleColumn } from '../tables/table.ts';
 import type { KindReport } from './kind.ts';
 

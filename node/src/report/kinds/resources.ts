@@ -1,6 +1,7 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
-import { type Features, stepsOf } from '../../load/results.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
+import type { Features } from '../../load/result/schema/report.ts';
 import type { KindReport } from './kind.ts';
 
 function unsentText({ resources }: Features): string {

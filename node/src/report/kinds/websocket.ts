@@ -1,5 +1,5 @@
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
-import type { Features } from '../../load/results.ts';
+import type { Features } from '../../load/result/schema/report.ts';
 import { level } from '../series.ts';
 import { figure, tableOf, text, titleColumn } from '../tables/table.ts';
 import type { KindReport } from './kind.ts';

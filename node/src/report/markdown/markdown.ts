@@ -1,4 +1,7 @@
-import { overviewOf, type RunReport, stepsOf, timeNotes } from '../../load/results.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { timeNotes } from '../../load/judge/figures/times.ts';
+import { overviewOf } from '../../load/judge/findings/overview.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { markdownText } from '../../lib/escape/markdown.ts';
 import { formatCount, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
 import {

@@ -1,6 +1,8 @@
-import { Histogram, metricsOf, type MetricValues, totalOf } from '../../load/accounting.ts';
-import { isServerTiming, type MetricType, serverTimingPrefix } from '../../load/plans.ts';
-import type { MetricReport, RunReport } from '../../load/results.ts';
+import { metricsOf } from '../../load/measure/extras.ts';
+import { Histogram } from '../../load/measure/histogram/histogram.ts';
+import { type MetricValues, totalOf } from '../../load/measure/metrics/metric-values.ts';
+import { isServerTiming, type MetricType, serverTimingPrefix } from '../../load/plan/metrics.ts';
+import type { MetricReport, RunReport } from '../../load/result/schema/report.ts';
 import type { Measured } from './measured-metrics.ts';
 import type { Labels, Metric, Sample, TimeSample } from './metrics-page.ts';
 

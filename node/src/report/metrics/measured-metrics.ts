@@ -1,6 +1,8 @@
 import { sumBy } from '../../lib/sum.ts';
-import { Histogram, type ReportInput, type StepMeasurements, together } from '../../load/accounting.ts';
-import { phases } from '../../load/plans.ts';
+import type { ReportInput } from '../../load/aggregate/build-report.ts';
+import { Histogram, together } from '../../load/measure/histogram/histogram.ts';
+import type { StepMeasurements } from '../../load/measure/measurements.ts';
+import { phases } from '../../load/measure/phases.ts';
 import type { Metric, Sample, TimeSample } from './metrics-page.ts';
 
 /** The measurements behind a report, which has only their percentiles. */

@@ -1,6 +1,6 @@
 import { Counter, Gauge, Registry } from 'prom-client';
 import { mapTexts, visibleLines } from '../../lib/escape/terminal.ts';
-import { type Histogram, middleOf } from '../../load/accounting.ts';
+import { type Histogram, middleOf } from '../../load/measure/histogram/histogram.ts';
 
 interface MetricOf<Type, Each> {
   readonly type: Type;

@@ -1,6 +1,6 @@
 import { Registry } from 'prom-client';
 import { type Metric, type PageOptions, renderPage, type Labels } from './metrics-page.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { runMetrics } from './run-metrics.ts';
 import type { Measured } from './measured-metrics.ts';
 

@@ -1,15 +1,15 @@
-import {
-  groupsOf,
-  type LoadReport,
-  type Percentiles,
-  type Rank,
-  rulesOf,
-  type RunReport,
-  stalledMs,
-  type StepReport,
-  type UsageReport,
-} from '../../load/results.ts';
-import { errorCategories } from '../../load/accounting.ts';
+import { groupsOf } from '../../load/judge/figures/steps.ts';
+import { stalledMs } from '../../load/judge/findings/stalls.ts';
+import { errorCategories } from '../../load/measure/measurements.ts';
+import { rulesOf } from '../../load/result/compat/counting-rules.ts';
+import type {
+  LoadReport,
+  Percentiles,
+  Rank,
+  RunReport,
+  StepReport,
+  UsageReport,
+} from '../../load/result/schema/report.ts';
 import type { KindGauge, StepCounter } from '../kinds/kind.ts';
 import { kindsIn } from '../kinds/kinds.ts';
 import type { Labels, Metric, NumberMetric, Sample, TimeSample } from './metrics-page.ts';

@@ -1,6 +1,6 @@
 import { capitalized } from '../../lib/text/format-number.ts';
 import { type Both, sides } from '../../load/comparisons.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../series-colors.ts';
 import { findingLabels, maxFindings } from './labels.ts';
 import type { Panel, Picture, Trace } from './picture.ts';

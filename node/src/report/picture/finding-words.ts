@@ -1,6 +1,6 @@
 import { clip } from '../../lib/text/clip.ts';
 import { formatCount, formatCounted, formatMs, formatNumber, formatShare } from '../../lib/text/format-number.ts';
-import type { Finding } from '../../load/results.ts';
+import type { Finding } from '../../load/result/schema/report.ts';
 
 /**
  * Shortens a finding to a label, because its sentence stands right above the picture. A code of a later release

@@ -1,6 +1,8 @@
 import { groupBy } from '../../lib/collections.ts';
 import { capitalized, clockTime } from '../../lib/text/format-number.ts';
-import { eventsOf, findingsOf, type RunReport, type TimelineEvent } from '../../load/results.ts';
+import { eventsOf, type TimelineEvent } from '../../load/judge/findings/stalls.ts';
+import { findingsOf } from '../../load/result/findings.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { lostNodeEvents } from '../compat/events.ts';
 import { eventName, eventTone } from '../event-names.ts';
 import { seriesColors } from '../series-colors.ts';

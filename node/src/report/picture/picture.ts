@@ -1,5 +1,5 @@
 import { clockTime, formatCount, formatRate } from '../../lib/text/format-number.ts';
-import { formatBound } from '../../load/results.ts';
+import { formatBound } from '../../load/judge/figures/times.ts';
 import { columnsOf, valueOver } from '../columns.ts';
 import type { Limit } from '../limits.ts';
 import type { Color } from '../series-colors.ts';

@@ -1,6 +1,7 @@
 import { sumBy } from '../../lib/sum.ts';
 import { capitalized } from '../../lib/text/format-number.ts';
-import { attemptNoun, type RunReport } from '../../load/results.ts';
+import { attemptNoun } from '../../load/judge/figures/steps.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { pictureWithoutTimeline } from '../compat/figures.ts';
 import { limitsOn } from '../limits.ts';
 import { hasResponses, isSparse, varies } from '../series-choice.ts';

@@ -1,5 +1,5 @@
 import { sum } from '../../lib/sum.ts';
-import { binStartMs, type RunPeriod } from '../../load/results.ts';
+import { binStartMs, type RunPeriod } from '../../load/result/schema/report.ts';
 import { columnsOf } from '../columns.ts';
 import { isSparse } from '../series-choice.ts';
 import { addHistograms, percentileSeries } from '../series.ts';

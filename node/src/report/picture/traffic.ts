@@ -1,12 +1,7 @@
 import { sum, sumBy } from '../../lib/sum.ts';
-import {
-  findingsOf,
-  type LoadPeriod,
-  measuredSteps,
-  type RunPeriod,
-  type RunReport,
-  type ScenarioReport,
-} from '../../load/results.ts';
+import { measuredSteps } from '../../load/judge/figures/steps.ts';
+import { findingsOf } from '../../load/result/findings.ts';
+import type { LoadPeriod, RunPeriod, RunReport, ScenarioReport } from '../../load/result/schema/report.ts';
 import type { Span } from '../series.ts';
 import { covers } from './picture.ts';
 

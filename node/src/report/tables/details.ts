@@ -1,5 +1,5 @@
 import { capitalized, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import {
   bodiesNote,
   exampleResult,

@@ -1,15 +1,11 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatRate } from '../../lib/text/format-number.ts';
-import type { ErrorCategory } from '../../load/accounting.ts';
-import {
-  errorsByCount,
-  type LiveRun,
-  type NamedStep,
-  type Period,
-  stepsOf,
-  type TimeName,
-  type Times,
-} from '../../load/results.ts';
+import { type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import type { TimeName, Times } from '../../load/judge/figures/times.ts';
+import { errorsByCount } from '../../load/judge/findings/errors.ts';
+import type { ErrorCategory } from '../../load/measure/measurements.ts';
+import type { LiveRun } from '../../load/result/progress.ts';
+import type { Period } from '../../load/result/schema/report.ts';
 import { perSecond } from '../series.ts';
 import { type Counts, failedColumn, failedShareColumn, requestsColumn, roundTripColumns } from './requests.ts';
 import {

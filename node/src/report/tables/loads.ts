@@ -1,12 +1,8 @@
 import { formatCount, shortTime } from '../../lib/text/format-number.ts';
-import {
-  isDoubtful,
-  isLimitedByTarget,
-  type IterationReport,
-  type LoadReport,
-  type RunReport,
-  shortRate,
-} from '../../load/results.ts';
+import { isLimitedByTarget } from '../../load/judge/blame.ts';
+import { shortRate } from '../../load/judge/findings/held-text.ts';
+import { isDoubtful } from '../../load/judge/findings/verdict-text.ts';
+import type { IterationReport, LoadReport, RunReport } from '../../load/result/schema/report.ts';
 import { type Column, figure, type Table, tableOf, text, type Tone } from './table.ts';
 
 /** The tables with a row for each load. */

@@ -1,6 +1,6 @@
 import { formatCount, formatCounted, formatMs, formatNumber, formatShare } from '../../lib/text/format-number.ts';
-import { isServerTiming, type MetricType } from '../../load/plans.ts';
-import type { MetricReport, RunReport } from '../../load/results.ts';
+import { isServerTiming, type MetricType } from '../../load/plan/metrics.ts';
+import type { MetricReport, RunReport } from '../../load/result/schema/report.ts';
 import { type Column, figure, type Table, tableOf, text } from './table.ts';
 
 /** The plan's own metrics and the server's timings, of the run or of one of its parts. The caller escapes the texts. */

@@ -1,5 +1,7 @@
 import { capitalized, formatCount } from '../../lib/text/format-number.ts';
-import type { NamedStep, RunReport, Times } from '../../load/results.ts';
+import type { NamedStep } from '../../load/judge/figures/steps.ts';
+import type { Times } from '../../load/judge/figures/times.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { type PhaseRow, phaseRows } from '../content/phases.ts';
 import { kindsIn } from '../kinds/kinds.ts';
 import { assertionTable } from './requests.ts';

@@ -1,19 +1,16 @@
 import { formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { explainErrors } from '../../load/judge/findings/errors.ts';
 import {
   caveatOf,
   describeActual,
-  explainErrors,
   isFlattered,
-  lossCounters,
-  lostTimeText,
-  type NodeReport,
   listedThresholds,
   outcomeOf,
-  type RunReport,
-  type ScenarioReport,
-  type StepReport,
-  stepsOf,
-} from '../../load/results.ts';
+} from '../../load/judge/findings/thresholds.ts';
+import { lostTimeText } from '../../load/judge/findings/verdict-text.ts';
+import { lossCounters } from '../../load/measure/counters.ts';
+import type { NodeReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
 import type { Moment } from '../content/story.ts';
 import { badIfFailed, type Column, figure, type Table, tableOf, text, timeColumns, stepColumn } from './table.ts';
 import { loadAccountingTable } from './loads.ts';

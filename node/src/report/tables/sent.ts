@@ -1,5 +1,6 @@
 import { formatCount } from '../../lib/text/format-number.ts';
-import { type NamedStep, type RunReport, stepsOf } from '../../load/results.ts';
+import { type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { figure, stepColumn, type Table, tableOf, text } from './table.ts';
 
 // The tables of what a run really sent.

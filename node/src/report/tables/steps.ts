@@ -1,12 +1,6 @@
-import {
-  type GroupReport,
-  groupsOf,
-  type NamedStep,
-  requestRateOf,
-  type RunReport,
-  type ScenarioReport,
-  stepsOf,
-} from '../../load/results.ts';
+import { groupsOf, type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import { requestRateOf } from '../../load/result/rates.ts';
+import type { GroupReport, RunReport, ScenarioReport } from '../../load/result/schema/report.ts';
 import { type RequestRow, requestsOfRegion, requestsOfRun } from './requests.ts';
 import { formatCount, formatCounted, formatRate } from '../../lib/text/format-number.ts';
 import { briefOf } from '../kinds/kinds.ts';

@@ -1,5 +1,7 @@
 import { formatCount, formatRate } from '../../lib/text/format-number.ts';
-import { failedShare, perSecondOf, type RunReport, type Times } from '../../load/results.ts';
+import { failedShare, type Times } from '../../load/judge/figures/times.ts';
+import { perSecondOf } from '../../load/result/rates.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { classRows, type Counts, type Requests, requestsOfRun } from './requests.ts';
 import { badIfFailed, figure, type Table, tableOf, titleColumn } from './table.ts';
 import { scenarioLabel } from './steps.ts';

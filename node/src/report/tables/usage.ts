@@ -1,5 +1,5 @@
 import { formatCount, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import type { Connections, NodeReport, RunReport, UsageReport } from '../../load/results.ts';
+import type { Connections, NodeReport, RunReport, UsageReport } from '../../load/result/schema/report.ts';
 import { type Column, columnsOfPart, figure, inGroup, type Table, tableOf, text } from './table.ts';
 
 /** How busy the generators of each node were, which shows whether they limited the load. */

@@ -1,13 +1,8 @@
 import { sumBy } from '../../lib/sum.ts';
-import {
-  type Cause,
-  causesOf,
-  causeText,
-  type RunReport,
-  type StepReport,
-  stepsOf,
-  wordsOf,
-} from '../../load/results.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { type Cause, causesOf, causeText } from '../../load/judge/findings/causes.ts';
+import { wordsOf } from '../../load/measure/kinds/kinds.ts';
+import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
 import { bodiesNote, exampleText, slowestRequests } from '../content/examples.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import type { Detail } from './detail.ts';

@@ -1,4 +1,5 @@
-import { isDoubtful, type LoadReport, type RunReport } from '../../load/results.ts';
+import { isDoubtful } from '../../load/judge/findings/verdict-text.ts';
+import type { LoadReport, RunReport } from '../../load/result/schema/report.ts';
 import { intensityOf } from '../activity.ts';
 import { loadColumns, loadTone } from '../tables/loads.ts';
 import { figure, type Table, tableOf } from '../tables/table.ts';

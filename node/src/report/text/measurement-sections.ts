@@ -1,12 +1,15 @@
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { explainErrors, type RunReport, shortRate, splitNotBuilt, timeNotes } from '../../load/results.ts';
+import { splitNotBuilt, timeNotes } from '../../load/judge/figures/times.ts';
+import { explainErrors } from '../../load/judge/findings/errors.ts';
+import { shortRate } from '../../load/judge/findings/held-text.ts';
+import { isServerTiming } from '../../load/plan/metrics.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 import type { Fact } from '../kinds/kind.ts';
 import { kindFacts } from '../kinds/kinds.ts';
 import { summaryTable } from '../tables/summary.ts';
 import { connectionsText } from '../tables/usage.ts';
 import { tableLines, withoutMinorColumns } from './table.ts';
-import { isServerTiming } from '../../load/plans.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { largestTimings, metricProblems, metricTable } from '../tables/metrics.ts';
 import { losses } from '../content/problems.ts';
 import { hookFacts } from '../content/summary.ts';

@@ -1,5 +1,6 @@
-import { type Phase, phases } from '../../load/plans.ts';
-import { missingDetailsNote, type RunReport } from '../../load/results.ts';
+import { type Phase, phases } from '../../load/measure/phases.ts';
+import { missingDetailsNote } from '../../load/result/compat/notes.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
 import { alignColumns, type Colors, type TextLines, wrap } from './layout.ts';
 import { paddingOf, widthOf } from './width.ts';

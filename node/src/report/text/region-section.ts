@@ -1,4 +1,4 @@
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { distanceBar, distanceKeys, distanceLegend, type DistanceRow, distanceRows } from '../content/distance.ts';
 import { failedShareColumn, requestsColumn, roundTripColumns } from '../tables/requests.ts';
 import { type Table, tableOf, timeColumns, titleColumn } from '../tables/table.ts';

@@ -1,15 +1,11 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import {
-  isDoubtful,
-  isLimitedByTarget,
-  ownDelayNote,
-  overviewOf,
-  type RunReport,
-  runTimeText,
-  shortName,
-  stepsOf,
-  verdictText,
-} from '../../load/results.ts';
+import { isLimitedByTarget } from '../../load/judge/blame.ts';
+import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { ownDelayNote } from '../../load/judge/figures/times.ts';
+import { overviewOf } from '../../load/judge/findings/overview.ts';
+import { isDoubtful, runTimeText, verdictText } from '../../load/judge/findings/verdict-text.ts';
+import { shortName } from '../../load/plan/limits.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { type Detail, fullDetail, levelsOfLong, levelsOfShort } from './detail.ts';
 import { failuresByStep, slowest, whatFailed } from './failure-sections.ts';
 import { allTotals, errors, mainTotals, metricSection, steps } from './measurement-sections.ts';

@@ -1,6 +1,8 @@
 import { sum } from '../../lib/sum.ts';
 import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
-import { eventsOf, type LoadReport, lostTimeText, type NodeReport, type RunReport } from '../../load/results.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
+import { lostTimeText } from '../../load/judge/findings/verdict-text.ts';
+import type { LoadReport, NodeReport, RunReport } from '../../load/result/schema/report.ts';
 import { type Colors, listLines, moreLine, sparkline, type TextLines, wrap } from './layout.ts';
 import { nodeColumns } from '../tables/run.ts';
 import { figure, tableOf } from '../tables/table.ts';

@@ -5,9 +5,8 @@ import {
   isFlattered,
   listedThresholds,
   outcomeOf,
-  type RunReport,
-  type ThresholdReport,
-} from '../../load/results.ts';
+} from '../../load/judge/findings/thresholds.ts';
+import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import { alignColumns, wrap, type Colors, type TextLines } from './layout.ts';
 
 /** Lists the thresholds. If there are more than `maxShown`, it only counts some of those that passed. */

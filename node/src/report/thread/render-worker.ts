@@ -2,7 +2,7 @@ import { parentPort } from 'node:worker_threads';
 import { maskPlan } from '../../load/plan-text.ts';
 import type { DerivedFormat, ShownPlan } from '../formats.ts';
 import { renderAs } from '../render.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 
 /** A job for the thread of a `ReportRenderer`: mask a plan, or render a report that is given as JSON. */
 export type RenderJob =

@@ -3,7 +3,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { shuttingDown, TuttiError } from '../../lib/errors.ts';
 import { JobThread, onceInARow } from '../../lib/async/job-thread.ts';
 import type { DerivedFormat, ShownPlan } from '../formats.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import type { RenderJob } from './render-worker.ts';
 import { jsonInSlices } from '../../load/saved-results.ts';
 

@@ -1,7 +1,7 @@
 import type { AdminBackend } from '../../consensus/hosting.ts';
 import type { Consensus, ConsensusStatus } from '../../consensus/index.ts';
 import type { Reloaded, RunService } from '../../cluster/coordinator/run-service.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 
 /** What the HTTP API needs from a node. */
 export interface ApiBackend {

@@ -11,7 +11,7 @@ import type { Consensus } from '../../consensus/index.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { renderMetrics } from '../../report/metrics/prometheus.ts';
 import { memberIds } from '../../consensus/joining.ts';
-import { buildReportInSlices } from '../../load/accounting.ts';
+import { buildReportInSlices } from '../../load/aggregate/build-report.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { PlanDelivery } from '../plan-source/source.ts';
 import { type Clock, systemClock } from '../../lib/clock.ts';

@@ -3,7 +3,7 @@ import { systemClock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { ReportRenderer } from '../../report/thread/report-renderer.ts';
 import { contentTypes, type DerivedFormat, derivedFormats, type ShownPlan } from '../../report/formats.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { shared } from './http/answers.ts';
 import { requireRun, taking } from './http/parameters.ts';
 import { authorizing, type TokenGuard } from './http/token-guard.ts';

@@ -8,11 +8,11 @@ import { messageOf, TuttiError } from '../../lib/errors.ts';
 import {
   filesSizeProblem,
   type FileSummary,
-  isSecretName,
   type PlanFiles,
-  planLimits,
   travellingBytes,
-} from '../../load/plans.ts';
+} from '../../load/plan/files/plan-files.ts';
+import { planLimits } from '../../load/plan/limits.ts';
+import { isSecretName } from '../../load/plan/template/template.ts';
 import { planContentTypes } from './http/access.ts';
 import { badRequest } from './http/errors.ts';
 

@@ -2,7 +2,7 @@ import { gcsScopes, loadStorageClient, type StorageClient } from '../../integrat
 import type { ObjectAddress } from '../../integrations/google/storage/read-object.ts';
 import { defaultCredentials, noCredentials } from '../../integrations/google/credentials.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { planLimits } from '../../load/plans.ts';
+import { planLimits } from '../../load/plan/limits.ts';
 import type { Settings } from '../../settings/schema.ts';
 
 /**

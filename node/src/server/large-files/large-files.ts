@@ -4,14 +4,13 @@ import { Worker } from 'node:worker_threads';
 import type { ProvidedFiles } from '../../cluster/agent/context.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import {
-  type DataFormat,
   type FileSummary,
   isOutside,
-  type LargeFile,
   largeFileProblem,
   type NamedFile,
   normalized,
-} from '../../load/plans.ts';
+} from '../../load/plan/files/plan-files.ts';
+import type { DataFormat, LargeFile } from '../../load/plan/plan.ts';
 import { type FilePlace, type FoundFile, type LocalFile, unreadable } from './places.ts';
 import { unlessAborted } from '../../lib/async/deferred.ts';
 

@@ -11,9 +11,9 @@ import {
   noFiles,
   normalized,
   type PlanFiles,
-  planLimits,
   withoutNamesakes,
-} from '../../load/plans.ts';
+} from '../../load/plan/files/plan-files.ts';
+import { planLimits } from '../../load/plan/limits.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { objectAddress } from '../clients/gcs-access.ts';
 import { LargeFiles } from './large-files.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { messageOf, TuttiError } from '../../lib/errors.ts';
 import { readBinaryFile, readTextFile } from '../../lib/text/read-text.ts';
-import { planLimits } from '../../load/plans.ts';
+import { planLimits } from '../../load/plan/limits.ts';
 import type { PlanSource, SourcedPlan } from './source.ts';
 import type { FilesOptions } from './with-files.ts';
 import { unlessAborted } from '../../lib/async/deferred.ts';

@@ -3,7 +3,8 @@ import type { PlanSubmission, Reloaded } from '../../cluster/coordinator/run-ser
 import { isFallingAsleep } from '../../cluster/state/reducer/sleep.ts';
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { knownDurationMs, type Plan } from '../../load/plans.ts';
+import { knownDurationMs } from '../../load/plan/estimates.ts';
+import type { Plan } from '../../load/plan/plan.ts';
 import { unlessDeposed } from '../status/leader-journal.ts';
 import { filesDigestIn, versionOf } from './names.ts';
 import type { PlanVersions, PlanVersionsOptions } from './plan-versions.ts';

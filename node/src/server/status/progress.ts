@@ -6,7 +6,9 @@ import { sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { startPolling } from '../../lib/async/polling.ts';
 import { LastMessage } from '../../lib/log-throttle.ts';
 import { formatCount, formatRate, shortTime } from '../../lib/text/format-number.ts';
-import { formatBound, isLowerBound, isUnlimited, type RunProgress } from '../../load/results.ts';
+import { formatBound, isLowerBound } from '../../load/judge/figures/times.ts';
+import { isUnlimited } from '../../load/judge/findings/verdict-text.ts';
+import type { RunProgress } from '../../load/result/progress.ts';
 import type { LeaderTask } from '../member/while-leading.ts';
 import type { ClusterProgress } from './format.ts';
 

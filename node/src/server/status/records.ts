@@ -2,9 +2,12 @@ import type { ClusterState, Run, SourceDecision } from '../../cluster/state/stat
 import type { StatusRecord } from '../../cluster/state/status-record.ts';
 import { formatRunTime } from '../../lib/text/format-number.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
-import { shownTargetOf } from '../../load/accounting.ts';
-import { hasChains } from '../../load/plans.ts';
-import { courseTexts, exitCodeOf, headlineOf, reasonsBeyondHeadline, type RunReport } from '../../load/results.ts';
+import { shownTargetOf } from '../../load/aggregate/tally.ts';
+import { exitCodeOf } from '../../load/judge/exit-code.ts';
+import { courseTexts, headlineOf } from '../../load/judge/findings/headline.ts';
+import { reasonsBeyondHeadline } from '../../load/judge/findings/overview.ts';
+import { hasChains } from '../../load/plan/schedules.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { keyFigures } from '../../report/content/summary.ts';
 import { versionOf } from '../plan-source/names.ts';
 

@@ -4,7 +4,7 @@ import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import type { Consensus } from '../../consensus/index.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { buildReportInSlices } from '../../load/accounting.ts';
+import { buildReportInSlices } from '../../load/aggregate/build-report.ts';
 import { incompleteNameOf } from './format.ts';
 import { firstJournal } from './leader-journal.ts';
 import { interruptionRecord, stamped } from './records.ts';

@@ -2,15 +2,9 @@ import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import { sum } from '../../lib/sum.ts';
-import {
-  type Bins,
-  binStartMs,
-  errorCategories,
-  eventsOf,
-  type Period,
-  type RunPeriod,
-  type RunReport,
-} from '../../load/results.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
+import { errorCategories } from '../../load/plan/error-categories.ts';
+import { type Bins, binStartMs, type Period, type RunPeriod, type RunReport } from '../../load/result/schema/report.ts';
 import { formatCount, formatMs, formatShare } from '../../lib/text/format-number.ts';
 import { Chart, type ChartOptions } from './chart.ts';
 import { axes, binAxis, color, percentAxis } from './drawing.ts';

@@ -1,5 +1,6 @@
 import uPlot from 'uplot';
-import { binStartMs, type Stall, type TimelineEvent } from '../../load/results.ts';
+import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
+import { binStartMs, type Stall } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { binTicks, type ChartedPeriod, placeLabels } from './plot-data.ts';
 import { eventName, eventTone } from '../../report/event-names.ts';

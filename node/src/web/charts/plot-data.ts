@@ -1,5 +1,5 @@
 import { sum } from '../../lib/sum.ts';
-import { type Bins, binStartMs, type Period } from '../../load/results.ts';
+import { type Bins, binStartMs, type Period } from '../../load/result/schema/report.ts';
 
 /** Computes the points, ticks and labels of the charts. The x values are run times in seconds. */
 

@@ -1,7 +1,9 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { formatBound, type Period, type RunPeriod, type Stall, type TimelineEvent } from '../../load/results.ts';
+import { formatBound } from '../../load/judge/figures/times.ts';
+import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
+import type { Period, RunPeriod, Stall } from '../../load/result/schema/report.ts';
 import { clockTime, formatCounted, formatCount, formatRate } from '../../lib/text/format-number.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';
 import { axes, binAxis, color, drawEvents, drawHeatMap, drawLimits, drawStalls, labelled } from './drawing.ts';

@@ -1,5 +1,5 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import type { LiveView } from '../../load/results.ts';
+import type { LiveView } from '../../load/result/progress.ts';
 import type { Connection } from '../status.ts';
 import { request } from './requests.ts';
 import { savedToken } from './tab-storage.ts';

@@ -1,5 +1,5 @@
 import { visibleLines } from '../../lib/escape/terminal.ts';
-import type { PlanProblem } from '../../load/plans.ts';
+import type { PlanProblem } from '../../load/plan/plan.ts';
 import { savedToken, saveToken } from './tab-storage.ts';
 
 /** Longer than a node waits for a leader and for missing members. */

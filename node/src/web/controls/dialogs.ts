@@ -1,7 +1,7 @@
 import { type ComponentChild, type ComponentChildren, h, type TargetedEvent } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { formatDurationMs } from '../../lib/text/units.ts';
-import type { LiveRun } from '../../load/results.ts';
+import type { LiveRun } from '../../load/result/progress.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import { type ApiRequest, jsonChange } from '../connection/requests.ts';
 import type { Controls } from './controls.ts';

@@ -1,7 +1,7 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { parseDurationMs } from '../../lib/text/units.ts';
-import type { PlanProblem } from '../../load/plans.ts';
-import type { LiveRun } from '../../load/results.ts';
+import type { PlanProblem } from '../../load/plan/plan.ts';
+import type { LiveRun } from '../../load/result/progress.ts';
 
 /** Parses the fields of the load form, and formats the problems of a plan. */
 

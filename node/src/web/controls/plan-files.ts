@@ -1,5 +1,5 @@
 import { sum } from '../../lib/sum.ts';
-import { planLimits } from '../../load/results.ts';
+import { planLimits } from '../../load/plan/limits.ts';
 import { formatBytes } from '../../lib/text/format-number.ts';
 import type { DataFile, Draft } from '../connection/handover.ts';
 

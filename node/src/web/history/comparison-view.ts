@@ -19,7 +19,7 @@ import {
   valueText,
 } from '../../report/compare/words.ts';
 import { whatChanged } from '../../report/compare/changes.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { comparisonPicture } from '../../report/picture/comparison-picture.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { capitalized, formatMs, formatRunTime, formatShare } from '../../lib/text/format-number.ts';

@@ -1,5 +1,5 @@
 import { type ComponentChild, Fragment, h } from 'preact';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { titleOf } from '../../report/title.ts';
 import type { Controls } from '../controls/controls.ts';
 import { Downloads } from '../run/downloads.ts';

@@ -1,6 +1,6 @@
 import { type ComponentChild, h } from 'preact';
 import { formatMs } from '../../lib/text/format-number.ts';
-import type { RunReport } from '../../load/results.ts';
+import type { RunReport } from '../../load/result/schema/report.ts';
 import { distanceParts, type DistanceRow, distanceSegments, distanceTable } from '../../report/content/distance.ts';
 import { Key } from '../charts/chart.ts';
 import { card } from '../parts.ts';

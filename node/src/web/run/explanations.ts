@@ -1,6 +1,6 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { Period, RunReport } from '../../load/results.ts';
+import type { Period, RunReport } from '../../load/result/schema/report.ts';
 import { activityOf, type Lane } from '../../report/activity.ts';
 import { loadTable } from '../../report/tables/loads.ts';
 import { spanOf, times } from '../charts/charts.ts';

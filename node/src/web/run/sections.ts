@@ -1,7 +1,10 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { sumBy } from '../../lib/sum.ts';
-import { type LiveView, lostTimeText, meaningsIn, type NodeReport, type RunReport } from '../../load/results.ts';
+import { meaningsIn } from '../../load/judge/findings/errors.ts';
+import { lostTimeText } from '../../load/judge/findings/verdict-text.ts';
+import type { LiveView } from '../../load/result/progress.ts';
+import type { NodeReport, RunReport } from '../../load/result/schema/report.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import { originOf } from '../connection/follow.ts';
 import type { ShownRun } from '../status.ts';

@@ -1,6 +1,6 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Period } from '../../load/results.ts';
+import type { Period } from '../../load/result/schema/report.ts';
 import { silentSteps } from '../../report/content/silent-steps.ts';
 import { liveRequestTable, liveSteps } from '../../report/tables/live.ts';
 import {

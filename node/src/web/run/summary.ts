@@ -1,23 +1,18 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
+import { timeNotes } from '../../load/judge/figures/times.ts';
+import { failedLabel, shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
+import { type Headline, headlineText } from '../../load/judge/findings/headline.ts';
+import { overviewOf } from '../../load/judge/findings/overview.ts';
+import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import {
   caveatOf,
   describeActual,
-  eventsOf,
-  failedLabel,
-  type Headline,
-  headlineText,
   isFlattered,
-  type LiveRun,
   listedThresholds,
   outcomeOf,
-  overviewOf,
-  type RecentFigures,
-  type RunReport,
-  shareText,
-  type ThresholdReport,
-  timeNotes,
-  worstFailures,
-} from '../../load/results.ts';
+} from '../../load/judge/findings/thresholds.ts';
+import type { LiveRun, RecentFigures } from '../../load/result/progress.ts';
+import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import {
   capitalized,
   clockTime,

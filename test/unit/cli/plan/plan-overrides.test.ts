@@ -6,7 +6,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { loadPlan } from '../../../../node/src/cli/plan/plan-file.ts';
 import { addPlanOptions } from '../../../../node/src/cli/plan/plan-overrides.ts';
 import type { LoadedPlan } from '../../../../node/src/load/edit/loaded-plan.ts';
-import { describeThreshold, planLimits } from '../../../../node/src/load/plans.ts';
+import { planLimits } from '../../../../node/src/load/plan/limits.ts';
+import { describeThreshold } from '../../../../node/src/load/plan/thresholds.ts';
 import { withWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { planOf } from '../../load/plan/a-plan.ts';
 

@@ -5,9 +5,9 @@ import { addRequestOptions } from '../../../../node/src/cli/url/request-options.
 import { type GivenPlan, loadPlan, loadPlanOrUrl } from '../../../../node/src/cli/plan/plan-file.ts';
 import { init } from '../../../../node/src/cli/url/init.ts';
 import { planForUrl } from '../../../../node/src/cli/url/url-plan.ts';
-import type { Plan } from '../../../../node/src/load/plans.ts';
 import type { PlanOverrides } from '../../../../node/src/load/edit/load-overrides.ts';
 import { withFileName } from '../../../../node/src/load/plan/file-name.ts';
+import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { minimal, planOf } from '../../load/plan/a-plan.ts';
 
 /** Parses the options that describe a request and its load. */

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import { incompleteInput } from '../../../../node/src/cluster/state/incomplete-run.ts';
-import { buildReport } from '../../../../node/src/load/accounting.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { summarize } from '../../../../node/src/load/comparisons.ts';
 import { doubtAbout } from '../../../../node/src/load/judge/compare/obstacles.ts';
-import { exitCodeOf, type RunReport } from '../../../../node/src/load/results.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { renderJunit } from '../../../../node/src/report/junit.ts';
 import { a, b, c, interval, planText, Script } from './reducer/script.ts';
 

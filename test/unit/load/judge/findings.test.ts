@@ -1,12 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { applyBaseline } from '../../../../node/src/load/edit/apply-baseline.ts';
+import { inFlightLimit } from '../../../../node/src/load/generator/in-flight.ts';
 import { readResult } from '../../../../node/src/load/history/read-result.ts';
 import { compareRuns } from '../../../../node/src/load/judge/compare/compare.ts';
-import { exitCodeOf, findingsOf, overviewOf, type RunReport, verdictText } from '../../../../node/src/load/results.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import { overviewOf } from '../../../../node/src/load/judge/findings/overview.ts';
+import { verdictText } from '../../../../node/src/load/judge/findings/verdict-text.ts';
 import { found } from '../../../../node/src/load/judge/measurement-codes.ts';
-import { withFindings } from '../../../../node/src/load/result/findings.ts';
 import { defaultGracefulStopMs } from '../../../../node/src/load/plan/graceful-stop.ts';
-import { inFlightLimit } from '../../../../node/src/load/generator/in-flight.ts';
+import { findingsOf, withFindings } from '../../../../node/src/load/result/findings.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { figureRow, headlineOfComparison } from '../../../../node/src/report/compare/words.ts';
 import { loadTable } from '../../../../node/src/report/tables/loads.ts';
 import { renderAs } from '../../../../node/src/report/render.ts';

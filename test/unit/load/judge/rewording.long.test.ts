@@ -2,7 +2,11 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { buildReport, type ReportInput } from '../../../../node/src/load/aggregate/build-report.ts';
 import { compareRuns } from '../../../../node/src/load/judge/compare/compare.ts';
 import * as codes from '../../../../node/src/load/judge/measurement-codes.ts';
-import { exitCodeOf, headlineOf, overviewOf, type RunReport, verdictText } from '../../../../node/src/load/results.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import { headlineOf } from '../../../../node/src/load/judge/findings/headline.ts';
+import { overviewOf } from '../../../../node/src/load/judge/findings/overview.ts';
+import { verdictText } from '../../../../node/src/load/judge/findings/verdict-text.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { endRecord } from '../../../../node/src/server/status/records.ts';
 import { codesOf, impatient, inputOf, paused, run, taking } from './slow-runs.ts';
 

@@ -1,7 +1,8 @@
 import { buildReport, type ReportInput } from '../../../../node/src/load/aggregate/build-report.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
-import { findingsOf, type RunReport } from '../../../../node/src/load/results.ts';
+import { findingsOf } from '../../../../node/src/load/result/findings.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { runAgainst, type Site } from '../generator/simulated-site.ts';
 
 export const textOf = ({ load = 'target: 20', step = '', config = 'duration: 8s' } = {}): string => `

@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { reportInput } from '../../../../node/src/cluster/state/views.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
-import { buildReportInSlices } from '../../../../node/src/load/accounting.ts';
+import { buildReportInSlices } from '../../../../node/src/load/aggregate/build-report.ts';
 import { History } from '../../../../node/src/load/history/history.ts';
 import { startSaving } from '../../../../node/src/server/status/start-saving.ts';
 import type { WriteResult } from '../../../../node/src/server/status/writers.ts';

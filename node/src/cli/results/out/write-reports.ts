@@ -3,7 +3,7 @@ import { visibleJson } from '../../../lib/escape/json.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
 import type { ReportFormat, ShownPlan } from '../../../report/formats.ts';
 import { renderAs } from '../../../report/render.ts';
-import type { RunReport } from '../../../load/results.ts';
+import type { RunReport } from '../../../load/result/schema/report.ts';
 import { fileTarget } from './file-target.ts';
 import { type PlanOrigin, shownPlan } from './report-plan.ts';
 import { type Target, TargetProblem } from './target.ts';

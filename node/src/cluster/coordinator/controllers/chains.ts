@@ -1,4 +1,5 @@
-import { awaitedLoads, thresholdToStopAfter } from '../../../load/accounting.ts';
+import { thresholdToStopAfter } from '../../../load/judge/thresholds/abort.ts';
+import { awaitedLoads } from '../../../load/schedule/chains.ts';
 import { everAssigned } from '../../state/by-agent.ts';
 import { mayEndLoad } from '../../state/reducer/chains.ts';
 import { loadEndMs } from '../../state/reducer/pools.ts';

@@ -1,13 +1,9 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { mayEndEarly, thresholdToStopAt } from '../../../load/accounting.ts';
-import {
-  countsByLoad,
-  describeThreshold,
-  loadTimes,
-  schedulesOf,
-  stoppedGraceMs,
-  gracefulStopMsOf,
-} from '../../../load/plans.ts';
+import { thresholdToStopAt } from '../../../load/judge/thresholds/abort.ts';
+import { stoppedGraceMs, gracefulStopMsOf } from '../../../load/plan/graceful-stop.ts';
+import { countsByLoad, loadTimes, schedulesOf } from '../../../load/plan/schedules.ts';
+import { describeThreshold } from '../../../load/plan/thresholds.ts';
+import { mayEndEarly } from '../../../load/schedule/pools.ts';
 import { assignedNow, byAgent, everAssigned } from '../../state/by-agent.ts';
 import { busyHolders, loadEndMs } from '../../state/reducer/pools.ts';
 import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';

@@ -1,5 +1,5 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { regionsNamedIn } from '../../../load/plans.ts';
+import { regionsNamedIn } from '../../../load/plan/schedules.ts';
 import { agentOfKey } from '../../state/by-agent.ts';
 import { shuttingDownText } from '../../state/events.ts';
 import { canHandOver } from '../../state/reducer/horizon.ts';

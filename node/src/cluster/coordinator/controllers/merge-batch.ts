@@ -3,21 +3,16 @@ import { agentKey, type Run } from '../../state/state.ts';
 import type { CommandBody } from '../../state/commands.ts';
 import { bySecondAndRegion } from '../../state/reducer/count-intervals.ts';
 import { TuttiError } from '../../../lib/errors.ts';
-import {
-  addToRegion,
-  countedUnder,
-  createRegion,
-  decodeMeasurements,
-  type EncodedRegion,
-  encodeSample,
-  encodeScenario,
-  type MeasuredRegion,
-  type Measurements,
-  sameShape,
-} from '../../../load/accounting.ts';
+import { addToRegion, createRegion, type EncodedRegion } from '../../../load/aggregate/regions.ts';
+import { encodeSample } from '../../../load/judge/thresholds/sample.ts';
+import type { MeasuredRegion } from '../../../load/judge/thresholds/windows.ts';
+import { decodeMeasurements, encodeScenario } from '../../../load/measure/encoding/encoding.ts';
+import { countedUnder } from '../../../load/measure/encoding/newer-fields.ts';
+import type { Measurements } from '../../../load/measure/measurements.ts';
+import { sameShape } from '../../../load/measure/merge.ts';
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval } from './interval-collector.ts';
-import { rulesOf } from '../../../load/results.ts';
+import { rulesOf } from '../../../load/result/compat/counting-rules.ts';
 
 type CountIntervals = Extract<CommandBody, { kind: 'countIntervals' }>;
 

@@ -1,5 +1,5 @@
-import { stoppedGraceMs } from '../../../load/plans.ts';
-import type { Hook } from '../../../load/accounting.ts';
+import type { Hook } from '../../../load/aggregate/setup-teardown.ts';
+import { stoppedGraceMs } from '../../../load/plan/graceful-stop.ts';
 import { agentKey, type AgentRef, type HookOutcome, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { silentAfterMs } from '../timings.ts';

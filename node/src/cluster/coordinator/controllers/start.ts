@@ -1,5 +1,5 @@
 import { formatDurationMs } from '../../../lib/text/units.ts';
-import { regionsNamedIn } from '../../../load/plans.ts';
+import { regionsNamedIn } from '../../../load/plan/schedules.ts';
 import { readingTimeMs } from '../../../load/running.ts';
 import { agentOfKey } from '../../state/by-agent.ts';
 import { mayStart } from '../../state/reducer/setup-teardown.ts';

@@ -1,4 +1,4 @@
-import { tableAt } from '../../../load/accounting.ts';
+import { tableAt } from '../../../load/schedule/stripes.ts';
 import { agentOfKey } from '../../state/by-agent.ts';
 import { plannedEndMs } from '../../state/reducer/settle.ts';
 import { tracksVisits, visitsOf } from '../../state/reducer/visits.ts';

@@ -1,17 +1,14 @@
-import { formatOfKeys } from '../../../load/stored-plans.ts';
+import { jsonPathsOf, nodesOf, sequencesOf } from '../../../load/plan/flow.ts';
+import type { Plan, Scenario } from '../../../load/plan/plan.ts';
+import { strictOnlyFunctions } from '../../../load/plan/template/expression-text.ts';
 import {
-  commonMethods,
   functionsCalledIn,
-  jsonPathsOf,
   messageFieldsReadIn,
-  nodesOf,
-  type Plan,
   responseFieldsReadIn,
-  type Scenario,
-  sequencesOf,
-  strictOnlyFunctions,
-  type Threshold,
-} from '../../../load/plans.ts';
+} from '../../../load/plan/template/used-variables.ts';
+import type { Threshold } from '../../../load/plan/thresholds.ts';
+import { commonMethods } from '../../../load/plan/values/methods.ts';
+import { formatOfKeys } from '../../../load/stored-plans.ts';
 
 /**
  * Returns the log format that a plan needs, or 0 if every version can read it. Each key has its format in

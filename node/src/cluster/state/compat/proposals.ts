@@ -1,13 +1,14 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { withoutNewerFields } from '../../../load/accounting.ts';
-import { type Plan, withFileName } from '../../../load/plans.ts';
-import { toLiteralFields, withJsonSpelling, withoutWarningCodes } from '../../../load/stored-plans.ts';
+import { withoutNewerFields } from '../../../load/measure/encoding/newer-fields.ts';
+import { withFileName } from '../../../load/plan/file-name.ts';
+import type { Plan } from '../../../load/plan/plan.ts';
+import { newestRules } from '../../../load/result/compat/counting-rules.ts';
 import type { RunAnnotations } from '../annotations.ts';
 import type { CommandBody, CommandResult } from '../commands.ts';
 import { formatOf } from './formats.ts';
 import { templatesFormat } from './literal-fields.ts';
 import { lossBy } from './format-readers.ts';
-import { newestRules } from '../../../load/results.ts';
+import { toLiteralFields, withJsonSpelling, withoutWarningCodes } from '../../../load/stored-plans.ts';
 import type { Log } from '../../../lib/log.ts';
 
 // Proposes commands in the newest form that every member can read.

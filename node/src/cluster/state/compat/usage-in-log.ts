@@ -1,6 +1,12 @@
 import { z } from 'zod';
 import { invariant } from '../../../lib/invariant.ts';
-import { byUsageField, type NodeUsage, optionalFields, optionalUsage, usageFields } from '../../../load/accounting.ts';
+import {
+  byUsageField,
+  type NodeUsage,
+  optionalFields,
+  optionalUsage,
+  usageFields,
+} from '../../../load/measure/node-usage.ts';
 import type { Command } from '../commands.ts';
 
 /**

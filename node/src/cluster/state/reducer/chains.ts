@@ -1,5 +1,8 @@
-import { awaitedLoads, hasFinishedLoad, noIntervals, planWithChanges } from '../../../load/accounting.ts';
-import { gracefulStopMsOf, type Schedule } from '../../../load/plans.ts';
+import { hasFinishedLoad, noIntervals } from '../../../load/aggregate/counting.ts';
+import { gracefulStopMsOf } from '../../../load/plan/graceful-stop.ts';
+import type { Schedule } from '../../../load/plan/schedules.ts';
+import { awaitedLoads } from '../../../load/schedule/chains.ts';
+import { planWithChanges } from '../../../load/schedule/schedule-tables.ts';
 import { byAgent } from '../by-agent.ts';
 import type { Run } from '../state.ts';
 import type { CommandOf, RunOrRefusal } from './apply-result.ts';

@@ -3,14 +3,12 @@ import { TuttiError } from '../../../lib/errors.ts';
 import {
   copySeries,
   countInterval,
-  decodeRegion,
   extendSeries,
   type MergedIntervals,
-  mergeRegions,
-  mismatchOf,
   noIntervals,
-} from '../../../load/accounting.ts';
-import { schedulesOf } from '../../../load/plans.ts';
+} from '../../../load/aggregate/counting.ts';
+import { decodeRegion, mergeRegions, mismatchOf } from '../../../load/aggregate/regions.ts';
+import { schedulesOf } from '../../../load/plan/schedules.ts';
 import { byAgent, isReady } from '../by-agent.ts';
 import type { CountedInterval } from '../commands.ts';
 import { agentKey, type AgentProgress, type OpenConnections, type Run } from '../state.ts';

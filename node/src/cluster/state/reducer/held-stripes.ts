@@ -1,5 +1,7 @@
-import type { Schedule } from '../../../load/plans.ts';
-import { arrivalsBefore, partsOf, rankIn, tablesOf } from '../../../load/accounting.ts';
+import type { Schedule } from '../../../load/plan/schedules.ts';
+import { arrivalsBefore } from '../../../load/schedule/arrivals.ts';
+import { tablesOf } from '../../../load/schedule/schedule-tables.ts';
+import { partsOf, rankIn } from '../../../load/schedule/stripes.ts';
 import type { Run } from '../state.ts';
 
 /** The share of the load that the stripe tables gave to one agent. */

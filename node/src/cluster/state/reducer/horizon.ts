@@ -1,11 +1,13 @@
-import { hasChains, regionsNamedIn } from '../../../load/plans.ts';
-import { planWithChanges, sharesOutRows, type StripeTable } from '../../../load/accounting.ts';
+import { hasChains, regionsNamedIn } from '../../../load/plan/schedules.ts';
+import { rulesOf } from '../../../load/result/compat/counting-rules.ts';
+import { sharesOutRows } from '../../../load/schedule/compat/earlier-rows.ts';
+import { planWithChanges } from '../../../load/schedule/schedule-tables.ts';
 import { agentOfKey } from '../by-agent.ts';
 import type { Run } from '../state.ts';
 import { changePhase, wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';
 import { plannedEndMs } from './settle.ts';
 import { mayStart } from './setup-teardown.ts';
-import { rulesOf } from '../../../load/results.ts';
+import type { StripeTable } from '../../../load/schedule/types.ts';
 
 /**
  * Limits the size of the state. In each standstill the horizon did not move for at least 1.5 s, so a run reaches this

@@ -1,14 +1,9 @@
-import { countsByLoad, type Plan, type Scenario } from '../../../load/plans.ts';
-import {
-  describeChange,
-  latestTerms,
-  type LoadTerms,
-  maxLoadChanges,
-  planWithChanges,
-  termFields,
-  totalConcurrency,
-  withRowCounts,
-} from '../../../load/accounting.ts';
+import { withRowCounts } from '../../../load/plan/found-rows.ts';
+import type { Plan, Scenario } from '../../../load/plan/plan.ts';
+import { countsByLoad } from '../../../load/plan/schedules.ts';
+import { describeChange, maxLoadChanges } from '../../../load/schedule/requested-change.ts';
+import { latestTerms, planWithChanges, termFields, totalConcurrency } from '../../../load/schedule/schedule-tables.ts';
+import type { LoadTerms } from '../../../load/schedule/types.ts';
 import type { ClusterState, Run } from '../state.ts';
 import { refuse, wrongPhase, type ApplyResult, type CommandOf } from './apply-result.ts';
 import { mayChangeLoad, tableOf } from './horizon.ts';

@@ -1,17 +1,11 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { type Schedule, schedulesOf } from '../../../load/plans.ts';
-import {
-  countOf,
-  endOfLoad,
-  iterationsPerUser,
-  joinBlocks,
-  type LoadPart,
-  poolsOf,
-  rankIn,
-  recordedEnd,
-  tablesOf,
-  takeBlocks,
-} from '../../../load/accounting.ts';
+import { type Schedule, schedulesOf } from '../../../load/plan/schedules.ts';
+import { countOf, joinBlocks, takeBlocks } from '../../../load/schedule/blocks.ts';
+import { recordedEnd } from '../../../load/schedule/chains.ts';
+import { endOfLoad, iterationsPerUser, poolsOf } from '../../../load/schedule/pools.ts';
+import { tablesOf } from '../../../load/schedule/schedule-tables.ts';
+import { rankIn } from '../../../load/schedule/stripes.ts';
+import type { LoadPart } from '../../../load/schedule/types.ts';
 import { agentOfKey, assignedNow, byAgent, everAssigned, isReady, store } from '../by-agent.ts';
 import { agentKey, type Pool, type PoolHolder, type Run } from '../state.ts';
 import { wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';

@@ -1,4 +1,4 @@
-import { type Schedule, schedulesOf } from '../../../load/plans.ts';
+import { type Schedule, schedulesOf } from '../../../load/plan/schedules.ts';
 import type { Command } from '../commands.ts';
 import { firstFormat } from '../compat/formats.ts';
 import { rememberRegions } from '../expected-regions.ts';

@@ -1,6 +1,8 @@
 import { sumOfKnown } from '../../../lib/sum.ts';
-import { accountedIn, isOpenEnded, loadsOf, plannedIterations } from '../../../load/accounting.ts';
-import { countsByLoad, type Schedule, schedulesOf } from '../../../load/plans.ts';
+import { accountedIn, loadsOf } from '../../../load/measure/merge.ts';
+import { countsByLoad, type Schedule, schedulesOf } from '../../../load/plan/schedules.ts';
+import { isOpenEnded } from '../../../load/schedule/choose-scenario.ts';
+import { plannedIterations } from '../../../load/schedule/pools.ts';
 import { agentOfKey, byAgent, everAssigned } from '../by-agent.ts';
 import { agentKey, type AgentRef, type LostSpan, type Run } from '../state.ts';
 import { heldStripes, type Brakes } from './held-stripes.ts';

@@ -1,4 +1,5 @@
-import { setupFailure, withRowCounts } from '../../../load/accounting.ts';
+import { setupFailure } from '../../../load/aggregate/setup-teardown.ts';
+import { withRowCounts } from '../../../load/plan/found-rows.ts';
 import type { Run } from '../state.ts';
 import { changePhase, wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';
 

@@ -1,4 +1,4 @@
-import { emptySeries } from '../../../load/accounting.ts';
+import { emptySeries } from '../../../load/aggregate/counting.ts';
 import { refuse, type ApplyResult, type CommandOf } from './apply-result.ts';
 import type { CommandResult } from '../commands.ts';
 import { firstFormat } from '../compat/formats.ts';

@@ -1,8 +1,8 @@
-import { awaitsVisits, noVisits, type Visits, withVisits } from '../../../load/accounting.ts';
+import { rulesOf } from '../../../load/result/compat/counting-rules.ts';
 import { byAgent, store } from '../by-agent.ts';
 import { agentKey, type AgentRef, type AgentVisits, type Run } from '../state.ts';
 import type { CommandOf } from './apply-result.ts';
-import { rulesOf } from '../../../load/results.ts';
+import { awaitsVisits, noVisits, type Visits, withVisits } from '../../../load/schedule/visits.ts';
 
 const none: readonly AgentVisits[] = [];
 

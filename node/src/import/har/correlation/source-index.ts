@@ -1,4 +1,4 @@
-import { planLimits } from '../../../load/plans.ts';
+import { planLimits } from '../../../load/plan/limits.ts';
 import { getOrAdd } from '../../../lib/collections.ts';
 import { inSubprotocol, mapValues, maskIds, type Place, type Request } from '../../http/request.ts';
 import { bodyOf } from '../../http/response.ts';
