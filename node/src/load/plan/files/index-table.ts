@@ -26,7 +26,7 @@ export function indexTable(
 
 /** Reads all rows of a small CSV file, by the rules of `indexCsv`. */
 export function readCsv(text: string, names?: readonly string[]): ParseResult<ReadTable> {
-  const indexed = indexCsv(Buffer.from(text), false, names);
+  const indexed = indexCsv(Buffer.from(text), false, names, text);
   if (!indexed.ok) return indexed;
   const { columns, rowCount } = indexed.value;
   const tooMany = cellsProblem(rowCount, columns.length);
@@ -35,7 +35,7 @@ export function readCsv(text: string, names?: readonly string[]): ParseResult<Re
 }
 
 const [lineFeed, carriageReturn, quote] = [0x0a, 0x0d, 0x22];
-/** The separator is detected in this many bytes at the start of the file. */
+/** The separator is detected in this many bytes at the start of a large file. */
 const headBytes = 1024 * 1024;
 /** A longer row is most likely the rest of the file after a stray quotation mark. */
 const maxRowBytes = 16 * 1024 * 1024;
@@ -47,8 +47,12 @@ const maxRowBytes = 16 * 1024 * 1024;
  *
  * It keeps only the bytes and the start of each row. With `isChecked`, most rows are indexed without being parsed.
  */
-export function indexCsv(bytes: Buffer, isChecked = false, given?: readonly string[]): ParseResult<IndexedTable> {
-  const head = bytes.toString('utf8', 0, headBytes);
+export function indexCsv(
+  bytes: Buffer,
+  isChecked = false,
+  given?: readonly string[],
+  head = bytes.toString('utf8', 0, headBytes),
+): ParseResult<IndexedTable> {
   const firstLine = head.split(/[\r\n]/, 1)[0]!;
   const declared = declaredSeparator(firstLine);
   const chosen = chooseSeparator(head, declared, given);
@@ -119,14 +123,16 @@ function beginsWithValue(bytes: Buffer, start: number, separator: string): boole
 /** Returns a function that splits a row into its values, or returns null if a quotation mark is out of place. */
 function splitter(separator: string): (row: string) => string[] | null {
   const escaped = `\\u${separator.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  const blanks = `[^\\S${escaped}]*`;
-  const cell = new RegExp(`(?:${blanks}"([^"]*(?:""[^"]*)*)"${blanks}|([^"${escaped}]*))(${escaped}|$)`, 'y');
+  const blank = `[^\\S${escaped}]`;
+  // Like csv-parse, which earlier releases used, this reads `"" ""` as an empty value.
+  const quoted = `"([^"]*(?:""[^"]*)*)"|""(?:${blank}+"\\s*")+`;
+  const cell = new RegExp(`(?:${blank}*(?:${quoted})${blank}*|([^"${escaped}]*))(${escaped}|$)`, 'y');
   return (row) => {
     if (!row.includes('"')) return row.split(separator).map((text) => text.trim());
     const cells: string[] = [];
     cell.lastIndex = 0;
     for (let match = cell.exec(row); match !== null; match = cell.exec(row)) {
-      cells.push(match[2]?.trim() ?? match[1]!.replaceAll('""', '"').replace(/\r\n?/g, '\n'));
+      cells.push(match[2]?.trim() ?? (match[1] ?? '').replaceAll('""', '"').replace(/\r\n?/g, '\n'));
       if (match[3] === '') return cells;
     }
     return null;

@@ -23,7 +23,7 @@ function asSmall(bytes: Buffer, encoding: string | null = null): unknown {
 it('reads the same values as csv-parse', () => {
   const piece = fc.constantFrom('a', 'ë', ' ', '\t', ',', ';', '|', '\n', '\r\n', '\r', '"');
   const cell = fc.oneof(
-    fc.constantFrom('', 'x', ' x y ', '\u00a0ë\u00a0'),
+    fc.constantFrom('', 'x', ' x y ', '\u00a0ë\u00a0', '"" ""', ' ""\u00a0" \r\n" "" '),
     fc
       .tuple(fc.constantFrom('', ' '), fc.array(piece, { maxLength: 4 }), fc.constantFrom('', ' '))
       .map(([before, pieces, after]) => `${before}"${pieces.join('').replaceAll('"', '""')}"${after}`),
@@ -77,6 +77,15 @@ it.each(
 )('decodes %s', (_name, bytes, encoding) => {
   expect(asLarge(bytes, encoding)).toBeTypeOf('object');
   expect(asLarge(bytes, encoding)).toEqual(asSmall(bytes, encoding));
+});
+
+it.each(['"" "x"', '"x" ""', '" " ""', '"" x'])('refuses the value %s, as csv-parse does', (value) => {
+  expect(() => parse(value, { trim: true })).toThrow('Quote');
+  expect(asSmall(Buffer.from(`a,b\n1,${value}`))).toContain('has a quotation mark in line 2');
+});
+
+it('finds the separator anywhere in a small file', () => {
+  expect(asSmall(Buffer.from(`${' '.repeat(2 ** 20)}\na;b\n1;2`))).toMatchObject({ columns: ['a', 'b'] });
 });
 
 it('reads JSON', () => {
