@@ -114,8 +114,13 @@ export async function checkUrlPlan(
     throw thrown instanceof InvalidPlanError ? errorOfOptions(thrown.problems, origins) : thrown;
   });
   // The command line does not show a test that comes from variables.
-  if (origins !== undefined)
-    console.error(`target  ${visibleText(document.metadata.name)}\nload    ${describeLoadAndLength(loaded.plan)}`);
+  if (origins !== undefined) {
+    const { maxInFlight: most } = document.load;
+    const limit = most === undefined ? '' : `, at most ${most} in flight (maxInFlight, from NUM_CONCURRENT_TASKS)`;
+    console.error(
+      `target  ${visibleText(document.metadata.name)}\nload    ${describeLoadAndLength(loaded.plan)}${limit}`,
+    );
+  }
   printWarnings(loaded.plan, warnings);
   return { ...loaded, folder, credentials };
 }

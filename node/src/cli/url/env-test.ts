@@ -1,12 +1,13 @@
 import { unescape } from 'node:querystring';
-import type { Option } from '../../import/curl/options.ts';
+import { matching, type Option } from '../../import/curl/options.ts';
+import { methodOf } from '../../import/curl/request-parts.ts';
 import { literal } from '../../import/text/templates.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
 import { pathProblem } from '../../load/plan/values/addresses.ts';
 import { parseCustomHeaders } from '../../load/plan/values/headers.ts';
 import { boolean, type Environment, SettingsError } from '../../settings/fields.ts';
 import { isAskedFor, type testVariables } from '../../settings/unsupported.ts';
-import { isUrl } from './request-options.ts';
+import { isUrl, type RequestOptions } from './request-options.ts';
 
 /** The test that the variables of rust_loadtest describe (docs/reference/from-env.md). */
 export interface EnvTest {
@@ -58,10 +59,11 @@ const ignored = {
 };
 
 /** Reads the test. The options take precedence. Throws SETTINGS_INVALID with every problem at once. */
-export function readEnvTest(environment: Environment, options: PlanOverrides): EnvTest {
+export function readEnvTest(environment: Environment, options: PlanOverrides & RequestOptions): EnvTest {
   const variables = new Variables(environment);
   const { url, login } = readTarget(variables);
-  const requestOptions = [...login, ...readRequest(variables)];
+  const given = options.requestOptions ?? [];
+  const requestOptions = [...login, ...readRequest(variables, given), ...given];
   const duration = options.duration ?? variables.mapping('config', { duration: ['TEST_DURATION', '2h'] }).duration;
   const pool = variables.mapping('config.pool', {
     maxIdlePerHost: ['POOL_MAX_IDLE_PER_HOST'],
@@ -101,29 +103,33 @@ function readTarget(variables: Variables): { readonly url: string; readonly logi
   return { url, login: [['user', literal(unescape(`${username}:${password}`))]] };
 }
 
-/** Returns the options of curl that send the same request. rust_loadtest replaces no variables in it. */
-function readRequest(variables: Variables): readonly Option[] {
+/**
+ * Returns the options of curl that send the same request, except for the parts that the `given` options replace.
+ * rust_loadtest replaces no variables in a request.
+ */
+function readRequest(variables: Variables, given: readonly Option[]): readonly Option[] {
   const { problems, warnings } = variables;
-  const method = variables.choice('REQUEST_TYPE', methods) ?? 'GET';
   const parsed = parseCustomHeaders(variables.text('CUSTOM_HEADERS', 'request.headers') ?? '');
-  if (!parsed.ok) problems.push(`CUSTOM_HEADERS: ${parsed.message}`);
-  const headers = parsed.ok ? parsed.value : [];
-  const options = headers.map(({ name, value }): Option => [
-    'header',
-    value === '' ? `${name};` : `${name}: ${literal(value)}`,
-  ]);
-  options.push(['request', method]);
+  const method = variables.choice('REQUEST_TYPE', methods);
+  const options: Option[] = method === undefined ? [] : [['request', method]];
+  const addHeader = (name: string, value: string): void => {
+    const names = matching([...options, ...given], /^header$/).map(([, text]) => text.split(/[:;]/, 1)[0]!);
+    if (!names.some((each) => each.trim().toLowerCase() === name.toLowerCase()))
+      options.push(['header', value === '' ? `${name};` : `${name}: ${literal(value)}`]);
+  };
+  if (parsed.ok) for (const { name, value } of parsed.value) addHeader(name, value);
+  else problems.push(`CUSTOM_HEADERS: ${parsed.message}`);
   if (variables.isOn('SKIP_TLS_VERIFY')) options.push(['insecure', '']);
 
-  const payload = variables.text('JSON_PAYLOAD', 'request.body');
-  const sendsJson = variables.isOn('SEND_JSON');
+  const hasBody = matching(given, /^data/).length > 0;
+  const payload = hasBody ? undefined : variables.text('JSON_PAYLOAD', 'request.body');
+  const wantsJson = variables.isOn('SEND_JSON');
+  const sendsJson = wantsJson && ['POST', 'PUT', 'PATCH'].includes(methodOf([...options, ...given], hasBody));
+  if (sendsJson) addHeader('Content-Type', 'application/json');
   if (payload === undefined) {
-    if (sendsJson) problems.push('JSON_PAYLOAD: required when SEND_JSON is true');
-  } else if (sendsJson && ['POST', 'PUT', 'PATCH'].includes(method)) {
-    options.push(['data-raw', literal(payload)]);
-    if (!headers.some(({ name }) => /^content-type$/i.test(name)))
-      options.push(['header', 'Content-Type: application/json']);
-  } else warnings.push('JSON_PAYLOAD is not sent; set SEND_JSON to true, and REQUEST_TYPE to POST, PUT or PATCH');
+    if (wantsJson && !hasBody) problems.push('JSON_PAYLOAD: required when SEND_JSON is true');
+  } else if (sendsJson) options.push(['data-raw', literal(payload)]);
+  else warnings.push('JSON_PAYLOAD is not sent; set SEND_JSON to true, and REQUEST_TYPE to POST, PUT or PATCH');
   return options;
 }
 
@@ -143,6 +149,7 @@ function readLoad(variables: Variables, duration: Value): object {
   }
   const [model, keys] = models[type]!;
   variables.origins.set('load', `LOAD_MODEL_TYPE=${type}`);
+  variables.origins.set('load.rampDuration', variables.origins.get('config.duration') ?? '--duration');
   const limit: Keys = model === 'concurrent' ? {} : { maxInFlight: ['NUM_CONCURRENT_TASKS'] };
   return { model, ...variables.mapping('load', { ...keys, ...limit }) };
 }

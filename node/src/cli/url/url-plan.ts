@@ -26,6 +26,7 @@ export interface UrlPlan {
   readonly document: {
     readonly metadata: { readonly name: string };
     readonly config: object;
+    readonly load: Readonly<Record<string, string | number | undefined>>;
     readonly [key: string]: unknown;
   };
   /** The paths in the plan are relative to this folder. */
@@ -94,8 +95,7 @@ export async function planFromEnv(
   saving?: Saving,
 ): Promise<UrlPlan> {
   const { url, requestOptions, metadata, config, load, origins, warnings } = readEnvTest(environment, given);
-  const options = { ...given, requestOptions: [...requestOptions, ...(given.requestOptions ?? [])] };
-  const written = await planForUrl(url, options, saving);
+  const written = await planForUrl(url, { ...given, requestOptions }, saving);
   const document = {
     ...written.document,
     metadata: { ...written.document.metadata, ...metadata },
@@ -170,8 +170,6 @@ export function originsOf({ document, origins }: UrlPlan, variable: string): rea
 
 /** Returns an error that names the option behind each problem, because the user has never seen the plan's text. */
 export function errorOfOptions(problems: readonly PlanProblem[], origins: UrlPlan['origins']): TuttiError {
-  return new TuttiError(
-    'PLAN_INVALID',
-    problems.map(({ field, message }) => `${sourceOf(field, origins) ?? 'URL'}: ${message}`).join('\n'),
-  );
+  const lines = problems.map(({ field, message }) => `${sourceOf(field, origins) ?? 'URL'}: ${message}`);
+  return new TuttiError('PLAN_INVALID', [...new Set(lines)].join('\n'));
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { checkUrlPlan } from '../../../../node/src/cli/plan/plan-file.ts';
 import { errorOfOptions, originsOf, planFromEnv } from '../../../../node/src/cli/url/url-plan.ts';
 import { parsePlan } from '../../../../node/src/load/parsing.ts';
 import { testVariables } from '../../../../node/src/settings/unsupported.ts';
@@ -33,6 +34,35 @@ it.each([
   expect(planOf(JSON.stringify(document)).scenarios[0]!.steps[0]).toMatchObject({ method: 'GET', path: '/items' });
 });
 
+const json = 'SEND_JSON=true JSON_PAYLOAD={}';
+const asJson = { 'Content-Type': 'application/json' };
+
+it.each([
+  ['CUSTOM_HEADERS=A:1,B:2', ['header', 'a: 3'], { headers: { a: '3', B: '2' } }],
+  ['CUSTOM_HEADERS=A:1', ['header', 'A:'], { headers: { A: null } }],
+  [`${json} REQUEST_TYPE=PUT`, ['header', 'content-type: a/b'], { headers: { 'content-type': 'a/b' }, body: '{}' }],
+  [`${json} REQUEST_TYPE=PUT`, ['data', '[]'], { method: 'PUT', headers: asJson, body: '[]' }],
+  [json, ['request', 'post'], { method: 'POST', headers: asJson, body: '{}' }],
+  ['SEND_JSON=true', ['data', '[]'], { method: 'POST', headers: asJson, body: '[]' }],
+  ['SEND_JSON=false', ['data', 'a=1'], { method: 'POST', body: 'a=1' }],
+] as const)('%s gives way to the option %j', async (variables, option, request) => {
+  const { document, warnings } = await planWith(variables, { requestOptions: [option] });
+  expect(document).toMatchObject({ scenarios: [{ steps: [{ request }] }] });
+  expect(warnings).toEqual([]);
+});
+
+it('--call makes a gRPC call to TARGET_URL', async () => {
+  const { document } = await planWith('TARGET_URL=http://shop.example', { requestOptions: [['call', 'a.B/C']] });
+  expect(document).toMatchObject({ scenarios: [{ steps: [{ grpc: { method: 'a.B/C' } }] }] });
+});
+
+it('the printed load names the variable that may hold it back', async () => {
+  const print = vi.spyOn(console, 'error').mockReturnValue();
+  onTestFinished(() => print.mockRestore());
+  await checkUrlPlan(await planWith('LOAD_MODEL_TYPE=Rps TARGET_RPS=9 NUM_CONCURRENT_TASKS=2'), {});
+  expect(print.mock.calls.join()).toContain('at most 2 in flight (maxInFlight, from NUM_CONCURRENT_TASKS)');
+});
+
 it('credentials stay out of the plan, which knows the variables that had them', async () => {
   const written = await planWith(
     'TARGET_URL=http://ann:hunter%401@shop.example CUSTOM_HEADERS=X-Api-Key:hunter-2 REQUEST_TYPE=PUT SEND_JSON=true JSON_PAYLOAD={"password":"hunter-3"}',
@@ -62,6 +92,7 @@ it.each([
 
 it.each([
   ['TEST_DURATION=soon', 'TEST_DURATION'],
+  [`${ramp} TEST_DURATION=soon`, 'TEST_DURATION'],
   ['NUM_CONCURRENT_TASKS=2.5', 'NUM_CONCURRENT_TASKS'],
   ['LOAD_MODEL_TYPE=Rps TARGET_RPS=many', 'TARGET_RPS'],
   ['RESOLVE_TARGET_ADDR=shop.example', 'RESOLVE_TARGET_ADDR'],
@@ -70,7 +101,7 @@ it.each([
 ])('the problem of the plan for %s names %s', async (variables, name) => {
   const { document, origins } = await planWith(variables);
   const parsed = parsePlan(JSON.stringify(document));
-  expect(errorOfOptions(parsed.ok ? [] : parsed.problems, origins).message.split(':')[0]).toBe(name);
+  expect(errorOfOptions(parsed.ok ? [] : parsed.problems, origins).message.match(/^[^:]+/gm)).toEqual([name]);
 });
 
 it('a variable without effect gets a warning', async () => {
