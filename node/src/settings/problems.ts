@@ -38,7 +38,7 @@ export const missingSecret = (name: 'secret' | 'apiAuthToken', text: string): Se
 });
 
 /** Returns the error that lists these problems, and then the lines that set what is missing. */
-export function invalid(problems: readonly SettingProblem[]): SettingsError {
+export function invalid(problems: readonly SettingProblem[], advice?: string): SettingsError {
   const count = problems.length === 1 ? '1 problem' : `${problems.length} problems`;
   const lines = [
     ...new Set(problems.flatMap((each) => (typeof each === 'string' ? [] : `  export ${each.assignment}`))),
@@ -47,6 +47,7 @@ export function invalid(problems: readonly SettingProblem[]): SettingsError {
   if (lines.length > 0) summary.push('', 'To set what is missing, adapt and paste these lines:', ...lines);
   if (lines.some((line) => line.endsWith(randomSecret)))
     summary.push('Make each secret once, and give all nodes the same value.');
+  if (advice !== undefined) summary.push('', advice);
   return new SettingsError(
     problems.map((each) => (typeof each === 'string' ? each : each.text)),
     summary.join('\n'),

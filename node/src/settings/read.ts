@@ -134,9 +134,14 @@ export function checkNodeSettings(
     ...others,
   );
   if (read.healthAuthEnabled && read.apiAuthToken === null) problems.push(missingSecret('apiAuthToken', withoutToken));
-  if (problems.length > 0) throw invalid(problems);
+  const mayWantRun = read.configSource === null && isAskedFor(environment.TARGET_URL);
+  if (problems.length > 0) throw invalid(problems, mayWantRun ? withoutCluster : undefined);
   return idleSettings(read, environment);
 }
+
+const withoutCluster =
+  'A node ignores TARGET_URL. To test it without a cluster, use `tutti run --from-env`.\n' +
+  'docs/reference/from-env.md lists the variables that make a container start a node instead.';
 
 const withoutToken =
   'HEALTH_AUTH_ENABLED: requires a token; set API_AUTH_TOKEN or API_AUTH_TOKEN_FILE, or unset HEALTH_AUTH_ENABLED';
@@ -147,10 +152,13 @@ export function readingToken({ healthAuthEnabled, apiAuthToken }: Settings): str
   return healthAuthEnabled ? apiAuthToken : null;
 }
 
-function consulProblems(read: Settings, environment: Environment): readonly string[] {
+function consulProblems(read: Settings, environment: Environment): readonly SettingProblem[] {
   if (!usesConsul(read)) return [];
   const foreign = Object.entries(unsupportedConsulVariables).filter(([name]) => (environment[name] ?? '') !== '');
-  return foreign.map(([name, why]) => `${name}: ${why}`);
+  return [
+    ...foreign.map(([name, why]) => `${name}: ${why}`),
+    ...together(read, 'set both or neither', { consulClientCert: 'consul.pem', consulClientKey: 'consul.key' }),
+  ];
 }
 
 /** Returns a message for each unknown variable with tutti's own prefix. Others may belong to other programs. */

@@ -113,3 +113,13 @@ it.each<Record<string, string>>([
   const pasted = Object.fromEntries(assignments.map((each) => each.split('=') as [string, string]));
   expect(warningsOf({ ...given, ...pasted })).toEqual([]);
 });
+
+it('half of a client certificate for Consul is listed with the other missing settings', () => {
+  expect(problemsOf({ ...consul, CONSUL_CLIENT_CERT: 'a.pem' })).toContain('export CONSUL_CLIENT_KEY=');
+});
+
+it('a node that has TARGET_URL and no source of plans says how to test without a cluster', () => {
+  const target = { TARGET_URL: 'http://shop.example/' };
+  expect(problemsOf(target)).toContain('tutti run --from-env');
+  expect(problemsOf({ ...target, ...api }) + problemsOf({})).not.toContain('--from-env');
+});
