@@ -2,9 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FastifyInstance } from 'fastify';
 import { monotonicMs } from '../lib/clock.ts';
 import type { Log } from '../lib/log.ts';
+import { orNull } from '../lib/or-null.ts';
 import { badRequest } from '../server/api/http/errors.ts';
 import { type TokenGuard, authorizing } from '../server/api/http/token-guard.ts';
-import { readChange } from './desired-state/desired-state.ts';
+import { readChange, withUsualNames } from './desired-state/desired-state.ts';
 import type { DesiredStateStore } from './desired-state/store.ts';
 import type { HostProvider } from './hosts/host-provider.ts';
 
@@ -32,7 +33,11 @@ export function apiServerRoutes(
   server.addContentTypeParser(
     ['text/plain', 'application/x-www-form-urlencoded'],
     { parseAs: 'string' },
-    server.getDefaultJsonParser('error', 'error'),
+    (_request, text, done) =>
+      done(
+        null,
+        orNull((): unknown => JSON.parse(text.toString())),
+      ),
   );
   server.get('/health', () => ({ status: 'ok' }));
   server.get('/ready', () => ({ ready: true }));
@@ -44,7 +49,7 @@ export function apiServerRoutes(
   });
   server.put('/desired_state', (request) => {
     const before = desired.current;
-    const state = desired.change(changeIn(request.body, unixMs(), provider.most));
+    const state = desired.change(changeIn(withUsualNames(request.body), unixMs(), provider.most));
     if (!isDeepStrictEqual(state, before))
       log.info({ ...state, from: request.ip }, 'a client has changed the desired state');
     return state;
@@ -79,7 +84,7 @@ function changeIn(body: unknown, nowMs: number, most: number): ReturnType<typeof
 }
 
 function countIn(body: unknown, most: number): number {
-  const fields = typeof body === 'number' ? { numDesiredHosts: body } : body;
+  const fields = typeof body === 'number' ? { numDesiredHosts: body } : withUsualNames(body);
   const { numDesiredHosts: count, ...others } = (fields ?? {}) as Readonly<Record<string, unknown>>;
   const isValid = typeof count === 'number' && Number.isInteger(count) && count >= 1 && count <= most;
   if (isValid && Object.keys(others).length === 0) return count;

@@ -55,8 +55,10 @@ describe('the API of the api-server', () => {
         });
       expect(await (await post('3\n')).json()).toEqual({ numDesiredHosts: 3 });
       for (const count of ['0', '65', '2.5', 'three', '']) expect((await post(count)).status).toBe(400);
+      if (type !== 'application/json') expect(await (await post('three')).text()).toContain('send N or');
       expect((await post('3', { origin: 'https://page.example' })).status).toBe(403);
     }
+    expect((await server.call('PUT', '/desired_state', { RunningSince: 'now' })).status).toBe(200);
     expect((await server.call('DELETE', '/desired_state')).status).toBe(405);
     expect((await server.call('DELETE', '/current_hosts/nobody')).status).toBe(202);
   });

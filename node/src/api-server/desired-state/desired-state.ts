@@ -22,18 +22,20 @@ const maxFileBytes = 64 * 1024;
  * what is wrong.
  */
 export function readChange(value: unknown, nowMs: number, most: number): DesiredChange {
-  const result = changeSchema(nowMs, most).safeParse(withUsualName(value));
+  const result = changeSchema(nowMs, most).safeParse(withUsualNames(value));
   if (result.success) return result.data;
   const { path, message } = result.error.issues[0]!;
   throw new Error(path.length === 0 ? message : `${path.join('.')} ${message}`);
 }
 
-/** Accepts `NumberReplicas`, as programs in Go write it. With both spellings, the schema refuses the value. */
-function withUsualName(value: unknown): unknown {
-  if (typeof value !== 'object' || value === null || !('NumberReplicas' in value) || 'numberReplicas' in value)
-    return value;
-  const { NumberReplicas: numberReplicas, ...others } = value;
-  return { numberReplicas, ...others };
+/** Accepts names such as `NumberReplicas`, as programs in Go write them. The schema refuses both spellings together. */
+export function withUsualNames(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  const fields = Object.entries(value).map(([name, field]): [string, unknown] => {
+    const usual = name.charAt(0).toLowerCase() + name.slice(1);
+    return [usual in value ? name : usual, field];
+  });
+  return Object.fromEntries(fields);
 }
 
 /** Reads a change from a JSON or YAML text. Throws like `readChange`, and also for invalid syntax. */

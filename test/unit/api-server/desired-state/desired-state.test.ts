@@ -7,7 +7,7 @@ const read = (value: unknown): unknown => readChange(value, nowMs, 64);
 describe('the desired state', () => {
   it('takes one field or both, and times of any zone', () => {
     expect(read({ numberReplicas: 64 })).toEqual({ numberReplicas: 64 });
-    expect(read({ NumberReplicas: 5 })).toEqual({ numberReplicas: 5 });
+    expect(read({ NumberReplicas: 5, RunningSince: null })).toEqual({ numberReplicas: 5, runningSince: null });
     expect(read({ numberReplicas: 1, runningSince: null })).toEqual({ numberReplicas: 1, runningSince: null });
     expect(read({ runningSince: '2026-01-31T13:00+01:00' })).toEqual({ runningSince: '2026-01-31T12:00:00.000Z' });
   });
