@@ -62,6 +62,7 @@ export async function runTest(
     step = 'read the result';
     return waits ? await waitForTest(context, wanted, version, nodes) : null;
   } catch (thrown) {
+    machines.warnOfUnfinishedRestart();
     const message = visibleLines(`cannot ${step}: ${(thrown as Error).message}`);
     context.fail(`${message}\nto try again, run pulumi up\n${costNote}`);
     return waits

@@ -92,8 +92,10 @@ export async function startTest(
         `gs://${wanted.configBucket}/${wanted.object} was changed or deleted; restore it with --refresh`,
       );
     const { text, files } = await withStackBaseline(context, wanted, ownTests(versions));
-    const nodes = await prepareNodes();
     try {
+      await restoreFiles(context, wanted);
+      // This may stop the machines, so it comes after everything else that can fail.
+      const nodes = await prepareNodes();
       return await upload(context, wanted, text, {
         request,
         nodes,
@@ -136,6 +138,7 @@ export async function repeatUpload(
   const { storage } = context;
   const stored = await storage.stat(wanted.configBucket, planObject);
   if (stored === null || !submission.endsWith(`#${stored.generation}`)) return null;
+  await restoreFiles(context, wanted);
   return upload(
     context,
     wanted,
@@ -164,20 +167,26 @@ function describeTest(
   };
 }
 
-async function upload(
+/** Pulumi uploads a file only when it changes on this machine, and misses that someone has overwritten it. */
+async function restoreFiles(
   { progress, storage }: TestContext,
   { configBucket: bucket, deployed }: WantedTest,
-  text: string,
-  test: StackTest,
-  replaces?: string,
-): Promise<TestVersion> {
-  // Pulumi uploads a file only when it changes on this machine, and misses that someone has overwritten it.
+): Promise<void> {
   for (const { object, location } of deployed.files) {
     const stored = (await storage.versions(bucket, object)).findLast(({ name, isLive }) => isLive && name === object);
     if (stored?.md5 === md5Of(location)) continue;
     progress(`restoring ${object}, because the bucket no longer has the stack's copy`);
     await storage.writeFile(bucket, object, location);
   }
+}
+
+async function upload(
+  { storage }: TestContext,
+  { configBucket: bucket }: WantedTest,
+  text: string,
+  test: StackTest,
+  replaces?: string,
+): Promise<TestVersion> {
   const { generation, updated } = await storage.write(
     bucket,
     planObject,

@@ -1,4 +1,6 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { uploadAndWake } from '../../../infra/src/cloud/commands/upload.ts';
+import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 import { settled } from '../cluster-run/simulated-client.ts';
 import { buckets } from './buckets.ts';
 import { planText, SimulatedStack } from './stack.ts';
@@ -24,5 +26,40 @@ it(
       false,
     ]);
     expect(stack.hits.filter(({ atMs, run }) => atMs > wokenMs && run !== started[2]!.run)).toEqual([]);
+  },
+);
+
+it.for(['upload', 'up'])(
+  'a failed %s stops no machine in vain without saying so',
+  { tags: 'long' },
+  async (command) => {
+    const stack = new SimulatedStack(1);
+    onTestFinished(() => stack.close());
+    const { machines, sim, storage } = stack;
+    await settled(sim, stack.up({ seconds: 2 }).outcome);
+    await stack.pass(20_000);
+    for (const machine of machines.all) machines.leave(machine, 300_000);
+    storage.put(buckets.config, 'pages.csv', 'overwritten');
+    const deployed = await stack.load(stack.checkout, {});
+    const run = async (): Promise<string> => {
+      if (command === 'up') {
+        const { lines, outcome } = stack.up({ revision: 2, keys: { wait: false } });
+        return settled(sim, outcome, 900_000).then(() => lines.join('\n'));
+      }
+      const { context, lines } = stack.command();
+      await settled(sim, uploadAndWake(context, stack.outputs(), deployed, []).catch(String), 900_000);
+      return lines.join('\n');
+    };
+    const runWithout = (method: 'write' | 'writeFile'): Promise<string> => {
+      const broken = vi.spyOn(storage, method).mockRejectedValue(new GoogleFailure('permanent', 'no access'));
+      return run().finally(() => broken.mockRestore());
+    };
+
+    expect(await runWithout('writeFile')).not.toContain('restart');
+    expect(machines.asked).toEqual({ stop: 0, start: 0 });
+    expect(await runWithout('write')).toMatch(/warning: .* leaves \S+, \S+, \S+ stopped; .*repeat this command/);
+    expect(machines.asked).toEqual({ stop: 3, start: 0 });
+    await run();
+    expect(machines.asked).toEqual({ stop: 3, start: 3 });
   },
 );

@@ -107,11 +107,18 @@ export async function uploadAndWake(
   variables: readonly string[],
 ): Promise<UploadedPlan & Omit<FollowedUpload, 'timeoutMs'>> {
   const machines = new StackMachines({ ...context, progress: context.printer.progress }, outputs);
-  const found = await makeTimeFor(machines, deployed.plan);
-  const startsMachines = outputs.cloudRun === null && found.some(isStopped);
-  const stored = await uploadPlan(context, outputs, deployed, variables, startsMachines);
-  const uploaded = { ...stored, bucket: bucketOf(outputs.results), deployed };
-  const { wake } = new UploadWaker(machines, uploaded, outputs.component === undefined ? 'tutti cloud up' : undefined);
-  await wake();
-  return { ...uploaded, wake };
+  try {
+    const stored = await uploadPlan(context, outputs, deployed, variables, async () => {
+      const found = await makeTimeFor(machines, deployed.plan);
+      return outputs.cloudRun === null && found.some(isStopped);
+    });
+    const uploaded = { ...stored, bucket: bucketOf(outputs.results), deployed };
+    const upCommand = outputs.component === undefined ? 'tutti cloud up' : undefined;
+    const { wake } = new UploadWaker(machines, uploaded, upCommand);
+    await wake();
+    return { ...uploaded, wake };
+  } catch (thrown) {
+    machines.warnOfUnfinishedRestart();
+    throw thrown;
+  }
 }

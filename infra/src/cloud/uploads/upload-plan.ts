@@ -12,19 +12,23 @@ export interface UploadedPlan {
   readonly uploadedAt: string;
 }
 
-/** Uploads the files of a plan and then the plan itself, which the leader starts as soon as it sees it. */
+/**
+ * Uploads the files of a plan and then the plan itself, which the leader starts as soon as it sees it. `prepareNodes` runs
+ * in between, and resolves with whether the caller is going to start machines.
+ */
 export async function uploadPlan(
   { printer, storage }: CloudContext,
   outputs: StackOutputs,
   { files, text }: DeployedPlan,
   explicitVariables: readonly string[] = [],
-  startsMachines = false,
+  prepareNodes = (): Promise<boolean> => Promise.resolve(false),
 ): Promise<UploadedPlan> {
   const { bucket, object } = objectOf(outputs.plan);
   for (const file of files) {
     printer.progress(`uploading ${file.object} ...`);
     await storage.writeFile(bucket, file.object, file.location);
   }
+  const startsMachines = await prepareNodes();
   const notes = {
     ...(explicitVariables.length > 0 && { explicitVariables }),
     ...(startsMachines && { startsMachines }),

@@ -39,6 +39,8 @@ export class StackMachines {
   readonly context: WakeContext;
   readonly stack: WakeableStack;
   readonly #told = new Set<string>();
+  /** The nodes that this command has asked Google to stop, and has not started since. */
+  readonly #restarting = new Set<string>();
 
   constructor(context: WakeContext, stack: WakeableStack) {
     this.context = context;
@@ -108,14 +110,25 @@ export class StackMachines {
   }
 
   /** Resolves with Google's error, or with null once the machine has started or stopped. */
-  async change(verb: 'start' | 'stop', { instance, zone }: NodeMachine): Promise<Error | null> {
+  async change(verb: 'start' | 'stop', { id, instance, zone }: NodeMachine): Promise<Error | null> {
+    // Google goes on with a stop even if the wait for it fails.
+    if (verb === 'stop') this.#restarting.add(id);
     try {
       await this.context.compute[verb]({ project: this.stack.project, zone, instance });
+      if (verb === 'start') this.#restarting.delete(id);
       return null;
     } catch (thrown) {
+      if (verb === 'stop' && isDenied(thrown)) this.#restarting.delete(id);
       if (thrown instanceof GoogleFailure || thrown instanceof CloudFailure) return thrown;
       throw thrown;
     }
+  }
+
+  /** Call this if the command fails. It starts nothing, because the machines might run a whole day without a test. */
+  warnOfUnfinishedRestart(): void {
+    if (this.#restarting.size === 0) return;
+    const nodes = [...this.#restarting].join(', ');
+    this.tell(`the restart is unfinished, which leaves ${nodes} stopped; to finish it, repeat this command`, 'warning');
   }
 }
 
