@@ -1,7 +1,7 @@
 /** What plain `pulumi up` does when Google refuses a resource (docs/adr/0159-retries-within-one-update.md). */
 
 import { ErrorHook, type ErrorHookArgs, type ResourceTransformation, runtime } from '@pulumi/pulumi';
-import { isAfterCreation, isZoneError, propagationReasonOf } from '../cloud/pulumi/provider-errors.ts';
+import { isAfterCreation, isZoneError, propagationReasonOf, retryPausesSecs } from '../cloud/pulumi/provider-errors.ts';
 import type { StackConfig } from '../config/schema.ts';
 import { planCluster } from '../plan/cluster-plan.ts';
 import { zonesOf } from '../plan/regions.ts';
@@ -9,9 +9,6 @@ import type { UpContext } from './context.ts';
 
 type Context = Pick<UpContext, 'isPreview' | 'pause' | 'progress'>;
 type Failure = Pick<ErrorHookArgs, 'errors' | 'failedOperation' | 'name' | 'newInputs' | 'type'>;
-
-/** Ten minutes in all. Google says that a change typically takes two minutes, and sometimes seven or more. */
-const pausesSecs = [5, 10, 15, 30, 60, 60, 60, 120, 120, 120];
 
 /** Granting a role or enabling an API twice does no harm. */
 const isIdempotent = (type: string): boolean => /IAMMember$|^gcp:projects\/service:/i.test(type);
@@ -46,7 +43,7 @@ export function errorHandler(context: Context, config: StackConfig): (failure: F
     if (isNew && isZoneError(error)) adviseOnZone(context, config, failure);
     const reason = propagationReasonOf(error);
     if (reason === null) return false;
-    const secs = pausesSecs[errors.length - 1];
+    const secs = retryPausesSecs[errors.length - 1];
     // A second attempt would fail with "already exists", and Pulumi would then forget the resource.
     if (secs === undefined || (isNew && !isIdempotent(type) && isAfterCreation(error))) {
       context.progress(`${name}: if the API or the account is new, run pulumi up again in a few minutes`, 'warning');

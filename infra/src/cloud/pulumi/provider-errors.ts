@@ -11,6 +11,9 @@ const propagationErrors: Reasons = [
   [/SERVICE_DISABLED|accessNotConfigured|has not been used in project/, 'an API is not enabled everywhere yet'],
 ];
 
+/** Ten minutes in all. Google says that a change typically takes two minutes, and sometimes seven or more. */
+export const retryPausesSecs: readonly number[] = [5, 10, 15, 30, 60, 60, 60, 120, 120, 120];
+
 const transientErrors: Reasons = [
   ...propagationErrors,
   [

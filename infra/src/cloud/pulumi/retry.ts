@@ -1,10 +1,7 @@
 import type { CloudContext } from '../command.ts';
 import type { ProgressListener } from './engine.ts';
-import { transientReasonOf } from './provider-errors.ts';
+import { retryPausesSecs, transientReasonOf } from './provider-errors.ts';
 import { ZoneFallback } from './zones.ts';
-
-/** Google says that a new account or a newly enabled API may take a minute or more to be known everywhere. */
-const pausesSecs = [20, 40, 60, 60];
 
 /** Runs `pulumi up`, and continues it after a transient failure or in another zone. Rejects as `Engine.up` does. */
 export async function upWithRetries(
@@ -26,10 +23,10 @@ export async function upWithRetries(
       if (!signal.aborted && (await zones.recover(errors))) continue;
       errors.push((thrown as Error).message);
       const reason = transientReasonOf(errors);
-      const secs = pausesSecs[attempt];
+      const secs = retryPausesSecs[attempt];
       if (reason === null || secs === undefined || signal.aborted) throw thrown;
       attempt += 1;
-      onProgress(`${reason}; continuing in ${secs} s (retry ${attempt} of ${pausesSecs.length}) ...`);
+      onProgress(`${reason}; continuing in ${secs} s (retry ${attempt} of ${retryPausesSecs.length}) ...`);
       await pause(secs * 1000);
     }
   }

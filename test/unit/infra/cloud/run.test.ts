@@ -122,7 +122,7 @@ describe('run', () => {
     const up: Engine['up'] = () => (errors.length > 0 ? failed(errors.pop()!)() : Promise.resolve({}));
     const { code, progress } = start({ engine: { up } });
     expect(await code).toBe(0);
-    expect(progress).toContainEqual(expect.stringContaining('continuing in 20 s'));
+    expect(progress).toContainEqual(expect.stringContaining('continuing in 5 s'));
   });
 
   it('saves the masked logs of a cluster that does not form, before it deletes them', async () => {

@@ -38,7 +38,7 @@ describe('up', () => {
     const busy = new CloudFailure('Error 409: There were concurrent policy changes.');
     vi.spyOn(context.engine, 'up').mockRejectedValueOnce(busy);
     expect([await up.run(context, [], options), done]).toEqual([0, ['up']]);
-    expect(progress).toContainEqual(expect.stringContaining('continuing in 20 s'));
+    expect(progress).toContainEqual(expect.stringContaining('continuing in 5 s'));
   });
 
   it.each([
