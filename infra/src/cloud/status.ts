@@ -1,5 +1,6 @@
 import { type StatusRecord, versionOf } from '../../../node/src/for-infra/nodes.ts';
 import { mapTexts, visibleText } from '../../../node/src/lib/escape/terminal.ts';
+import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { Machine } from './google/compute.ts';
@@ -66,7 +67,13 @@ export interface CloudStatus {
   readonly results: {
     readonly bucket: string;
     readonly count: number;
-    readonly newest: { readonly name: string; readonly verdict: string; readonly submission: string | null } | null;
+    readonly newest: {
+      readonly name: string;
+      /** As in the headline of its reports, such as "Passed" or "Too slow". */
+      readonly outcome: string;
+      readonly verdict: string;
+      readonly submission: string | null;
+    } | null;
   };
 }
 
@@ -101,7 +108,12 @@ export function joinStatus(sources: StatusSources): CloudStatus {
       newest:
         newest === null
           ? null
-          : { name: newest.name, verdict: newest.report.verdict.kind, submission: newestSubmission },
+          : {
+              name: newest.name,
+              outcome: headlineOf(newest.report).outcome,
+              verdict: newest.report.verdict.kind,
+              submission: newestSubmission,
+            },
     },
   };
 }
@@ -194,6 +206,6 @@ export function statusLines(given: CloudStatus, paint: Printer['paint']): readon
     ...(cluster === null ? [] : [`run      ${run === null ? 'none yet' : `${run.runId}: ${describeProgress(run)}`}`]),
     `plan     ${plan === null ? 'none; to upload one: tutti cloud upload PLAN' : `${plan.submission}, uploaded ${plan.updated}, ${plan.hasResult ? 'result available' : noResult}`}`,
     ...answer.map((line) => `         ${line}`),
-    `results  ${results.count} in ${results.bucket}${results.newest === null ? '' : `; newest: ${results.newest.name} (${results.newest.verdict})`}`,
+    `results  ${results.count} in ${results.bucket}${results.newest === null ? '' : `; newest: ${results.newest.name} (${results.newest.outcome})`}`,
   ];
 }

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { status } from '../../../../infra/src/cloud/commands/status.ts';
 import type { Machine } from '../../../../infra/src/cloud/google/compute.ts';
@@ -97,6 +98,16 @@ describe('joinStatus', () => {
 describe('statusLines', () => {
   const text = (given: Partial<StatusSources>): string =>
     statusLines(joinStatus(sources(given)), (_colour, one) => one).join('\n');
+
+  it('gives the outcome of the newest result in the words of its report', () => {
+    const verdict = { kind: 'generator-limited', reasons: [] } as const;
+    expect(text({ newest: { name: 'n.json', report: { ...report, verdict } } })).toContain('n.json (Inconclusive)');
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])('gives the outcome of a result of 0.%i.0', (minor) => {
+    const old = JSON.parse(readFileSync(`test/unit/load/history/result-0.${minor}.0.txt`, 'utf8')) as typeof report;
+    expect(text({ newest: { name: 'n.json', report: old } })).toMatch(/n\.json \([A-Z][a-z ]+\)$/);
+  });
 
   it('claims nothing about a cluster that it could not ask', () => {
     const without = text({ cluster: { unknown: 'gcloud was not found' } });
