@@ -4,7 +4,7 @@ import { ComponentResource, type ComponentResourceOptions, type Input, type Outp
 import { dataDeviceName } from '../boot/scripts.ts';
 import { bootDiskGib } from '../plan/cost.ts';
 import type { PlannedNode } from '../plan/cluster-plan.ts';
-import { machineSpecOf } from '../plan/machines.ts';
+import { deployedTypeLabel, machineSpecOf } from '../plan/machines.ts';
 import type { NodeAddresses } from './node-addresses.ts';
 
 /** The provider requires these fields together. A preempted machine stops, and keeps its disks and addresses. */
@@ -68,7 +68,7 @@ export class NodeVm extends ComponentResource {
       {
         name: node.name,
         zone: this.zone,
-        labels,
+        labels: { ...labels, [deployedTypeLabel]: args.machineType },
         machineType: args.machineType,
         bootDisk: {
           initializeParams: {

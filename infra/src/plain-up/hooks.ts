@@ -37,7 +37,7 @@ export function updateHooks(
           progress('new nodes start only after tutti cloud keys, so create them without tutti:wait', 'warning');
         await checkVoters(context, config);
         await unlessUnreadable(context, 'whether the machine type can change', () =>
-          requireUsableMachineType(context.compute, config),
+          requireUsableMachineType(context.compute, config, progress),
         );
       }
       if (deployed === null && !config.uploadVariables && !sleepsWhenIdle(config.runtime)) return requestPlaces.usual;

@@ -4,6 +4,8 @@ import type { Runtime } from './runtime.ts';
 interface Family {
   /** The type of both disks of a node (cloud.google.com/compute/docs/disks/persistent-disks#machine_series_support). */
   readonly diskType: 'pd-balanced' | 'hyperdisk-balanced';
+  /** Whether it can also keep the Hyperdisks that a stack has from another family. */
+  readonly takesHyperdisk?: true;
   /** The regional quota that counts its CPUs. Null if Compute Engine's list of a region's quotas leaves it out. */
   readonly cpuQuota: string | null;
 }
@@ -18,13 +20,16 @@ const families: ReadonlyMap<string, Family> = new Map([
   ['t2d', { diskType: 'pd-balanced', cpuQuota: 'T2D_CPUS' }],
   ['c2', { diskType: 'pd-balanced', cpuQuota: 'C2_CPUS' }],
   ['c2d', { diskType: 'pd-balanced', cpuQuota: 'C2D_CPUS' }],
-  ['c3', { diskType: 'pd-balanced', cpuQuota: 'C3_CPUS' }],
-  ['c3d', { diskType: 'pd-balanced', cpuQuota: null }],
+  ['c3', { diskType: 'pd-balanced', takesHyperdisk: true, cpuQuota: 'C3_CPUS' }],
+  ['c3d', { diskType: 'pd-balanced', takesHyperdisk: true, cpuQuota: null }],
   ['c4', { diskType: 'hyperdisk-balanced', cpuQuota: null }],
   ['c4d', { diskType: 'hyperdisk-balanced', cpuQuota: null }],
 ]);
 
 const sizes = /^(e2-(micro|small|medium)|\w+-(standard|highcpu|highmem)-[1-9]\d*|\w+-custom(-[1-9]\d*){2}(-ext)?)$/;
+
+/** The label of a machine that holds the type which Pulumi last gave it. A program cannot read that from its state. */
+export const deployedTypeLabel = 'deployed-type';
 
 /** Google names the custom sizes of N1 without their family, as in custom-4-8192. */
 export const withFamily = (type: string): string => type.replace(/^custom-/, 'n1-custom-');

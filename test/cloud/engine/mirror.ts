@@ -65,7 +65,9 @@ export function mirroredTo(google: FakeGoogleCloud, store: () => ObjectStore, ho
     async changed(before, after) {
       if (isObject(after)) await upload(after);
       const machine = after.type.endsWith(':Instance') && machines.find(({ name }) => name === after.inputs.name);
-      if (machine) Object.assign(machine, { machineType: machineOf(after).machineType });
+      if (machine) Object.assign(machine, { labels: after.inputs.labels });
+      if (machine && before.inputs.machineType !== after.inputs.machineType)
+        machine.machineType = machineOf(after).machineType!;
       await hooks.changed?.(before, after);
       if (isPool(after)) sendPool(after);
     },

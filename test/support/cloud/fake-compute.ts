@@ -8,7 +8,7 @@ export interface FakeMachine {
   readonly zone: string;
   readonly labels: Readonly<Record<string, string>>;
   status: string;
-  readonly machineType?: string;
+  machineType?: string;
   lastStartTimestamp?: string;
   lastStopTimestamp?: string;
   metadata?: { readonly fingerprint?: string; readonly items: readonly MetadataItem[] };

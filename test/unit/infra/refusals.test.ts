@@ -65,9 +65,15 @@ describe('plain pulumi up', () => {
   });
 });
 
-it.each<[string, Partial<Machine> | null, string]>([
+it.each<[string, (Partial<Machine> & { disk?: string }) | null, string]>([
   ['e2-standard-2', {}, 'accepted'],
   ['n2-standard-4', {}, `instances stop ${name} --zone=us-east1-c --project=my-project`],
+  ['n2-standard-4', {}, 'a running machine cannot change'],
+  ['e2-standard-2', { type: 'e2-standard-8' }, 'warned'],
+  ['e2-standard-2', { type: 'e2-standard-8', deployedType: undefined }, 'warned'],
+  ['e2-standard-8', { type: 'e2-standard-8' }, 'accepted'],
+  ['e2-standard-2', { disk: 'pd-ssd' }, 'accepted'],
+  ['c3-standard-4', { type: 'n4-standard-2', disk: 'hyperdisk-balanced', status: 'TERMINATED' }, 'accepted'],
   ['n2-standard-4', { status: 'TERMINATED' }, 'accepted'],
   ['n2-standard-4', { maxRunSecs: 3600 }, 'accepted'],
   ['n2-standard-4', { name: 'tutti-dev-us-west1-1' }, 'accepted'],
@@ -79,18 +85,21 @@ it.each<[string, Partial<Machine> | null, string]>([
     name,
     zone: 'us-east1-c',
     type: 'e2-standard-2',
+    deployedType: 'e2-standard-2',
+    disk: 'pd-balanced',
     status: 'RUNNING',
     maxRunSecs: 86_400,
     ...changes,
   };
-  const { context } = fakeContext({
+  const { context, progress } = fakeContext({
     compute: {
-      diskTypes: () => Promise.resolve(new Map([[`${name}-data`, 'pd-balanced']])),
+      diskTypes: () => Promise.resolve(new Map([[`${name}-data`, machine.disk]])),
       machines: () => Promise.resolve({ items: changes === null ? [] : [machine as Machine], unreachable: [] }),
     },
   });
   const config = configWith({ runtime: JSON.stringify({ kind: 'gce', machineType }) });
-  expect(await requireUsableMachineType(context.compute, config).then(() => 'accepted', String)).toContain(text);
+  const checked = requireUsableMachineType(context.compute, config, context.printer.progress);
+  expect(await checked.then(() => (progress.length === 0 ? 'accepted' : 'warned'), String)).toContain(text);
 });
 
 it.each([undefined, 20])(

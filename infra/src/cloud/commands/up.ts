@@ -57,7 +57,7 @@ export const up: CloudCommand = {
         `${reason}\nup needs it to see when the cluster has formed; to run without waiting: --no-wait`,
       );
     await engine.checkPlan(config);
-    await unlessRefused(requireUsableMachineType(context.compute, config));
+    await unlessRefused(requireUsableMachineType(context.compute, config, context.printer.progress));
     if (definition !== null) own?.save(definition, own.record?.state ?? 'empty');
     const checked = await Promise.all([
       regionFindings(context, config),

@@ -1,4 +1,5 @@
 import type { google } from '@google-cloud/compute/build/protos/protos.js';
+import { deployedTypeLabel } from '../../plan/machines.ts';
 import { CloudFailure } from '../failure.ts';
 import { type ComputeRequests, isDenied } from './requests.ts';
 import { type Inventory, itemsOfStack, lastPart } from './inventory.ts';
@@ -32,6 +33,8 @@ export interface Machine {
   readonly account?: string | undefined;
   /** Such as e2-standard-2. */
   readonly type?: string;
+  /** The type that Pulumi last gave it. Releases up to 0.6.0 did not record that. */
+  readonly deployedType?: string | undefined;
   /** Why a worker pool has the status FAILED. */
   readonly failure?: string;
 }
@@ -204,6 +207,7 @@ function machineOf(instance: google.cloud.compute.v1.IInstance): Machine {
     maxRunSecs: seconds === null ? null : Number(seconds),
     ...(subnet !== null && { subnet }),
     ...(instance.machineType && { type: lastPart(instance.machineType) }),
+    deployedType: instance.labels?.[deployedTypeLabel],
     account: instance.serviceAccounts?.[0]?.email ?? undefined,
   };
 }
