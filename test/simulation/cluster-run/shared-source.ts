@@ -113,6 +113,13 @@ export class FakeSource {
   }
 }
 
+/** The real one needs a thread, and no simulation reads its reports. */
+export const noRenderer = {
+  render: () => Promise.resolve(Buffer.of()),
+  maskPlan: () => Promise.resolve(''),
+  close: () => Promise.resolve(),
+};
+
 export interface Sourcing {
   readonly seed?: number;
   readonly electionTimeoutMaxMs?: number;
@@ -130,6 +137,8 @@ export class SourcedCluster {
   readonly source = new FakeSource();
   readonly plans = new Map<string, PlanDelivery>();
   isBucketDown = false;
+  /** Only nodes that can power off write results. */
+  refusesResults = false;
   readonly #bucket = new Map<string, string>();
   readonly #savings = new Map<string, Saving>();
   readonly #sleeps = new Map<string, SleepController>();
@@ -158,6 +167,8 @@ export class SourcedCluster {
       if (isNew) this.#bucket.set(object, String(content));
       return { isNew, where: object };
     };
+    const writeResult: WriteResult = ({ object }) =>
+      this.refusesResults ? Promise.reject(new Error('too large')) : Promise.resolve({ isNew: true, where: object });
     const saving = startSaving({
       clock,
       consensus,
@@ -171,7 +182,8 @@ export class SourcedCluster {
         list: () => Promise.resolve({ runs: [], problems: [] }),
         open: () => Promise.reject(new Error('empty')),
       },
-      writeResult: null,
+      writeResult: this.#sourcing.poweringOff ? writeResult : null,
+      renderer: noRenderer,
       writeStatus: statusWriter(undefined, toBucket),
       isDeployed: source.stopRequests?.isDeployed,
       timeoutMs: 10_000,

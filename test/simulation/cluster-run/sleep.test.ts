@@ -85,6 +85,13 @@ describe('idle nodes', () => {
       },
       (stack) => void (stack.isBucketDown = false),
     ],
+    'a result that cannot be written': [
+      (stack) => {
+        stack.refusesResults = true;
+        stack.source.put(shortPlan);
+      },
+      (stack) => void (stack.refusesResults = false),
+    ],
     'an upload that the watch has not seen': [
       ({ source }) => source.put(shortPlan, false),
       ({ source }) => source.put(null),
@@ -130,9 +137,41 @@ describe('idle nodes', () => {
     await stack.pass(720);
     expect(stack.awake).toEqual(['n0']);
   });
+
+  it.for(['queued plan', 'finished run'])('stay on without a leader for a %s', async (held) => {
+    const stack = new Stack(1);
+    await stack.pass(5);
+    stack.refusesResults = true;
+    if (held === 'queued plan') stack.kill('n2');
+    await stack.pass(5);
+    stack.source.put(shortPlan);
+    await stack.pass(40);
+    expect(stack.states()).toEqual([held === 'queued plan' ? 'queued' : 'started']);
+    for (const id of stack.awake) stack.kill(id);
+    stack.restart('n0');
+    await stack.pass(720);
+    expect(stack.awake).toEqual(['n0']);
+  });
 });
 
 describe('nodes that are falling asleep', () => {
+  it('run an upload once and whole, however close to their decision it comes', { tags: 'soak' }, async () => {
+    const undisturbed = new Stack(1);
+    await undisturbed.untilDecided();
+    const slept = new Set<boolean>();
+    for (const offsetMs of [-1_000, -300, -100, -30, -10, -3, 0, 10, 100, 5_000, 10_000]) {
+      const stack = new Stack(1);
+      stack.sim.world.after(undisturbed.sim.world.nowMs + offsetMs, () => stack.source.put(planText(1, 20)));
+      await stack.pass(110);
+      slept.add(stack.awake.length === 0);
+      await stack.wake(20);
+      await stack.pass(20);
+      const ends = stack.records().flatMap(({ state, verdict }) => (state === 'ended' ? [verdict] : []));
+      expect([offsetMs, stack.runs(), ends]).toEqual([offsetMs, [3], ['valid']]);
+    }
+    expect(slept.size).toBe(2);
+  });
+
   it('refuse a submission, and leave an upload to the next wake', async () => {
     const stack = new Stack(1);
     await stack.untilDecided();

@@ -13,6 +13,7 @@ import { withFiles } from '../../../node/src/server/plan-source/with-files.ts';
 import { parseStatus } from '../../../node/src/server/status/format.ts';
 import { startSaving } from '../../../node/src/server/status/start-saving.ts';
 import { statusWriter, type WriteResult } from '../../../node/src/server/status/writers.ts';
+import { noRenderer } from '../cluster-run/shared-source.ts';
 import { SimulatedCluster } from '../cluster-run/simulated-cluster.ts';
 import { buckets, SimulatedBuckets } from './buckets.ts';
 import { SimulatedMachines } from './machines.ts';
@@ -111,12 +112,7 @@ export class StackNodes {
       ...node,
       nextTurn: () => Promise.resolve(),
       history: consensus.disk.history,
-      // The real one needs a thread, and nothing here reads its reports.
-      renderer: {
-        render: () => Promise.resolve(Buffer.of()),
-        maskPlan: () => Promise.resolve(''),
-        close: () => Promise.resolve(),
-      },
+      renderer: noRenderer,
       writeResult,
       writeStatus: statusWriter(undefined, writeResult),
       isDeployed: undefined,

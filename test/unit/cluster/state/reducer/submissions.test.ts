@@ -20,6 +20,15 @@ describe('submitRun', () => {
     expect(script.run.id).toBe('run-2');
   });
 
+  it('wins against a later decision to sleep, and loses against an earlier one', () => {
+    const script = new Script();
+    script.submit();
+    expect(script.do({ kind: 'sleep', agents }).ok).toBe(false);
+    script.abort();
+    expect(script.do({ kind: 'sleep', agents }).ok).toBe(true);
+    expect(script.submit('sub-2', 'run-2').ok).toBe(false);
+  });
+
   it('refuses another plan with a submission id that was used before', () => {
     const script = new Script();
     script.submit();
