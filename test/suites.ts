@@ -34,12 +34,12 @@ const declared = {
     covers: [
       'infra/**',
       'node/src/{for-infra,integrations/google,server/plan-source,server/status,settings}/**',
-      'examples/pulumi/**',
+      'examples/{pipelines,pulumi}/**',
       'test/cloud/**',
     ],
     packages: ['e2fsprogs', 'python3-venv', 'shellcheck', 'systemd'],
     tools: ['fakeGcs', 'google', 'pulumi', 'wan'],
-    soak: { packages: ['tmux'] },
+    soak: { packages: ['jq', 'tmux'] },
   },
   containers: {
     files: [

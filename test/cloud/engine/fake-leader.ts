@@ -9,6 +9,8 @@ type Verdict = 'valid' | 'degraded';
 export class FakeLeader {
   /** The verdict with which new runs end at once. With null, they go on until `end`. */
   verdict: Verdict | null = 'valid';
+  /** The regions of the stack from which no load comes. */
+  missingRegions: readonly string[] = [];
   readonly #submissions: string[] = [];
   /** The results bucket may not exist yet when a plan arrives. */
   readonly #unwritten: [name: string, text: string][] = [];
@@ -25,6 +27,7 @@ export class FakeLeader {
     };
     google.storage.onUpload = (bucket, { name, generation }) => {
       if (name === 'plan.yaml' && bucket.includes(`tutti-${stack}`)) waiting = `gs://${bucket}/${name}#${generation}`;
+      if (name === 'plan.yaml.stop') this.#record(3, 'stopping', `gs://${bucket}/${name}#${generation}`);
       answer();
     };
     const bucketOf = (kind: string): string | undefined =>
@@ -48,11 +51,14 @@ export class FakeLeader {
 
   /** Ends the last run, with load from all regions that the tests use. */
   end(kind: Verdict): void {
-    const nodes = [...regions, 'us-east1', 'us-west1'].map((region) =>
-      node(`${region}-1`, { fired: 400, answered: 400 }, { region }),
-    );
+    const nodes = [...regions, 'us-east1', 'us-west1']
+      .filter((region) => !this.missingRegions.includes(region))
+      .map((region) => node(`${region}-1`, { fired: 400, answered: 400 }, { region }));
     const run = { ...input().run, id: `run-${this.runs}`, submission: this.#submissions.at(-1)! };
-    const report = { ...buildReport(input({ run, nodes })), verdict: { kind, reasons: [] } };
+    const report = {
+      ...buildReport(input({ run, nodes, expectedRegions: this.missingRegions })),
+      verdict: { kind, reasons: [] },
+    };
     this.#unwritten.push([`${this.#time}-${run.id}.json`, JSON.stringify(report)]);
     this.#record(2, 'ended');
   }
@@ -61,10 +67,11 @@ export class FakeLeader {
     return `2026-11-22T${String(this.runs).padStart(6, '0')}Z`;
   }
 
-  #record(position: number, state: string): void {
+  #record(position: number, state: string, request?: string): void {
     const record = {
       time: this.#time,
       state,
+      request,
       plan: this.#submissions.at(-1),
       run: `run-${this.runs}`,
       message: `run-${this.runs}`,

@@ -6,7 +6,7 @@ import type { Resource } from '../provider/fake-project.ts';
 import { project } from './terraform-json.ts';
 
 export const regions = ['us-central1', 'europe-west1', 'asia-northeast1'];
-const plan = `version: '1.0'
+export const plan = `version: '1.0'
 config: { baseUrl: 'http://198.51.100.10', duration: 10s }
 load: { model: rps, target: 5 }
 scenarios: [{ name: visit, steps: [{ request: { method: GET, path: / } }] }]

@@ -15,7 +15,7 @@ const checkout = join(import.meta.dirname, '../../..');
 const formingTimeoutMs = 180_000;
 
 /** Runs `scripts/cloud` on the stack of the sandbox. */
-class CloudScripts {
+export class CloudScripts {
   readonly #world: SimulatedCloud;
   readonly #user: UserMachine;
 

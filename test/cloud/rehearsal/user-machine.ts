@@ -200,6 +200,8 @@ export class UserMachine {
       .filter(({ name }) => machines.names.includes(name));
     const statusOf = (name: string): string => machines.get(name).status;
     google.machines.splice(0, Infinity, ...instances.map((one) => ({ ...one, status: statusOf(one.name) })));
+    if (instances.some(({ name }) => machines.get(name).isAsleep))
+      google.lastOperation = 'compute.instances.guestTerminate';
     google.disks.splice(0, Infinity, ...all('Disk').map(placed));
     google.pools = all('WorkerPool').map(({ id, inputs }) => ({
       name: id,

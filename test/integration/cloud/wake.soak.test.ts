@@ -1,16 +1,18 @@
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
-import { outputsSchema } from '../../../infra/src/outputs.ts';
+import { objectOf, outputsSchema } from '../../../infra/src/outputs.ts';
 import { FakeLeader } from '../../cloud/engine/fake-leader.ts';
 import { useRelease } from '../../cloud/engine/release.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import { small, stackWith } from '../../cloud/proof/stacks.ts';
 import type { ResourceHooks } from '../../cloud/provider/fake-project.ts';
+import { textOf, type Values, valuesAt } from '../../cloud/provider/values.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { owner, Principal } from '../../support/cloud/iam/principal.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
 
 const timeout = buildTimeoutMs + 900_000;
+const dayMs = 86_400_000;
 const atOnce = ['--yes', '--skip-preview'];
 
 /** Returns a stack that 0.6.0 has made and tested. */
@@ -23,7 +25,7 @@ async function open(test: TestContext, runtime: string, hooks: ResourceHooks = {
   const upgrade = useRelease(sandbox, 'sixth');
   await stack.up();
   upgrade();
-  return { google: sandbox.google, leader, stack };
+  return { google: sandbox.google, project: sandbox.project, leader, stack };
 }
 
 it('machines start only for an update whose test has yet to run', { timeout }, async (test) => {
@@ -44,6 +46,10 @@ it('machines start only for an update whose test has yet to run', { timeout }, a
     google.user = owner;
   };
 
+  // A type that was changed in Google's console blocks neither the upgrade nor a later test.
+  google.machines[0]!.machineType = 'machineTypes/e2-standard-8';
+  expect(await stack.run('up', ...atOnce)).toContain('runs as e2-standard-8');
+
   stopAll();
   await stack.up('--refresh');
   expectSince(1);
@@ -51,7 +57,7 @@ it('machines start only for an update whose test has yet to run', { timeout }, a
   expectSince(2, 'start');
 
   for (const machine of google.machines) machine.lastStartTimestamp = new Date(Date.now() - 86_340_000).toISOString();
-  await deploy('b');
+  expect(await deploy('b')).toContain('runs as e2-standard-8');
   expectSince(3, 'stop', 'start');
 
   await leaveTestWaiting('c');
@@ -68,36 +74,75 @@ it('machines start only for an update whose test has yet to run', { timeout }, a
 
 it('stopped pools get a new time limit and then a new cluster, which later updates keep', { timeout }, async (test) => {
   let failing: string | null = null;
-  const { google, leader, stack } = await open(test, 'cloudrun', {
+  const { google, leader, project, stack } = await open(test, 'cloudrun', {
     changed: ({ id }) =>
       failing !== null && id.includes(failing) ? Promise.reject(new Error('503')) : Promise.resolve(),
   });
-  const clusters = new Set<string>();
+  const deployed = async () => outputsSchema.parse(await stack.outputs()).cloudRun!;
+  const clusters = new Set([(await deployed()).health]);
+  const all = (kind: string): readonly Values[] =>
+    project.resources.filter(({ type }) => type.endsWith(`:${kind}`)).map(({ inputs }) => inputs);
   const running = (): number => google.pools.filter(({ scaling }) => JSON.stringify(scaling).includes('1')).length;
-  const stopAll = (): void => google.pools.forEach((pool) => (pool.scaling = { manualInstanceCount: 0 }));
-  const expectCluster = async (count: number): Promise<void> => {
-    clusters.add(outputsSchema.parse(await stack.outputs()).cloudRun!.health);
-    expect([clusters.size, running(), leader.runs]).toEqual([count, 3, 1]);
+  const stop = (count: number): void =>
+    google.pools.slice(0, count).forEach((pool) => (pool.scaling = { manualInstanceCount: 0 }));
+  /** Updates the stack, after which all pools must belong to one cluster, and stop a day later. */
+  const expectUp = async (cluster: 'new' | 'same', pools: number, ...flags: readonly string[]): Promise<void> => {
+    const startedMs = Date.now();
+    const printed = await stack.run('up', ...atOnce, ...flags);
+    const { health, stopsAt } = await deployed();
+    expect([clusters.has(health) ? 'same' : 'new', running(), leader.runs]).toEqual([cluster, pools, 1]);
+    clusters.add(health);
+    expect(/starts a new cluster.* USD an hour/.test(printed)).toBe(cluster === 'new');
+    for (const pool of all('WorkerPool'))
+      expect(valuesAt(pool, 'template.containers.envs')).toContainEqual({
+        name: 'CLUSTER_ID',
+        value: health.split('/').at(-2),
+      });
+    const at = new Date(stopsAt);
+    expect(at.getTime()).toBeGreaterThanOrEqual(startedMs + dayMs);
+    expect(at.getTime()).toBeLessThanOrEqual(Date.now() + dayMs + 60_000);
+    expect(all('Job')).toHaveLength(3);
+    for (const job of all('Job')) {
+      expect(textOf(job, 'schedule')).toMatch(
+        new RegExp(`^${at.getUTCMinutes()} ${at.getUTCHours()} \\S*\\b${at.getUTCDate()}\\b`),
+      );
+      expect(job.retryConfig).toEqual({ retryCount: 5, minBackoffDuration: '30s' });
+    }
   };
-  await expectCluster(1);
 
-  stopAll();
+  stop(3);
   failing = '/jobs/';
   await expect(stack.up()).rejects.toThrow('503');
   expect(running()).toBe(0);
   failing = 'europe-west1/workerPools/';
   await expect(stack.up()).rejects.toThrow('503');
   failing = null;
-  expect(await stack.run('up', ...atOnce)).toMatch(/starts a new cluster.* USD an hour/);
-  await expectCluster(2);
-  await stack.up('--refresh');
-  await expectCluster(2);
+  await expectUp('new', 3);
+  await expectUp('same', 3);
 
-  stopAll();
+  stop(3);
+  await expectUp('new', 3, '--refresh');
+  await expectUp('same', 3, '--refresh');
+
+  // Two pools go on with a run. Then only one is left, as if its stop had failed, and the leader's report grows old.
+  const { bucket, object } = objectOf((await deployed()).health);
+  const reportRun = (unixMs: number): void =>
+    void google.put(
+      bucket,
+      object,
+      JSON.stringify({ written_at: new Date(unixMs), run: { runId: 'run-2', state: 'running' } }),
+    );
+  stop(1);
+  reportRun(Date.now() + dayMs);
+  await expectUp('same', 2);
+  stop(2);
+  reportRun(Date.now() - 120_000);
+  await expectUp('new', 3);
+
+  stop(3);
   await stack.run('refresh', ...atOnce, '--run-program');
   expect(running()).toBe(0);
-  await stack.up();
-  await expectCluster(3);
+  await expectUp('new', 3);
   const revisions = [...google.objects.keys()].filter((name) => name.includes('/revisions/'));
   expect(revisions).toHaveLength(1);
 });

@@ -9,6 +9,7 @@ import type { RunReport } from '../../../../node/src/load/result/schema/report.t
 import { waitFor } from '../../../../scripts/lib/wait-for.ts';
 import { Stack } from '../../engine/stack.ts';
 import { regions } from '../../proof/stacks.ts';
+import { CloudScripts } from '../operate-cluster.ts';
 import { project, type Setup, SimulatedCloud } from '../simulated-cloud.ts';
 import { type Started, UserMachine } from '../user-machine.ts';
 
@@ -30,12 +31,14 @@ export interface Deployed {
 export class Deployer {
   readonly world: SimulatedCloud;
   readonly stack: Stack;
+  readonly cloud: CloudScripts;
   readonly #machine: UserMachine;
   readonly #signal: AbortSignal;
 
   private constructor(world: SimulatedCloud, machine: UserMachine, stack: Stack, signal: AbortSignal) {
     this.world = world;
     this.stack = stack;
+    this.cloud = new CloudScripts(world, machine);
     this.#machine = machine;
     this.#signal = signal;
   }

@@ -1,6 +1,7 @@
 import { strict as assert } from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
 import { bucketOf, outputsSchema, type StackOutputs } from '../../../../infra/src/outputs.ts';
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { callService } from '../google/scheduler.ts';
 import { targetUrl } from '../simulated-cloud.ts';
@@ -32,9 +33,12 @@ export async function rehearseThreeDays(deployer: Deployer, say: Say): Promise<v
   deployer.write('plan.yaml', planOf('/monday'));
   const monday = await deployer.outcomeOf(deployer.startUp());
   const outputs = outputsSchema.parse(monday.outputs);
+  assert.equal(outputs.idleMinutes, 1);
   assert.ok(!Object.values(propagation.misses).includes(0), JSON.stringify(propagation.misses));
   say(`day 1: pulumi up outlasted late APIs, accounts and grants; ${outputs.verdictSummary!}`);
   let sent = await passNight(deployer, outputs, {}, say);
+  const status = await deployer.cloud.run(['status', '--no-tunnel'], [exitCodes.noCluster]);
+  assert.equal(status.match(/TERMINATED +asleep; an upload wakes it/g)?.length, 3, status);
 
   const tuesday = await uploadWhileAsleep(deployer, outputs, say);
   sent = await passNight(deployer, outputs, sent, say);
