@@ -23,10 +23,11 @@ function nodePath(): string {
  * Returns the command that starts a generator. Each generator has one V8 helper thread, like the node itself
  * (bin/tutti): with more, garbage collection would occupy all cores of a small machine, and generators scale by
  * processes anyway. They do not get `--initial-old-space-size`, which made their frequent small collections slower on
- * an overloaded machine. Without a limit, Node.js 24 lets the young generation grow to 100 MB and more.
+ * an overloaded machine. Without a limit, Node.js 24 lets the young generation grow to 100 MB and more. V8's memory
+ * reducer would compact the heap every 100 seconds, in a pause of about 20 ms.
  */
 export function generatorCommand(entry = generatorEntry): readonly string[] {
-  return [nodePath(), '--v8-pool-size=1', '--max-semi-space-size=8', entry];
+  return [nodePath(), '--v8-pool-size=1', '--max-semi-space-size=8', '--no-memory-reducer', entry];
 }
 
 /**
