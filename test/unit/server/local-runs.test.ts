@@ -10,7 +10,7 @@ it('takes the next plan as soon as the page shows the end of a run, even if its 
   const runs = new LocalRuns({
     checkPlan: checkPlanHere,
     execute(_plan, _signal, onCreated) {
-      onCreated({ id: `run-${++count}`, live: () => ({ progress: { state } }) } as RunControls);
+      onCreated({ id: `run-${++count}`, progress: () => ({ state }) } as RunControls);
       return written.promise;
     },
     onFailure: (error) => expect.unreachable(String(error)),

@@ -22,7 +22,7 @@ export interface StandaloneOptions extends TokenSettings {
   /** Provides the generator processes that were started in advance, if there are any. */
   readonly launcher?: GeneratorLauncher;
   readonly outputs?: readonly Output[];
-  /** `live` builds a whole report, so call it only if you display the result. */
+  /** `live` builds a whole report, so call it only if you use the result. During the load, it lags one call behind. */
   readonly onProgress: (progress: RunProgress, live: () => LiveRun) => void;
   /** Called first, with the controls that the live page needs. */
   readonly onCreated?: (run: RunControls) => void;
@@ -46,7 +46,9 @@ export interface RunControls {
   report(): RunReport;
   /** Includes response bodies in the examples even without `config.showBodies`, so use it only for the terminal. */
   reportForTerminal(): RunReport;
-  live(): LiveRun;
+  progress(): RunProgress;
+  /** Builds the view of this moment, in slices. */
+  live(): Promise<LiveRun>;
   /** Changes the load from the horizon on. Fails like `RunService.changeLoad`, and with BUSY before the start. */
   changeLoad(change: LoadChange): void;
 }

@@ -200,17 +200,22 @@ export class StandaloneResult {
     });
   }
 
-  /** Returns the input for the result that the run leaves if it is killed now. Later intervals do not change it. */
-  partialInput(status: RunStatus): ReportInput {
+  /** Like `reportInput`, but later intervals do not change the input. */
+  copiedInput(status: RunStatus): ReportInput {
     const { firedPerSecond, endedPerSecond } = copySeries(this.#series);
-    const endMs = Math.min(status.endMs, firedPerSecond.length * 1_000);
-    const ended = 'tutti run was killed, or could not save the rest';
     return {
-      ...this.reportInput({ ...status, state: 'aborted', ended, endMs, incomplete: true }),
+      ...this.reportInput(status),
       regions: mergeRegions([this.#region], [createRegion(this.#region.region, this.#plan)]),
       firedPerSecond,
       endedPerSecond,
     };
+  }
+
+  /** Returns a copied input for the result that the run leaves if it is killed now. */
+  partialInput(status: RunStatus): ReportInput {
+    const endMs = Math.min(status.endMs, this.#series.firedPerSecond.length * 1_000);
+    const ended = 'tutti run was killed, or could not save the rest';
+    return this.copiedInput({ ...status, state: 'aborted', ended, endMs, incomplete: true });
   }
 
   progress(status: RunStatus, elapsedMs: number): RunProgress {

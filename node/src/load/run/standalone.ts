@@ -4,7 +4,7 @@ import { systemClock, type Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { planHash } from '../validate/plan-hash.ts';
 import { stoppedGraceMs } from '../plan/graceful-stop.ts';
-import { buildReport, type ReportInput } from '../aggregate/build-report.ts';
+import { buildReport, prepareReport, type ReportInput } from '../aggregate/build-report.ts';
 import { setupFailure, type Hook } from '../aggregate/setup-teardown.ts';
 import { buildLiveRun } from '../aggregate/live-run.ts';
 import type { LiveRun, RunProgress } from '../result/progress.ts';
@@ -56,6 +56,8 @@ class StandaloneRun implements RunControls {
   readonly #result: StandaloneResult;
   readonly #load: StandaloneLoad;
   #hasBegunSetup = false;
+  #lastLive: LiveRun | null = null;
+  #buildingLive: Promise<void> | null = null;
   #openedConnections: number | null = null;
   #cancelProgress: (() => void) | undefined;
   #cancelSaves: (() => void) | undefined;
@@ -83,8 +85,15 @@ class StandaloneRun implements RunControls {
     return buildReport(input.run.bodies === 'shown' ? input : { ...input, run: { ...input.run, bodies: 'terminal' } });
   }
 
-  live(): LiveRun {
-    return buildLiveRun(this.input(), this.#progress(), this.#result.terms, termsOf(this.#options.plan));
+  async live(): Promise<LiveRun> {
+    const [progress, { terms }] = [this.progress(), this.#result];
+    const input = await prepareReport(this.#result.copiedInput(this.#load.status), nextTurn);
+    return buildLiveRun(input, progress, terms, termsOf(this.#options.plan));
+  }
+
+  progress(): RunProgress {
+    const progress = this.#result.progress(this.#load.status, this.#load.elapsedMs);
+    return this.#openedConnections === null ? progress : { ...progress, openedConnections: this.#openedConnections };
   }
 
   changeLoad(change: LoadChange): void {
@@ -202,11 +211,24 @@ class StandaloneRun implements RunControls {
   }
 
   #showProgress(): void {
-    this.#options.onProgress(this.#progress(), () => this.live());
+    this.#options.onProgress(this.progress(), () => this.#latestLive());
   }
 
-  #progress(): RunProgress {
-    const progress = this.#result.progress(this.#load.status, this.#load.elapsedMs);
-    return this.#openedConnections === null ? progress : { ...progress, openedConnections: this.#openedConnections };
+  /** Returns the last view that was built, and begins the next. This thread also deals rows, so it must not block. */
+  #latestLive(): LiveRun {
+    // Before the start, a view has no measurements and costs little.
+    if (this.#lastLive === null || this.#lastLive.progress.state === 'preparing')
+      this.#lastLive = buildLiveRun(
+        this.#result.copiedInput(this.#load.status),
+        this.progress(),
+        this.#result.terms,
+        termsOf(this.#options.plan),
+      );
+    else
+      this.#buildingLive ??= this.live().then((live) => {
+        this.#lastLive = live;
+        this.#buildingLive = null;
+      });
+    return this.#lastLive;
   }
 }

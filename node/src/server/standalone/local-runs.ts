@@ -72,8 +72,7 @@ export class LocalRuns implements RunService {
     const { planText, fileName, files: sent, submissionId } = submission;
     const { plan, files } = await this.#check(planText, fileName, sent);
     // The page offers a new run as soon as the last run has a result, so wait until that run's reports are written.
-    const last = this.live();
-    if (last !== null && !isStoppable(last.progress)) await this.#running;
+    if (this.#last !== null && !isStoppable(this.#last.controls.progress())) await this.#running;
     const hash = planHash(planText, files);
     const earlier = this.#submissions.get(submissionId);
     if (earlier?.planHash === hash) return { runId: earlier.runId, created: false, missing: [] };
@@ -102,14 +101,14 @@ export class LocalRuns implements RunService {
   }
 
   progress(): Promise<RunProgress> {
-    return this.#with(null, ({ controls }) => controls.live().progress);
+    return this.#with(null, ({ controls }) => controls.progress());
   }
 
   report(): Promise<RunReport> {
     return this.#with(null, ({ controls }) => controls.report());
   }
 
-  live(): LiveRun | null {
+  live(): Promise<LiveRun> | null {
     return this.#last?.controls.live() ?? null;
   }
 

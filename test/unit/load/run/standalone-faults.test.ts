@@ -8,7 +8,7 @@ import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import type { CreateGenerators, Generators } from '../../../../node/src/load/run/generators/generators.ts';
 import { Relay } from '../../../../node/src/load/run/generators/relay.ts';
 import { savePeriodically } from '../../../../node/src/load/run/partial-saves.ts';
-import { runStandalone, type StandaloneOptions } from '../../../../node/src/load/run/standalone.ts';
+import { runStandalone, type RunControls, type StandaloneOptions } from '../../../../node/src/load/run/standalone.ts';
 import { VirtualClock } from '../generator/fixtures.ts';
 
 const text = `version: "1.0"
@@ -237,4 +237,29 @@ it('saves every 5 s for ten minutes and every 30 s after that, but never twice a
     await Promise.resolve();
   }
   expect([...seconds.slice(0, 2), ...seconds.slice(-4)]).toEqual([5, 10, 595, 600, 630, 660]);
+});
+
+it('builds the live view between its other work, from the measurements of one moment', async () => {
+  const clock = new VirtualClock();
+  const started = Promise.withResolvers<Parameters<CreateGenerators>[1]>();
+  const created = Promise.withResolvers<RunControls>();
+  const [scenario] = plan.scenarios;
+  const steps = Array.from({ length: 100 }, (_, at) => ({ ...scenario!.steps[0]!, name: `step ${at}` }));
+  const large = { ...plan, scenarios: [{ ...scenario!, steps }] };
+  const given = options(scripted({ onStart: started.resolve }));
+  const running = runStandalone({ ...given, plan: large, clock, onCreated: created.resolve });
+  const [listener, run] = [await started.promise, await created.promise];
+  const report = (number: number) => {
+    const measurements = createMeasurements(large);
+    measurements.scenarios[0]!.steps[0]!.requests = 40;
+    const books = { ...zeroCounts(), fired: 40, answered: 40 };
+    listener.onInterval(intervalToJson({ number, final: false, books, inFlight: 0, measurements }));
+  };
+  report(0);
+  const undisturbed = structuredClone(await run.live());
+  setImmediate(() => report(1));
+  expect(await run.live()).toEqual(undisturbed);
+  expect([undisturbed.report.totals.requests, run.report().totals.requests]).toEqual([40, 80]);
+  clock.advanceTo(clock.nowMs() + 120_000);
+  await running;
 });
