@@ -32,6 +32,8 @@ export interface Site {
   readonly resets?: (atMs: number) => boolean;
   /** Whether the site refuses a new connection. */
   readonly refuses?: (atMs: number) => boolean;
+  /** A connection beyond this number gets status 503 or a reset for its first request, and is closed. */
+  readonly limit?: { readonly connections: number; readonly by: 'status' | 'reset' };
   readonly downloadMs?: number;
   /** Whether the response stays open after its body, as a stream does. */
   readonly staysOpen?: boolean;
@@ -78,6 +80,11 @@ class Machine implements EventLoop, Network {
     const { responseMs, answer, downloadMs = 0, roundTripMs = 0.1, handshakeCpuMs = 2, sendCpuMs = 0.02 } = this.#site;
     const buffer = onread.buffer as Buffer;
     const seen: SeenConnection = { port, openedMs: this.nowMs(), requestsMs: [], closedMs: Infinity };
+    const { limit } = this.#site;
+    const rejection =
+      limit && this.sockets.filter(({ closedMs }) => closedMs === Infinity).length >= limit.connections
+        ? limit.by
+        : null;
     const after = (ms: number, cpuMs: number, then: () => void): unknown =>
       this.at(this.nowMs() + ms, () => {
         if (seen.closedMs < Infinity) return;
@@ -92,8 +99,14 @@ class Machine implements EventLoop, Network {
         const second = Math.floor(this.nowMs() / 1000);
         this.requestsPerSecond[second] = (this.requestsPerSecond[second] ?? 0) + 1;
         const request = bytes.toString();
-        const { status = 200, headers = [], body = '' } = answer?.(this.nowMs(), request) ?? {};
-        const resets = this.#site.resets?.(this.nowMs()) === true;
+        const {
+          status = 200,
+          headers = [],
+          body = '',
+        } = rejection === 'status'
+          ? { status: 503, headers: ['Connection: close'] }
+          : (answer?.(this.nowMs(), request) ?? {});
+        const resets = rejection === 'reset' || this.#site.resets?.(this.nowMs()) === true;
         after(responseMs(this.nowMs(), request), readCpuMs, () => {
           if (resets) return void socket.emit('close');
           const length = body.length + Number(this.#site.staysOpen ?? false);

@@ -101,7 +101,9 @@ export class ArrivalRateLoad implements LoadModel {
     const before = (second: number): number => arrivalsBefore(this.#load, Math.min(endMs, runMs + second * 1000));
     const startsIn = (second: number): number => this.#own.count(before(second), before(second + 1));
     const peak = Math.max(0, ...Array.from({ length: seconds }, (_, second) => startsIn(second)));
-    return { rise: Math.max(0, peak - startsIn(-1)), maxInFlight: peak === 0 ? 0 : this.#inFlightShareAt(runMs) };
+    // A load that begins later has no table yet.
+    const maxInFlight = peak === 0 ? 0 : this.#inFlightShareAt(Math.max(runMs, this.#tables[0]!.fromMs));
+    return { rise: Math.max(0, peak - startsIn(-1)), maxInFlight };
   }
 
   iterationEnded(): boolean {

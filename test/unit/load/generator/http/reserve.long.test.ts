@@ -130,6 +130,28 @@ describe('the reserve', () => {
     expect([result.steps.failed, openedIn(result, 6_000)]).toEqual([0, 2]);
   });
 
+  it.each(['status', 'reset'] as const)('stops at the number of connections that a target allows, by %s', (by) => {
+    const result = run({ responseMs: () => 100, limit: { connections: 80, by } }, stages([600, 10], [600, 20]));
+    // A request that is reset is tried once more, on a new connection.
+    expect(result.connections).toBeLessThan(92);
+    expect(result.steps.failed).toBeLessThan(6);
+  });
+
+  it('grows again after an outage', () => {
+    const result = run({ ...site, resets: (atMs) => atMs > 1_000 && atMs < 2_000 }, stages([1_000, 10], [1_000, 2]));
+    expect(openAt(result, 11_000)).toBeGreaterThan(70);
+  });
+
+  it('is ready for a load that begins later', () => {
+    const later = { ...visit, name: 'later', load: { model: 'rps', target: 1_000, after: '5s' } };
+    const result = run(site, { model: 'rps', target: 2, maxInFlight: 1 }, { duration: 7 }, [
+      { ...visit, steps: [{ request: { path: 'https://127.0.0.1:444/' } }] },
+      later,
+    ]);
+    expect(openAt(result, 1_900)).toBe(1);
+    expect(openAt(result, 5_000)).toBeGreaterThan(50);
+  });
+
   it('grows only at the origin whose load rises', () => {
     const other = { name: 'other', load: ramp(1_000), steps: [{ request: { path: 'https://127.0.0.1:444/' } }] };
     const { sockets } = run(site, { model: 'rps', target: 40 }, { duration: 7 }, [visit, other]);

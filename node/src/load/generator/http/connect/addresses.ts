@@ -6,6 +6,8 @@ export interface AddressUse {
   /** The requests that left their connection free for another, and how long they had occupied it in all. */
   freed: number;
   busyMs: number;
+  /** The connections that closed with the failure of their first request. */
+  rejected: number;
 }
 
 /** One address of an origin. It stays the same object as long as the name has the address. */
@@ -18,7 +20,7 @@ export class Address {
   connections = 0;
   /** The number of connections that are being opened. */
   opening = 0;
-  readonly use: AddressUse = { sent: 0, freed: 0, busyMs: 0 };
+  readonly use: AddressUse = { sent: 0, freed: 0, busyMs: 0, rejected: 0 };
 
   constructor(address: string, port: number) {
     this.address = address;

@@ -39,6 +39,7 @@ export class Http1Connection implements Connection {
   /** Null unless the request expects status 100, and its final response has not begun. */
   #continueWait: ContinueWait | null = null;
   #sentAtMs = 0;
+  #hasServed = false;
   #isUploading = false;
   #isRetired = false;
   #isClosed = false;
@@ -149,6 +150,7 @@ export class Http1Connection implements Connection {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#cancelLinger?.();
+    if (this.#sentAtMs > 0 && !this.#hasServed) this.address.use.rejected++;
     this.#detach();
     this.#socket.destroy();
     this.#owner.onClosed(this);
@@ -212,7 +214,8 @@ export class Http1Connection implements Connection {
   }
 
   #free(isClean: boolean, exchange: Exchange | null, nowMs: number): void {
-    const { keepAliveMs, persistent } = this.#parser!.framing;
+    const { keepAliveMs, persistent, status } = this.#parser!.framing;
+    this.#hasServed ||= persistent || status < 400;
     this.#parser = null;
     this.keepAliveMs = keepAliveMs;
     // If a target responds before it has read a large request, the next request would wait behind the unsent rest. A
@@ -226,6 +229,7 @@ export class Http1Connection implements Connection {
   }
 
   #abandon(exchange: Exchange, isClean: boolean): void {
+    this.#hasServed = true;
     this.#detach();
     this.#observer.onCompleted(exchange, this.#parser!.head());
     // Do not wait for the rest on a user's own connection: the user may finish first, and no other user may reuse it.

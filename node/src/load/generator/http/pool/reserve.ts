@@ -47,6 +47,8 @@ class Need {
   perMs = 0;
   /** Whether the latest requests left no connection free, because the target closes them or has stalled. */
   freesNone = false;
+  /** How many connections were open when the target last rejected one. It may allow no more, until the load shows that it does. */
+  ceiling = Infinity;
   wanted = 0;
   /** How many spare connections may still open before the next review, even if the target closes them at once. */
   missing = 0;
@@ -56,10 +58,12 @@ class Need {
     this.origin = origin;
   }
 
-  observe(use: AddressUse, nowMs: number): void {
+  observe({ use, connections }: Address, nowMs: number): void {
     const { history } = this;
     if (history.push({ ...use, atMs: nowMs }) > reviewsPerSecond + 1) history.shift();
     const first = history[0]!;
+    if (use.rejected > first.rejected) this.ceiling = connections;
+    else if (connections > this.ceiling) this.ceiling = Infinity;
     this.perMs = (use.freed - first.freed) / Math.max(1_000, nowMs - first.atMs);
     if (use.sent > (use.freed === 0 ? 0 : first.sent) || this.perMs > 0) this.freesNone = this.perMs === 0;
     // The lowest mean, because a stall that has ended says nothing about the next seconds.
@@ -127,6 +131,7 @@ export class Reserve {
       this.#short.delete(address);
       const need = this.#needs.get(address);
       if (need === undefined || nowMs < Math.max(need.pausedUntilMs, address.refusedUntilMs)) continue;
+      if (address.use.rejected !== need.history.at(-1)?.rejected) need.missing = 0;
       const isShort = need.missing > 0 && address.connections + address.opening < need.wanted;
       if (!isShort && this.#owner.waitingFor(address) <= address.opening) continue;
       this.#lastOpened = { atMs: nowMs, idleMs };
@@ -157,12 +162,12 @@ export class Reserve {
     for (const [address, need] of this.#needs) {
       const risePerMs = risesPerMs.get(address) ?? 0;
       if (address.connections + address.opening + risePerMs === 0) this.#needs.delete(address);
-      need.observe(address.use, nowMs);
+      need.observe(address, nowMs);
       const busy = need.perMs * need.responseMs;
       const needed = busy + risePerMs * Math.min(need.responseMs, maxRiseResponseMs);
       const reserve = Math.min(needed * reserveShare, (need.perMs + risePerMs) * bridgedMs);
       // The number of idle connections swings, and each one above the plan's limit would be closed.
-      const wanted = Math.floor(Math.min(needed + reserve, busy + maxIdlePerHost / 2, maxInFlight));
+      const wanted = Math.floor(Math.min(needed + reserve, busy + maxIdlePerHost / 2, maxInFlight, need.ceiling));
       need.wanted = need.freesNone ? 0 : wanted;
       need.missing = need.wanted - address.connections - address.opening;
       if (need.missing > 0) this.#short.add(address);
