@@ -134,6 +134,11 @@ it('says beside the service time if delays in sending raised p99 by a fifth and 
   expect(withPause(4, 8) + withPause(400, 60)).not.toContain('service time');
 });
 
+it('says so too if a pause delayed as many responses as requests', () => {
+  const pause = { of: 'generator', fromMs: 1_000, toMs: 1_150 } as const;
+  expect(summaryOf(run({ ...taking(200), pause }, { load: 'target: 100' }))).toMatch(/may have raised p99 by about \d/);
+});
+
 it('names no step as the slowest if all take as long', () => {
   const steps = textOf().replace('steps: [', 'steps: [{ name: home, request: { path: / } }, ');
   const plan = planOf(`${steps}thresholds: [{ metric: responseTime, expect: p95 < 300ms }]`);

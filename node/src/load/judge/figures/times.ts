@@ -74,15 +74,22 @@ export function timeNotes(report: RunReport): readonly string[] {
   ];
 }
 
-/** Says that sending late raised p99 by more than a fifth and 10 ms, which can happen in a valid run. Otherwise null. */
+/** Says that our delays raised p99 by more than a fifth and 10 ms, which can happen in a valid run. Otherwise null. */
 export function ownDelayNote(report: RunReport): string | null {
   const { response, service, lateness } = report.totals;
-  const addedMs = Math.min(response.p99 - service.p99, lateness.max);
-  if (addedMs <= Math.max(10, service.p99 / 5)) return null;
+  const matters = (addedMs: number, toMs: number): boolean => addedMs > Math.max(10, toMs / 5);
+  const isCertain = matters(Math.min(response.p99 - service.p99, lateness.max), service.p99);
+  // A pause also delays the reading of responses, so it can raise the service time just as much.
+  if (!isCertain && !matters(Math.min(lateness.p99, response.p99 - service.p50), response.p99 - lateness.p99))
+    return null;
   // That finding has told the delays, and that the target caused them.
   if (findingsOf(report, 'measurement').some(hasCode('delayed_by_target'))) return null;
-  const [from, to] = [service, response].map((times) => formatBound(times.p99, isLowerBound(times, 'p99')));
-  return `Delays in tutti raised p99 from a service time of ${from!} to ${to!}.`;
+  const [from, to, late] = [service, response, lateness].map((times) =>
+    formatBound(times.p99, isLowerBound(times, 'p99')),
+  );
+  return isCertain
+    ? `Delays in tutti raised p99 from a service time of ${from!} to ${to!}.`
+    : `Delays in tutti may have raised p99 by about ${late!}, in the service time too.`;
 }
 
 /** Messages that have already arrived take no time, so they can make a slow target look instant. */
