@@ -1,5 +1,5 @@
 // Compares the processor time that a request costs in this clone and in a commit, in about five minutes:
-//   scripts/with-node test/bench/request-cost.ts COMMIT [--seconds 8] [--rounds 3]
+//   scripts/with-node test/bench/request-cost.ts COMMIT [fixed|rows|journey]... [--seconds 8] [--rounds 3]
 // Both versions run at the same time on one core, so that a machine whose speed drifts affects them alike. Their sites
 // share another core, and count the requests. Needs Linux, Go and openssl.
 import { execFileSync, spawn } from 'node:child_process';
@@ -77,12 +77,14 @@ async function costsOf(programs: readonly string[], name: string): Promise<reado
   return to.map(({ cpuMs, requests }, at) => ((cpuMs - from[at]!.cpuMs) * 1_000) / (requests - from[at]!.requests));
 }
 
-if (positionals.length !== 1) throw new Error('name the commit to compare with');
+const [named, ...names] = positionals;
+if (named === undefined || !names.every((name) => name in plans))
+  throw new Error(`usage: request-cost.ts COMMIT [${Object.keys(plans).join('|')}]...`);
 exitOnSignals();
-const commit = execFileSync('git', ['rev-parse', '--verify', positionals[0]!], { encoding: 'utf8' }).trim();
+const commit = execFileSync('git', ['rev-parse', '--verify', named], { encoding: 'utf8' }).trim();
 const programs = [await findCommit(commit), resolve('node/bin/tutti')];
 const targets = [];
-for (const name of Object.keys(plans)) {
+for (const name of names.length > 0 ? names : Object.keys(plans)) {
   const percents = [];
   for (let round = 0; round < rounds; round++) {
     const [before = NaN, now = NaN] = await costsOf(programs, name);
