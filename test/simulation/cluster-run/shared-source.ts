@@ -115,9 +115,9 @@ export class FakeSource {
 
 /** The real one needs a thread, and no simulation reads its reports. */
 export const noRenderer = {
-  render: () => Promise.resolve(Buffer.of()),
-  maskPlan: () => Promise.resolve(''),
-  close: () => Promise.resolve(),
+  render: (): Promise<Buffer> => Promise.resolve(Buffer.of()),
+  maskPlan: (): Promise<string> => Promise.resolve(''),
+  close: (): Promise<void> => Promise.resolve(),
 };
 
 export interface Sourcing {
