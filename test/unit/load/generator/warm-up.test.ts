@@ -78,7 +78,7 @@ describe('the warm-up of readers', () => {
   });
 
   it('starts no thread for cheap readers, or in a small container', async () => {
-    expect(await jobsOf(planWith(rate(200), 'assertions: [{ type: jsonPath, path: $.id }]'))).toEqual([]);
+    expect(await jobsOf(planWith(rate(200), 'assertions: [{ type: bodyContains, text: id }]'))).toEqual([]);
     expect(await jobsOf(planWith(rate(11), selector), 200 * 2 ** 20)).toEqual([]);
   });
 

@@ -10,7 +10,7 @@ export interface Exercise extends ReaderSource {
   readonly kind: ReaderKind;
 }
 
-export type ReaderKind = 'css' | 'xpath' | 'filter' | 'regex' | 'text' | 'field' | 'expression';
+export type ReaderKind = 'css' | 'xpath' | 'filter' | 'regex' | 'text' | 'expression';
 
 interface KindTraits {
   readonly format: Format;
@@ -41,7 +41,6 @@ export const readerKinds: Readonly<Record<ReaderKind, KindTraits>> = {
   },
   regex: { format: 'html', isCostly: true, matching: [{ name, type: 'regex', regex: 'href="([^"]+)">\\d' }] },
   text: { format: 'html', isCostly: false, matching: [] },
-  field: { format: 'json', isCostly: false, matching: [{ name, type: 'jsonPath', jsonPath: '$.items[7].id' }] },
   expression: { format: 'json', isCostly: false, matching: [] },
 };
 
@@ -90,7 +89,8 @@ function kindOfReader(reader: Extraction | Assertion): ReaderKind | null {
       return 'text';
     case 'jsonPath':
       // A path with variables cannot be parsed yet. Wildcards and descendants cost as much as filters.
-      return /[?*]|\.\./.test('path' in reader ? reader.path : reader.jsonPath) ? 'filter' : 'field';
+      // The warm-up's requests already read plain fields, and reading them here too makes warm requests 5 % dearer.
+      return /[?*]|\.\./.test('path' in reader ? reader.path : reader.jsonPath) ? 'filter' : null;
     case 'cookie':
     case 'header':
     case 'headerExists':
