@@ -225,11 +225,18 @@ const problemsOf: Readonly<Record<Settings['discoveryMode'], (read: Settings) =>
   static(read) {
     const { host, port } = read.bindAddress;
     const nodes = isLoopback(host) ? formatAddress(host, port) : `HOST1:${port},HOST2:${port},HOST3:${port}`;
-    return required(
-      read,
-      ' when DISCOVERY_MODE is static; list all members, including this node: [id=]host[:port],...',
-      { nodes },
-    );
+    const isListed = read.nodes?.split(',').some((entry) => entry.split('=')[0]!.trim() === read.nodeId) === true;
+    const addsItself = read.elastic && read.nodeId !== null && !isListed;
+    return [
+      ...required(read, ' when DISCOVERY_MODE is static; list all members, including this node: [id=]host[:port],...', {
+        nodes,
+      }),
+      ...required(
+        read,
+        ', because CLUSTER_NODES does not say where the others reach this node',
+        addsItself && isWildcard(host) ? { selfAddress: `HOST:${port}` } : {},
+      ),
+    ];
   },
 };
 

@@ -123,3 +123,13 @@ it('a node that has TARGET_URL and no source of plans says how to test without a
   expect(problemsOf(target)).toContain('tutti run --from-env');
   expect(problemsOf({ ...target, ...api }) + problemsOf({})).not.toContain('--from-env');
 });
+
+it('asks a learner that adds itself for its address together with the other settings', () => {
+  const elastic = { CLUSTER_ELASTIC: 'true', CLUSTER_NODES: 'a=one, b=two', CLUSTER_BIND_ADDR: '0.0.0.0:7000' };
+  expect(problemsOf({ ...elastic, CLUSTER_NODE_ID: 'c' }).match(/(?<=export )\w+/g)).toEqual([
+    'CLUSTER_SELF_ADDR',
+    'CLUSTER_CONFIG_SOURCE',
+  ]);
+  expect(warningsOf({ ...elastic, ...api, CLUSTER_NODE_ID: 'b' })).toEqual([]);
+  expect(warningsOf({ ...elastic, ...api, CLUSTER_NODE_ID: 'c', CLUSTER_BIND_ADDR: '127.0.0.1:7000' })).toEqual([]);
+});
