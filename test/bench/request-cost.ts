@@ -1,5 +1,5 @@
-// Compares the processor time that a request costs in this clone and in a commit, in about five minutes:
-//   scripts/with-node test/bench/request-cost.ts COMMIT [fixed|rows|journey]... [--seconds 8] [--rounds 3]
+// Compares the processor time that a request costs in this clone and in a commit, in about ten minutes:
+//   scripts/with-node test/bench/request-cost.ts COMMIT [fixed|rows|journey|text|expression]... [--seconds 8] [--rounds 3]
 // Both versions run at the same time on one core, so that a machine whose speed drifts affects them alike. Their sites
 // share another core, and count the requests. Needs Linux, Go and openssl.
 import { execFileSync, spawn } from 'node:child_process';
@@ -27,6 +27,9 @@ const [seconds, rounds] = [Number(options.seconds), Number(options.rounds)];
 const warmUpRequests = 100_000;
 const maxWarmUpSeconds = 300;
 
+const [logIn, listOrders] = journey.steps!;
+const checking = (assertion: object) => ({ steps: [logIn!, { ...listOrders, assertions: [assertion] }] });
+
 /** With fewer than 100 rows and users, tutti never stops comparing the requests, which is the costliest case. */
 const plans: Readonly<Record<string, { readonly steps: readonly object[]; readonly data?: object }>> = {
   fixed: { steps: [{ request: { method: 'GET', path: '/' } }] },
@@ -35,6 +38,8 @@ const plans: Readonly<Record<string, { readonly steps: readonly object[]; readon
     steps: [{ request: { method: 'GET', path: '/', headers: { 'X-Product': '${item.name}' } } }],
   },
   journey: { steps: journey.steps! },
+  text: checking({ type: 'bodyContains', text: 'shipped' }),
+  expression: checking({ type: 'expression', expect: 'response.json.items[0].status == "shipped"' }),
 };
 
 async function start(program: string, name: string, site: Awaited<ReturnType<typeof startSite>>) {

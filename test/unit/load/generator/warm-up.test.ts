@@ -82,6 +82,16 @@ describe('the warm-up of readers', () => {
     expect(await jobsOf(planWith(rate(11), selector), 200 * 2 ** 20)).toEqual([]);
   });
 
+  it('decompresses documents for a plain JSON field, but does not scan them', async () => {
+    const spies = [vi.spyOn(KeptResponse.prototype, 'headers'), vi.spyOn(ResponseView.prototype, 'scanJson')] as const;
+    onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+    const [headers, scanJson] = spies;
+    expect(await jobsOf(planWith(rate(200), 'assertions: [{ type: jsonPath, path: $.id }]'))).toEqual([]);
+    expect(headers).toHaveReturnedWith(['gzip']);
+    expect(headers).toHaveReturnedWith(['br']);
+    expect(scanJson).not.toHaveBeenCalled();
+  });
+
   it('reads messages and streams only on the main thread', async () => {
     const search = 'extract: [{ type: regex, name: id, regex: "id=(.)" }]';
     const plan = planOf(`config: { baseUrl: 'http://shop.example', duration: 10s }

@@ -10,7 +10,7 @@ export interface Exercise extends ReaderSource {
   readonly kind: ReaderKind;
 }
 
-export type ReaderKind = 'css' | 'xpath' | 'filter' | 'regex' | 'text' | 'expression';
+export type ReaderKind = 'css' | 'xpath' | 'filter' | 'regex' | 'text' | 'field' | 'expression';
 
 interface KindTraits {
   readonly format: Format;
@@ -22,6 +22,11 @@ interface KindTraits {
 
 const name = 'found';
 const blank = plainGet('warm-up', '/');
+/**
+ * Takes the place of a plain JSON field, for which only decompression is left to rehearse. The warm-up's requests read
+ * such fields, and reading them in made-up documents too makes warm requests up to 5 % dearer.
+ */
+const decodingOnly: Step = { ...blank, assertions: [{ type: 'bodyContains', text: name }] };
 
 export const readerKinds: Readonly<Record<ReaderKind, KindTraits>> = {
   css: {
@@ -41,6 +46,7 @@ export const readerKinds: Readonly<Record<ReaderKind, KindTraits>> = {
   },
   regex: { format: 'html', isCostly: true, matching: [{ name, type: 'regex', regex: 'href="([^"]+)">\\d' }] },
   text: { format: 'html', isCostly: false, matching: [] },
+  field: { format: 'json', isCostly: false, matching: [] },
   expression: { format: 'json', isCostly: false, matching: [] },
 };
 
@@ -64,7 +70,7 @@ export function exercisesOfStep(step: Step): readonly Exercise[] {
   const { extract, assertions, record, ...rest } = step;
   const bare: Step = hasWholeResponse(step) ? blank : { ...rest, extract: [], assertions: [] };
   const exercise = (kind: ReaderKind | null, only: Step): Exercise[] =>
-    kind === null ? [] : [{ kind, step: only, until: null }];
+    kind === null ? [] : [{ kind, step: kind === 'field' ? decodingOnly : only, until: null }];
   return [
     extract.flatMap((each) => exercise(kindOfReader(each), { ...bare, extract: [each] })),
     assertions.flatMap((each) => exercise(kindOfReader(each), { ...bare, assertions: [each] })),
@@ -89,8 +95,7 @@ function kindOfReader(reader: Extraction | Assertion): ReaderKind | null {
       return 'text';
     case 'jsonPath':
       // A path with variables cannot be parsed yet. Wildcards and descendants cost as much as filters.
-      // The warm-up's requests already read plain fields, and reading them here too makes warm requests 5 % dearer.
-      return /[?*]|\.\./.test('path' in reader ? reader.path : reader.jsonPath) ? 'filter' : null;
+      return /[?*]|\.\./.test('path' in reader ? reader.path : reader.jsonPath) ? 'filter' : 'field';
     case 'cookie':
     case 'header':
     case 'headerExists':
