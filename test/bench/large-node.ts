@@ -2,7 +2,7 @@
 //   scripts/with-node test/bench/large-node.ts [--generators 32] [--steps 30] [--seconds 30]
 // The node and its generators are real. So that two cores can run them, the generators send little, but each reports
 // the measurements of 3,000 requests a second. The node also serves /live every second, and /metrics every 15 seconds.
-// With --seconds 600, this finds the pauses of a long run. Prints JSON. Needs Linux.
+// Prints JSON. Needs Linux.
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -15,7 +15,7 @@ import { TestCluster } from '../e2e/support/cluster.ts';
 import { exitOnSignals } from '../support/end-with-us.ts';
 import { childrenOf } from './endurance/resources.ts';
 import { busySecond } from './large-node/busy-second.ts';
-import type { Pause } from './large-node/probe.ts';
+import { loggingPauses, pausesIn } from './pauses/pause-log.ts';
 
 const { values } = parseArgs({
   options: {
@@ -47,25 +47,19 @@ async function get(path: string): Promise<void> {
   if (!response.ok) throw new Error(`GET ${path}: ${text}`);
 }
 
-function pausesSince(unixMs: number, isNode: boolean): object {
-  const lines = readFileSync(join(cluster.directory, 'pauses'), 'utf8').split('\n').slice(0, -1);
-  const times = lines
-    .map((line) => JSON.parse(line) as Pause)
-    .flatMap((pause) => (pause.isNode === isNode && pause.atUnixMs >= unixMs ? [Math.round(pause.ms)] : []));
-  return { over20Ms: times.filter((ms) => ms > 20).length, longestMs: times.sort((a, b) => b - a).slice(0, 5) };
-}
-
 try {
   const { directory, processes } = cluster;
-  writeFileSync(join(directory, 'measurements.json'), JSON.stringify(busySecond(plan, Math.ceil(3_000 / steps))));
-  const probe = new URL(`large-node/probe.ts?folder=${encodeURIComponent(directory)}`, import.meta.url);
+  const [measurements, pauses] = [join(directory, 'measurements.json'), join(directory, 'pauses')];
+  writeFileSync(measurements, JSON.stringify(busySecond(plan, Math.ceil(3_000 / steps))));
+  const busy = new URL(`large-node/busy-generator.ts?file=${encodeURIComponent(measurements)}`, import.meta.url);
   const flags = { generators: values.generators, 'config-timeout-secs': '600' };
-  cluster.startNode('a', flags, { NODE_OPTIONS: `--import ${probe.href}` });
+  // With quicker ticks, the timers of so many generators would take a core.
+  cluster.startNode('a', flags, { NODE_OPTIONS: `--import ${busy.href} ${loggingPauses(pauses, 20)}` });
   await cluster.formed();
   const [pid, submittedMs] = [processes.pidOf('a'), Date.now()];
   await cluster.submit(JSON.stringify(plan), 'large-node');
   await cluster.runReaches('running', 0, 600_000);
-  const preparationPauses = pausesSince(submittedMs, true);
+  const preparationPauses = pausesIn(pauses, 'main', submittedMs);
   const [startMs, usedMs] = [Date.now(), mainThreadMs(pid)];
   let nodeMib = 0;
   for (let second = 1; second <= seconds; second++) {
@@ -77,8 +71,8 @@ try {
   const figures = {
     mainThreadPercent: Math.round((100 * (mainThreadMs(pid) - usedMs)) / (Date.now() - startMs)),
     preparationPauses,
-    nodePauses: pausesSince(startMs, true),
-    generatorPauses: pausesSince(startMs, false),
+    nodePauses: pausesIn(pauses, 'main', startMs),
+    generatorPauses: pausesIn(pauses, 'generator', startMs),
     nodeMib: Math.round(nodeMib),
     mibPerGenerator: Math.round(sumBy(childrenOf(pid), memoryMib) / generators),
     countedRequests: (await cluster.report()).totals.requests,
