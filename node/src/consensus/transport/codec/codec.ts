@@ -3,13 +3,15 @@ import protobuf from 'protobufjs';
 import { invariant } from '../../../lib/invariant.ts';
 import type { AppendRequest, Message } from '../../raft/messages.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { type Fields, InvalidFrameError, messageConversion } from './conversions.ts';
+import { compileDecode, compileEncode, type Decode, type Encode } from './compile.ts';
 import type { WireFrame } from './frames.ts';
+import { InvalidFrameError, ProtobufReader } from './reader.ts';
+import { ProtobufWriter } from './writer.ts';
 
 export { InvalidFrameError };
 
 /**
- * The contract of proto/tutti/peer/v1/peer.proto. It is read at run time, so the .proto file
+ * The contract of proto/tutti/peer/v1/peer.proto. It is read and compiled at run time (compile.ts), so the .proto file
  * is the only description of the wire format. Its field names match those of our types.
  */
 const contract = protobuf.parse(
@@ -28,19 +30,24 @@ const raftKinds: ReadonlySet<string> = new Set<Message['kind']>([
   'heartbeatResponse',
 ]);
 
+interface Payload {
+  readonly tag: number;
+  readonly isRaft: boolean;
+  readonly encode: Encode;
+  readonly decode: Decode;
+}
+
 const delimited = 2;
-const known = payloads.map(({ name, id, resolvedType: type }) => {
-  invariant(type instanceof protobuf.Type, `payload ${name} is a message`);
-  return {
-    kind: name,
-    tag: id * 8 + delimited,
-    isRaft: raftKinds.has(name),
-    type,
-    conversion: messageConversion(type),
-  };
+const compiled = payloads.map(({ name, id, resolvedType }): readonly [string, Payload] => {
+  invariant(resolvedType instanceof protobuf.Type, `payload ${name} is a message`);
+  const isRaft = raftKinds.has(name);
+  const head = `kind: '${name}', ${isRaft ? 'from: ends.from, to: ends.to,' : ''}`;
+  const functions = { encode: compileEncode(resolvedType), decode: compileDecode(resolvedType, head) };
+  return [name, { tag: id * 8 + delimited, isRaft, ...functions }];
 });
-const byKind = new Map(known.map((payload) => [payload.kind, payload]));
-const byTag = new Map(known.map((payload) => [payload.tag, payload]));
+const byKind = new Map(compiled);
+const byTag = new Map(compiled.map(([, payload]) => [payload.tag, payload]));
+const writer = new ProtobufWriter();
 
 /** The nodes at both ends of a stream, as the handshake has proven. Raft messages on the wire contain neither node. */
 export interface StreamEnds {
@@ -65,8 +72,16 @@ export function encodeFrame(frame: WireFrame): Uint8Array {
 function encode(kind: string, fields: object): Uint8Array {
   const payload = byKind.get(kind);
   invariant(payload !== undefined, `the contract has a payload of kind ${kind}`);
-  const writer = protobuf.Writer.create().uint32(payload.tag).fork();
-  return payload.type.encode(payload.conversion.toWire(fields), writer).ldelim().finish();
+  try {
+    payload.encode(writer, fields);
+    writer.length(0);
+    writer.varint(payload.tag);
+  } catch (error) {
+    // Discard the partly written frame, which would otherwise become the end of the next one.
+    writer.finish();
+    throw error;
+  }
+  return writer.finish();
 }
 
 /**
@@ -89,23 +104,17 @@ function isSameAppend(a: AppendRequest, b: AppendRequest): boolean {
  * and unknown ones are skipped. Throws an InvalidFrameError.
  */
 export function decodeFrame(bytes: Uint8Array, ends: StreamEnds): WireFrame {
-  const reader = protobuf.Reader.create(bytes);
+  const reader = new ProtobufReader(bytes);
   let frame: WireFrame | null = null;
-  try {
-    while (reader.pos < reader.len) {
-      const tag = reader.tag();
-      const payload = byTag.get(tag);
-      if (payload === undefined) reader.skipType(tag % 8);
-      else {
-        const { kind, isRaft, type, conversion } = payload;
-        const fields: Fields = isRaft ? { kind, from: ends.from, to: ends.to } : { kind };
-        conversion.fromWire(type.decodeDelimited(reader), fields);
-        // The contract's fields are those of our types; codec.test.ts checks this for every kind of frame.
-        frame = (isRaft ? { kind: 'raft', message: fields } : fields) as WireFrame;
-      }
+  while (reader.at < reader.size) {
+    const tag = reader.varint();
+    const payload = byTag.get(tag);
+    if (payload === undefined) reader.skip(tag);
+    else {
+      // The contract's fields are those of our types; codec.test.ts checks this for every kind of frame.
+      const fields = payload.decode(reader, reader.end(), ends);
+      frame = (payload.isRaft ? { kind: 'raft', message: fields } : fields) as WireFrame;
     }
-  } catch (cause) {
-    throw cause instanceof InvalidFrameError ? cause : new InvalidFrameError('bytes that are not a frame', { cause });
   }
   if (frame === null) throw new InvalidFrameError('a frame without a payload that this node knows');
   return frame;
