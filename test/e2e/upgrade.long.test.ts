@@ -324,14 +324,16 @@ it('nodes of the sixth release run plans with upgraded ones, which count skipped
 thresholds: [{ metric: responseTime, expect: p95 < baseline }]`;
   const start = (id: string, program?: string): void =>
     cluster.startNode(id, snapshotsOften, { CLUSTER_REGION: id }, program);
+  let lastRunId = '';
   const runUnder = async (leader: string, key: string): Promise<RunReport> => {
     await cluster.formed();
     await cluster.makeLeader(leader);
     await cluster.submit(text, key);
-    await cluster.runReaches('finished');
-    const report = await cluster.report();
+    const report = await cluster.reportAfter(lastRunId);
+    lastRunId = report.run.id;
+    const details = `${JSON.stringify(report.nodes)}\n${cluster.processes.lastWords()}`;
     // With one iteration in flight, two of the regions have nothing to send.
-    expect([report.run.rules, regionsWithoutLoad(report, ['a', 'b', 'c', 'd'])]).toEqual([5, ['d']]);
+    expect([report.run.rules, regionsWithoutLoad(report, ['a', 'b', 'c', 'd'])], details).toEqual([5, ['d']]);
     return report;
   };
   start('a');
