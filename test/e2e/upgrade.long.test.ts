@@ -320,7 +320,8 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
 
 it('nodes of the sixth release run plans with upgraded ones, which count skipped thresholds once all can', async (context) => {
   const released = await releaseOrSkip(context, 'sixth');
-  const text = `${plan('1s').replace('duration:', 'workers: 1, duration:')}metadata: { run_id: nightly }
+  // A released leader waits for a node without a share only once it has heard from it.
+  const text = `${plan('5s').replace('duration:', 'workers: 1, duration:')}metadata: { run_id: nightly }
 thresholds: [{ metric: responseTime, expect: p95 < baseline }]`;
   const start = (id: string, program?: string): void =>
     cluster.startNode(id, snapshotsOften, { CLUSTER_REGION: id }, program);

@@ -88,6 +88,22 @@ describe('a region', () => {
   });
 
   it.each([
+    ['one user', closedPlanText(1, 1)],
+    ['one iteration in flight', planText(30, 1).replace('  duration', '  workers: 1\n  duration')],
+  ])('is not missing from a short run with %s because its node reports last', async (_, text) => {
+    const sim = await formed();
+
+    const report = await run(sim, { planText: text }, async () => {
+      await sim.until(() => (sim.runMs() ?? 0) > 500);
+      sim.pause('n2');
+      await sim.until(() => false, 1_500);
+      sim.resume('n2');
+    });
+    expect(report.nodes.map(({ node }) => node).sort()).toEqual(['n0', 'n1', 'n2']);
+    expect(report.missingRegions).toBeUndefined();
+  });
+
+  it.each([
     ['its only node is down', 'n2', {}, ['south'], 26],
     ['one of its two nodes is down', 'n1', {}, undefined, 25],
     ['it is down, and the stack no longer has it', 'n2', { expectedRegions: ['north'] }, undefined, 26],

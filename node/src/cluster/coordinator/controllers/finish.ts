@@ -8,7 +8,7 @@ import { assignedNow, byAgent, everAssigned } from '../../state/by-agent.ts';
 import { busyHolders, loadEndMs } from '../../state/reducer/pools.ts';
 import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';
 import { shortensDrain } from '../../state/reducer/transitions.ts';
-import type { DrainOrder, Run } from '../../state/state.ts';
+import { agentKey, type DrainOrder, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import type { SilenceWatch } from '../silence-watch.ts';
 import { finishAfterDeadlineMs, silentAfterMs, stuckAfterMs } from '../timings.ts';
@@ -65,8 +65,9 @@ export class FinishController implements Controller {
     const { clock, log, propose } = this.#context;
     const sinceMs = this.#silence.waitIn(run);
     const progress = byAgent(run.agents);
-    const firing = new Set([...progress.keys(), ...everAssigned(run)]);
-    const open = [...firing].filter((key) => progress.get(key)?.final !== true);
+    // An agent without a share must report too, or a short run would end before its region is known to be present.
+    const reporting = new Set([...progress.keys(), ...everAssigned(run), ...run.expected.map(agentKey)]);
+    const open = [...reporting].filter((key) => progress.get(key)?.final !== true);
     const countedAtMs = this.#lastCountedAtMs(run, stop);
     // A leader that has restarted since the load ended does not know the run time.
     const leastRunMs = runMs ?? run.horizonMovedAtMs + clock.nowMs() - sinceMs;
