@@ -101,8 +101,9 @@ function checkTotals({ plan, iterations, stops }: Replay, report: RunReport): vo
     const seen = new Set(iterations.flatMap(({ exchanges }) => exchanges.flatMap(({ marks }) => marks[prefix] ?? [])))
       .size;
     const unseen = report.scenarios.flatMap(({ steps }) => steps).reduce((sum, { notBuilt = 0 }) => sum + notBuilt, 0);
-    // A mark also shows a row that stands in a branch of `?:` that was not taken.
-    const least = mentions(plan, `? ${prefix}`) ? 0 : seen;
+    // A mark also shows a row that stands in a branch of `?:` that was not taken, or in an `auth` that a step replaces.
+    const mayBeReplaced = plan.scenarios.some((each) => mentions(each.auth, prefix) && mentions(each, 'Authorization'));
+    const least = mayBeReplaced || mentions(plan, `? ${prefix}`) ? 0 : seen;
     check(
       used.count >= least && used.count <= seen + unseen,
       promise,
