@@ -15,18 +15,21 @@ import { startSite } from './site-runs/sites.ts';
 
 const seconds = Number(parseArgs({ options: { seconds: { type: 'string', default: '600' } } }).values.seconds);
 if (!Number.isInteger(seconds) || seconds < 1) throw new Error('--seconds must be a whole number from 1');
+const requestsPerSecond = 500;
 const scrapeSeconds = 15;
 exitOnSignals();
 
 const cluster = await TestCluster.prepare(1);
 const { directory, processes } = cluster;
+const steps = ['a', 'b', 'c', 'd', 'e'].map((name) => ({
+  name,
+  request: { path: '/', headers: { 'X-Id': '${uuid}' } },
+}));
 const planFor = (baseUrl: string): string =>
   JSON.stringify({
     config: { baseUrl, skipTlsVerify: true, duration: seconds },
-    load: { model: 'rps', target: 100 },
-    scenarios: [
-      { name: 'visit', steps: ['a', 'b', 'c', 'd', '${uuid}'].map((id) => ({ request: { path: `/?id=${id}` } })) },
-    ],
+    load: { model: 'rps', target: requestsPerSecond / steps.length },
+    scenarios: [{ name: 'visit', steps }],
     thresholds: [{ metric: 'responseTime', expect: 'p95 < 1m' }],
   });
 
@@ -66,6 +69,8 @@ async function measure(run: typeof runAlone, address: string): Promise<object> {
   await ended;
   const { requests } = await site.counts();
   await site.stop();
+  if (requests < 0.9 * requestsPerSecond * seconds)
+    throw new Error(`only ${requests} requests arrived\n${processes.lastWords()}`);
   const endMs = startMs + seconds * 1_000;
   return {
     requests,
