@@ -104,9 +104,17 @@ function expectAgreement(all: readonly Hit[], report: RunReport, killed?: string
     );
   const missing = books.planned! - hitsOf('read').length;
   expect(missing).toBeLessThanOrEqual(books.lost + books.notFired + books.dropped);
-  expect(
-    Math.abs(hitsOf('read').filter(({ region }) => region === 'america').length - books.planned! / 5),
-  ).toBeLessThan(missing + 1);
+  // A stop reaches each node at its own time, so the shares are exact only while all nodes send.
+  const lastMsOf = (id: string): number =>
+    Math.max(
+      ...hitsOf('read')
+        .filter(({ node }) => node === id)
+        .map(plannedMs),
+    );
+  const untilMs = report.run.ended === 'stopped' ? Math.min(...Object.keys(nodes).map(lastMsOf)) : Infinity;
+  const shared = hitsOf('read').filter((hit) => plannedMs(hit) <= untilMs);
+  const american = shared.filter(({ region }) => region === 'america');
+  expect(Math.abs(american.length - shared.length / 5)).toBeLessThan(missing + 1);
   expect(report.loads![2]!.timeline.find(({ started }) => started > 0)!.toMs).toBeGreaterThan(3_000);
 
   const unreachable = (report.possibleOverlaps ?? []).map(({ node }) => node);
