@@ -20,9 +20,10 @@ export interface Ailment {
   readonly kind: (typeof ailmentKinds)[number];
   readonly fromMs: number;
   readonly toMs: number;
-  /** The requests that the target serves in a second. The others wait, or get status 429. */
+  /** The requests that the target serves in a second. The others wait, or get `status`, by default 429. */
   readonly capacity?: number;
   readonly limit?: number;
+  readonly status?: number;
   /** Multiplies the response times. A drift reaches this factor at its end. */
   readonly factor?: number;
   readonly failedShare?: number;

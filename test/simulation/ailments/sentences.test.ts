@@ -140,6 +140,12 @@ describe('the course of a run', () => {
       /^from 0:2\d, the target served 40 requests a second while the load rose to 79, and the others failed with status 429$/,
     ],
     [
+      'a rate limit with the status of an outage, on a site with uneven response times',
+      { rate: 200, stepsMs: [600], spread: 0.8, wobble: 0.3 },
+      [ailment('rateLimit', 0, 40, { limit: 120, status: 503 })],
+      /^from the start, the target served 1(19|2[01]) requests a second .* failed with status 503$/,
+    ],
+    [
       'too many users',
       { shape: 'ramp', users: 60, thinkMs: 450 },
       [ailment('kneeWithUsers', 13, 40, { capacity: 40 })],

@@ -30,8 +30,8 @@ export class Target {
       const isNow = isPermanent || (each.fromMs <= nowMs && (nowMs < each.toMs || each.toMs >= run.seconds * 1_000));
       return isNow && step === (each.step ?? step) && region === (each.region ?? region);
     });
-    const { capacity = run.capacity, failedShare = run.failedShare, factor = 1, limit } = ailment ?? {};
-    if (limit !== undefined && !this.#admits(nowMs, limit)) return { status: 429, atMs: nowMs + tripMs };
+    const { capacity = run.capacity, failedShare = run.failedShare, factor = 1, limit, status = 429 } = ailment ?? {};
+    if (limit !== undefined && !this.#admits(nowMs, limit)) return { status, atMs: nowMs + tripMs };
     if (this.#random.chance(failedShare)) return { status: 503, atMs: nowMs + tripMs };
     const progress = ailment?.kind === 'drift' ? (nowMs - ailment.fromMs) / (ailment.toMs - ailment.fromMs) : 1;
     const startMs = Math.max(nowMs, this.#freeAtMs);

@@ -77,7 +77,12 @@ function capIn(period: Points, statusIn: StatusIn): Episode | null {
   const halves = partsOf(byLoad.flat(), 2);
   const riseOf = (amount: 'offered' | 'succeeded'): number =>
     rateOf(halves.at(-1)!, amount) / rateOf(halves[0]!, amount) - 1;
-  const scatter = sumBy(inner, (point) => (point.succeeded - served * secondsOf(point)) ** 2);
+  const scatterOf = (amount: 'succeeded' | 'failed'): number => {
+    const rate = rateOf(inner, amount);
+    return sumBy(inner, (point) => (point[amount] - rate * secondsOf(point)) ** 2);
+  };
+  // Uneven response times scatter the successes over the seconds, but not the refusals, which come at once.
+  const scatter = Math.min(scatterOf('succeeded'), scatterOf('failed'));
   // Virtual users even out their own rate.
   const isEven =
     total(inner, 'users') === 0 &&
