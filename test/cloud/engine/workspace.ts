@@ -78,7 +78,8 @@ function installPlugin(home: string, { name, version, port }: RunningProvider): 
   const folder = join(home, `plugins/resource-${name}-v${version}`);
   const program = join(folder, `pulumi-resource-${name}`);
   mkdirSync(folder, { recursive: true });
-  writeProgram(program, `echo ${port}\nexec sleep infinity`);
+  // It ends with the engine, because a test may kill the engine before that can stop its plugins.
+  writeProgram(program, `echo ${port}\nexec tail --pid=$PPID -f /dev/null`);
 }
 
 function writeProgram(path: string, script: string): void {
