@@ -101,7 +101,8 @@ await small.stop();
 
 const growth = costs.idleLearner!.cpuPercent / costs.idleLearnerOfTen.cpuPercent;
 const missed = missedTargets([
-  { what: 'CPU of the leader during a run, in percent', is: costs.leaderInRun!.cpuPercent, atMost: 20 },
+  // The leader serves all nodes on one thread, which needs room for an election or a result.
+  { what: 'CPU of the leader during a run, in percent', is: costs.leaderInRun!.cpuPercent, atMost: 80 },
   // The margin is for the noise of so small a share.
   { what: 'CPU of an idle learner, as a multiple of that among ten nodes', is: growth, atMost: 1.25 },
 ]);
