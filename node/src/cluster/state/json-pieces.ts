@@ -1,8 +1,9 @@
 /**
- * The minimum length of a piece, in characters. Encoding this much takes about two milliseconds, after which the event
- * loop can have a turn.
+ * A piece ends with this many characters, or this many keys, values and brackets. Encoding either takes a few
+ * milliseconds, after which the event loop can have a turn.
  */
 const pieceLength = 64 * 1024;
+const partsInPiece = 2_000;
 /** How many plain values of a list to encode at a time. */
 const valuesAtOnce = 1_000;
 
@@ -13,11 +14,13 @@ const valuesAtOnce = 1_000;
 export function* jsonPieces(value: unknown): Generator<Uint8Array, void> {
   const encoder = new TextEncoder();
   let text = '';
+  let parts = 0;
   for (const part of partsOf(value)) {
     text += part;
-    if (text.length < pieceLength) continue;
+    if (text.length < pieceLength && ++parts < partsInPiece) continue;
     yield encoder.encode(text);
     text = '';
+    parts = 0;
   }
   if (text !== '') yield encoder.encode(text);
 }

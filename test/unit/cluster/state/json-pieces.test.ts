@@ -16,6 +16,20 @@ describe('jsonPieces', () => {
     expect(textOf(null)).toBe('null');
   });
 
+  it('ends a piece after many small values, which take longer than their text suggests', () => {
+    let called = 0;
+    const spans = Array.from({ length: 3_000 }, (_, at) => ({ at, errors: {} }));
+    const pieces = jsonPieces(
+      spans.map((span) => () => {
+        called++;
+        return span;
+      }),
+    );
+    const first = pieces.next().value!;
+    expect(called).toBeLessThan(500);
+    expect(Buffer.concat([first, ...pieces]).toString()).toBe(JSON.stringify(spans));
+  });
+
   it('encodes each piece only when it is read', () => {
     const called: number[] = [];
     const lazy = Array.from({ length: 10 }, (_, at) => () => {
