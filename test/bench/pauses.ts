@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { TestCluster } from '../e2e/support/cluster.ts';
 import { endWithUs, exitOnSignals } from '../support/end-with-us.ts';
 import { freePorts } from '../support/ports.ts';
-import { loggingPauses, pausesIn } from './pauses/pause-log.ts';
+import { loggingPauses, pausesIn, startControl } from './pauses/pause-log.ts';
 import { startSite } from './site-runs/sites.ts';
 
 const seconds = Number(parseArgs({ options: { seconds: { type: 'string', default: '600' } } }).values.seconds);
@@ -57,6 +57,7 @@ async function runOnNode(plan: string, environment: Environment): Promise<void> 
 async function measure(run: typeof runAlone, address: string): Promise<object> {
   const site = await startSite({ seconds, isSecure: true, delayMs: 50 });
   const file = join(directory, `pauses-${site.pid}`);
+  const control = startControl(file);
   const ended = run(planFor(site.url), { NODE_OPTIONS: loggingPauses(file) });
   const startMs = await Promise.race([site.firstRequestMs(), ended]);
   if (typeof startMs !== 'number') throw new Error(`no request arrived\n${processes.lastWords()}`);
@@ -67,6 +68,7 @@ async function measure(run: typeof runAlone, address: string): Promise<object> {
     if (!response.ok) throw new Error(`GET /metrics: ${text}`);
   }
   await ended;
+  control.kill();
   const { requests } = await site.counts();
   await site.stop();
   if (requests < 0.9 * requestsPerSecond * seconds)
@@ -74,6 +76,7 @@ async function measure(run: typeof runAlone, address: string): Promise<object> {
   const endMs = startMs + seconds * 1_000;
   return {
     requests,
+    control: pausesIn(file, 'control', startMs, endMs),
     generator: pausesIn(file, 'generator', startMs, endMs),
     mainThread: pausesIn(file, 'main', startMs, endMs),
     mainThreadAfterwards: pausesIn(file, 'main', endMs),

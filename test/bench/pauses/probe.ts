@@ -4,22 +4,27 @@ import { appendFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 
 export interface Pause {
-  readonly thread: 'main' | 'generator';
+  /** The control is a process that does nothing, so only the machine can delay it. */
+  readonly thread: 'main' | 'generator' | 'control';
   readonly atUnixMs: number;
-  /** The thread's own processor time between two ticks of a timer, which leaves out its waits for a core. */
+  /**
+   * The time between two ticks of a timer. Except for the control, it is the thread's own processor time, which leaves out
+   * its waits for a core.
+   */
   readonly ms: number;
 }
 
 const query = new URL(import.meta.url).searchParams;
-const thread = process.send === undefined ? 'main' : 'generator';
+const partOfTutti = process.send === undefined ? 'main' : 'generator';
+const thread = process.argv[1] === 'control' ? 'control' : partOfTutti;
 let beforeMs = Infinity;
 
 function tick(): void {
   const { user, system } = process.threadCpuUsage();
-  const usedMs = (user + system) / 1_000;
+  const usedMs = thread === 'control' ? performance.now() : (user + system) / 1_000;
   const pause: Pause = { thread, atUnixMs: Date.now(), ms: usedMs - beforeMs };
-  if (pause.ms > 5) appendFileSync(query.get('file')!, `${JSON.stringify(pause)}\n`);
+  if (pause.ms > (thread === 'control' ? 20 : 5)) appendFileSync(query.get('file')!, `${JSON.stringify(pause)}\n`);
   beforeMs = usedMs;
 }
 
-if (isMainThread) setInterval(tick, thread === 'main' ? 4 : Number(query.get('generatorTickMs'))).unref();
+if (isMainThread) setInterval(tick, thread === 'generator' ? Number(query.get('generatorTickMs')) : 4).unref();
