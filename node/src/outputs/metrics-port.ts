@@ -5,7 +5,7 @@ import { hasBearerToken } from '../lib/net/bearer-token.ts';
 import { isOwnHost, ownHostNames } from '../lib/net/host-header.ts';
 import { limitConnections } from '../lib/net/limit-connections.ts';
 import { nodeHttp } from '../lib/net/node-http.ts';
-import { buildReportInSlices, type ReportInput } from '../load/aggregate/build-report.ts';
+import { buildReport, type ReportInput } from '../load/aggregate/build-report.ts';
 import type { Output } from '../load/running.ts';
 import type { Log } from '../lib/log.ts';
 
@@ -81,7 +81,7 @@ export async function openMetricsPort(
 
 /** Most runs are never asked for their metrics, so the library is loaded at the first request. */
 async function render(measured: ReportInput): Promise<{ readonly contentType: string; readonly text: string }> {
-  const report = await buildReportInSlices(measured, nextTurn);
+  const report = buildReport(measured);
   const { renderMetrics } = await import('../report/metrics/prometheus.ts');
   return renderMetrics(report, null, { pause: nextTurn, measured });
 }
