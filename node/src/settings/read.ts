@@ -224,7 +224,12 @@ const problemsOf: Readonly<Record<Settings['discoveryMode'], (read: Settings) =>
   ],
   static(read) {
     const { host, port } = read.bindAddress;
-    const nodes = isLoopback(host) ? formatAddress(host, port) : `HOST1:${port},HOST2:${port},HOST3:${port}`;
+    // A node finds itself in an elastic list only by its id.
+    const entryOf = (id: string | null, address: string): string =>
+      read.elastic && id !== null ? `${id}=${address}` : address;
+    const nodes = isLoopback(host)
+      ? entryOf(read.nodeId, formatAddress(host, port))
+      : [1, 2, 3].map((at) => entryOf(`ID${at}`, `HOST${at}:${port}`)).join();
     const isListed = read.nodes?.split(',').some((entry) => entry.split('=')[0]!.trim() === read.nodeId) === true;
     const addsItself = read.elastic && read.nodeId !== null && !isListed;
     return [

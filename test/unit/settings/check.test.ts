@@ -133,3 +133,9 @@ it('asks a learner that adds itself for its address together with the other sett
   expect(warningsOf({ ...elastic, ...api, CLUSTER_NODE_ID: 'b' })).toEqual([]);
   expect(warningsOf({ ...elastic, ...api, CLUSTER_NODE_ID: 'c', CLUSTER_BIND_ADDR: '127.0.0.1:7000' })).toEqual([]);
 });
+
+it('suggests an elastic list with ids, without which a voter would add itself as a learner', () => {
+  const elastic = { CLUSTER_ELASTIC: 'true', CLUSTER_NODE_ID: 'a', CLUSTER_NODES: '' };
+  expect(problemsOf({ ...elastic, CLUSTER_BIND_ADDR: '0.0.0.0:7000' })).toContain('ID1=HOST1:7000,ID2=HOST2:7000');
+  expect(problemsOf({ ...elastic, CLUSTER_BIND_ADDR: '127.0.0.1:7000' })).toContain('a=127.0.0.1:7000');
+});
