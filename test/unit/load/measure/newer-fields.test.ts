@@ -53,10 +53,14 @@ describe('the log format of a field', () => {
       23: 'cutShort duringLoad endedEarly eventsDropped failedByClose',
       24: 'calls codeBusyUs failedByMessage lateCalls metrics timingsLeftOut uncaughtErrors',
       25: 'cachedResources excusedTimeouts reading resourcePages sent skippedResources',
+      26: '',
     };
     const newest = Math.max(...Object.keys(released).map(Number));
     const expected = Object.entries(released).flatMap(([format, names]) =>
-      names.split(' ').map((name) => `${name} ${format}`),
+      names
+        .split(' ')
+        .filter(Boolean)
+        .map((name) => `${name} ${format}`),
     );
     expect(new Set(fields.filter(([, format]) => format <= newest).map((field) => field.join(' ')))).toEqual(
       new Set(expected),
