@@ -8,6 +8,7 @@ import type { StatusRecord } from '../../../node/src/cluster/state/status-record
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import { Stack } from '../engine/stack.ts';
+import { commandsUnder } from './manual-commands.ts';
 import type { SimulatedCloud } from './simulated-cloud.ts';
 import { type Started, UserMachine } from './user-machine.ts';
 
@@ -23,15 +24,6 @@ export interface ReadmeOptions {
   readonly planOf: (name: string, durationSecs: number) => string;
   readonly say: (line: string) => void;
   readonly signal: AbortSignal;
-}
-
-/** Returns the first block of commands under a heading. Throws if there is none. */
-function commandsUnder(heading: string, page = 'README.md'): string {
-  const text = readFileSync(join(import.meta.dirname, '../../..', page), 'utf8');
-  const section = text.split(/^##+ /m).find((one) => one.startsWith(`${heading}\n`));
-  const commands = /^```sh\n([^]*?)^```/m.exec(section ?? '')?.[1];
-  assert.ok(commands !== undefined, `${page} has no commands under "${heading}"`);
-  return commands;
 }
 
 /** The first line uploads the plan, and the others show the answer. */
@@ -99,7 +91,7 @@ export class ReadmeUser {
   /** Starts a run, and stops it as the guide does. */
   async startAndStop(): Promise<void> {
     await this.start('stopped', untilStoppedSecs);
-    await UserMachine.outputOf(this.#type(commandsUnder('Stop a run', 'docs/guides/google-cloud.md')));
+    await UserMachine.outputOf(this.#type(commandsUnder('Stop a run', { page: 'docs/guides/google-cloud.md' })));
     await this.#record('stopping');
     await this.result('stopped', 'stopped');
   }
@@ -146,11 +138,9 @@ export class ReadmeUser {
     writeFileSync(join(this.#options.world.sandbox.directory, 'plan.yaml'), text);
   }
 
-  #type(commands: string, folder = this.#options.machine.workspace.folder): Started {
-    const { machine } = this.#options;
+  #type(commands: string, folder?: string): Started {
     assert.doesNotMatch(commands, /\btutti /);
-    const environment = { ...machine.workspace.environment, PULUMI_SKIP_CONFIRMATIONS: 'true' };
-    return machine.start(['sh', '-ec', `cd '${folder}'\n${commands}`], environment);
+    return this.#options.machine.type(commands, folder);
   }
 
   async #recordNames(): Promise<readonly string[]> {

@@ -146,6 +146,12 @@ export class UserMachine {
     };
   }
 
+  /** Starts commands of the manual in a shell, and agrees to whatever Pulumi asks. */
+  type(commands: string, folder = this.workspace.folder): Started {
+    const environment = { ...this.workspace.environment, PULUMI_SKIP_CONFIRMATIONS: 'true' };
+    return this.start(['sh', '-ec', `cd '${folder}'\n${commands}`], environment);
+  }
+
   /** Returns the standard output of a command. Rejects with all output if the exit code is not one of these. */
   static async outputOf({ ended, output }: Started, codes: readonly number[] = [exitCodes.ok]): Promise<string> {
     const code = await ended;

@@ -9,6 +9,7 @@ import type { RunReport } from '../../../../node/src/load/result/schema/report.t
 import { waitFor } from '../../../../scripts/lib/wait-for.ts';
 import { Stack } from '../../engine/stack.ts';
 import { regions } from '../../proof/stacks.ts';
+import { commandsUnder } from '../manual-commands.ts';
 import { CloudScripts } from '../operate-cluster.ts';
 import { project, type Setup, SimulatedCloud } from '../simulated-cloud.ts';
 import { type Started, UserMachine } from '../user-machine.ts';
@@ -82,6 +83,11 @@ export class Deployer {
       ['pulumi', 'up', '--cwd', folder, '--yes', '--skip-preview', '--color=never', ...flags],
       environment,
     );
+  }
+
+  /** Types the README's commands that judge a revision against the last good one. */
+  startRevision(commit: string): Started {
+    return this.#machine.type(`COMMIT=${commit}\n${commandsUnder('Launch a test with Pulumi', { block: 1 })}`);
   }
 
   /** Waits for an update. Rejects unless it has a result with one of these exit codes, and has failed if the test has. */

@@ -38,7 +38,6 @@ export async function rehearseRevisions(deployer: Deployer, runtime: 'gce' | 'cl
     ...(runtime === 'cloudrun' && { 'tutti:runtime.cpu': '1' }),
     'tutti:variables.site': 'staging',
     'tutti:uploadVariables': 'true',
-    'tutti:baseline': 'lastPassed',
   });
   const history: Deployed[] = [];
   const deploy = async (exitCodes = passedOrLate): Promise<void> =>
@@ -71,8 +70,8 @@ async function deployNext(
   const { world, stack } = deployer;
   const label = `revision-${earlier.length + 1}`;
   const [paths, addresses] = [await world.seenByPath(), await world.seenByTarget()];
-  await stack.configure({ 'tutti:triggers[0]': `hidden-${label}`, 'tutti:label': label });
-  const deployed = await deployer.outcomeOf(deployer.startUp(), exitCodes);
+  await stack.configure({ 'tutti:label': label });
+  const deployed = await deployer.outcomeOf(deployer.startRevision(`hidden-${label}`), exitCodes);
   const { printed, outputs, report } = deployed;
   assert.equal(report.run.label, label, printed);
   assert.ok(printed.includes(`echo stop | gcloud storage cp -`), printed);
