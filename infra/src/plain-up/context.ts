@@ -22,6 +22,8 @@ export interface UpContext extends Pick<
 > {
   readonly isPreview: boolean;
   readonly progress: Progress;
+  /** Resolves once Pulumi has the warning. A failed update drops the messages that are still on their way. */
+  readonly warn: (message: string) => Promise<void>;
   /** Shows the state of the wait at a readable pace. Call it every few seconds, and with null at the end. */
   readonly status: (status: WaitStatus | null) => void;
   /** Lets the update finish, and then makes it fail. */
@@ -82,6 +84,7 @@ export function upContext(parent: Resource, reword: (message: string) => string)
     signal: shared.signal,
     isPreview: runtime.isDryRun(),
     progress: (text, level) => void (level === 'warning' ? log.warn : log.info)(textOf(text)),
+    warn: (message) => log.warn(textOf(message)),
     status(status) {
       if (status === null) statusLog = new StatusLog(reword);
       else for (const row of statusLog.rowsFor(status, performance.now())) shown = shown.then(() => show(row));

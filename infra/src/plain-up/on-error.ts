@@ -7,7 +7,7 @@ import { planCluster } from '../plan/cluster-plan.ts';
 import { zonesOf } from '../plan/regions.ts';
 import type { UpContext } from './context.ts';
 
-type Context = Pick<UpContext, 'isPreview' | 'pause' | 'progress'>;
+type Context = Pick<UpContext, 'isPreview' | 'pause' | 'progress' | 'warn'>;
 type Failure = Pick<ErrorHookArgs, 'errors' | 'failedOperation' | 'name' | 'newInputs' | 'type'>;
 
 /** Granting a role or enabling an API twice does no harm. */
@@ -40,13 +40,13 @@ export function errorHandler(context: Context, config: StackConfig): (failure: F
     const [error = ''] = errors;
     if (context.isPreview || failedOperation === 'delete') return false;
     const isNew = failedOperation === 'create';
-    if (isNew && isZoneError(error)) adviseOnZone(context, config, failure);
+    if (isNew && isZoneError(error)) await adviseOnZone(context, config, failure);
     const reason = propagationReasonOf(error);
     if (reason === null) return false;
     const secs = retryPausesSecs[errors.length - 1];
     // A second attempt would fail with "already exists", and Pulumi would then forget the resource.
     if (secs === undefined || (isNew && !isIdempotent(type) && isAfterCreation(error))) {
-      context.progress(`${name}: if the API or the account is new, run pulumi up again in a few minutes`, 'warning');
+      await context.warn(`${name}: if the API or the account is new, run pulumi up again in a few minutes`);
       return false;
     }
     // A mistyped account gives the same error, so the user should see it before the wait.
@@ -58,7 +58,7 @@ export function errorHandler(context: Context, config: StackConfig): (failure: F
   };
 }
 
-function adviseOnZone({ progress }: Context, config: StackConfig, { name, newInputs }: Failure): void {
+async function adviseOnZone({ warn }: Context, config: StackConfig, { name, newInputs }: Failure): Promise<void> {
   const node = planCluster(config).nodes.find((one) => [one.name, `${one.name}-data`].includes(name));
   const zone: unknown = newInputs?.zone;
   if (node === undefined || typeof zone !== 'string') return;
@@ -66,9 +66,8 @@ function adviseOnZone({ progress }: Context, config: StackConfig, { name, newInp
   const chosen = zonesOf(node.region, config.zones);
   const next = chosen[(chosen.indexOf(zone) + 1) % chosen.length]!;
   const other = next === zone ? zonesOf(node.region).find((one) => one !== zone)! : next;
-  progress(
+  await warn(
     `${zone} has no capacity for node ${node.id}. If the node has never started, run \`pulumi config set --path tutti:nodeZones.${node.id} ${other}\`, ` +
       'and then pulumi up again. Otherwise try later, because a node that moves loses its disk',
-    'warning',
   );
 }

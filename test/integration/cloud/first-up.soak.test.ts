@@ -13,6 +13,15 @@ import { findPulumi } from '../../support/pulumi/find.ts';
 const timeout = buildTimeoutMs + 900_000;
 const slow = { api: 3_000, account: 3_000, grant: 0 };
 
+/** The stack's program, whose warnings reach Pulumi late, as they do behind other messages on a busy machine. */
+const withLateWarnings = `import { getEngine } from '@pulumi/pulumi/runtime/settings.js';
+import messages from '@pulumi/pulumi/proto/engine_pb.js';
+const engine = getEngine();
+const send = engine.log.bind(engine);
+engine.log = (message, done) =>
+  message.getSeverity() === messages.LogSeverity.WARNING ? setTimeout(send, 5000, message, done) : send(message, done);
+${readFileSync('infra/index.ts', 'utf8')}`;
+
 function childrenOf(parent: number): number[] {
   const isChild = (pid: string): boolean => {
     try {
@@ -84,7 +93,8 @@ it('a disk that the provider could not read back is still destroyed', { timeout 
     type.endsWith(':Disk')
       ? Promise.reject(new PartialCreation('Error when reading or editing ComputeDisk: Error 403: SERVICE_DISABLED'))
       : Promise.resolve();
-  const { stack, all, left } = await open(test, 'gce', { made });
+  const { stack, all, left, useProgram } = await open(test, 'gce', { made });
+  useProgram(withLateWarnings);
   const failure = await stack.up().then(() => '', String);
   expect(all('Disk')).not.toEqual([]);
   await stack.destroy();
@@ -113,10 +123,12 @@ it('Ctrl-C ends the retries, and destroy deletes what exists by then', { timeout
 });
 
 it('the advice for a full zone and for another machine type works', { timeout }, async (test) => {
-  const { sandbox, stack, all, left } = await open(test, 'gce');
+  const { sandbox, stack, all, left, useProgram } = await open(test, 'gce');
+  useProgram(withLateWarnings);
   sandbox.project.exhaustedZones.add('us-central1-a');
   const [, command = ''] =
     /`pulumi (config set .*tutti:nodeZones.*)`/.exec(await stack.up().then(() => '', String)) ?? [];
+  expect(command).not.toBe('');
   await stack.run(...command.split(' '));
   await stack.up();
   expect(all('Instance').map(({ inputs }) => inputs.zone)).toContain('us-central1-b');

@@ -179,6 +179,7 @@ export class SimulatedStack extends StackNodes {
       isPreview: options.preview === true,
       status: (status) => void update.statuses.push(...(status ? [status] : [])),
       fail: (message) => void update.failures.push(message),
+      warn: (message) => Promise.resolve(up.progress(message, 'warning')),
       abort: (message) => Promise.reject(new Error(message)),
     };
     return { ...update, outcome: this.#update(up, config, checkout, options) };

@@ -40,7 +40,9 @@ async function update(changes: Partial<StackConfig>, parts: Parts = {}, isPrevie
   const abort = (message: string): Promise<never> => Promise.reject(new Error(message));
   const plan = await loadStackPlan({ ...config, plan: 'examples/minimal.yaml', ...changes });
   storage.put('my-project-tutti-dev-config', 'plan.yaml', plan!.text, { cacheControl: 'no-store' });
-  const up = { ...context, isPreview, progress: context.printer.progress, status: () => undefined, fail, abort };
+  const { progress } = context.printer;
+  const warn = (message: string): Promise<void> => Promise.resolve(progress(message, 'warning'));
+  const up = { ...context, isPreview, progress, warn, status: () => undefined, fail, abort };
   return { ...updateHooks(up, { ...config, ...changes }, plan, true), storage, lines, failures };
 }
 

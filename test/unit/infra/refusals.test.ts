@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { cloudRunFindings } from '../../../infra/src/cloud/doctor/cloud-run-quotas.ts';
 import { checkPolicies } from '../../../infra/src/cloud/doctor/policies.ts';
@@ -26,10 +27,9 @@ describe('plain pulumi up', () => {
   async function failing(failedOperation: string, kind: string, error: string, zone = 'us-east1-b') {
     const seen = { minutes: 0, lines: [] as string[] };
     const pause = (ms: number): Promise<void> => Promise.resolve(void (seen.minutes += ms / 60_000));
-    const handle = errorHandler(
-      { isPreview: false, pause, progress: (line) => void seen.lines.push(line) },
-      configWith(),
-    );
+    const progress = (line: string): void => void seen.lines.push(line);
+    const warn = (line: string): Promise<void> => nextTurn(line).then(progress);
+    const handle = errorHandler({ isPreview: false, pause, progress, warn }, configWith());
     const failure = { failedOperation, name, type: `gcp:${kind}`, newInputs: { zone }, errors: [error] };
     while (failure.errors.length < 100 && (await handle(failure))) failure.errors.push(error);
     return seen;
@@ -59,7 +59,8 @@ describe('plain pulumi up', () => {
   });
 
   it("registers no hook with Pulumi's mocks, which users test their programs with", async () => {
-    const context = { isPreview: false, pause: () => Promise.resolve(), progress: () => undefined };
+    const done = (): Promise<void> => Promise.resolve();
+    const context = { isPreview: false, pause: done, warn: done, progress: () => undefined };
     const { outputs } = await graphOf(async () => ({ count: (await errorHandling(context, configWith())).length }));
     expect(outputs.count).toBe(0);
   });
