@@ -58,7 +58,7 @@ const declared = {
   packaging: {
     files: [
       'integration/deploy/**',
-      'e2e/{completion,demo,ending,help,install,install-from-git,readme,reinstall,released-surface,windows}',
+      'e2e/{completion,demo,ending,exit-deadlock,help,install,install-from-git,readme,reinstall,released-surface,windows}',
     ],
     covers: ['node/bin/**', 'node/src/{cli,lib,load/generator/code,load/run}/**', 'examples/{django,shop}/**'],
     packages: [...browser, 'fish', 'tmux', 'zsh'],

@@ -2,6 +2,7 @@ import { closeSync, openSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { getClientConfig } from '@pulumi/gcp/organizations/getClientConfig.js';
 import { DependencyResource, log, type Resource, runtime } from '@pulumi/pulumi';
+import { avoidExitDeadlock } from '../../../node/src/lib/process/exit-deadlock.ts';
 import type { Progress } from '../../../node/src/lib/progress.ts';
 import type { Credentials } from '../../../node/src/for-infra/google.ts';
 import type { CloudContext } from '../cloud/command.ts';
@@ -65,6 +66,8 @@ function show(row: Row): Promise<void> {
  * variable names an invalid endpoint.
  */
 export function upContext(parent: Resource, reword: (message: string) => string): UpContext {
+  // Pulumi waits for the program to exit.
+  avoidExitDeadlock();
   // The provider's login need not be the default credentials. The provider caches and renews its token.
   const credentials: Credentials = async () =>
     new Headers({ authorization: `Bearer ${(await getClientConfig({ parent })).accessToken}` });

@@ -3,6 +3,7 @@ import { isatty } from 'node:tty';
 import { Command } from 'commander';
 import { visibleLines } from '../lib/escape/terminal.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
+import { avoidExitDeadlock } from '../lib/process/exit-deadlock.ts';
 import { sourceStack } from '../lib/process/source-stack.ts';
 import { withDefaultCommand } from './default-command.ts';
 import { addFlagHints } from './help/flag-hints.ts';
@@ -51,6 +52,7 @@ const program = new Command('tutti')
 
 handleOutputErrors();
 releaseClosedTerminal();
+avoidExitDeadlock();
 
 // Node.js prints the stack of an uncaught error after this.
 process.on('uncaughtExceptionMonitor', (thrown: unknown) => {

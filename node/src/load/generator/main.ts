@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { avoidExitDeadlock } from '../../lib/process/exit-deadlock.ts';
 import { loadGeneratorCode } from './module-code.ts';
 import type { ToGenerator } from './messages.ts';
 
@@ -37,6 +38,7 @@ function fault(thrown: unknown): void {
   send!({ kind: 'fault', message }, () => process.exit(1));
 }
 
+avoidExitDeadlock();
 process.on('disconnect', () => process.exit(0));
 // The channel may have closed while the code was loading.
 if (!process.connected) process.exit(0);
