@@ -312,7 +312,10 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
   const { run, books } = await runWith({ model: 'rps', target: ratePerSecond });
   await upgrade('a');
   await cluster.makeLeader('a');
-  expect(await cluster.report()).toMatchObject({ run: { ...run, rules: 3 }, books });
+  const kept = await cluster.report();
+  // If c has won an election before the stop, a's old replica counts c's share after its brake as planned and lost.
+  const withoutLost = ({ planned, lost, ...rest }: typeof books) => ({ ...rest, planned: planned! - lost });
+  expect([kept.run, withoutLost(kept.books)]).toMatchObject([{ ...run, rules: 3 }, withoutLost(books)]);
   expect(await submitNewer('a', plan('2s').replace('model:', 'after: 1s, model:'))).toMatchObject(refusal('b'));
   expect((await runWith({ model: 'concurrent' }, 'b')).run.rules).toBe(3);
   expect((await runWith({ model: 'concurrent' })).run.rules).toBe(5);
