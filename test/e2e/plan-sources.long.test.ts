@@ -154,7 +154,7 @@ it(
       store.put('plan.yaml.profiles/', JSON.stringify({ profile: 'staging', uploadProfile }));
     const next = statusReader(cluster, store);
     for (const { id } of cluster.members) cluster.startNode(id, flags, {}, released);
-    // That release calls a node missing that connects after the upload, even if it is in time for the start.
+    // That release lists a node as missing if it connects after the upload, even in time for the start.
     await cluster.formed();
     await store.put('plan.yaml', recorder.plan('1s'));
     const first = await cluster.reportAfter('');

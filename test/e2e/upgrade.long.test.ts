@@ -308,14 +308,17 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
   cluster.startNode('b', snapshotsOften, {}, released);
   cluster.startNode('c', snapshotsOften);
   await cluster.formed();
-  await cluster.makeLeader('a');
-  const { run, books } = await runWith({ model: 'rps', target: ratePerSecond });
+  // If c wins an election before the stop, old and new replicas count its share differently (ADR 133).
+  const runUnderOldLeader = async (attempts: number): Promise<RunReport> => {
+    await cluster.makeLeader('a');
+    const { term } = await cluster.health('a');
+    const report = await runWith({ model: 'rps', target: ratePerSecond });
+    return attempts === 1 || (await cluster.health('a')).term === term ? report : runUnderOldLeader(attempts - 1);
+  };
+  const { run, books } = await runUnderOldLeader(4);
   await upgrade('a');
   await cluster.makeLeader('a');
-  const kept = await cluster.report();
-  // If c has won an election before the stop, a's old replica counts c's share after its brake as planned and lost.
-  const withoutLost = ({ planned, lost, ...rest }: typeof books) => ({ ...rest, planned: planned! - lost });
-  expect([kept.run, withoutLost(kept.books)]).toMatchObject([{ ...run, rules: 3 }, withoutLost(books)]);
+  expect(await cluster.report()).toMatchObject({ run: { ...run, rules: 3 }, books });
   expect(await submitNewer('a', plan('2s').replace('model:', 'after: 1s, model:'))).toMatchObject(refusal('b'));
   expect((await runWith({ model: 'concurrent' }, 'b')).run.rules).toBe(3);
   expect((await runWith({ model: 'concurrent' })).run.rules).toBe(5);
