@@ -100,7 +100,7 @@ it('--var keeps the type of a number or a switch that it replaces', async () => 
 });
 
 describe('a plan with profiles and several loads', () => {
-  const mix = `version: '1.0'
+  const withAliasesAndData = `version: '1.0'
 variables: { rate: 20 }
 profiles: { smoke: { rate: 1, editors: 2 }, full: { editors: 30 } }
 profile: full
@@ -142,6 +142,12 @@ thresholds:
   - { metric: responseTime, expect: p95 < 3s, to: 5m }
   - { metric: responseTime, expect: p95 < 4s, region: us }
 `;
+  // Aliases and data make each check start a thread, so only the tests about them have them.
+  const mix = withAliasesAndData
+    .replace('&home', '')
+    .replaceAll('*home', '{ request: { method: GET, path: / } }')
+    .replace(/^data:\n.*\n/m, '')
+    .replace('${term.text}', '');
 
   it.each([
     ['--profile smoke', { profile: 'smoke', load: { ratePerSecond: 1 }, scenarios: [{}, { workers: 2 }, {}] }],
@@ -160,9 +166,19 @@ thresholds:
     expect(withWarnings(planOf(loaded.text))).toEqual(loaded.plan);
   });
 
+  it.each([
+    ['--scenario browse --profile smoke --var rate=7 --duration 6m', 0, 1],
+    ['--scenario edit --users 5', 1, undefined],
+  ])('keeps the steps and the data that %s needs', async (args, scenario, tables) => {
+    const { plan, text } = await load(withAliasesAndData, args);
+    expect(plan.scenarios.map(({ steps }) => steps)).toEqual([planOf(withAliasesAndData).scenarios[scenario]!.steps]);
+    expect(plan.tables?.length).toBe(tables);
+    expect(withWarnings(planOf(text))).toEqual(plan);
+  });
+
   it('leaves out what only other scenarios use, and changes no step', async () => {
-    const { plan } = await load(mix, '--scenario export');
-    expect(plan.scenarios.map(({ steps }) => steps)).toEqual([planOf(mix).scenarios[2]!.steps]);
+    const { plan } = await load(withAliasesAndData, '--scenario export');
+    expect(plan.scenarios.map(({ steps }) => steps)).toEqual([planOf(withAliasesAndData).scenarios[2]!.steps]);
     expect(plan).toMatchObject({ headers: [{ name: 'x-test' }], thresholds: [{ limit: 3000 }] });
     expect([plan.tables, plan.baselineThresholds, plan.thresholds![0]!.toMs]).toEqual([
       undefined,
