@@ -35,6 +35,8 @@ const isQuick = depth === 'quick';
 const compileCache =
   process.env.NODE_COMPILE_CACHE || `${process.env.XDG_CACHE_HOME || `${homedir()}/.cache`}/tutti/compiled`;
 const cores = availableParallelism();
+/** Quick tests are so short that V8's last optimizer pays only for the hottest code. The other depths keep the default. */
+const compilerFlags = isQuick ? ['--invocation-count-for-turbofan=100000'] : [];
 
 /** The groups run one after the other. */
 const group = (groupOrder: number, workers: number): ProjectConfig => ({
@@ -54,7 +56,7 @@ const common = {
   isolate: false,
   // Node.js loads the modules itself, because Vite takes longer, and its wrappers slow down hot code by a fifth.
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: [sourceCondition, '--disable-warning=ExperimentalWarning'],
+  execArgv: [sourceCondition, '--disable-warning=ExperimentalWarning', ...compilerFlags],
   // Without the cache, each worker, thread and child process would strip the types of hundreds of modules again.
   env: { NODE_COMPILE_CACHE: compileCache },
   // Each wait within a test ends after two minutes at most, and says what did not happen.
