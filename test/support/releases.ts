@@ -9,7 +9,7 @@ import { exists } from './find-program.ts';
 import { Unavailable } from './unavailable.ts';
 
 const run = promisify(execFile);
-/** Nodes of these releases (0.1.0 to 0.6.0) and of the current source must form one cluster. */
+/** Nodes of these releases (0.1.0 to 0.7.0) and of the current source must form one cluster. */
 export const releases = {
   first: 'd65307d4ae5ea5bea3a7316c4da9a8de7900062c',
   second: '862c2976a801ac962531dbdee2a110dc3a1dd72b',
@@ -17,6 +17,7 @@ export const releases = {
   fourth: 'dd4bc20c96ee1b0486bfb8a83e898ffe46f27bf7',
   fifth: '60c2faad0463666bb15dc7febfa3b0011445cc07',
   sixth: '1c6d23d360292c04ee3ec81ac114f501b954deef',
+  seventh: '94a769bdb8678d68bb4a0ceaaa7de8c1ba2b578c',
 } as const;
 export type Release = keyof typeof releases;
 const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto', 'scripts'];
