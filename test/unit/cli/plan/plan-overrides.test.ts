@@ -142,7 +142,7 @@ thresholds:
   - { metric: responseTime, expect: p95 < 3s, to: 5m }
   - { metric: responseTime, expect: p95 < 4s, region: us }
 `;
-  // Aliases and data make each check start a thread, so only the tests about them have them.
+  // Aliases and data make each check start a thread, so most tests do without them.
   const mix = withAliasesAndData
     .replace('&home', '')
     .replaceAll('*home', '{ request: { method: GET, path: / } }')
