@@ -1,0 +1,66 @@
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { checkBadNews, noticeable } from './bad-news.ts';
+import { type Claim, Evidence, extentOf } from './evidence.ts';
+import type { Objection } from './figures.ts';
+import { checkHeld, checkOnly, checkRecovery, saysRecovered } from './good-news.ts';
+import { begunIn, isTimed, type Log } from './log.ts';
+
+/** One statement of a report. It is true if it has no objections. */
+export interface Checked {
+  readonly name: string;
+  readonly isGoodNews: boolean;
+  readonly claim?: Claim | undefined;
+  readonly objections: readonly string[];
+}
+
+const maxFindings = 4;
+
+const checked = (name: string, isGoodNews: boolean, objections: readonly Objection[], claim?: Claim): Checked => ({
+  name,
+  isGoodNews,
+  claim,
+  objections: objections.filter((each) => typeof each === 'string'),
+});
+
+/** Holds every statement about the target against its log, without any of tutti's judges. */
+export function checkAll(evidence: Evidence): readonly Checked[] {
+  const {
+    claims,
+    findings,
+    report: { held },
+  } = evidence;
+  const all = claims.flatMap((claim) => {
+    const at = findings.indexOf(claim);
+    const place = [
+      at > 0 && extentOf(claim).fromMs < extentOf(findings[at - 1]!).fromMs && 'it is out of order',
+      at >= maxFindings && 'there are too many findings',
+    ];
+    return [
+      checked(claim.code, false, [...checkBadNews(claim, evidence), ...place], claim),
+      ...(saysRecovered(claim) ? [checked('recovered', true, [checkRecovery(claim, evidence)], claim)] : []),
+      ...(claim.text.includes('only in') ? [checked('only', true, [checkOnly(claim, evidence)], claim)] : []),
+    ];
+  });
+  if (held?.ratePerSecond) all.push(checked('held', true, checkHeld(held, evidence)));
+  if (held?.limit?.cause === 'growth') {
+    const later = begunIn(evidence.log, { fromMs: held.fromMs ?? 0, toMs: Infinity }).filter(isTimed);
+    all.push(
+      checked('growth', false, [
+        evidence.complaint(later, evidence.health, noticeable) === null && 'the target kept up',
+      ]),
+    );
+  }
+  return all;
+}
+
+export const describeClaim = ({ code, subject, fromMs, toMs }: Claim): string =>
+  `${code} ${subject} ${fromMs / 1_000}..${toMs / 1_000}s`;
+
+export const describeLie = ({ name, claim, objections }: Checked): string =>
+  `${[name !== claim?.code && name, claim && describeClaim(claim)].filter(Boolean).join(' of ')}: ${objections.join('; ')}`;
+
+/** Returns a line for each false statement of a report. */
+export const liesIn = (report: RunReport, log: Log): readonly string[] =>
+  checkAll(new Evidence(report, log))
+    .filter(({ objections }) => objections.length > 0)
+    .map(describeLie);

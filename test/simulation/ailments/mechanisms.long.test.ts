@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { byDepth } from '../../support/depth.ts';
+import { drawBottleneck, scoreCapacity, searchCapacity } from './mechanisms/capacity.ts';
+import { reportOf, simulateSeed } from './mechanisms/run-seed.ts';
+import { allowedShares, faultsOf, type Mark, score, totalsOf } from './mechanisms/score.ts';
+
+/** Tune the judges only with lower seeds. */
+const firstSeed = 700_000;
+const seeds = (length: number): readonly number[] => Array.from({ length }, (_, at) => firstSeed + at);
+/** A small sample may exceed a share by this many standard deviations. The soak may not. */
+const deviations = byDepth({ all: 2, soak: 0 });
+
+function expectWithinLimits(marks: readonly Mark[]): void {
+  for (const [kind, own] of Map.groupBy(marks, (mark) => mark.kind)) {
+    const [faults, allowed] = [faultsOf(own), own.length * allowedShares[kind]];
+    expect
+      .soft(faults.length, [...totalsOf(own), ...faults].join('\n'))
+      .toBeLessThanOrEqual(allowed + Math.ceil(deviations * Math.sqrt(allowed)));
+  }
+}
+
+it('says only what the log shows, and tells the worst trouble', () => {
+  expectWithinLimits(
+    seeds(byDepth({ all: 40, soak: 1_000 })).flatMap((seed) => {
+      const simulated = simulateSeed(seed);
+      return score(reportOf(simulated), simulated.log, simulated.run);
+    }),
+  );
+});
+
+it('finds the capacity within a tenth', async () => {
+  const marks: Mark[] = [];
+  for (const target of seeds(byDepth({ all: 5, soak: 100 })).map(drawBottleneck))
+    marks.push(...scoreCapacity(await searchCapacity(target), target));
+  expectWithinLimits(marks);
+});
