@@ -1,5 +1,6 @@
 import type { RunReport } from '../load/result/schema/report.ts';
 import { lossList, lostRowList, warningList } from './content/problems.ts';
+import { episodeTable } from './tables/episodes.ts';
 import { assertionTable, classTable } from './tables/requests.ts';
 import type { List, Table } from './tables/table.ts';
 import { dataTable, sentTable } from './tables/sent.ts';
@@ -47,6 +48,7 @@ const sections = {
   data:       [86,        157,          null,      96,         null,      96,        dataTable],
   slowest:    [80,        140,          null,      90,         null,      'steps'],
   charts:     [90,        null,         null,      10,         'fixed',   90],
+  episodes:   [95,        165,          null,      75,         null,      92,        episodeTable],
   events:     [100,       170,          50,        80,         70,        'fixed'],
   majority:   ['verdict', 'verdict',    20,        40,         'verdict', 'verdict'],
   regions:    [110,       160,          80,        50,         20,        100],

@@ -54,7 +54,7 @@ describe('the course of a run', () => {
   it('gives the throughput of an overloaded target, whose queue is no stall', () => {
     const report = reportOf({ rate: 52 }, ailment('overload', 0, 40, { capacity: 40 }));
     expect(textOf(report)).toMatch(
-      /^from the start, the target served 40 requests a second of the 52 offered, and its queue grew until responses took 6\.\d+ s$/,
+      /^from the start, the target served 40 requests a second of the 52 offered, and its queue grew until p95 reached 6\.\d+ s$/,
     );
     expect(report.stalls).toBeUndefined();
     expect(keyFigures(report)[1]!.label).toBe('Sent per second');
@@ -65,7 +65,7 @@ describe('the course of a run', () => {
       'a drift',
       {},
       [ailment('drift', 0, 40, { factor: 17 })],
-      /^from the start, the typical response time rose steadily from 5\d\.\d ms to 8\d\d ms under the same load$/,
+      /^from the start, p50 rose steadily from [5-7]\d\.\d ms to 8\d\d ms under the same load$/,
     ],
     [
       'a small but straight drift',
@@ -77,7 +77,7 @@ describe('the course of a run', () => {
       'a cold start',
       {},
       [ailment('coldStart', 0, 8, { factor: 18 })],
-      /^until 0:0[89], a typical response took (8[5-9]|9\d)\d ms, and after that 5\d\.\d ms$/,
+      /^until 0:0[89], p50 was (8[5-9]|9\d)\d ms, and later 5\d\.\d ms$/,
     ],
     [
       'an outage',
@@ -125,19 +125,19 @@ describe('the course of a run', () => {
       'the wait at the end of a queue that outlasts the load',
       { seconds: 20, rate: 15 },
       [ailment('overload', 0, 40, { capacity: 10 })],
-      /until responses took (9|10)\.\d+ s$/,
+      /until p95 reached (9|10)\.\d+ s$/,
     ],
     [
       'two outages',
       {},
       [outage(5, 12), outage(25, 28)],
-      /^from 0:05 to 0:12, .* \(the worst of 2 such periods\); the target had recovered by 0:28$/,
+      /^from 0:05 to 0:12, .* \(the worst of 2 such periods between 0:05 and 0:28\); the target had recovered by 0:28$/,
     ],
     [
       'a rate limit',
       { shape: 'ramp', rate: 80 },
       [ailment('rateLimit', 20, 40, { limit: 40 })],
-      /^from 0:2\d, the target served 40 requests a second while the load rose to 79, and the others failed with status 429$/,
+      /^from 0:2\d, the target served 40 requests a second of the 6\d offered on average, and the others failed with status 429$/,
     ],
     [
       'a rate limit with the status of an outage, on a site with uneven response times',

@@ -55,7 +55,7 @@ describe('the verdict with several loads', () => {
     const report = buildReport({ ...mixedInput({ seconds: 10 }), possibleOverlaps: [{ node: 'b', atMs: 4_000 }] });
     expect(headlineOf(report).notes).toEqual([
       '1 scenario never ran: "export"',
-      '2 of 30 iterations of "edit" took longer than the pacing; the users reached 3 iterations/s',
+      '2 of 30 iterations of load "edit" took longer than the pacing; the users reached 3 iterations/s',
     ]);
     expect(report.verdict).toMatchObject({
       kind: 'valid',

@@ -124,7 +124,7 @@ it('labels findings and events at their times, each once, and keeps names as tex
   const labelsOf = (picture: Picture | null): unknown => picture!.labels.map(({ fromMs, text }) => [fromMs, text]);
   expect(labelsOf(runPicture(report))).toEqual([
     [10_000, 'overloaded: served 40 a second'],
-    [26_000, '25.0 % failed with status 503 (step buy/<b>log in)'],
+    [26_000, '25.0 % failed with status 503 (step "buy/<b>log in")'],
     [57_000, 'a later release found something else'],
     [40_000, 'node lost, new leader'],
   ]);
@@ -135,7 +135,9 @@ it('labels findings and events at their times, each once, and keeps names as tex
 });
 
 it('has a label for every code of what a target did', () => {
-  const labels = Object.keys(courseCodes).map((code) => briefText({ ...overlappingFindings[0]!, code, text: '' }));
+  const labels = Object.keys(courseCodes).map((code) =>
+    briefText({ ...overlappingFindings[0]!, code, text: '' }, minute),
+  );
   expect(labels).not.toContain('');
 });
 

@@ -114,7 +114,7 @@ export function limitsOf(
   const parsed = duration === undefined ? null : parseDurationMs(duration);
   const durationMs = parsed?.ok === true ? Math.round(parsed.value) : defaultDurationMs + thinkTimeMs(plan);
   if (durationMs < minDurationMs)
-    throw invalid('--duration is too short to tell whether response times grow; use 5s or more');
+    throw invalid('--duration is too short to tell whether the target keeps up; use 5s or more');
   return { minPerSecond, maxPerSecond: max, durationMs };
 }
 

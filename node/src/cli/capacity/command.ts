@@ -19,7 +19,7 @@ export function addCapacityCommand(program: Command): void {
     )
     .option(
       '--duration <time>',
-      'how long to test each rate (default: 20s, plus the think time of an iteration)',
+      'how long to test each rate; up to 8 times as long if that is too short to tell (default: 20s, plus the think time of an iteration)',
       parseDuration,
     )
     .option('--generators <count>', 'number of generator processes of this machine [GENERATORS, default: one per core]')

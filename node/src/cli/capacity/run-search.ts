@@ -5,6 +5,7 @@ import {
   type Conclusion,
   evidentOverload,
   judgeRun,
+  longestMsOf,
   nextOf,
   type PlannedRun,
   type SearchLimits,
@@ -53,7 +54,13 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     const plan = await planFor(loaded, planned, { number: runs.length + 1, fromMs });
     thresholds ??= plan.plan.thresholds ?? [];
     const usual = runs.find(({ result }) => result === 'held');
-    const criteria = { raised: loaded.raised.index, thresholds, warmUpMs: fromMs, usual };
+    const criteria = {
+      raised: loaded.raised.index,
+      thresholds,
+      warmUpMs: fromMs,
+      longestMs: longestMsOf(limits),
+      usual,
+    };
     const overloaded = new AbortController();
     let overload: Overload | null = null;
     const show: ProgressLine['show'] = (progress, live) => {

@@ -1,60 +1,94 @@
 import { sumBy } from '../../lib/sum.ts';
-import { courseOf, type Incident } from '../judge/course/course.ts';
-import { isFailure } from '../judge/course/episode.ts';
-import { secondsOf, sharedSeconds } from '../judge/course/points.ts';
-import { findingOf } from '../judge/course/sentences.ts';
-import { attemptNoun } from '../judge/figures/steps.ts';
+import { courseOf } from '../judge/course/course.ts';
+import { overlap, secondsOf, sharedSeconds, widened } from '../judge/course/division.ts';
+import { type Episode, harmOf, idOf, isStall, slowMsOf, type Subject } from '../judge/course/episode.ts';
+import { episodesOf } from '../judge/course/find-episodes.ts';
+import { findingOf, reportedEpisode } from '../judge/course/sentences.ts';
+import { incidentsOf } from '../judge/course/told.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
-import type { TimeSpan } from '../result/rates.ts';
-import type { Finding, RunReport } from '../result/schema/report.ts';
+import { withFindings } from '../result/findings.ts';
+import type { Outage, RunReport, Stall } from '../result/schema/report.ts';
+import { outagesIn } from './build-outages.ts';
 import { subjectsOf } from './course-subjects.ts';
 import type { ReportInput } from './report-input.ts';
 
-const maxFindings = 3;
+/** The one account of a run. Its sentences, stalls, slowdowns, stages and held rate all follow from it. */
+export interface Course {
+  readonly subjects: readonly Subject[];
+  /** In the order in which they began. Trouble that is an outage of a region is not among them. */
+  readonly episodes: readonly Episode[];
+  readonly outages: readonly Outage[];
+}
 
-/** Returns what happened to the target before the second `until`, the gravest first. */
-export function incidentsOf(
-  input: ReportInput,
-  report: Pick<RunReport, 'scenarios'>,
-  until: number,
-): readonly Incident[] {
-  if (!rulesOf(input.run).hasDetails) return [];
+/** A stall is timed by when its requests were sent, and an outage by whole seconds without a response. */
+const marginMs = 2_000;
+/** Keeps a result small. The episodes that have a sentence are always listed. */
+const maxEpisodesListed = 30;
+
+/** Returns what happened to the target before the second `until`. */
+export function buildCourse(input: ReportInput, report: Pick<RunReport, 'scenarios'>, until: number): Course {
+  if (!rulesOf(input.run).hasDetails) return { subjects: [], episodes: [], outages: [] };
   const subjects = input.subjects ?? [...subjectsOf(input, report, until)];
-  return courseOf(subjects).filter((each) => isFailure(each) || !waitsForConnections(each));
-}
-
-/** A queue in front of too few connections looks like one inside the target. */
-function waitsForConnections({ subject: { steps } }: Incident): boolean {
-  const blockedMs = sumBy(steps, ({ phases, response }) => (phases?.blocked?.perRequest ?? 0) * response.count);
-  return blockedMs > sumBy(steps, ({ response }) => response.mean * response.count) / 3;
-}
-
-/** Tells the gravest incidents in chronological order, except those that the report already tells in another way. */
-export function courseFindings(incidents: readonly Incident[], report: RunReport): readonly Finding[] {
-  const { stalls = [], outages = [], slowdowns = [], run } = report;
-  const isTold = (incident: Incident): boolean => {
-    const isCovered = (times: readonly TimeSpan[]): boolean =>
-      sumBy(times, (time) => sharedSeconds(time, incident)) > secondsOf(incident) / 2;
-    if (isCovered(outages.filter(({ kind }) => kind !== 'lost'))) return true;
-    // The responses to a stall arrive after it.
-    const waits = stalls.map(({ fromMs, toMs }) => ({ fromMs, toMs: toMs + 2_000 }));
-    return (
-      (incident.code === 'target_slow' || incident.code === 'target_slow_start') &&
-      (isCovered(waits) || isCovered(slowdowns))
+  const found = courseOf(subjects);
+  const stallsOf = (id: string): readonly Episode[] =>
+    subjects
+      .filter((each) => idOf(each) === id)
+      .flatMap(episodesOf)
+      .filter(isStall);
+  const ofRun = stallsOf('run').filter((stall) => found.some((each) => isStall(each) && overlap(each, stall)));
+  const outages = outagesIn(input, ofRun, until);
+  const episodes = found.flatMap((episode) => {
+    const near = outages.filter((outage) => outage.kind !== 'lost' && overlap(widened(outage, marginMs), episode));
+    if (!isStall(episode) || near.every(({ kind }) => kind === 'failed'))
+      return sumBy(near, (outage) => sharedSeconds(outage, episode)) > secondsOf(episode) / 2 ? [] : [episode];
+    // Around an outage, only a region that was served can tell whether the target stalled as well.
+    const witness = near[0]!.served.find((region) => near.every(({ served }) => served.includes(region)));
+    return stallsOf(`region:${witness}`).flatMap((own) =>
+      overlap(own, episode) ? { ...own, subject: subjects[0]! } : [],
     );
-  };
-  return incidents
-    .filter((incident) => !isTold(incident))
-    .slice(0, maxFindings)
-    .sort((one, other) => one.fromMs - other.fromMs)
-    .map((incident, at, all) => withoutFalseRecovery(incident, all.slice(at + 1)))
-    .map((incident) => findingOf(incident, run.ended !== null, attemptNoun(report)));
+  });
+  return { subjects, episodes: episodes.sort((one, other) => one.fromMs - other.fromMs), outages };
 }
 
-/** A target that goes straight from one trouble into the next, as after a restart, has not recovered. */
-function withoutFalseRecovery(incident: Incident, later: readonly Incident[]): Incident {
-  const { recoveredAtMs, ...figures } = incident.figures;
-  if (recoveredAtMs === undefined) return incident;
-  const goesOn = later.some(({ fromMs, toMs }) => fromMs <= recoveredAtMs + 2_000 && recoveredAtMs + 2_000 < toMs);
-  return goesOn ? { ...incident, figures } : incident;
+/** Adds the episodes, the stalls, the outages and the sentences about the target. */
+export function withCourse(report: RunReport, { subjects, episodes, outages }: Course): RunReport {
+  // The mildest slowdowns show only in the server's timings.
+  const slowdowns = (report.slowdowns ?? []).filter((each) => !episodes.some((episode) => overlap(episode, each)));
+  const incidents = incidentsOf(episodes, subjects, [...outages.filter(({ kind }) => kind !== 'lost'), ...slowdowns]);
+  const leastHarm = episodes.map(harmOf).sort((one, other) => other - one)[maxEpisodesListed] ?? -1;
+  const listed = episodes.filter(
+    (each) => harmOf(each) > leastHarm || incidents.some(({ worst }) => worst === each.worst),
+  );
+  const stalls = joined(episodes.filter(isStall));
+  return {
+    ...withFindings(
+      report,
+      'target',
+      incidents.map((incident) => findingOf(incident, report)),
+    ),
+    ...(listed.length > 0 && { episodes: listed.map(reportedEpisode) }),
+    ...(stalls.length > 0 && { stalls }),
+    ...(outages.length > 0 && { outages }),
+  };
+}
+
+/** Steps that hang at the same time share a stall, so that the lengths of the stalls can be added up. */
+function joined(episodes: readonly Episode[]): readonly Stall[] {
+  const stalls: Stall[] = [];
+  for (const episode of episodes) {
+    const own = {
+      fromMs: episode.fromMs,
+      toMs: episode.toMs,
+      longestWaitMs: slowMsOf(episode),
+      subject: idOf(episode.subject),
+    };
+    const last = own.fromMs <= (stalls.at(-1)?.toMs ?? -1) ? stalls.pop()! : own;
+    stalls.push({
+      fromMs: last.fromMs,
+      toMs: Math.max(last.toMs, own.toMs),
+      longestWaitMs: Math.max(last.longestWaitMs, own.longestWaitMs),
+      ...(last.subject === own.subject && own.subject !== 'run' && { subject: own.subject }),
+    });
+  }
+  return stalls;
 }

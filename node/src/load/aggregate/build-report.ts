@@ -10,11 +10,11 @@ import type { ReportInput } from './report-input.ts';
 import { partsWithoutLimit } from '../judge/thresholds/applied-baseline.ts';
 import { judgeIncomplete, judgeThresholds } from '../judge/thresholds/judge.ts';
 import { withBatches, withTimelines } from './periods.ts';
-import { courseFindings, incidentsOf } from './build-course.ts';
+import { buildCourse, withCourse } from './build-course.ts';
 import { subjectsOf } from './course-subjects.ts';
-import { episodesOf, type Subject } from '../judge/course/course.ts';
+import type { Subject } from '../judge/course/episode.ts';
+import { episodesOf } from '../judge/course/find-episodes.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
-import { stallsAndOutages } from './build-stalls.ts';
 import { verdictsOf } from './build-verdicts.ts';
 import { isMeasured, choosesScenario } from '../plan/metrics.ts';
 import { withMetrics } from './build-metrics.ts';
@@ -30,17 +30,16 @@ export type { ReportInput, ReportNode } from './report-input.ts';
 /** Builds the report. Throws an InvariantViolation if the measurements do not have the shape of the plan. */
 export function buildReport(input: ReportInput): RunReport {
   const summary = summaryOf(input);
-  const { usualMs, samples } = summary;
+  const { samples } = summary;
   const { scenarios, metrics, rated } = figuresOf(input);
   const seconds = shownSeconds(input);
   const timed = withTimelines(rated, input.timeline, seconds);
   const figures = { totals: rated.totals, scenarios: timed.scenarios };
-  const incidents = incidentsOf(input, rated, seconds);
-  const { stalls, outages } = stallsAndOutages(input, usualMs, seconds, incidents);
+  const course = buildCourse(input, rated, seconds);
   const judge = input.run.incomplete ? judgeIncomplete : judgeThresholds;
   const thresholds = judge(input.plan, samples, { ...input, durationMs: input.run.durationMs });
   const { verdict, findings, ...accounts } = verdictsOf(
-    { ...input, outages },
+    { ...input, outages: course.outages },
     { ...summary, thresholds, timeline: timed.timeline },
     seconds,
   );
@@ -62,8 +61,8 @@ export function buildReport(input: ReportInput): RunReport {
         condition: conditionOf(threshold),
       })),
     }),
-    ...heldLoadOf(input, timed),
-    ...(input.settled && slowdownsOf({ ...timed, ...accounts })),
+    ...heldLoadOf(input, { ...timed, ...accounts }, course),
+    ...(input.settled && slowdownsOf({ ...timed, ...accounts }, course.episodes)),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
     ...metrics,
@@ -82,14 +81,9 @@ export function buildReport(input: ReportInput): RunReport {
     endedPerSecond: input.endedPerSecond,
     timeline: timed.timeline,
     events: input.events,
-    ...(stalls.length > 0 && { stalls }),
-    ...(outages.length > 0 && { outages }),
   };
   const measured = withSent(withSkipped(withFindings(report, 'measurement', findings), input), summary.whole, input);
-
-  const told = withFindings(measured, 'target', courseFindings(incidents, measured));
-
-  return withWarnings(told, input);
+  return withWarnings(withCourse(measured, course), input);
 }
 
 type Figures = Pick<RunReport, 'totals' | 'scenarios' | 'regions'>;

@@ -1,6 +1,8 @@
 import { sumBy } from '../../lib/sum.ts';
-import type { Subject } from '../judge/course/course.ts';
-import { type Point, type Points, trustedResponses } from '../judge/course/points.ts';
+import { mayIdle, workOf } from '../judge/course/backlog.ts';
+import type { Subject } from '../judge/course/episode.ts';
+import { countOf } from '../measure/histogram/log-histogram.ts';
+import { type Point, type Points, responsesOf } from '../judge/course/points.ts';
 import { type NamedStep, stepsOf } from '../judge/figures/steps.ts';
 import { type LoadSpan, mergeSpans, type Series, type Span } from '../measure/timeline/timeline.ts';
 import type { RunReport } from '../result/schema/report.ts';
@@ -40,11 +42,20 @@ export function* subjectsOf(
       requests: sumBy(own, ({ load, requests }) => (load === at ? requests : 0)),
     }));
     const first = series.findIndex(({ requests, waiting }) => requests + waiting > 0);
-    const spans = first < 0 ? [] : series.slice(first).filter(({ to }) => to * 1_000 <= endMs);
+    const spans = first < 0 ? [] : series.slice(first).filter(({ from }) => from < until);
+    const steps = own.map(({ step }) => step);
     // A region's share of the load is not recorded.
-    const points = pointsOf(spans, kind === 'region' ? [] : sources, lastSeconds);
-    const rest = series.filter(({ to }) => to * 1_000 > endMs && to <= until);
-    return { kind, name, steps: own.map(({ step }) => step), points, afterLoad: pointsOf(rest, [], []) };
+    const points = pointsOf(spans, kind === 'region' ? [] : sources, { kind, steps, lastSeconds, endMs });
+    return {
+      kind,
+      name,
+      steps,
+      loads: positions,
+      isClosed: sources.every(({ isClosed }) => isClosed),
+      requestsPerIteration: sumBy(sources, ({ requests }) => requests),
+      points: points.filter(({ fromMs }) => fromMs < endMs),
+      afterLoad: points.filter(({ fromMs }) => fromMs >= endMs),
+    };
   };
   const { scenarios, regions } = timeline;
   yield subject('run', '', rows, timeline.run);
@@ -88,47 +99,48 @@ function rowsOf(input: ReportInput, report: Pick<RunReport, 'scenarios'>): reado
   }));
 }
 
-/** `lastSeconds` are the seconds at which the measurements of a node end. */
-function pointsOf(spans: Series, sources: readonly Source[], lastSeconds: readonly number[]): Points {
-  const waitingIn = ({ waiting, from, to }: Span): number => waiting / (to - from);
+/** Iterations that mostly think can reach the limit in flight without any help from the target. */
+const minWaitingShare = 0.2;
+
+interface Frame extends Pick<Subject, 'kind' | 'steps'> {
+  /** The seconds at which the measurements of a node end. */
+  readonly lastSeconds: readonly number[];
+  readonly endMs: number;
+}
+
+function pointsOf(spans: Series, sources: readonly Source[], { kind, steps, lastSeconds, endMs }: Frame): Points {
   const resampled = sources.map(({ series }) => resample(series, spans));
-  const hasRate = sources.length > 0 && sources.every(({ isClosed }) => !isClosed);
+  // What a step is offered depends on the steps before it, so it counts its own arrivals.
+  const isByIteration = kind !== 'step' && sources.length > 0;
+  const hasRate = isByIteration && sources.every(({ isClosed }) => !isClosed);
   const losses = lastSeconds.flatMap((from) => {
-    const last = spans.findLast((span) => span.from < from);
-    return last && from < spans.at(-1)!.to ? [{ from, to: from + 1 + (last.longWaitsUs?.max ?? 0) / 1e6 }] : [];
+    const last = from * 1_000 < endMs && spans.findLast((span) => span.from < from);
+    return last ? [{ from, to: from + 1 + (last.longWaitsUs?.max ?? 0) / 1e6 }] : [];
   });
-  const responses = trustedResponses(spans);
+  const counts = spans.map(({ from, to, requests, responseUs, waiting, longWaitsUs }, at) => ({
+    fromMs: from * 1_000,
+    toMs: to * 1_000,
+    requests,
+    quickestMs: responseUs.min / 1_000,
+    waiting: waiting / (to - from),
+    longWaits: longWaitsUs ? countOf(longWaitsUs) : 0,
+    started: isByIteration ? sumBy(resampled, (loads) => loads[at]!.started) : undefined,
+  }));
+  const responses = responsesOf(spans);
   // The live view makes thousands of points every second, so this is one plain loop.
-  return spans.map((span, at): Point => {
-    const queued = waitingIn(span) - (at > 0 ? waitingIn(spans[at - 1]!) : 0);
-    let offered = hasRate ? 0 : Math.max(0, span.requests + queued);
-    let dropped = 0;
-    let users = 0;
+  return workOf(counts, steps.some(mayIdle)).map((work, at): Point => {
+    const span = spans[at]!;
+    let [offered, dropped, users] = [hasRate ? 0 : work.arrived, 0, 0];
     for (let position = 0; position < sources.length; position++) {
       const { requests, isClosed } = sources[position]!;
       const load = resampled[position]![at]!;
-      // Iterations that mostly think can reach the limit in flight without any help from the target.
-      if (span.waiting > load.inFlight / 5) dropped += load.dropped * requests;
-      if (hasRate) offered += load.started * requests;
+      const own = span.waiting > load.inFlight * minWaitingShare ? load.dropped : 0;
+      dropped += own * Math.min(1, requests);
+      offered += (own + (hasRate ? load.started : 0)) * requests;
       if (isClosed) users += load.users;
     }
-    const { succeeded, failed, timeouts, timed, levels, squares } = responses[at]!;
-    return {
-      fromMs: span.from * 1_000,
-      toMs: span.to * 1_000,
-      span,
-      succeeded,
-      failed,
-      timeouts,
-      timed,
-      levels,
-      squares,
-      queued,
-      dropped,
-      users,
-      offered: offered + dropped,
-      isPartial: losses.some(({ from, to }) => from < span.to && span.from < to),
-    };
+    const isPartial = work.toMs > endMs || losses.some(({ from, to }) => from < span.to && span.from < to);
+    return Object.assign(work, responses[at]!, { span, offered, dropped, users, isPartial });
   });
 }
 

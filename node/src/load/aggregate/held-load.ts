@@ -1,4 +1,3 @@
-import { sumBy } from '../../lib/sum.ts';
 import { describeThreshold, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
 import type { TimeSpan } from '../result/rates.ts';
 import type { HeldLoad, Overload, Period, RunReport } from '../result/schema/report.ts';
@@ -11,55 +10,125 @@ import {
   allowedFailedShare,
   dropsIn,
   failuresIn,
-  growthIn,
-  isSlowerThan,
-  medianOf,
-  overloadIn,
+  failuresOfSteps,
+  growthOf,
   type Timelines,
-  within,
 } from '../judge/capacity/rule.ts';
+import { backlogsOf } from '../judge/course/throughput.ts';
+import { during, medianOf, overlap, rateOf, timeOf, total, within } from '../judge/course/division.ts';
+import { type Episode, hasThroughput, idOf, isFailure, isStall, type Subject } from '../judge/course/episode.ts';
+import { episodesOf } from '../judge/course/find-episodes.ts';
+import { scheduleWords } from '../judge/figures/names.ts';
+import { subjectWords } from '../judge/findings/course-words.ts';
+import type { Course } from './build-course.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { choosesStep } from '../plan/step-classes.ts';
-import { choosesScenario } from '../plan/metrics.ts';
+import { choosesScenario, isMeasured } from '../plan/metrics.ts';
+import type { Schedule } from '../plan/schedules.ts';
 
+/** A shorter window has too few requests for a rate. */
 const minWindowSeconds = 5;
 /** These limits bound the work for a long run. */
 const windowsPerRun = 20;
 const maxWindows = 60;
 
-interface Judged {
+/** On a ramp, the responses trail the arrivals. The rate that held may exceed the one that was served by this factor. */
+const maxLead = 1.03;
+/**
+ * A queue takes a while to show, so a rate does not count if the target later turned out to serve less. If the rate was
+ * higher by more than this factor, the target has lost capacity since.
+ */
+const maxUnnoticedExcess = 1.5;
+
+interface Judged extends TimeSpan {
   readonly periods: readonly Activity[];
   readonly ratePerSecond: number;
+  /** A window may lack the evidence both for holding and for an overload. */
+  readonly hasHeld: boolean;
   readonly overload: Overload | null;
-  readonly meanMs: number;
+}
+
+/** A time in which a backlog grew or requests hung. `overload` is null if chance may explain it. */
+interface Setback extends TimeSpan {
+  readonly overload: Overload | null;
 }
 
 /** Returns the highest rate that held, if the run has ended, its load grew, and it was long enough to tell. */
-export function heldLoadOf(input: ReportInput, timelines: Timelines): Pick<RunReport, 'held'> {
+export function heldLoadOf(input: ReportInput, timelines: Timelines, course: Course): Pick<RunReport, 'held'> {
   // Requests that got no response are the sign of overload.
   if (!input.settled || !rulesOf(input.run).timesUnanswered) return {};
   const load = growingLoadOf(input, timelines);
   if (load === null) return {};
-  const windows = windowsOf(load).flatMap((window) => judge(input, timelines, load, window));
-  let best: Judged | undefined;
-  let last: Judged | undefined;
-  let limit: Overload | undefined;
-  let isRecovering = false;
-  for (const window of windows) {
-    // After an overload, the target is still recovering while it stays slow, even if its queue has stopped growing.
-    isRecovering =
-      window.overload !== null || (isRecovering && last !== undefined && isSlowerThan(window.meanMs, last.meanMs));
-    if (isRecovering) {
-      // Compare virtual users by their number and not by their rate, because a slow target lowers their rate.
-      if (best === undefined || amountOf(window, load) >= amountOf(best, load)) limit ??= window.overload ?? undefined;
-      continue;
-    }
-    last = window;
-    if (window.ratePerSecond > (best?.ratePerSecond ?? 0)) [best, limit] = [window, undefined];
-  }
+  const subject =
+    course.subjects.find(({ kind, name }) => kind === 'load' && name === load.name) ?? course.subjects[0]!;
+  const setbacks = setbacksOf(course, subject, timelines);
+  const limits = course.subjects
+    .filter(
+      ({ kind, loads }) => kind !== 'region' && loads.length === 1 && subject.loads.every((at) => at === loads[0]),
+    )
+    .flatMap(episodesOf)
+    .filter(hasThroughput);
+  const windows = windowsOf(load).flatMap((window): Judged[] => {
+    const periods = within(load.activity, window);
+    if (periods.length === 0) return [];
+    const time = timeOf(periods);
+    const met = setbacks.filter((each) => overlap(each, time));
+    const overload = overloadIn(input, timelines, load, time, met.find((each) => each.overload)?.overload ?? null);
+    const started = rateOf(periods, 'started');
+    const ratePerSecond = Number(
+      Math.min(started, overload ? Infinity : maxLead * servedIn(time, subject)).toPrecision(4),
+    );
+    const isTooHigh =
+      !load.isClosed && limits.some((limit) => limit.toMs > time.fromMs && exceeds(ratePerSecond, limit));
+    const sent = during(subject.points, time);
+    const isAnswered = total(sent, 'unanswered') <= total(sent, 'timed') * allowedFailedShare(input.plan.thresholds);
+    return [
+      { ...time, periods, ratePerSecond, overload, hasHeld: !overload && met.length === 0 && !isTooHigh && isAnswered },
+    ];
+  });
+  const [best] = windows
+    .filter((each) => each.hasHeld && each.ratePerSecond > 0)
+    .sort((one, other) => other.ratePerSecond - one.ratePerSecond);
+  // Compare virtual users by their number and not by their rate, because a slow target lowers their rate.
+  const higher = windows.filter((each) => each.overload && (!best || amountOf(each, load) >= amountOf(best, load)));
+  const limit = (higher.find(({ fromMs }) => fromMs > (best?.fromMs ?? -1)) ?? higher[0])?.overload;
   const common = { ...(limit && { limit }), ...(load.name !== undefined && { load: load.name }) };
-  if (best === undefined) return limit === undefined ? {} : { held: { ratePerSecond: null, ...common } };
+  if (best === undefined) return limit ? { held: { ratePerSecond: null, ...common } } : {};
   return { held: { ...figuresOf(best, load), ...common } };
+}
+
+function exceeds(ratePerSecond: number, { figures, subject }: Episode): boolean {
+  const excess = (ratePerSecond * subject.requestsPerIteration) / figures.servedPerSecond!;
+  return excess > 1 && excess < maxUnnoticedExcess;
+}
+
+/** Returns the iterations a second whose requests ended. The later steps of a long journey meet a rising load much later. */
+function servedIn(time: TimeSpan, { points, loads, requestsPerIteration: planned }: Subject): number {
+  const served = during(points, time);
+  // The mix of several loads may change, so their requests say nothing about their iterations.
+  if (loads.length > 1 || served.length === 0) return Infinity;
+  return (rateOf(served, 'succeeded') + rateOf(served, 'failed')) / planned || 0;
+}
+
+/** Lists the overloads and stalls of the course, and then every queue that was too small to become an episode. */
+function setbacksOf({ episodes, subjects }: Course, growing: Subject, timelines: Timelines): readonly Setback[] {
+  const growthAt = (subject: Subject): Overload =>
+    growthOf(subject === growing ? null : subjectWords(idOf(subject), timelines));
+  const queues = subjects.flatMap((subject) => backlogsOf(subject).map((each) => ({ ...each, subject })));
+  const delays = episodes.filter((each) => !isFailure(each));
+  return [
+    ...delays
+      .filter((each) => isStall(each) || each.code === 'target_overloaded')
+      .map((each) => ({ ...each, overload: growthAt(each.subject) })),
+    ...queues.map((queue) => {
+      const told = delays.find((each) => overlap(each, queue));
+      return {
+        ...queue,
+        overload:
+          queue.growth === 'clear' || (told && queue.growth === 'possible') ? growthAt((told ?? queue).subject) : null,
+      };
+    }),
+  ];
 }
 
 function windowsOf({ fromMs, toMs }: TimeSpan): readonly TimeSpan[] {
@@ -78,48 +147,42 @@ const usersOf = ({ periods }: Judged): number => Math.round(medianOf(periods.map
 const amountOf = (window: Judged, { isClosed }: GrowingLoad): number =>
   isClosed ? usersOf(window) : window.ratePerSecond;
 
-function judge(input: ReportInput, timelines: Timelines, load: GrowingLoad, window: TimeSpan): readonly Judged[] {
-  const periods = within(load.activity, window);
-  const whole = merged([input.timeline.run], window);
-  if (whole === null || periods.length === 0) return [];
-  const thresholds = (input.plan.thresholds ?? []).flatMap((each) => splitByPlan(each, input.plan));
-  const allowed = allowedFailedShare(input.plan.thresholds);
-  const failed = thresholds.find((threshold) => fails(threshold, input, window));
-  const ofRun = overloadIn(timelines, window, allowed);
-  const overload =
-    failuresIn(within(load.requests, window), allowed) ??
-    (ofRun && withItsLoad(ofRun, input, timelines, load, window)) ??
-    (failed === undefined ? null : { cause: 'threshold' as const, text: `${describeThreshold(failed)} failed` });
-  // An overload takes a second or two to show. The median keeps those seconds from raising the rate.
-  const ratePerSecond = medianOf(periods.map(({ started, fromMs, toMs }) => (started * 1_000) / (toMs - fromMs)));
-  return [{ periods, ratePerSecond, overload, meanMs: whole.response.mean }];
-}
-
-/** Names the load that shows an overload of the run, unless the growing load shows it too. */
-function withItsLoad(
-  overload: Overload,
+function overloadIn(
   input: ReportInput,
   timelines: Timelines,
-  growing: GrowingLoad,
-  window: TimeSpan,
-): Overload {
-  if (growing.name === undefined) return overload;
-  const found = (input.loads ?? []).flatMap(({ schedule }) => {
-    const scenarios = schedule.scenarios.map((at) => timelines.scenarios[at]!);
-    const requests = scenarios.flatMap(({ timeline }) => within(timeline, window));
-    const own = [
-      failuresIn(requests, allowedFailedShare(input.plan.thresholds)),
-      ...scenarios.map((each) => growthIn([each], each.timeline, window)),
-      dropsIn(within(input.timeline.loads?.[schedule.index]?.map(loadPeriodOf), window)),
-    ].find((each) => each?.cause === overload.cause);
-    return own ? [{ name: schedule.name, text: own.text }] : [];
-  });
-  if (found.some(({ name }) => name === growing.name)) return overload;
-  const [first] = found;
-  return {
-    ...overload,
-    text: first ? `${first.text} in the load of "${first.name}"` : `${overload.text} in all loads together`,
-  };
+  load: GrowingLoad,
+  time: TimeSpan,
+  growth: Overload | null,
+): Overload | null {
+  const { plan, timeline, loads = [] } = input;
+  const allowed = allowedFailedShare(plan.thresholds);
+  /** Names the load that shows an overload, unless it is the growing one. */
+  const ofLoads = (judge: (schedule: Schedule) => Overload | null): Overload | undefined =>
+    loads.flatMap(({ schedule }) => {
+      const found = loads.length > 1 ? judge(schedule) : null;
+      return found && schedule.name !== load.name
+        ? { ...found, text: `${found.text} in ${scheduleWords(schedule, plan)}` }
+        : (found ?? []);
+    })[0];
+  const failed = (plan.thresholds ?? [])
+    .flatMap((each) => splitByPlan(each, plan))
+    .find((threshold) => fails(threshold, input, time));
+  return (
+    failuresIn(within(load.requests, time), allowed) ??
+    ofLoads(({ scenarios }) =>
+      failuresIn(
+        scenarios.flatMap((at) =>
+          isMeasured(plan.scenarios[at]!) ? within(timelines.scenarios[at]!.timeline, time) : [],
+        ),
+        allowed,
+      ),
+    ) ??
+    growth ??
+    failuresOfSteps(timelines, time, allowed) ??
+    ofLoads(({ index }) => dropsIn(within(timeline.loads?.[index]?.map(loadPeriodOf), time))) ??
+    dropsIn(within(timelines.timeline, time)) ??
+    (failed ? { cause: 'threshold', text: `${describeThreshold(failed)} failed` } : null)
+  );
 }
 
 function merged(series: readonly Series[], { fromMs, toMs }: TimeSpan): Period | null {
@@ -150,20 +213,19 @@ function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: Ti
   return metric === 'responseTime' && known !== undefined && period.response[known] > limit;
 }
 
+/**
+ * Estimates this in two ways, and takes the higher. Both are too low: the count up to `toMs` misses requests that are
+ * still to come, and the whole run includes iterations that failures cut short.
+ */
+function requestsPerIteration({ requests, activity }: GrowingLoad, toMs: number): number {
+  const until = (endMs: number): number =>
+    total(within(requests, { fromMs: 0, toMs: endMs }), 'requests') /
+    total(within(activity, { fromMs: 0, toMs: endMs }), 'started');
+  return Math.max(until(toMs), until(Infinity));
+}
+
 function figuresOf(window: Judged, load: GrowingLoad): HeldLoad {
-  const { periods, ratePerSecond } = window;
-  const toMs = periods.at(-1)!.toMs;
-  // Estimate the requests per iteration in two ways, and take the higher. Both are too low: the count up to the window
-  // misses requests that are still to come, and the whole run includes iterations that failures cut short.
-  const perIterationUntil = (endMs: number): number =>
-    sumBy(within(load.requests, { fromMs: 0, toMs: endMs }), ({ requests }) => requests) /
-    sumBy(within(load.activity, { fromMs: 0, toMs: endMs }), ({ started }) => started);
-  const perIteration = Math.max(perIterationUntil(toMs), perIterationUntil(Infinity));
-  return {
-    ratePerSecond,
-    requestsPerSecond: ratePerSecond * perIteration,
-    ...(load.isClosed && { users: usersOf(window) }),
-    fromMs: periods[0]!.fromMs,
-    toMs,
-  };
+  const { ratePerSecond, fromMs, toMs } = window;
+  const requestsPerSecond = ratePerSecond * requestsPerIteration(load, toMs);
+  return { ratePerSecond, requestsPerSecond, ...(load.isClosed && { users: usersOf(window) }), fromMs, toMs };
 }

@@ -53,6 +53,7 @@ export function periodOf(span: Span): Period {
     errors,
     ...(only && { only }),
     waiting: perSecond(waiting, span),
+    ...(span.longWaitsUs && { longWaits: countOf(span.longWaitsUs) }),
     ...Object.fromEntries(gauges.flatMap((name) => (span[name] ? [[name, perSecond(span[name], span)] as const] : []))),
     ...countsOf(timelineCounters, (name) => span[name] ?? 0),
     response: percentilesOf(mergeHistograms([responseUs, stuckUs]), countOf(stuckUs)),

@@ -1,4 +1,4 @@
-import type { Subject } from '../judge/course/course.ts';
+import type { Subject } from '../judge/course/episode.ts';
 import type { JudgedPlan } from '../judge/thresholds/sample.ts';
 import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
 import type { RunState } from '../judge/verdict-input.ts';

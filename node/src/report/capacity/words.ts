@@ -31,11 +31,13 @@ export function headlineOfCapacity(capacity: Capacity): Headline {
 
 function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
   const rates = held && ratesText(held.ratePerSecond, held.requestsPerSecond);
-  const atLeast = rates === null ? 'no rate could be tested' : `the target holds at least ${rates}`;
+  const times = held && `with p95 ${formatTime(held.response, 'p95')} and p99 ${formatTime(held.response, 'p99')}`;
+  const atLeast = rates === null ? 'no rate could be tested' : `the target holds at least ${rates}, ${times}`;
   const failure = limit && `${atRate(limit)}, ${limit.reason}`;
-  const known = [rates === null ? 'no rate has held so far' : `${rates} held`, failure ?? 'no limit was found'].join(
-    '; ',
-  );
+  const known = [
+    rates === null ? 'no rate has held so far' : `${rates} held, ${times}`,
+    failure ?? 'no limit was found',
+  ].join('; ');
   const unfinished = (word: string, ...notes: readonly string[]): Headline => ({
     outcome: word,
     tone: 'warning',
@@ -44,12 +46,17 @@ function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
   });
   switch (outcome) {
     case 'found':
-      return { outcome: 'Capacity', tone: 'good', reason: `the target holds ${rates}; ${failure}`, notes: [] };
+      return {
+        outcome: 'Capacity',
+        tone: 'good',
+        reason: `the target holds ${rates}, ${times}; ${failure}`,
+        notes: [],
+      };
     case 'max':
       return {
         outcome: 'Held',
         tone: 'good',
-        reason: `${atLeast}, which is --max`,
+        reason: `the target holds at least ${rates}, which is --max, ${times}`,
         notes: ['raise --max to find its limit'],
       };
     case 'none': {
@@ -88,6 +95,7 @@ const resultWords: Readonly<Record<SearchRun['result'], string>> = {
   generators: 'generators too slow',
   workers: 'too few workers',
   lost: 'incomplete',
+  unclear: 'too short to tell',
   stopped: 'stopped',
   aborted: 'aborted',
 };
@@ -120,5 +128,5 @@ function toneOf({ result, purpose }: SearchRun): Tone {
 
 export function ruleNote({ thresholds }: Capacity): string {
   const own = thresholds.length === 0 ? '' : ` It must also meet ${thresholds.join('; ')}.`;
-  return `A rate holds if few requests fail and response times do not keep growing.${own}`;
+  return `A rate holds if few requests fail and the target keeps up with every step.${own}`;
 }

@@ -1,22 +1,21 @@
-import { clip } from '../../lib/text/clip.ts';
-import { formatCount, formatCounted, formatMs, formatNumber, formatShare } from '../../lib/text/format-number.ts';
-import type { Finding } from '../../load/result/schema/report.ts';
+import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
+import { roundRate, subjectWords } from '../../load/judge/findings/course-words.ts';
+import type { Finding, RunReport } from '../../load/result/schema/report.ts';
 
 /**
  * Shortens a finding to a label, because its sentence stands right above the picture. A code of a later release
  * keeps its sentence.
  */
-export function briefText(finding: Finding): string {
+export function briefText(finding: Finding, report: RunReport): string {
   const words = wordsOf(finding);
   if (words === null) return finding.text;
-  const [, kind, name] = /^(\w+):(.*)$/s.exec(finding.subject) ?? [];
-  return name === undefined ? words : `${words} (${kind!} ${clip(name)})`;
+  const part = subjectWords(finding.subject, report);
+  return part === null ? words : `${words} (${part})`;
 }
 
 function wordsOf({ code, figures }: Finding): string | null {
   const { servedPerSecond = 0, failedShare = 0, usualMs = 0, slowMs = 0, users = 0, status } = figures;
-  const rate =
-    servedPerSecond >= 10 ? formatCount(servedPerSecond) : formatNumber(Number(servedPerSecond.toPrecision(2)));
+  const rate = roundRate(servedPerSecond);
   const failed = status === undefined ? 'failed' : `failed with status ${status}`;
   switch (code) {
     case 'target_overloaded':
@@ -31,6 +30,8 @@ function wordsOf({ code, figures }: Finding): string | null {
       return `steadily slower: from ${formatMs(usualMs)} to ${formatMs(slowMs)}`;
     case 'target_slow':
       return `slow: ${formatMs(slowMs)} instead of ${formatMs(usualMs)}`;
+    case 'target_slow_tail':
+      return `slow tail: p${figures['percentile']} ${formatMs(slowMs)} instead of ${formatMs(usualMs)}`;
     case 'target_slow_start':
       return `slow start: ${formatMs(slowMs)}`;
     default:

@@ -49,7 +49,7 @@ export function findingLabels(report: RunReport, axis: Span): readonly Label[] {
   const labels = findingsOf(report, 'target').flatMap((finding): Label[] => {
     const { fromMs, toMs = report.run.durationMs, text } = finding;
     if (fromMs === undefined || toMs <= axis.fromMs) return [];
-    return [{ fromMs, toMs, color: 'orange', text: briefText(finding), tip: capitalized(text) }];
+    return [{ fromMs, toMs, color: 'orange', text: briefText(finding, report), tip: capitalized(text) }];
   });
   return labels.slice(0, maxFindings);
 }

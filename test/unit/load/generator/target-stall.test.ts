@@ -25,7 +25,7 @@ const searchResultOf = (report: RunReport): string =>
   judgeRun(
     { purpose: 'search', ratePerSecond: 500, durationMs: 10_000, pauseMs: 0 },
     report,
-    { raised: 0, thresholds: [], warmUpMs: 1_000, usual: undefined },
+    { raised: 0, thresholds: [], warmUpMs: 1_000, longestMs: 0, usual: undefined },
     null,
   ).result;
 

@@ -223,7 +223,9 @@ describe('the timeline', () => {
       p99: near(4_700, 0.06),
       atLeast: expect.arrayContaining(['p99']) as [],
     });
-    expect(stalls).toEqual([{ fromMs: near(3_300, 0.15), toMs: 9_000, longestWaitMs: near(5_700) }]);
+    expect(stalls).toEqual([
+      { fromMs: near(3_300, 0.15), toMs: 9_000, longestWaitMs: near(5_700), subject: 'step:s1/Step 1' },
+    ]);
   });
 
   it('keeps a stall when its seconds are merged into wider periods', { tags: 'long' }, () => {

@@ -29,7 +29,7 @@ function slowdownsWith(timesAt: (second: number) => Partial<Times>, count = 50, 
   });
   const metrics = Object.keys(timeline[0]!.metrics).map((name) => ({ name, type: 'time' as const, ...figures(1) }));
   const scenarios = mapSteps(report.scenarios, (step, at) => (at === 0 ? { ...step, timeline, metrics } : step));
-  return slowdownsOf({ ...report, scenarios }).slowdowns ?? [];
+  return slowdownsOf({ ...report, scenarios }, []).slowdowns ?? [];
 }
 
 const between = (from: number, to: number, times: Partial<Times>) => (second: number) =>

@@ -23,10 +23,11 @@ export interface SearchRun extends PlannedRun {
    * - held, failed: the target held the rate, or did not. A probe holds if the target has recovered.
    * - generators, workers: the rate was not sent, because of the generators or the plan's in-flight limit.
    * - lost: load or measurements are missing, so the run has to be repeated.
+   * - unclear: the run was too short to tell, so it has to be repeated for longer.
    * - stopped, aborted: the search cannot go on.
    */
-  readonly result: 'held' | 'failed' | 'generators' | 'workers' | 'lost' | 'stopped' | 'aborted';
-  /** Why the rate did not hold, as a clause such as "response times kept growing". */
+  readonly result: 'held' | 'failed' | 'generators' | 'workers' | 'lost' | 'unclear' | 'stopped' | 'aborted';
+  /** Why the rate did not hold, as a clause such as "requests piled up". */
   readonly reason: string | null;
   /** For how long the load was sent. An overloaded run ends before `durationMs`. */
   readonly sentMs: number;
@@ -49,7 +50,7 @@ export interface Conclusion {
     | 'none'
     | 'notRecovered'
     | 'unstable'
-    | Exclude<SearchRun['result'], 'held' | 'failed'>;
+    | Exclude<SearchRun['result'], 'held' | 'failed' | 'unclear'>;
   /** Why the search ended early. */
   readonly reason: string | null;
   /** The run at the highest rate that held. */

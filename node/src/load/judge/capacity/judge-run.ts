@@ -7,7 +7,12 @@ import { teardownFailure } from '../findings/setup-teardown.ts';
 import { describeActual } from '../findings/thresholds.ts';
 import { worstFailures } from '../figures/undiluted.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
-import { allowedFailedShare, failuresIn, growth, isSlowerThan, overloadIn } from './rule.ts';
+import { growthIn, judgeGrowth } from '../course/backlog.ts';
+import { within } from '../course/division.ts';
+import { loadWords } from '../figures/names.ts';
+import { measuredSteps } from '../figures/steps.ts';
+import { keepingUp, workIn } from './keeping-up.ts';
+import { allowedFailedShare, dropsIn, failuresIn, failuresOfSteps, growthOf, isSlowerThan } from './rule.ts';
 
 /** The criteria by which a search judges the reports of its runs. */
 export interface Criteria {
@@ -16,15 +21,19 @@ export interface Criteria {
   readonly thresholds: readonly Threshold[];
   /** Growth during the warm-up is ignored, because connections are still opening and iterations have just begun. */
   readonly warmUpMs: number;
+  /** A run of this length is not repeated for longer, so it must decide. */
+  readonly longestMs: number;
   /** The first run that held. It shows how the target responds when it is healthy. */
   readonly usual: SearchRun | undefined;
 }
 
+/** A longer run also has a longer warm-up, in which the backlog of a slow target can settle. */
+const warmUpShare = 0.2;
 /** A run is stopped early if this many seconds in a row show an overload. */
 const evidentSeconds = 3;
 const evidentFailedShare = 0.1;
-/** How much response times grow per second if the load is 5 % more than the target can serve. */
-const evidentRiseMs = 50;
+/** The backlog must grow by this share of the load in each of these seconds. */
+const evidentShortfall = 0.05;
 
 type Totals = Pick<RunReport['totals'], 'requests' | 'failedRequests' | 'notBuilt' | 'response' | 'service' | 'only'>;
 
@@ -41,9 +50,9 @@ function periodsOf({ loads = [], scenarios, timeline = [] }: RunReport, load: nu
 function failuresOfLoads(report: RunReport, allowedShare: number): string | undefined {
   const { loads = [], timeline = [] } = report;
   if (loads.length <= 1) return failuresIn(timeline, allowedShare)?.text;
-  return loads.flatMap(({ name }, load) => {
+  return loads.flatMap(({ scenarios }, load) => {
     const failures = failuresIn(periodsOf(report, load), allowedShare);
-    return failures === null ? [] : `${failures.text} in "${name}"`;
+    return failures === null ? [] : `${failures.text} in ${loadWords(scenarios)}`;
   })[0];
 }
 
@@ -55,18 +64,16 @@ function meanMsOf(periods: readonly Period[]): number {
 /** Returns the overload that a run in progress already shows beyond doubt, so that more load would only do harm. */
 export function evidentOverload(report: RunReport, { raised, thresholds, usual }: Criteria): Overload | null {
   const periods = periodsOf(report, raised);
-  const starts = [...new Set(periods.map(({ fromMs }) => fromMs))].slice(-evidentSeconds - 1);
-  const seconds = starts.map((ms) => periods.filter(({ fromMs }) => fromMs === ms));
-  const latest = seconds.slice(-evidentSeconds);
+  const starts = [...new Set(periods.map(({ fromMs }) => fromMs))].slice(-evidentSeconds);
+  const latest = starts.map((ms) => periods.filter(({ fromMs }) => fromMs === ms));
   const share = Math.max(evidentFailedShare, 2 * allowedFailedShare(thresholds));
   if (latest.length === evidentSeconds && latest.every((second) => failuresIn(second, share) !== null))
     return failuresIn(latest.flat(), share);
-  // Also require that the target is slower than usual. Until its first responses arrive, a slow target looks as if its
-  // response times were growing.
-  const means = seconds.map(meanMsOf);
-  if (usual === undefined || means.length <= evidentSeconds || !isSlowerThan(means.at(-1)!, usual.response.p99))
-    return null;
-  return means.slice(1).every((ms, at) => ms >= means[at]! + evidentRiseMs) ? growth : null;
+  // Also require that the target is slower than usual, because the backlog of a slow target grows at the start of any run.
+  if (usual === undefined || !isSlowerThan(meanMsOf(latest.at(-1) ?? []), usual.response.p99)) return null;
+  const work = workIn(report, report.timeline ?? [], measuredSteps(report));
+  const behind = work.slice(work.findLastIndex((each) => growthIn([each]) <= evidentShortfall * each.jobs) + 1);
+  return behind.length >= evidentSeconds && judgeGrowth(behind) === 'clear' ? growthOf() : null;
 }
 
 /** Judges one run of a search. `stoppedFor` is the overload for which the search stopped the run early, or null. */
@@ -80,7 +87,7 @@ export function judgeRun(
   const totals = totalsOf(report, criteria);
   const [result, reason = null] =
     flawOf(report, stoppedFor) ??
-    (planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(report, criteria, stoppedFor));
+    (planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(planned, report, criteria, stoppedFor));
   const { response, service } = totals;
   // This is the steady rate. The report's own rate is lower, because at the start few iterations have reached their
   // later steps.
@@ -135,16 +142,28 @@ function recoveryOf(report: RunReport, criteria: Criteria): Result {
     : ['held'];
 }
 
-function resultOf(report: RunReport, criteria: Criteria, stoppedFor: Overload | null): Result {
+function resultOf(planned: PlannedRun, report: RunReport, criteria: Criteria, stoppedFor: Overload | null): Result {
   const { run, verdict, totals, thresholds = [] } = report;
   const allowed = allowedFailedShare(criteria.thresholds);
   const failed = thresholds.find(({ passed }) => passed === false);
+  const isLongest = planned.durationMs >= criteria.longestMs;
+  const kept = keepingUp(report, stoppedFor ? 0 : Math.max(criteria.warmUpMs, run.durationMs * warmUpShare));
+  const drops = dropsIn(within(report.timeline, { fromMs: criteria.warmUpMs, toMs: run.durationMs }));
+  const growth = 'overload' in kept ? kept.overload : null;
   const reason =
-    stoppedFor?.text ??
+    // The whole result can name the step, which a run in progress cannot.
+    (stoppedFor?.cause === 'growth' ? (growth ?? stoppedFor) : stoppedFor)?.text ??
     (failed && `${failed.text} failed with ${describeActual(failed)}`) ??
     failuresOfLoads(report, allowed) ??
-    overloadIn(report, { fromMs: criteria.warmUpMs, toMs: run.durationMs }, allowed)?.text;
-  if (verdict.kind !== 'generator-limited') return reason === undefined ? ['held'] : ['failed', reason];
+    (kept.state === 'behind' || isLongest || drops ? growth?.text : undefined) ??
+    failuresOfSteps(report, { fromMs: 0, toMs: Infinity }, allowed)?.text ??
+    drops?.text;
+  if (verdict.kind !== 'generator-limited') {
+    if (reason !== undefined) return ['failed', reason];
+    // Only the answer of the search has to be proven.
+    const needsProof = kept.state === 'unproven' && planned.purpose === 'confirm' && !isLongest;
+    return growth || needsProof ? ['unclear'] : ['held'];
+  }
   if (verdict.limitedBy === 'stall') return ['failed', reason ?? 'the target stalled'];
   // The target may be to blame even if the verdict says `generator-limited`: an overloaded target fills the limit on
   // iterations in flight, and makes generators open many connections.

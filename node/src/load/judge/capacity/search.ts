@@ -11,6 +11,12 @@ const maxRuns = 50;
 /** A failed rate is retried if this many runs in a row hold just below it, because it may have failed by chance. */
 const heldBeforeRetry = 3;
 
+/** A run that is too short to tell is doubled, up to this many times `--duration`. */
+const maxLengthFactor = 8;
+
+/** Returns the length of the longest run that a search may make. */
+export const longestMsOf = ({ durationMs }: SearchLimits): number => durationMs * maxLengthFactor;
+
 /** Rates have three digits, so that people can read and repeat them. */
 const rounded = (rate: number): number => Number(rate.toPrecision(3));
 
@@ -27,26 +33,35 @@ export function nextOf(limits: SearchLimits, runs: readonly SearchRun[]): Planne
   const lostInARow = loads.length - 1 - loads.findLastIndex(({ result }) => result !== 'lost');
   if (lostInARow >= maxLostInARow) return concluded(runs, 'lost', lastLoad.reason);
   const isFirstAt = ({ ratePerSecond }: SearchRun): boolean =>
-    loads.filter((run) => run.ratePerSecond === ratePerSecond && run.result !== 'lost').length === 1;
+    loads.filter((run) => run.ratePerSecond === ratePerSecond && run.result !== 'lost' && run.result !== 'unclear')
+      .length === 1;
   // Repeat a lost run. Also repeat a generator-limited run once, because a brief pause of the machine can cause it.
-  const isRepeated = lastLoad.result === 'lost' || (lastLoad.result === 'generators' && isFirstAt(lastLoad));
+  const isUnclear = lastLoad.result === 'unclear';
+  const isRepeated =
+    isUnclear || lastLoad.result === 'lost' || (lastLoad.result === 'generators' && isFirstAt(lastLoad));
   if (held === null && !isRepeated) return concluded(runs, outcomeAt(limit!, 'none'));
-  if (loads.length >= maxRuns) return concluded(runs, 'unstable');
+  const judged = loads.filter(({ result }) => result !== 'unclear');
+  if (judged.length >= maxRuns) return concluded(runs, 'unstable');
   if (held !== null && last.result !== 'held') {
     const pauseMs = probePausesMs[runs.length - 1 - runs.lastIndexOf(lastLoad)];
     if (pauseMs === undefined) return concluded(runs, 'notRecovered', last.reason);
     return { purpose: 'probe', ratePerSecond: minPerSecond, durationMs: probeMs, pauseMs };
   }
   if (isRepeated || held === null)
-    return { ...search(lastLoad.ratePerSecond), purpose: lastLoad.purpose, durationMs: lastLoad.durationMs };
+    return {
+      ...search(lastLoad.ratePerSecond),
+      purpose: lastLoad.purpose,
+      durationMs: lastLoad.durationMs * (isUnclear ? 2 : 1),
+    };
   const rate = held.ratePerSecond;
   if (limit === null && rate < maxPerSecond) return search(Math.min(maxPerSecond, rounded(rate * 2)));
   if (limit !== null) {
     if (limit.ratePerSecond > rate * precision) return search(rounded(Math.sqrt(rate * limit.ratePerSecond)));
-    const since = loads.slice(loads.indexOf(limit) + 1);
+    const since = judged.slice(judged.indexOf(limit) + 1);
     if (isFirstAt(limit) && since.length >= heldBeforeRetry) return search(limit.ratePerSecond);
   }
-  if (held.purpose !== 'confirm') return { ...search(rate), purpose: 'confirm', durationMs: durationMs * 2 };
+  if (held.purpose !== 'confirm')
+    return { ...search(rate), purpose: 'confirm', durationMs: Math.max(held.durationMs, durationMs * 2) };
   return concluded(runs, limit === null ? 'max' : outcomeAt(limit, 'found'));
 }
 
@@ -65,7 +80,7 @@ const outcomeAt = ({ result }: SearchRun, ifFailed: 'found' | 'none'): Conclusio
 /** Returns the last conclusive run at each rate, from the lowest rate to the highest. */
 export function decisiveRuns(runs: readonly SearchRun[]): readonly SearchRun[] {
   const decisive = runs.filter(
-    ({ purpose, result }) => purpose !== 'probe' && result !== 'lost' && result !== 'stopped' && result !== 'aborted',
+    ({ purpose, result }) => purpose !== 'probe' && !['lost', 'unclear', 'stopped', 'aborted'].includes(result),
   );
   const byRate = new Map(decisive.map((run) => [run.ratePerSecond, run]));
   return [...byRate.values()].sort((one, other) => one.ratePerSecond - other.ratePerSecond);

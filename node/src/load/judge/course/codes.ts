@@ -1,9 +1,9 @@
 import type { FindingCodes } from '../../result/findings.ts';
 
-const common = ['recoveredAtMs', 'occurrences'] as const;
+const common = ['recoveredAtMs', 'occurrences', 'firstFromMs', 'lastToMs'] as const;
 const times = ['usualMs', 'slowMs'] as const;
 
-/** What a target can be found to have done. If there is too much to tell, the earlier codes come first. */
+/** What a target can be found to have done. */
 export const courseCodes = {
   target_overloaded: {
     meaning: 'The target served fewer requests than were offered, and the others queued up.',
@@ -23,8 +23,16 @@ export const courseCodes = {
   },
   target_slowing: { meaning: 'The response times rose steadily.', figures: times },
   target_slow: { meaning: 'The target was much slower than in the rest of the run.', figures: [...times, ...common] },
+  target_slow_tail: {
+    meaning: 'The slowest responses were much slower than in the rest of the run, though the median was not.',
+    figures: ['percentile', ...times, ...common],
+  },
   target_slow_start: { meaning: 'The target was slow at first.', figures: [...times, 'recoveredAtMs'] },
 } as const satisfies FindingCodes;
 
-export type CourseCode = keyof typeof courseCodes;
-export type CourseFigures = Partial<Record<(typeof courseCodes)[CourseCode]['figures'][number], number>>;
+type FindingCode = keyof typeof courseCodes;
+/** A stall is an episode too, but no finding, because the headline tells it. */
+export type CourseCode = FindingCode | 'target_stalled';
+export type CourseFigures = Partial<
+  Record<(typeof courseCodes)[FindingCode]['figures'][number] | 'longestWaitMs', number>
+>;

@@ -1,188 +1,216 @@
-import { getOrAdd, groupBy } from '../../../lib/collections.ts';
+import { groupBy } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
-import type { NamedStep } from '../figures/steps.ts';
-import { courseCodes } from './codes.ts';
-import { type Episode, isFailure, recoveryAfter, withLateRecovery } from './episode.ts';
-import { failureIn, failuresIn } from './failures.ts';
 import {
-  coincide,
   during,
-  endedIn,
-  failedShareOf,
-  joined,
-  levelOf,
-  type Points,
+  minBad,
+  overlap,
   secondsOf,
   sharedSeconds,
+  sumOfShares,
   timeOf,
   total,
-  without,
-} from './points.ts';
-import { overloadsIn, saturationIn } from './throughput.ts';
-import { driftIn, slowPeriods, slowSpells } from './times.ts';
+  valueOf,
+  widened,
+} from './division.ts';
+import {
+  type Episode,
+  harmOf,
+  hasThroughput,
+  isFailure,
+  isStall,
+  minSeconds,
+  periodMsOf,
+  reachOf,
+  slowdownOf,
+  slowMsOf,
+  type Subject,
+  victimsOf,
+} from './episode.ts';
+import { episodesOf } from './find-episodes.ts';
+import { isWell } from './good-news.ts';
+import { medianMs, percentileMs, type Points } from './points.ts';
 
-// Finds out what the target did, and when (docs/adr/0154-the-course-of-a-run.md).
-
-/** The whole run or a part of it, with its timeline while the load was on. */
-export interface Subject {
-  readonly kind: 'run' | 'load' | 'step' | 'region';
-  readonly name: string;
-  readonly steps: readonly NamedStep[];
-  readonly points: Points;
-  /** The rest of the timeline, in which the last responses arrived. */
-  readonly afterLoad: Points;
-}
-
-export interface Incident extends Episode {
-  readonly subject: Subject;
-  /** Whether the other parts of the same kind were seen to be unaffected. */
-  readonly isAlone?: boolean;
-}
+// Joins what the timelines of the run, its loads, steps and regions show into one list of episodes
+// (docs/adr/0154-the-course-of-a-run.md).
 
 /** Bounds the work if a thousand steps show the same trouble. */
-const maxCandidates = 20;
+const maxCandidates = 400;
+/** Trouble in more steps than this is told of the run, and further steps with the same trouble are not named. */
+const maxStepsNamed = 2;
+/** Trouble of this many times the size is another trouble, and a part with less than its inverse was spared. */
+const clearFactor = 3;
 
-/** Returns what happened to the target, the gravest first. Trouble that several timelines show is listed once. */
-export function courseOf(subjects: readonly Subject[]): readonly Incident[] {
-  const partsOf = (kind: Subject['kind']): readonly Subject[] => subjects.filter((each) => each.kind === kind);
-  let left = subjects
-    .map((subject) => ({ subject, size: endedIn(subject.points) }))
-    .sort((one, other) => other.size - one.size)
-    .flatMap(({ subject }) =>
-      worstOfEachCode(episodesOf(subject)).map((episode): Incident => ({ ...episode, subject })),
-    )
+const widths = ['run', 'load', 'region', 'step'];
+const widthOf = ({ subject }: Episode): number => widths.indexOf(subject.kind);
+const isAlike = (one: Episode, other: Episode): boolean =>
+  isFailure(one) === isFailure(other) && overlap(reachOf(one), reachOf(other));
 
+/** Returns what happened to the target, in the order in which it began. Trouble that several timelines show is listed once. */
+export function courseOf(subjects: readonly Subject[]): readonly Episode[] {
+  const byKind = groupBy(subjects, ({ kind }) => kind);
+  const partsOf = ({ subject }: Episode, kind: Subject['kind']): readonly Subject[] =>
+    (byKind.get(kind) ?? []).filter(({ loads }) => kind === 'region' || subject.loads.includes(loads[0]!));
+  const found = subjects
+    .flatMap(episodesOf)
+    .map((episode) => ({ episode, harm: harmOf(episode) }))
+    .sort((one, other) => other.harm - one.harm)
     .slice(0, maxCandidates)
-    .filter((each) => !isChangeOfMix(each, partsOf('step')) && !isChangeOfMix(each, partsOf('region')));
-  const incidents: Incident[] = [];
-  while (left.length > 0) {
-    const widest = left[0]!;
-    const same = left.filter(
-      (each) =>
-        each === widest ||
-        (each.subject !== widest.subject && isFailure(each) === isFailure(widest) && coincide(each, widest)),
+    .map(({ episode }) => episode)
+    .filter((each) => !isChangeOfMix(each, partsOf(each, 'step')) && !isChangeOfMix(each, partsOf(each, 'region')));
+  const leaders = found.filter((each) => brokeFirst(each, found, byKind.get('step') ?? []));
+  const isNarrower = (episode: Episode): boolean =>
+    (['load', 'region', 'step'] as const).some(
+      (kind) =>
+        kind !== episode.subject.kind &&
+        (kind === 'region' || episode.subject.kind !== 'step') &&
+        isOfParts(episode, partsOf(episode, kind), found),
     );
-    const narrower = (['step', 'region', 'load'] as const).flatMap((kind) => {
-      const [own, ...more] = same.filter(({ subject }) => subject.kind === kind);
-      if (own === undefined || more.some(({ subject }) => subject !== own.subject)) return [];
-      const isAlone = suffersAlone(own, partsOf(kind));
-      // The rates of the run would include those of a load that has nothing to do with the trouble.
-      return (isAlone ?? kind === 'load') ? [{ ...own, isAlone: isAlone === true }] : [];
-    });
-    const chosen = narrower[0] ?? widest;
-    incidents.push(chosen);
-    left = left.filter(
-      (each) =>
-        !same.includes(each) &&
-        !(isFailure(each) === isFailure(chosen) && each.subject !== chosen.subject && coincide(each, chosen)),
+  // A sentence about the whole run would date the trouble of all steps back to that of the first.
+  const isBlend = (episode: Episode): boolean =>
+    episode.subject.kind !== 'step' &&
+    !hasThroughput(episode) &&
+    leaders.some(
+      (leader) =>
+        isAlike(leader, episode) &&
+        Math.abs(leader.fromMs - episode.fromMs) < leadMsOf(leader) &&
+        leader.toMs + leadMsOf(leader) >= episode.toMs &&
+        partsOf(episode, 'step').length <= maxStepsNamed,
     );
+  const kept: Episode[] = [];
+  for (const episode of found
+    .filter((each) => !isNarrower(each) && !isBlend(each))
+    .sort((one, other) => widthOf(one) - widthOf(other))) {
+    const covering = kept.filter(
+      (each) =>
+        (!leaders.includes(episode) || (each.subject.kind === 'load' && each.subject.steps.length === 1)) &&
+        each.subject !== episode.subject &&
+        isAlike(each, episode) &&
+        !addsTo(episode, each),
+    );
+    const wider = covering.filter((each) => widthOf(each) < widthOf(episode));
+    if (isCovered(episode, wider)) continue;
+    if (new Set(covering.map(({ subject }) => subject)).size < maxStepsNamed || !isCovered(episode, covering))
+      kept.push(episode);
+    else kept[kept.indexOf(covering.at(-1)!)] = { ...covering.at(-1)!, isShared: true };
   }
-  const codes = Object.keys(courseCodes);
-  return incidents.sort((one, other) => codes.indexOf(one.code) - codes.indexOf(other.code));
+  return kept
+    .filter(
+      (stall) =>
+        !isStall(stall) ||
+        stall.isSilent ||
+        !isCovered(
+          stall,
+          kept.filter(
+            (each) => !isStall(each) && each.subject !== stall.subject && isAlike(each, stall) && !addsTo(stall, each),
+          ),
+        ),
+    )
+    .sort((one, other) => one.fromMs - other.fromMs || widthOf(other) - widthOf(one));
 }
 
-const knownEpisodes = new WeakMap<Subject, readonly Episode[]>();
+/** Returns whether most of an episode lies within others, as far as the widths of their periods can tell. */
+const isCovered = (episode: Episode, others: readonly Episode[]): boolean =>
+  sumBy(others, (each) => sharedSeconds(episode, widened(reachOf(each), periodMsOf(episode)))) >
+  (secondsOf(episode) * 2) / 3;
 
-/** This is most of the work of `courseOf`. The result is kept, so a caller can do it ahead, one subject at a time. */
-export const episodesOf = (subject: Subject): readonly Episode[] =>
-  getOrAdd(knownEpisodes, subject, () => findEpisodes(subject));
+/** Returns whether an episode says much more than another at the same time. */
+function addsTo(episode: Episode, other: Episode): boolean {
+  if (isFailure(episode))
+    return !hasThroughput(other) && episode.figures.failedShare! > clearFactor * other.figures.failedShare!;
+  if (hasThroughput(episode) && !hasThroughput(other)) return !other.isSilent;
+  return slowMsOf(episode) > clearFactor * slowMsOf(other) && slowdownOf(episode) > clearFactor * slowdownOf(other);
+}
 
-function findEpisodes({ points, afterLoad, steps }: Subject): readonly Episode[] {
-  if (points.length === 0) return [];
-  const failures = failuresIn(points, (some) => failureIn(some, steps).status);
-  // Where many requests failed, the failures are the news, and the remaining times are a biased sample.
-  const served = without(
-    points,
-    failures.map(({ worst }) => worst),
+/** A shorter lead may come from the widths of the periods alone. */
+const leadMsOf = (episode: Episode): number => Math.max(1_000 * minSeconds, 2 * periodMsOf(episode));
+
+/** Returns whether a step was in trouble while the others were still well, so that it may be the cause of theirs. */
+function brokeFirst(episode: Episode, found: readonly Episode[], steps: readonly Subject[]): boolean {
+  const { subject, fromMs } = episode;
+  const time = { fromMs, toMs: fromMs + leadMsOf(episode) };
+  if (subject.kind !== 'step' || episode.toMs < time.toMs) return false;
+  if (
+    found.some(
+      (each) =>
+        each.subject.kind === 'step' && each.subject !== subject && isAlike(each, episode) && each.fromMs < time.toMs,
+    )
+  )
+    return false;
+  const victims = victimsOf(episode);
+  const others = steps.filter((each) => each !== subject);
+  const theirs = others.flatMap(({ points }) => during(points, time));
+  if (total(theirs, 'succeeded') < minBad) return false;
+  if (isFailure(episode))
+    return clearFactor * valueOf(victims(theirs)) < valueOf(victims(during(subject.points, time)));
+  // A queue that all steps share shows first in the quickest of them.
+  const isSlowest = percentileMs(during(subject.points, time), 95) > 2 * percentileMs(theirs, 95);
+  return (
+    isSlowest ||
+    (medianMs(during(subject.points, time)) > 2 * medianMs(theirs) &&
+      others.every((each) => isWell(each, time) !== false))
   );
-  // At first, only the quickest responses can have arrived.
-  const startMs = points[0]!.fromMs;
-  const timed = served.filter((point) => point.timed > 0 && point.toMs - startMs > 1.5 * Math.exp(levelOf([point])));
-  const slow = slowPeriods(timed);
-  const saturation = saturationIn(served);
-  const limits = (saturation ? [saturation] : overloadsIn(points, afterLoad)).map((limit) => {
-    // The queue outlasts the overload.
-    const own = slow.filter((period) => sharedSeconds(timeOf(period), limit) > 0);
-    const { recoveredAtMs } =
-      own.length > 0
-        ? recoveryAfter([during(points, { ...limit, toMs: Math.max(limit.toMs, timeOf(own.at(-1)!).toMs) })], timed)
-        : {};
-    return { ...limit, figures: { ...limit.figures, ...(recoveredAtMs !== undefined && { recoveredAtMs }) } };
-  });
-  const spells = slowSpells(timed, slow).map((each) =>
-    each.code === 'target_slow_start' ? { ...each, fromMs: startMs } : each,
-  );
-  const passed = spells.filter(({ toMs }) => toMs < (startMs + timeOf(points).toMs) / 2);
-  const drift = driftIn(
-    without(
-      timed,
-      passed.map(({ worst }) => worst),
-    ),
-  );
-  const slowdowns = drift ? [...passed, drift] : spells;
-  return [
-    ...limits,
-    ...failures,
-    ...slowdowns.filter((each) => limits.every((limit) => sharedSeconds(each, limit) === 0)),
-  ].map((episode) => withLateRecovery(episode, slow, served));
 }
 
-function worstOfEachCode(episodes: readonly Episode[]): readonly Episode[] {
-  const harmOf = (each: Episode): number => secondsOf(each) * (each.figures.failedShare ?? each.figures.slowMs!);
-  return [...groupBy(episodes, ({ code }) => code).values()].map((all) => {
-    const worst = all.reduce((most, each) => (harmOf(each) > harmOf(most) ? each : most));
-    return all.length === 1 ? worst : { ...worst, figures: { ...worst.figures, occurrences: all.length } };
-  });
+/** Returns whether a few parts show the trouble themselves, while the others got requests and were spared. */
+function isOfParts(episode: Episode, parts: readonly Subject[], found: readonly Episode[]): boolean {
+  const own = found.filter((each) => parts.includes(each.subject) && isAlike(each, episode) && !addsTo(episode, each));
+  const suffering = new Set(own.map(({ subject }) => subject));
+  const kind = parts[0]?.kind;
+  if (suffering.size > (kind === 'step' && !hasThroughput(episode) ? maxStepsNamed : 1) || !isCovered(episode, own))
+    return false;
+  // Trouble in one step of one region is told of the region.
+  if (
+    episode.subject.kind === 'region' &&
+    found.every((each) => each.subject.kind !== 'region' || each.subject === episode.subject || !isAlike(each, episode))
+  )
+    return false;
+  const victims = victimsOf(episode);
+  const riseIn = (some: readonly Subject[]): number => {
+    const [worst, usual] = [episode.worst.length > 2 ? episode.worst.slice(1, -1) : episode.worst, episode.usual].map(
+      (time) => victims(some.flatMap((part) => pointsAt(part, time))),
+    );
+    return worst!.count < minBad ? NaN : valueOf(worst!) - (valueOf(usual!) || 0);
+  };
+  const ofOthers = riseIn(parts.filter((each) => !suffering.has(each)));
+  // The rates of the run would include those of a load that has nothing to do with the trouble.
+  return Number.isNaN(ofOthers) ? kind === 'load' : ofOthers * clearFactor ** 2 < (riseIn([...suffering]) || 1);
 }
 
-/** How a timeline fared in an episode and before it, as a share of failures or a level. NaN if it has too few requests. */
-interface Contrast {
-  readonly count: number;
-  readonly worst: number;
-  readonly usual: number;
-}
+const pointsAt = ({ points }: Subject, time: Points): Points => (time.length === 0 ? [] : during(points, timeOf(time)));
 
-function contrastIn(points: Points, episode: Episode): Contrast {
-  const [worst, usual] = [episode.worst, episode.usual].map((some) =>
-    some.length > 0 ? during(points, timeOf(some)) : [],
-  );
-  const countIn = (some: Points): number => (isFailure(episode) ? endedIn(some) : total(some, 'timed'));
-  const valueIn = (some: Points): number =>
-    countIn(some) < 2 ? NaN : isFailure(episode) ? failedShareOf(some) : levelOf(some);
-  const isConstant = episode.usual.length === 0;
-  return { count: countIn(worst!), worst: valueIn(worst!), usual: isConstant ? 0 : valueIn(usual!) };
-}
-
-const riseOf = ({ worst, usual }: Contrast): number => worst - usual;
-const meanOf = (contrasts: readonly Contrast[], of: (contrast: Contrast) => number): number =>
-  sumBy(contrasts, (each) => each.count * (of(each) || 0)) / sumBy(contrasts, ({ count }) => count);
+/** Trouble is not told if another mix of requests explains this share of it. */
+const maxShareOfMix = 0.4;
 
 /**
  * Returns whether the figures changed only because other steps or regions made the requests. For example, the times of a
  * run rise when its users reach a slow step, or when it loses the nodes that are nearest to the target.
  */
-function isChangeOfMix(incident: Incident, parts: readonly Subject[]): boolean {
-  const { subject, figures } = incident;
-  if (parts.length === 0 || parts.includes(subject) || figures.servedPerSecond !== undefined) return false;
-  const relevant = parts.filter(({ kind, steps }) => kind === 'region' || subject.steps.includes(steps[0]!));
-  const own = contrastIn(subject.points, incident);
-  const contrasts = relevant.map(({ points }) => contrastIn(points, incident));
-  const together = contrastIn(joined(relevant.map(({ points }) => points)), incident);
-  const ofMix = riseOf(together) - meanOf(contrasts, riseOf);
-  if (subject.kind === 'run' || isFailure(incident)) return ofMix > 0.4 * riseOf(own);
-  // A longer round trip adds the same time to every step, which matters most to the fastest.
-  const ofMixMs = Math.exp(together.worst) - Math.exp(together.worst - ofMix);
-  return (
-    ofMix > 0.4 * riseOf(own) ||
-    (subject.kind !== 'region' && ofMixMs > 0.25 * (Math.exp(own.worst) - Math.exp(own.usual)))
-  );
+function isChangeOfMix(episode: Episode, parts: readonly Subject[]): boolean {
+  const { subject, worst, usual, figures } = episode;
+  if (parts.length < 2 || parts.includes(subject) || hasThroughput(episode)) return false;
+  // A step that always takes seconds looks like a stall among quick ones.
+  if (isStall(episode)) return parts[0]!.kind === 'step' && !parts.some((part) => waitedLong(part, episode));
+  const victims = victimsOf(episode);
+  const isDistance = subject.kind !== 'run' && parts[0]!.kind === 'region' && !isFailure(episode);
+  const mixes = parts.map((part) => {
+    const [then, before] = [pointsAt(part, worst), pointsAt(part, usual)];
+    const known = victims(before).count >= minBad ? before : part.points;
+    // A longer round trip adds the same time to every step, which matters most to the quickest.
+    const value = (isDistance ? percentileMs(known, 10) : valueOf(victims(known))) || 0;
+    return [then, before].map(victims).map(({ count }) => ({ bad: count * value, count }));
+  });
+  const [expected, before] = [0, 1].map((at) => valueOf(sumOfShares(mixes.map((each) => each[at]!))));
+  const rise = isDistance
+    ? (figures.slowMs! - figures.usualMs!) / 2
+    : valueOf(victims(worst)) - valueOf(victims(usual));
+  return expected! - before! > maxShareOfMix * rise;
 }
 
-/** Returns whether the other parts were unaffected, or null if their timelines cannot tell. */
-function suffersAlone(incident: Incident, parts: readonly Subject[]): boolean | null {
-  const others = parts.filter((each) => each !== incident.subject).map(({ points }) => contrastIn(points, incident));
-  const known = others.filter((each) => !Number.isNaN(riseOf(each)));
-  if (known.length === 0) return null;
-  const rise = riseOf(contrastIn(incident.subject.points, incident));
-  return meanOf(known, riseOf) < rise / 3 && known.every((each) => each.count < 10 || riseOf(each) < rise / 2);
+function waitedLong({ points }: Subject, stall: Episode): boolean {
+  const then = during(points, widened(stall, periodMsOf(stall)));
+  const longestMs = percentileMs(then, 100);
+  return (
+    longestMs > slowMsOf(stall) / 2 &&
+    (total(then, 'unanswered') > 0 || longestMs > clearFactor * percentileMs(points, 25))
+  );
 }

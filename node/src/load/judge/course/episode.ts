@@ -1,53 +1,88 @@
 import type { TimeSpan } from '../../result/rates.ts';
+import type { NamedStep } from '../figures/steps.ts';
 import type { CourseCode, CourseFigures } from './codes.ts';
-import { levelOf, type Points, responsesIn, secondsIn, timeOf, total } from './points.ts';
+import { secondsIn, secondsOf, type Share, total, within } from './division.ts';
+import { failedIn, medianMs, percentileMs, type Points, slowerThan } from './points.ts';
+
+/** The whole run or a part of it, with its timeline while the load was on. */
+export interface Subject {
+  readonly kind: 'run' | 'load' | 'step' | 'region';
+  readonly name: string;
+  readonly steps: readonly NamedStep[];
+  /** The positions of the loads that send its requests, and whether all of them have virtual users. */
+  readonly loads: readonly number[];
+  readonly isClosed: boolean;
+  /** How many of its requests an iteration of these loads asks for. */
+  readonly requestsPerIteration: number;
+  readonly points: Points;
+  /** The rest of the timeline, in which the last responses arrived. */
+  readonly afterLoad: Points;
+}
 
 /** A time in which the target behaved unusually, as one timeline shows it. */
 export interface Episode extends TimeSpan {
   readonly code: CourseCode;
+  readonly subject: Subject;
   readonly figures: CourseFigures;
   /** The points that show the trouble best, and those that they were compared with, if there are any. */
   readonly worst: Points;
   readonly usual: Points;
+  /** When the backlog that it left was gone. */
+  readonly drainedMs?: number;
+  /** Marks a stall in which hardly any response arrived. In another stall, some requests hung while the rest were served. */
+  readonly isSilent?: boolean;
+  /** Whether other steps had the same trouble, without an episode of their own in the list. */
+  readonly isShared?: boolean;
 }
 
+/** Shorter trouble is told only if it recurs, or if requests hung or failed. */
+export const minSeconds = 3;
+/** Fewer responses have no median to speak of. */
+export const minResponses = 10;
+
+export const isBrief = (points: Points): boolean => secondsIn(points) < minSeconds;
+export const idOf = ({ kind, name }: Subject): string => (kind === 'run' ? 'run' : `${kind}:${name}`);
 export const isFailure = ({ code }: Episode): boolean => code === 'target_failing' || code === 'target_capped';
+export const isStall = ({ code }: Episode): boolean => code === 'target_stalled';
+export const hasThroughput = ({ figures }: Episode): boolean => figures.servedPerSecond !== undefined;
+export const slowMsOf = ({ figures }: Episode): number => figures.slowMs ?? figures.longestWaitMs!;
+/** Includes the time in which the backlog drained. */
+export const reachOf = ({ fromMs, toMs, drainedMs = toMs }: Episode): TimeSpan => ({ fromMs, toMs: drainedMs });
+/** Returns how exact the times of an episode are. */
+export const periodMsOf = ({ worst }: Episode): number => 1_000 * Math.max(...worst.map(secondsOf));
 
-/** Returns the figure `recoveredAtMs`, if the target served requests for a while after the last of these periods. */
-export function recoveryAfter(periods: readonly Points[], points: Points): CourseFigures {
-  const { toMs } = timeOf(periods.at(-1)!);
-  const later = points.filter(({ fromMs, succeeded }) => fromMs >= toMs && succeeded > 0);
-  return showsRecovery(later) ? { recoveredAtMs: toMs } : {};
+/** Returns whether no requests were served after an episode, apart from those of its last moment. */
+export const lastsToEnd = ({ subject, toMs }: Episode): boolean =>
+  subject.points.filter(({ fromMs, timed }) => fromMs >= toMs && timed > 0).length <= 1 &&
+  subject.points.every(({ fromMs, failed, succeeded }) => fromMs < toMs || failed <= succeeded);
+
+/** Returns how many times slower the target was than usual. */
+export function slowdownOf(episode: Episode): number {
+  const { figures, usual, subject } = episode;
+  return slowMsOf(episode) / (figures.usualMs ?? (medianMs(usual) || percentileMs(subject.points, 25)));
 }
 
-const showsRecovery = (points: Points): boolean => secondsIn(points) >= 2 && total(points, 'succeeded') >= 5;
-
-/**
- * Adds a recovery that shows only in seconds whose times were left out because the generators were late. Their delays
- * can only lengthen a time, so responses that are quick in spite of them prove the recovery.
- */
-export function withLateRecovery(episode: Episode, slow: readonly Points[], points: Points): Episode {
-  const { figures, usual, worst } = episode;
-  if (isFailure(episode) || figures.recoveredAtMs !== undefined) return episode;
-  const endMs = Math.max(episode.toMs, ...slow.map((period) => timeOf(period).toMs));
-  const later = points
-    .filter(({ fromMs }) => fromMs >= endMs)
-    .map((point) => ({ ...point, ...responsesIn(point.span) }));
-  const limit = levelOf(usual) + Math.min(1, (levelOf(worst) - levelOf(usual)) / 2);
-  const first = later.findIndex((point) => levelOf([point]) < limit);
-  const quick = first < 0 ? [] : later.slice(first);
-  if (!showsRecovery(quick) || levelOf(quick) >= limit) return episode;
-  return { ...episode, figures: { ...figures, recoveredAtMs: quick[0]!.fromMs } };
+/** Returns a function that counts the requests of any timeline that fared like those of the episode. */
+export function victimsOf(episode: Episode): (points: Points) => Share {
+  if (isFailure(episode)) return failedIn;
+  const halfwayMs = slowMsOf(episode) / Math.sqrt(slowdownOf(episode));
+  return (points) => slowerThan(points, halfwayMs);
 }
 
-/** Returns the ordinary points just before a period, or those just after it if they last much longer. */
-export function beside(period: Points, periods: readonly Points[], points: Points): Points {
-  const at = periods.indexOf(period);
-  const between = (earlier?: Points, later?: Points): Points =>
-    points.slice(earlier ? points.indexOf(earlier.at(-1)!) + 1 : 0, later && points.indexOf(later[0]!));
-  const [before, after] = [between(periods[at - 1], period), between(period, periods[at + 1])];
-  return secondsIn(after) > 3 * secondsIn(before) ? after : before;
+/** A request that takes this many times longer than usual is as bad as one that fails. */
+const uselessSlowdown = 100;
+
+/** Estimates how many requests an episode has spoiled, to rank it among others. */
+export function harmOf(episode: Episode): number {
+  const { worst, subject } = episode;
+  if (isFailure(episode)) return total(worst, 'failed');
+  const weight = Math.min(1, Math.log(slowdownOf(episode)) / Math.log(uselessSlowdown)) || 0;
+  const points = episode.drainedMs === undefined ? worst : within(subject.points, reachOf(episode));
+  return weight * victimsOf(episode)(points).bad + total(worst, 'dropped');
 }
 
-/** Leaves out the first and the last point, because trouble seldom begins and ends exactly between two points. */
-export const coreOf = (period: Points): Points => (period.length > 3 ? period.slice(1, -1) : period);
+/** Returns the last stretch of ordinary points before a time, or the longest one if those before it are too short. */
+export function beside(time: TimeSpan, ordinary: readonly Points[]): Points {
+  const before = ordinary.findLast((each) => each[0]!.fromMs < time.fromMs && secondsIn(each) >= minSeconds);
+  return before ?? ordinary.reduce((longest, each) => (each.length > longest.length ? each : longest), []);
+}

@@ -1,78 +1,91 @@
 import { sum, sumBy } from '../../../lib/sum.ts';
 import type { NamedStep } from '../figures/steps.ts';
 import { categoryNames, type Cause, causesIn } from '../findings/causes.ts';
-import { beside, coreOf, type Episode, recoveryAfter } from './episode.ts';
 import {
-  endedIn,
-  failedShareOf,
+  cutAt,
+  lead,
+  likelier,
+  minBad,
+  minStandardErrors,
+  between,
   partsOf,
-  type Point,
-  type Points,
+  raisedStretches,
   rateOf,
   secondsIn,
   secondsOf,
-  targetErrors,
   timeOf,
   total,
-  unusualPeriods,
-  without,
-} from './points.ts';
+} from './division.ts';
+import { beside, type Episode, type Subject } from './episode.ts';
+import { failedIn, failedShareOf, type Points, targetErrors } from './points.ts';
 
-const minFailures = 8;
-const minShare = 0.05;
-const minStandardErrors = 6;
+/** A lower share of failures is left to the totals. */
+const minShare = 0.03;
+const nearlyAll = 0.95;
+/** An outage and the partial recovery after it are told apart if their shares are nearer to one of these than to the other. */
+const levels = { partial: 0.5, outage: 0.98 };
 /** The statuses with which servers turn away requests above a limit. */
 const refusals = ['429', '503', 'RESOURCE_EXHAUSTED'];
 
-/** Returns the status of most failures, if that is known. */
-type StatusIn = (points: Points) => string | undefined;
-
-/** Finds the periods in which requests failed. */
-export function failuresIn(points: Points, statusIn: StatusIn): readonly Episode[] {
-  const ended = points.filter(({ succeeded, failed }) => succeeded + failed > 0);
-  if (total(ended, 'failed') < minFailures) return [];
-  const low = Math.min(0.9, Math.max(0.01, Math.min(...partsOf(ended, 8).map(failedShareOf))));
-  const failingIn = (some: Points, share: number): readonly Points[] => {
-    const high = Math.max(share, (4 * low) / (1 + 3 * low));
-    // The logarithm of how much likelier the counts are with the high share than with the low one.
-    const evidenceOf = ({ failed, succeeded }: Point): number =>
-      failed * Math.log(high / low) + succeeded * Math.log((1 - high) / (1 - low));
-    return unusualPeriods(some, evidenceOf, 12);
+/** Finds the stretches in which requests failed. */
+export function failuresIn(subject: Subject): readonly Episode[] {
+  const { points, afterLoad } = subject;
+  // After the load, only the requests that hang are left to end. They speak for the target only if most requests hung.
+  const last = points.filter(({ timed }) => timed > 0).slice(-2);
+  const hasDied = total(last, 'unanswered') > total(last, 'timed') / 2;
+  const ended = [...points, ...(hasDied ? afterLoad : [])].filter(({ succeeded, failed }) => succeeded + failed > 0);
+  const stretches = raisedStretches(ended, (point) => failedIn([point]));
+  const episodeOf = (worst: Points, usual: Points): Episode => {
+    const capped = capIn(worst, subject);
+    const figures = capped ?? { failedShare: failedShareOf(coreOf(worst)) };
+    return { code: capped ? 'target_capped' : 'target_failing', subject, ...timeOf(worst), worst, usual, figures };
   };
-  // Beside an outage, a stray failure must not count as its beginning.
-  const periods = failingIn(ended, 0.15).flatMap((period) =>
-    failedShareOf(period) > 0.5 && capIn(period, statusIn) === null ? failingIn(period, 0.6) : [period],
-  );
-  const ordinary = without(ended, periods);
-  const episodes = periods.flatMap((period): Episode[] => {
-    if (!failsMoreThan(period, ordinary)) return [];
-    const figures = { failedShare: failedShareOf(coreOf(period)), ...recoveryAfter(periods, ended) };
-    const usual = beside(period, periods, ended);
-    const failing: Episode = { code: 'target_failing', ...timeOf(period), worst: period, usual, figures };
-    const capped = capIn(period, statusIn);
-    return [capped ? { ...capped, usual, figures: { ...figures, ...capped.figures } } : failing];
-  });
   // Failures that never change are a fact about the whole run, unless they show a limit.
-  return episodes.length > 0 ? episodes : [capIn(ended, statusIn) ?? []].flat();
-}
-
-function failsMoreThan(period: Points, ordinary: Points): boolean {
-  const [share, usualShare] = [failedShareOf(period), failedShareOf(ordinary)];
-  // After this transformation, the standard error of a share depends only on the number of requests.
-  const angleOf = (part: number): number => 2 * Math.asin(Math.sqrt(part));
-  const error = Math.sqrt(1 / endedIn(period) + 1 / endedIn(ordinary));
-  return (
-    total(period, 'failed') >= minFailures &&
-    share >= Math.max(minShare, Math.min(0.95, 3 * usualShare)) &&
-    angleOf(share) - angleOf(usualShare) >= minStandardErrors * error
+  if (stretches.length === 0) return capIn(ended, subject) ? [episodeOf(ended, [])] : [];
+  const calm = between(ended, stretches.map(timeOf));
+  const ordinary = failedIn(calm.flat());
+  return stretches.flatMap((stretch) =>
+    byLevel(stretch)
+      .filter((piece) => total(piece, 'failed') >= minBad && failedShareOf(piece) >= minShare)
+      .filter((piece) => lead(failedIn(piece), ordinary) >= minStandardErrors)
+      .map((piece) => episodeOf(piece, beside(timeOf(stretch), calm))),
   );
 }
 
-/** Returns an episode if the successes kept to one rate, more evenly than random failures would leave them. */
-function capIn(period: Points, statusIn: StatusIn): Episode | null {
-  const inner = coreOf(period);
-  const [served, failedShare] = [rateOf(inner, 'succeeded'), failedShareOf(period)];
-  if (inner.length < 4 || total(inner, 'succeeded') < 20 || failedShare < minShare) return null;
+/** Leaves out the first and the last point, because trouble seldom begins and ends exactly between two points. */
+const coreOf = (stretch: Points): Points => (stretch.length > 3 ? stretch.slice(1, -1) : stretch);
+
+function byLevel(stretch: Points): readonly Points[] {
+  const shares = stretch.map((point) => failedIn([point]));
+  const outages = likelier(stretch, shares, levels.partial, levels.outage);
+  // A point or two beside an outage are its edge.
+  const partial = cutAt(stretch, outages).filter((piece) => !outages.includes(piece) && piece.length > 2);
+  return cutAt(stretch, partial);
+}
+
+/** The evidence that a limit needs. */
+const cap = {
+  minPoints: 4,
+  minSuccesses: 20,
+  /** The successes may rise by this share under a steady load, because a limit often allows bursts. */
+  maxRise: 0.15,
+  /** A limit leaves at most this share of the scatter that random failures would. A few points must be more even still. */
+  maxScatter: 0.3,
+  scatterPerPoint: 0.01,
+  /** If the load rises by this share and this many standard errors, the successes may follow a quarter of the way. */
+  minLoadRise: 0.1,
+  standardErrors: 8,
+  maxFollowed: 0.25,
+};
+
+/** Returns figures if the successes kept to one rate, more evenly than random failures would leave them. */
+function capIn(stretch: Points, { steps }: Subject): Episode['figures'] | null {
+  const inner = coreOf(stretch);
+  const [succeeded, failedShare] = [total(inner, 'succeeded'), failedShareOf(stretch)];
+  if (inner.length < cap.minPoints || succeeded < cap.minSuccesses || failedShare < minShare) return null;
+  // A limit refuses at once and without a break. Timeouts come from a queue.
+  if (total(inner, 'timeouts') > total(inner, 'failed') / 2 || secondsIn(inner) < nearlyAll * secondsOf(timeOf(inner)))
+    return null;
   const byLoad = partsOf(inner, 6).toSorted((one, other) => rateOf(one, 'offered') - rateOf(other, 'offered'));
   const halves = partsOf(byLoad.flat(), 2);
   const riseOf = (amount: 'offered' | 'succeeded'): number =>
@@ -86,16 +99,17 @@ function capIn(period: Points, statusIn: StatusIn): Episode | null {
   // Virtual users even out their own rate.
   const isEven =
     total(inner, 'users') === 0 &&
-    scatter < total(inner, 'succeeded') * failedShare * Math.min(0.3, inner.length / 100);
-  const isFlat = Math.abs(riseOf('succeeded')) < Math.max(0.15, riseOf('offered') / 2);
-  const margin = 8 * Math.sqrt(failedShare / total(inner, 'succeeded'));
-  const failsMore = failedShareOf(halves.at(-1)!) - failedShareOf(halves[0]!) > margin / 3;
+    scatter < succeeded * failedShare * Math.min(cap.maxScatter, inner.length * cap.scatterPerPoint);
+  const isFlat = Math.abs(riseOf('succeeded')) < Math.max(cap.maxRise, riseOf('offered') / 2);
+  const margin = cap.standardErrors * Math.sqrt(failedShare / succeeded);
   const ignoresLoad =
-    failsMore && riseOf('offered') > Math.max(0.1, margin) && Math.abs(riseOf('succeeded')) < riseOf('offered') / 4;
-  const status = statusIn(period) ?? '';
+    failedShareOf(halves.at(-1)!) - failedShareOf(halves[0]!) > margin / 3 &&
+    riseOf('offered') > Math.max(cap.minLoadRise, margin) &&
+    Math.abs(riseOf('succeeded')) < riseOf('offered') * cap.maxFollowed;
+  const { status = '' } = failureIn(stretch, steps);
   if (!ignoresLoad && !(isFlat && (status === '429' || (isEven && refusals.includes(status))))) return null;
-  const figures = { servedPerSecond: served, offeredPerSecond: endedIn(inner) / secondsIn(inner), failedShare };
-  return { code: 'target_capped', ...timeOf(period), worst: period, usual: [], figures };
+  const seconds = secondsIn(inner);
+  return { servedPerSecond: succeeded / seconds, offeredPerSecond: total(inner, 'arrived') / seconds, failedShare };
 }
 
 /** Names the most frequent failure of these points. `isOnly` says whether nearly all failures were like it. */
@@ -112,7 +126,7 @@ export function failureIn(
     .filter(({ isGivenUp }) => !isGivenUp);
   const [main] = causes.toSorted((one, other) => other.count - one.count);
   const others = sumBy(causes, (cause) => (cause.name === main!.name ? 0 : cause.count));
-  const isOnly = (part: number): boolean => part >= 0.95 * sum(counts);
+  const isOnly = (part: number): boolean => part >= nearlyAll * sum(counts);
   if (main === undefined || others >= count / 2) return { name: categoryNames[category], isOnly: isOnly(count) };
   return { ...main, isOnly: isOnly(count - others) };
 }

@@ -1,162 +1,164 @@
+import { getOrAdd } from '../../../lib/collections.ts';
 import { sum, sumBy } from '../../../lib/sum.ts';
-import { bucketsPerOctave } from '../../measure/histogram/log-histogram.ts';
-import type { Span } from '../../measure/timeline/timeline.ts';
+import {
+  bucketsPerOctave,
+  coarseMiddleOf,
+  countOf,
+  emptyLogHistogram,
+  type LogHistogram,
+  mergeHistograms,
+} from '../../measure/histogram/log-histogram.ts';
+import { byStart } from '../../measure/timeline/by-start.ts';
+import type { Series, Span } from '../../measure/timeline/timeline.ts';
 import { errorCategories, type ErrorCategory } from '../../plan/error-categories.ts';
-import type { TimeSpan } from '../../result/rates.ts';
+import type { Work } from './backlog.ts';
+import { type Share, total } from './division.ts';
 
-/** What the target did in one span of a timeline. All fields can be added up. */
-interface Responses {
+/** What the target did in one span of a timeline. */
+export interface Responses {
+  /** The requests that ended in the span. */
   readonly succeeded: number;
   readonly failed: number;
   readonly timeouts: number;
-  /** The responses whose times describe the target, and the sums of their levels and of the squares of these. */
+  /** The times of the requests that began in it, their number, and how many of them got no response. */
+  readonly times: Times;
   readonly timed: number;
-  readonly levels: number;
-  readonly squares: number;
+  readonly unanswered: number;
+  /** Whether the generators have lengthened the times. They can then show that the target was quick, but not that it was slow. */
+  readonly isDelayed: boolean;
 }
 
-export interface Point extends TimeSpan, Responses {
+export interface Point extends Work, Responses {
   readonly span: Span;
   /** The requests that the load asked for, whether or not they could be sent. */
   readonly offered: number;
-  /** How many more requests were waiting than in the span before, and how many were dropped because so many waited. */
-  readonly queued: number;
+  /** The jobs that were dropped because so many requests waited. */
   readonly dropped: number;
   /** The virtual users, summed over the seconds. */
   readonly users: number;
-  /** Whether the target may still have been serving a lost node, so that its throughput is unknown. */
+  /** Whether the throughput is unknown, because the load ended or the target may still have been serving a lost node. */
   readonly isPartial: boolean;
 }
 
 export type Points = readonly Point[];
 
+/** `atLeast[i]` counts the times in the bucket `first + i` and above, which makes a percentile of many points cheap. */
+interface Times extends Pick<LogHistogram, 'first' | 'sum' | 'min' | 'max'> {
+  readonly atLeast: readonly number[];
+}
+
 const ownErrors: readonly ErrorCategory[] = ['template_error', 'local_error', 'auth_error', 'code_error'];
 export const targetErrors = errorCategories.filter((error) => !ownErrors.includes(error));
-/** If the generators may have added more than this share to the times of a span, the times are left out. */
-const maxOwnShare = 0.2;
-const harmlessOwnShare = 0.05;
+/** A span is delayed if the generators may have added the first share to its times, and the second to those of a neighbour. */
+const ownShare = { harmless: 0.05, max: 0.2 };
+/** Judged by their own times alone, only the slowest of the delayed spans would remain, and look like a slow stretch. */
+const neighbours = 5;
+/** Hardly any proxy gives up sooner. */
+const minProxyTimeoutUs = 1e6;
 
-/** A cache, because a report shares nearly all of its spans with the report of a second earlier. */
-const known = new WeakMap<Span, Responses>();
+type Ended = Pick<Responses, 'succeeded' | 'failed' | 'timeouts'> & {
+  readonly us: LogHistogram;
+  readonly medianUs: number;
+};
 
-export const responsesIn = (span: Span): Responses =>
-  known.get(span) ?? known.set(span, readResponses(span)).get(span)!;
+/** Caches, because a report shares nearly all of its spans with the report of a second earlier. */
+const knownEnded = new WeakMap<Span, Ended>();
+const knownTimes = new WeakMap<LogHistogram, Times>();
 
-/** Returns the responses of each span, without their times if the generators have distorted them. */
-export function trustedResponses(spans: readonly Span[]): readonly Responses[] {
-  const all = spans.map(responsesIn);
-  const typicalUs = all.map(({ levels, timed }) => 1_000 * Math.exp(levels / timed));
-  return all.map((responses, at) => {
-    const { ownDelayUs = 0, requests } = spans[at]!;
-    const delayUs = ownDelayUs / requests;
-    // Judged by their own times alone, only the slowest of the delayed spans would remain, and look like a slow period.
-    const isDelayed =
-      delayUs / typicalUs[at]! > harmlessOwnShare &&
-      typicalUs.slice(Math.max(0, at - 5), at + 6).some((us) => delayUs / us > maxOwnShare);
-    return isDelayed ? { ...responses, timed: 0, levels: 0, squares: 0 } : responses;
+/** Reads each span of a timeline. The requests that are still open at its end count with the time that they have waited. */
+export function responsesOf(series: Series): readonly Responses[] {
+  const ended = series.map((span) => getOrAdd(knownEnded, span, () => endedOf(span)));
+  const delayed = series.map(({ ownDelayUs = 0, requests }, at) => {
+    const shareOf = ({ medianUs }: Ended): number => ownDelayUs / requests / medianUs;
+    return (
+      shareOf(ended[at]!) > ownShare.harmless &&
+      ended.slice(Math.max(0, at - neighbours), at + neighbours + 1).some((each) => shareOf(each) > ownShare.max)
+    );
+  });
+  const answered = byStart(series, (_, at) => (delayed[at] ? emptyLogHistogram : ended[at]!.us));
+  const unanswered = byStart(series, (span, at) => {
+    const { unansweredUs = emptyLogHistogram, longWaitsUs, excusedTimeouts } = span;
+    if (excusedTimeouts) return emptyLogHistogram;
+    // At the end of a run, the same requests are first open and then given up.
+    const isOpen = longWaitsUs && at === series.length - 1 && countOf(longWaitsUs) > countOf(unansweredUs);
+    return isOpen ? mergeHistograms([unansweredUs, longWaitsUs]) : unansweredUs;
+  });
+  return ended.map(({ succeeded, failed, timeouts, us }, at) => {
+    const isDelayed = delayed[at]!;
+    const times = timesOf(mergeHistograms([answered[at]!, unanswered[at]!, isDelayed ? us : emptyLogHistogram]));
+    const timed = times.atLeast[0] ?? 0;
+    return { succeeded, failed, timeouts, times, timed, unanswered: countOf(unanswered[at]!), isDelayed };
   });
 }
 
-function readResponses(span: Span): Responses {
-  const { requests, notBuilt = 0, errors, responseUs, excusedTimeouts = 0 } = span;
-  const countOf = (categories: readonly ErrorCategory[]): number => sumBy(categories, (error) => errors[error] ?? 0);
-  const [succeeded, failed] = [Math.max(0, requests + notBuilt - countOf(errorCategories)), countOf(targetErrors)];
+function endedOf({ requests, notBuilt = 0, errors, responseUs, excusedTimeouts = 0 }: Span): Ended {
+  const errorsOf = (categories: readonly ErrorCategory[]): number => sumBy(categories, (error) => errors[error] ?? 0);
+  const succeeded = Math.max(0, requests + notBuilt - errorsOf(errorCategories));
   // Errors are often quick, so as many of the quickest responses are left out as have failed.
-  let quickest = Math.max(0, sum(responseUs.counts) - succeeded);
-  let [timed, levels, squares] = [0, 0, 0];
-  responseUs.counts.forEach((all, at) => {
-    const count = Math.max(0, all - quickest);
-    quickest -= all - count;
-    const level = ((responseUs.first + at + 0.5) / bucketsPerOctave) * Math.LN2 - Math.log(1_000);
-    timed += count;
-    levels += count * level;
-    squares += count * level ** 2;
-  });
-
+  // The exception is the timeout of a proxy, whose errors all take the same long time.
+  const slowest = responseUs.max < minProxyTimeoutUs ? 0 : sum(responseUs.counts.slice(-2));
+  let quickest = Math.max(0, countOf(responseUs) - succeeded - slowest);
+  const withoutQuickest = (count: number): number => {
+    const taken = Math.min(count, quickest);
+    quickest -= taken;
+    return count - taken;
+  };
+  const us = quickest === 0 ? responseUs : { ...responseUs, counts: responseUs.counts.map(withoutQuickest) };
   return {
     succeeded,
-    failed: failed - excusedTimeouts,
+    failed: errorsOf(targetErrors) - excusedTimeouts,
     timeouts: (errors.timeout_error ?? 0) - excusedTimeouts,
-    timed,
-    levels,
-    squares,
+    us,
+    medianUs: 1_000 * percentileMs([{ times: timesOf(us), timed: countOf(us) }], 50),
   };
 }
 
-type Amount = Exclude<keyof Point, 'span' | 'isPartial' | keyof TimeSpan>;
+const timesOf = (histogram: LogHistogram): Times =>
+  getOrAdd(knownTimes, histogram, () => {
+    const { first, min, max, counts } = histogram;
+    let left = countOf(histogram);
+    return { first, sum: histogram.sum, min, max, atLeast: counts.map((count) => count + (left -= count)) };
+  });
 
-export const secondsOf = ({ fromMs, toMs }: TimeSpan): number => (toMs - fromMs) / 1_000;
-export const secondsIn = (points: Points): number => points.reduce((all, point) => all + secondsOf(point), 0);
-export const timeOf = (points: Points): TimeSpan => ({ fromMs: points[0]!.fromMs, toMs: points.at(-1)!.toMs });
-export const total = (points: Points, amount: Amount): number => points.reduce((all, point) => all + point[amount], 0);
-export const rateOf = (points: Points, amount: Amount): number => total(points, amount) / secondsIn(points);
+type Timed = readonly Pick<Point, 'times' | 'timed'>[];
+
+function countFrom(points: Timed, bucket: number): number {
+  let count = 0;
+  for (const { times } of points)
+    if (bucket - times.first < times.atLeast.length) count += times.atLeast[Math.max(0, bucket - times.first)] ?? 0;
+  return count;
+}
+
+/** Returns a percentile, such as 95, of the requests that began in these points. NaN if there are none. */
+export function percentileMs(points: Timed, percentile: number): number {
+  let [count, low, high, minUs, maxUs] = [0, Infinity, 0, Infinity, 0];
+  for (const { times, timed } of points) {
+    if (timed === 0) continue;
+    count += timed;
+    low = Math.min(low, times.first);
+    high = Math.max(high, times.first + times.atLeast.length - 1);
+    minUs = Math.min(minUs, times.min);
+    maxUs = Math.max(maxUs, times.max);
+  }
+  if (count === 0) return NaN;
+  const longer = count - Math.ceil((percentile * count) / 100);
+  while (low < high) {
+    const middle = (low + high + 1) >> 1;
+    if (countFrom(points, middle) > longer) low = middle;
+    else high = middle - 1;
+  }
+  return Math.min(maxUs, Math.max(minUs, coarseMiddleOf(low))) / 1_000;
+}
+
+export const meanMs = (points: Timed): number =>
+  sumBy(points, ({ times }) => times.sum) / total(points, 'timed') / 1_000;
+export const medianMs = (points: Timed): number => percentileMs(points, 50);
+
+export const slowerThan = (points: Timed, ms: number): Share => ({
+  bad: countFrom(points, Math.round(bucketsPerOctave * Math.log2(ms * 1_000))),
+  count: total(points, 'timed'),
+});
+
 export const endedIn = (points: Points): number => total(points, 'succeeded') + total(points, 'failed');
+export const failedIn = (points: Points): Share => ({ bad: total(points, 'failed'), count: endedIn(points) });
 export const failedShareOf = (points: Points): number => total(points, 'failed') / endedIn(points);
-
-/** The level is the mean logarithm of the times in ms. Unlike their mean, it hardly moves with a few slow responses. */
-export const levelOf = (points: Points): number => total(points, 'levels') / total(points, 'timed');
-export const typicalMs = (points: Points): number => Math.exp(levelOf(points));
-
-/** Returns the variance of the levels of responses that arrived at about the same time. */
-export function varianceIn(points: Points): number {
-  const timed = points.filter((point) => point.timed > 0);
-  const freedom = total(timed, 'timed') - timed.length;
-  if (freedom >= timed.length)
-    return (
-      Math.max(
-        0,
-        sumBy(timed, (each) => each.squares - each.levels ** 2 / each.timed),
-      ) / freedom
-    );
-  // At a low rate, a response has its neighbours in other points.
-  return sumBy(timed.slice(1), (point, at) => (levelOf([point]) - levelOf([timed[at]!])) ** 2) / (2 * timed.length);
-}
-
-export const sharedSeconds = (one: TimeSpan, other: TimeSpan): number =>
-  Math.max(0, Math.min(one.toMs, other.toMs) - Math.max(one.fromMs, other.fromMs)) / 1_000;
-
-/** Returns whether most of the shorter time lies within the other. */
-export const coincide = (one: TimeSpan, other: TimeSpan): boolean =>
-  sharedSeconds(one, other) * 2 >= Math.min(secondsOf(one), secondsOf(other));
-
-export const during = (points: Points, time: TimeSpan): Points => points.filter((point) => coincide(point, time));
-
-/** Several times as fast as `flat`. */
-export const joined = (parts: readonly Points[]): Points => ([] as Point[]).concat(...parts);
-
-export function without(points: Points, periods: readonly Points[]): Points {
-  if (periods.length === 0) return points;
-  const taken = new Set(joined(periods));
-  return points.filter((point) => !taken.has(point));
-}
-
-/** Cuts the points into at most `count` parts of about the same length. */
-export function partsOf(points: Points, count: number): readonly Points[] {
-  const parts = Array.from({ length: count }, (): Point[] => []);
-  const seconds = secondsIn(points);
-  let passed = 0;
-  for (const point of points) {
-    parts[Math.floor(((passed + secondsOf(point) / 2) * count) / seconds)]!.push(point);
-    passed += secondsOf(point);
-  }
-  return parts.filter(({ length }) => length > 0);
-}
-
-/**
- * Divides the points into ordinary and unusual periods, and returns the unusual ones. `evidenceOf` is positive if a
- * point looks unusual. The division has the greatest sum of evidence, less `cost` for each period (Viterbi's algorithm).
- */
-export function unusualPeriods(points: Points, evidenceOf: (point: Point) => number, cost: number): readonly Points[] {
-  // How much better the best division is if it ends with an unusual point than with an ordinary one.
-  let lead = -cost;
-  const leads = points.map((point) => (lead = Math.min(0, Math.max(-cost, lead)) + evidenceOf(point)));
-  const periods: Points[] = [];
-  for (let to = points.length; to > 0; to--) {
-    if (!(leads[to - 1]! > 0)) continue;
-    let from = to - 1;
-    while (from > 0 && leads[from - 1]! > -cost) from--;
-    periods.unshift(points.slice(from, to));
-    to = from + 1;
-  }
-  return periods;
-}

@@ -1,82 +1,80 @@
-import { clip } from '../../../lib/text/clip.ts';
-import {
-  clockTime,
-  formatCount,
-  formatCounted,
-  formatMs,
-  formatNumber,
-  formatShare,
-} from '../../../lib/text/format-number.ts';
-import type { Finding } from '../../result/schema/report.ts';
-import type { Incident } from './course.ts';
-import { isFailure } from './episode.ts';
+import { clockTime, formatCount, formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
+import type { Finding, ReportedEpisode, RunReport } from '../../result/schema/report.ts';
+import { attemptNoun } from '../figures/steps.ts';
+import { roundRate, subjectWords } from '../findings/course-words.ts';
+import { partsOf, rateOf, total } from './division.ts';
+import { type Episode, hasThroughput, idOf, isFailure, lastsToEnd } from './episode.ts';
 import { failureIn } from './failures.ts';
-import { during, partsOf, type Points, rateOf, timeOf } from './points.ts';
+import type { Points } from './points.ts';
+import type { Incident } from './told.ts';
 
-/** Puts an incident into words. `isOver` says whether the run has ended, and `noun` is what it counts, such as "request". */
-export function findingOf(incident: Incident, isOver: boolean, noun: string): Finding {
-  const { code, subject, fromMs, toMs, worst } = incident;
-  const status = isFailure(incident) ? Number(failureIn(worst, subject.steps).status) : NaN;
-  const figures = Object.entries({ ...incident.figures, ...(status > 0 && { status }) });
-  return {
-    code,
-    subject: subject.kind === 'run' ? 'run' : `${subject.kind}:${subject.name}`,
-    effect: 'note',
-    text: `${when(incident)}, ${where(incident)}${what(incident, noun)}${outcome(incident, isOver)}`,
-    figures: Object.fromEntries(figures.map(([name, value]) => [name, Math.round(value * 1_000) / 1_000])),
-    fromMs,
-    toMs,
-  };
+/** Returns an episode as the result lists it. */
+export function reportedEpisode(episode: Episode): ReportedEpisode {
+  const { code, subject, fromMs, toMs, worst } = episode;
+  const status = isFailure(episode) ? Number(failureIn(worst, subject.steps).status) : NaN;
+  const figures = Object.entries({ ...episode.figures, ...(status > 0 && { status }) }).filter(([, value]) =>
+    Number.isFinite(value),
+  );
+  const rounded = figures.map(([name, value]) => [name, Math.round(value * 1_000) / 1_000] as const);
+  return { code, subject: idOf(subject), fromMs, toMs, figures: Object.fromEntries(rounded) };
 }
 
-const lasts = ({ toMs, subject, figures }: Incident): boolean =>
-  figures.recoveredAtMs === undefined && toMs + 2_000 >= timeOf(subject.points).toMs;
+/** Puts an incident into words. */
+export function findingOf(exact: Incident, report: RunReport): Finding {
+  const { code, subject, figures, fromMs, toMs } = reportedEpisode(exact);
+  const incident = { ...exact, figures };
+  const part = subjectWords(subject, report);
+  const where = part === null ? '' : `${incident.isAlone ? 'only ' : ''}in ${part}, `;
+  const text = `${when(incident)}, ${where}${what(incident, attemptNoun(report))}${outcome(incident, report.run.ended !== null)}`;
+  return { code, subject, effect: 'note', text, figures, fromMs, toMs };
+}
 
 function when(incident: Incident): string {
   const { fromMs, toMs } = incident;
-  if (fromMs === 0) return lasts(incident) ? 'from the start' : `until ${clockTime(toMs)}`;
-  return `from ${clockTime(fromMs)}${lasts(incident) ? '' : ` to ${clockTime(toMs)}`}`;
+  if (fromMs === 0) return lastsToEnd(incident) ? 'from the start' : `until ${clockTime(toMs)}`;
+  return `from ${clockTime(fromMs)}${lastsToEnd(incident) ? '' : ` to ${clockTime(toMs)}`}`;
 }
-
-function where({ subject: { kind, name, steps }, isAlone }: Incident): string {
-  return kind === 'run'
-    ? ''
-    : `${isAlone ? 'only ' : ''}in ${kind} "${clip(kind === 'step' ? steps[0]!.title : name)}", `;
-}
-
-const roundRate = (perSecond: number): string =>
-  perSecond >= 10 ? formatCount(perSecond) : formatNumber(Number(perSecond.toPrecision(2)));
 
 function what(incident: Incident, noun: string): string {
   const { servedPerSecond = 0, failedShare = 0, usualMs = 0, slowMs = 0, users = 0, mostUsers = 0 } = incident.figures;
   const served = `${roundRate(servedPerSecond)} ${noun}${roundRate(servedPerSecond) === '1' ? '' : 's'} a second`;
-  const [usual, slow] = [formatMs(usualMs), formatMs(slowMs)];
+  const { percentile = 50 } = incident.figures;
+  const isLowerBound = total(incident.worst, 'unanswered') > total(incident.worst, 'timed') * (1 - percentile / 100);
+  const [usual, slow] = [formatMs(usualMs), `${isLowerBound ? 'at least ' : ''}${formatMs(slowMs)}`];
   switch (incident.code) {
     case 'target_overloaded':
-      return `the target served ${served} ${offer(incident)}, and its queue grew until responses took ${slow}`;
+      return `the target served ${served} ${offer(incident)}, and its queue grew until p95 reached ${slow}`;
     case 'target_saturated':
       return (
         `the target levelled off at ${served} with about ${formatCounted(users, 'user')}; ` +
-        `with ${formatCount(mostUsers)}, a typical response took ${slow} instead of ${usual}`
+        `with ${formatCount(mostUsers)}, p50 was ${slow} instead of ${usual}`
       );
     case 'target_capped':
       return `the target served ${served} ${offer(incident)}, and the others ${failed(incident)}`;
     case 'target_failing':
       return `${failedShare === 1 ? 'all' : `${formatShare(failedShare, 1)} of the`} ${noun}s ${failed(incident)}`;
     case 'target_slowing':
-      return `the typical response time rose steadily from ${usual} to ${slow}${load(incident, noun) ?? ' under the same load'}`;
-    case 'target_slow':
-      return `a typical response took ${slow} instead of ${usual}${load(incident, noun) ?? ''}`;
+      return `p50 rose steadily from ${usual} to ${slow}${load(incident, noun) ?? ' under the same load'}`;
     case 'target_slow_start':
-      return `a typical response took ${slow}, and after that ${usual}`;
+      return `p50 was ${slow}, and later ${usual}`;
+    default:
+      return `p${percentile} was ${slow} instead of ${usual}${load(incident, noun) ?? ''}`;
   }
 }
 
-function offer(incident: Incident): string {
-  const period = during(incident.subject.points, incident);
-  const rates = partsOf(period, 3).map((part) => rateOf(part, 'offered'));
-  if (Math.max(...rates) < 1.15 * rates[0]!) return `of the ${roundRate(incident.figures.offeredPerSecond!)} offered`;
-  return `while the load rose to ${roundRate(Math.max(...partsOf(period, 20).map((part) => rateOf(part, 'offered'))))}`;
+/** A load counts as changed if it differs by this factor, and by this many standard errors of its arrivals. */
+const loadChange = { factor: 1.15, standardErrors: 3 };
+
+function hasChanged(one: Points, other: Points, amount: 'users' | 'offered'): boolean {
+  const varianceOf = (points: Points): number => (1 + total(points, 'jobVariance')) / total(points, 'jobs') ** 2;
+  const noise = amount === 'users' ? 0 : loadChange.standardErrors * Math.sqrt(varianceOf(one) + varianceOf(other));
+  return Math.abs(Math.log(rateOf(other, amount) / rateOf(one, amount))) > Math.max(Math.log(loadChange.factor), noise);
+}
+
+function offer({ worst, figures }: Incident): string {
+  const [first, ...later] = partsOf(worst, 3);
+  const isMean = later.some((part) => hasChanged(first!, part, 'offered'));
+  return `of the ${roundRate(figures.offeredPerSecond!)} offered${isMean ? ' on average' : ''}`;
 }
 
 function failed({ worst, subject }: Incident): string {
@@ -86,11 +84,11 @@ function failed({ worst, subject }: Incident): string {
 
 /** Says how the load differed between the usual and the slow time. Returns null if it was about the same. */
 function load({ usual, worst, subject }: Incident, noun: string): string | null {
-  // The load of a region is unknown.
-  if (subject.kind === 'region') return '';
+  // The chart shows only the load of the whole run. And trouble that began with the run had no earlier load.
+  if (subject.kind !== 'run' || !(usual[0] && usual[0].fromMs < worst[0]!.fromMs)) return '';
   const change = (amount: 'users' | 'offered', unit: string): string | null => {
     const [before, after] = [usual, worst].map((points: Points) => rateOf(points, amount));
-    if (!(Math.abs(Math.log(after! / before!)) > 0.15)) return null;
+    if (!hasChanged(usual, worst, amount)) return null;
     const format = amount === 'users' ? formatCount : roundRate;
     return `, while the load went from about ${format(before!)} to ${format(after!)} ${unit}`;
   };
@@ -98,15 +96,18 @@ function load({ usual, worst, subject }: Incident, noun: string): string | null 
 }
 
 function outcome(incident: Incident, isOver: boolean): string {
-  const {
-    code,
-    toMs,
-    figures: { recoveredAtMs, occurrences },
-  } = incident;
-  if (code === 'target_slow_start') return '';
-  const repeats = occurrences === undefined ? '' : ` (the worst of ${formatCount(occurrences)} such periods)`;
+  const { code, toMs, isShared, isOpen, figures } = incident;
+  const { recoveredAtMs, occurrences, firstFromMs = 0, lastToMs = 0 } = figures;
+  const remarks = [
+    occurrences &&
+      `the worst of ${formatCount(occurrences)} such periods between ${clockTime(firstFromMs)} and ${clockTime(lastToMs)}`,
+    isShared && 'other steps suffered too',
+  ].filter(Boolean);
+  const aside = remarks.length > 0 ? ` (${remarks.join('; ')})` : '';
+  if (code === 'target_slow_start') return aside;
   if (recoveredAtMs !== undefined)
-    return `${repeats}; ${recoveredAtMs === toMs ? 'then the target recovered' : `the target had recovered by ${clockTime(recoveredAtMs)}`}`;
-  const isOpen = (code === 'target_failing' || code === 'target_slow') && lasts(incident);
-  return repeats + (isOpen ? `; the target ${isOver ? 'did not recover' : 'has not recovered yet'}` : '');
+    return `${aside}; ${recoveredAtMs === toMs ? 'then the target recovered' : `the target had recovered by ${clockTime(recoveredAtMs)}`}`;
+  // A limit or a drift is not expected to pass.
+  if (!isOpen || hasThroughput(incident) || code === 'target_slowing') return aside;
+  return `${aside}; the target ${isOver ? 'did not recover' : 'has not recovered yet'}`;
 }

@@ -1,124 +1,118 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { beside, coreOf, type Episode, recoveryAfter } from './episode.ts';
+import type { TimeSpan } from '../../result/rates.ts';
+import type { CourseFigures } from './codes.ts';
 import {
-  joined,
-  levelOf,
+  between,
+  cutAt,
+  lead,
+  minBad,
+  minStandardErrors,
+  outside,
+  overlap,
   partsOf,
-  type Point,
-  type Points,
+  raisedStretches,
   secondsIn,
+  stretchesOf,
   timeOf,
   total,
-  typicalMs,
-  unusualPeriods,
-  varianceIn,
-  without,
-} from './points.ts';
+} from './division.ts';
+import { beside, type Episode, isBrief, minResponses, minSeconds, type Subject } from './episode.ts';
+import { medianMs, percentileMs, type Point, type Points, slowerThan } from './points.ts';
 
-/** A slow time exceeds the usual time by both of these. */
-const minRatio = 2.2;
-const minRiseMs = 10;
-/** Both the slow time and the usual time need this much evidence. */
-const minSeconds = 3;
-const minResponses = 10;
-/** By this much, the level of a sound target varies from second to second, however many responses there are. */
-const wobble = 0.2;
+/** A percentile is slow if it exceeds the usual one by both `ratio` and `riseMs`. */
+interface Limit {
+  readonly percentile: number;
+  readonly ratio: number;
+  readonly riseMs: number;
+}
 
-const isEnough = (points: Points): boolean => secondsIn(points) >= minSeconds && total(points, 'timed') >= minResponses;
+/** The median of a sound target wanders by up to a factor of two, and a few milliseconds bother nobody. */
+export const middle: Limit = { percentile: 50, ratio: 2.2, riseMs: 10 };
+/** The tail varies more, and any busy machine adds some tens of milliseconds to it. These are the lines of the chart. */
+const limits: readonly Limit[] = [middle, ...[95, 99].map((percentile) => ({ percentile, ratio: 3, riseMs: 100 }))];
+/** A brief spike must be one that people feel. Its tail says more about it than its median. */
+const briefLimits = [limits[1]!, middle].map((limit) => ({ ...limit, riseMs: 300 }));
+/** Worse trouble within a slow stretch, must stand out further. */
+const strictLimits = limits.map(({ percentile }) => ({ percentile, ratio: 5, riseMs: 200 }));
+/** Two brief spikes may be a coincidence. */
+const minRecurrences = 3;
+/** The quickest of this many parts of a run gives the first estimate of its usual median. */
+const maxParts = 16;
 
-/** Returns the periods in which the times were above the lowest level that lasted. Each point must have times. */
-export function slowPeriods(points: Points): readonly Points[] {
-  const count = Math.min(16, secondsIn(points) / minSeconds, total(points, 'timed') / minResponses);
-  if (count < 2) return [];
-  const variance = varianceIn(points);
-  const above = (limit: number): readonly Points[] =>
-    unusualPeriods(
-      points,
-      ({ levels, timed }: Point) => (levels / timed - limit) / (variance / timed + wobble ** 2),
-      12,
-    );
-  let periods = above(Math.min(...partsOf(points, Math.floor(count)).map(levelOf)) + Math.LN2);
-  // The edges are sharpest with a limit halfway between both levels.
-  for (let round = 0; round < 2 && periods.length > 0; round++) {
-    const usual = levelOf(without(points, periods));
-    periods = above(usual + Math.min(1, Math.max(0.4, (levelOf(joined(periods)) - usual) / 2)));
+/** Returns the figures of the lowest percentile that is slow beyond chance, or null. */
+function contrastOf(slow: Points, usual: Points, asked: readonly Limit[]): CourseFigures | null {
+  if (total(usual, 'timed') < minResponses) return null;
+  const ownDelayMs = sumBy(slow, ({ span }) => span.ownDelayUs ?? 0) / 1_000;
+  for (const { percentile, ratio, riseMs } of asked) {
+    const [slowMs, usualMs] = [percentileMs(slow, percentile), percentileMs(usual, percentile)];
+    if (!(slowMs >= Math.max(usualMs * ratio, usualMs + riseMs))) continue;
+    const halfwayMs = Math.sqrt(slowMs * usualMs);
+    const share = slowerThan(slow, halfwayMs);
+    // A pause of the generators is small in the mean, but may be the whole tail.
+    if (share.bad < minBad || ownDelayMs > share.bad * (halfwayMs - usualMs)) continue;
+    if (lead(share, slowerThan(usual, halfwayMs)) >= minStandardErrors)
+      return { ...(percentile !== middle.percentile && { percentile }), usualMs, slowMs };
   }
-  return periods;
+  return null;
 }
 
-/** Returns an episode for each of the slow periods that noise does not explain. */
-export function slowSpells(points: Points, periods: readonly Points[]): readonly Episode[] {
-  const ordinary = without(points, periods);
-  if (periods.length === 0 || !isEnough(ordinary)) return [];
-  const [variance, level, count] = [varianceIn(points), levelOf(ordinary), total(ordinary, 'timed')];
-  const wander = Math.max(
-    0,
-    sumBy(ordinary, (point) => point.timed * (levelOf([point]) - level) ** 2 - variance) / count,
-  );
-  const spells = periods.filter((period) => {
-    const error = Math.sqrt(0.7 * wander + variance / total(period, 'timed') + variance / count);
-    const isSlow = levelOf(period) - level >= Math.max(Math.log(minRatio), 5 * error);
-    return isEnough(period) && isSlow && typicalMs(period) - Math.exp(level) >= minRiseMs;
-  });
-  return spells.map((period) => {
-    const isStart = secondsIn(points.slice(0, points.indexOf(period[0]!))) <= Math.min(2, secondsIn(period) / 3);
-    return {
-      code: isStart ? 'target_slow_start' : 'target_slow',
-      ...timeOf(period),
-      worst: period,
-      usual: beside(period, periods, points),
-      figures: {
-        usualMs: Math.exp(level),
-        slowMs: typicalMs(coreOf(period)),
-        ...recoveryAfter(isStart ? [period] : spells, points),
-      },
-    };
-  });
+/** Looks for too many requests above a limit, and doubles the limit until none are left. So it sees any part of the tail. */
+function slowStretches(points: Points, asked: readonly Limit[]): readonly Points[] {
+  const count = Math.min(maxParts, secondsIn(points) / minSeconds, total(points, 'timed') / minResponses);
+  if (count < 2) return [];
+  const quietMs = Math.min(...partsOf(points, Math.floor(count)).map(medianMs));
+  const slow = new Set<Point>();
+  const { ratio, riseMs } = asked[0]!;
+  for (let ms = quietMs * Math.sqrt(ratio) + riseMs / 2; slowerThan(points, ms).bad >= minBad; ms *= 2) {
+    const stretches = raisedStretches(points, (point) => slowerThan([point], ms));
+    const raised = new Set(stretches.flat());
+    const rest = points.filter((point) => !raised.has(point) && !slow.has(point));
+    for (const stretch of stretches)
+      if (stretch.some((point) => !slow.has(point)) && contrastOf(stretch, rest, asked))
+        for (const point of stretch) slow.add(point);
+  }
+  return stretchesOf(points, (point) => slow.has(point));
 }
 
-interface Fit {
-  readonly fromMs: number;
-  readonly usualMs: number;
-  readonly slowMs: number;
-  /** The typical distance between the levels and the fitted curve. */
-  readonly error: number;
-}
-
-/** Returns an episode if the times rose along a line until the end. A line must fit them clearly better than a jump. */
-export function driftIn(points: Points): Episode | null {
-  const parts = partsOf(points, Math.max(1, Math.min(24, Math.floor(total(points, 'timed') / minResponses))));
-  if (parts.length < 10 || levelOf(parts.at(-1)!) - levelOf(parts[0]!) < 0.2) return null;
-  const [times, valuesMs, { toMs }] = [parts.map(timeOf), parts.map(typicalMs), timeOf(points)];
-  /** Fits a curve that is flat, and then rises from 0 to 1 in the given shape, for each possible start of the rise. */
-  const fitsOf = (shape: (progress: number) => number): readonly Fit[] =>
-    times.map(({ fromMs }) => {
-      const heights = times.map((time) => shape(Math.max(0, (time.fromMs + time.toMs) / 2 - fromMs) / (toMs - fromMs)));
-      return { fromMs, ...fitLine(heights, valuesMs) };
+/** Finds the stretches in which requests were slow, outside the times that are `explained`. Each point must have times. */
+export function slowSpells(
+  timed: Points,
+  explained: readonly TimeSpan[],
+  failures: readonly TimeSpan[],
+  subject: Subject,
+): readonly Episode[] {
+  const points = outside(timed, explained);
+  const slow = new Set(slowStretches(points, limits).flat());
+  const quick = points.filter((point) => !slow.has(point));
+  // Failures distort the times, so they are part of the usual ones only if little else is left.
+  const sound = outside(quick, failures);
+  const ordinary = total(sound, 'timed') >= 3 * minResponses && secondsIn(sound) >= minSeconds ? sound : quick;
+  if (slow.size === 0 || secondsIn(ordinary) < minSeconds) return [];
+  const stretches = stretchesOf(timed, (point) => slow.has(point));
+  const calm = between(timed, [...explained, ...stretches.map(timeOf)]);
+  const spells = stretches.flatMap((stretch) => {
+    const usual = beside(timeOf(stretch), calm);
+    const worse = slowStretches(stretch, strictLimits).filter((piece) => {
+      const [own, rest] = [piece, outside(stretch, [timeOf(piece)])].map((some) => contrastOf(some, ordinary, limits));
+      return (
+        !isBrief(piece) &&
+        own &&
+        (own.percentile !== rest?.percentile || own.slowMs! > middle.ratio * (rest?.slowMs ?? 0))
+      );
     });
-  const bestOf = (fits: readonly Fit[]): Fit => fits.reduce((best, fit) => (fit.error < best.error ? fit : best));
-  const lines = fitsOf((progress) => progress).slice(0, -4);
-  const { fromMs, usualMs, slowMs, error } = lines[0]!.error < 1.3 * bestOf(lines).error ? lines[0]! : bestOf(lines);
-  const rise = Math.log(slowMs / usualMs);
-  // The smaller a rise is, the straighter it must be, because a level that wanders also rises for a while.
-  const isClear = (rise >= Math.log(minRatio) && rise >= 6 * error) || (rise >= Math.log(1.3) && rise >= 20 * error);
-  if (!isClear || slowMs - usualMs < minRiseMs || error > 0.9 * bestOf(fitsOf(Math.sign).slice(1)).error) return null;
-  const [usual, worst] = [parts.slice(0, 4).flat(), parts.slice(-4).flat()];
-  // If the rise flattens, the line ends above all that was measured.
-  const figures = { usualMs, slowMs: Math.min(slowMs, Math.max(...valuesMs)) };
-  return { code: 'target_slowing', fromMs, toMs, usual, worst, figures };
-}
-
-/** Least squares with relative errors, because longer times vary more. */
-function fitLine(heights: readonly number[], valuesMs: readonly number[]): Omit<Fit, 'fromMs'> {
-  const weighted = (of: (height: number, ms: number) => number): number =>
-    sumBy(valuesMs, (ms, at) => of(heights[at]!, ms) / ms ** 2);
-  const weight = weighted(() => 1);
-  const [meanHeight, meanMs] = [weighted((height) => height) / weight, weighted((_, ms) => ms) / weight];
-  const riseMs =
-    weighted((height, ms) => (height - meanHeight) * ms) / weighted((height) => (height - meanHeight) ** 2);
-  const startMs = meanMs - riseMs * meanHeight;
-  const squares = weighted((height, ms) => (startMs + riseMs * height - ms) ** 2);
-  // A steep line may begin below zero.
-  const usualMs = Math.max(startMs, Math.min(...valuesMs) / 2);
-  return { usualMs, slowMs: startMs + riseMs, error: Math.sqrt(squares / (valuesMs.length - 2)) };
+    return cutAt(stretch, worse).flatMap((worst): Episode[] => {
+      const figures = contrastOf(worst, ordinary, isBrief(worst) ? briefLimits : limits);
+      if (figures === null) return [];
+      const before = { fromMs: subject.points[0]!.fromMs, toMs: worst[0]!.fromMs };
+      const isStart =
+        stretches.length <= minRecurrences &&
+        stretch.at(-1) !== timed.at(-1) &&
+        secondsIn(subject.points.filter((point) => !point.isDelayed && overlap(point, before))) <= 1;
+      const code = figures.percentile ? 'target_slow_tail' : isStart ? 'target_slow_start' : 'target_slow';
+      return [{ code, subject, ...timeOf(worst), ...(isStart && { fromMs: before.fromMs }), worst, usual, figures }];
+    });
+  });
+  return stretches.length >= minRecurrences && spells.length >= minRecurrences
+    ? spells
+    : spells.filter(({ worst }) => !isBrief(worst));
 }

@@ -3,6 +3,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { findingsOf } from '../../result/findings.ts';
 import { isLimitedByTarget } from '../blame.ts';
+import { loadWords } from '../figures/names.ts';
 import { attemptNoun } from '../figures/steps.ts';
 import { exitCodeOf } from '../exit-code.ts';
 import { deviationText } from './deviations.ts';
@@ -135,8 +136,8 @@ function neverRanText({ neverRan = [] }: RunReport): string | null {
 }
 
 const overrunTexts = ({ loads = [] }: RunReport): readonly string[] =>
-  loads.flatMap(({ name, overruns = 0, books, iterationsPerSecond }) => {
-    const which = iterationsText(overruns, books.fired) + (loads.length > 1 ? ` of "${clip(name)}"` : '');
+  loads.flatMap(({ scenarios, overruns = 0, books, iterationsPerSecond }) => {
+    const which = iterationsText(overruns, books.fired) + (loads.length > 1 ? ` of ${loadWords(scenarios)}` : '');
     return overruns === 0
       ? []
       : [`${which} took longer than the pacing; the users reached ${ratesText(iterationsPerSecond)}`];

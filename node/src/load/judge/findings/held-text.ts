@@ -2,6 +2,7 @@ import { findingsOf } from '../../result/findings.ts';
 import type { Finding, HeldLoad, RunReport } from '../../result/schema/report.ts';
 import { formatCounted, formatRate } from '../../../lib/text/format-number.ts';
 import { hasOwnDelays } from '../blame.ts';
+import { subjectWords } from './course-words.ts';
 
 /** Formats a rate of iterations. Adds the rate of requests if the two differ by more than 10 %. */
 export function ratesText(ratePerSecond: number, requestsPerSecond = ratePerSecond): string {
@@ -26,15 +27,16 @@ function throughputFinding({ load, toMs: heldUntilMs = 0 }: HeldLoad, report: Ru
   );
 }
 
-/** A threshold or failures may set another limit than the throughput does. Growing times and drops are the same limit. */
+/** A threshold or failures may set another limit than the throughput does. A backlog and drops are the same limit. */
 function otherLimitText(
-  { load, ratePerSecond, requestsPerSecond, users, limit }: HeldLoad,
+  { ratePerSecond, requestsPerSecond, users, limit }: HeldLoad,
   { code }: Finding,
+  ofLoad: string,
 ): string | null {
   const isOther = limit?.cause === 'threshold' || (limit?.cause === 'failures' && code !== 'target_capped');
   if (!isOther || ratePerSecond === null) return null;
   const amount = users === undefined ? ratesText(ratePerSecond, requestsPerSecond) : formatCounted(users, 'user');
-  return `above ${amount}${load === undefined ? '' : ` of "${load}"`}, ${limit.text}`;
+  return `above ${amount}${ofLoad}, ${limit.text}`;
 }
 
 /**
@@ -44,11 +46,12 @@ function otherLimitText(
 export function heldText(report: RunReport): string | null {
   const { held } = report;
   if (held === undefined) return null;
+  const ofLoad = held.load === undefined ? '' : ` of ${subjectWords(`load:${held.load}`, report)}`;
   const told = throughputFinding(held, report);
-  if (told !== undefined) return otherLimitText(held, told);
+  if (told !== undefined) return otherLimitText(held, told, ofLoad);
   const { ratePerSecond, requestsPerSecond, users, limit } = held;
   const doubt = hasOwnDelays(report) ? '; the generators could not keep up, so the target may hold more' : '';
-  const rate = held.load === undefined ? 'rate' : `rate of "${held.load}"`;
+  const rate = `rate${ofLoad}`;
   if (ratePerSecond === null) return `no ${rate} held${limit ? `: ${limit.text}` : ''}${doubt}`;
   const withUsers = users === undefined ? '' : `, with ${formatCounted(users, 'user')}`;
   const noHigherLoad = users === undefined ? '; no higher load lasted long enough to judge' : '';

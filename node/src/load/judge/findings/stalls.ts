@@ -2,6 +2,7 @@ import { sumBy } from '../../../lib/sum.ts';
 import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { clockTime, formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
 import { attemptNoun } from '../figures/steps.ts';
+import { subjectWords } from './course-words.ts';
 import { outageText } from './outages.ts';
 
 /** An event of the run, a stall of its target, or an outage of a region. */
@@ -11,8 +12,14 @@ export interface TimelineEvent extends Omit<RunEvent, 'kind'> {
 
 const lengthOf = ({ fromMs, toMs }: Stall): number => toMs - fromMs;
 
-const stallText = (stall: Stall, noun: string): string =>
-  `the target stalled for ${formatRunTime(lengthOf(stall))}, and ${noun}s waited up to ${formatMs(stall.longestWaitMs)}`;
+/** Names the step, load or region that all these stalls concern, if there is one. */
+function placeOf([first, ...others]: readonly Stall[], report: RunReport): string {
+  const { subject } = first!;
+  return subject && others.every((each) => each.subject === subject) ? ` in ${subjectWords(subject, report)}` : '';
+}
+
+const stallText = (stall: Stall, report: RunReport): string =>
+  `the target stalled for ${formatRunTime(lengthOf(stall))}${placeOf([stall], report)}, and ${attemptNoun(report)}s waited up to ${formatMs(stall.longestWaitMs)}`;
 
 /** The charts mark all stalls, but listing more than this many would bury the other events. */
 const maxStallsListed = 10;
@@ -24,7 +31,7 @@ export function eventsOf(report: RunReport): readonly TimelineEvent[] {
   const longest = byLength.slice(0, stalls.length > maxStallsListed ? maxStallsListed - 1 : maxStallsListed);
   const others = stalls.filter((stall) => !longest.includes(stall));
   const eventOf = ({ fromMs }: Stall, text: string): TimelineEvent => ({ atMs: fromMs, kind: 'stall', text });
-  const listed = longest.map((stall) => eventOf(stall, stallText(stall, attemptNoun(report))));
+  const listed = longest.map((stall) => eventOf(stall, stallText(stall, report)));
   if (others.length > 0)
     listed.push(eventOf(others[0]!, `the first of ${formatCount(others.length)} further stalls, which are not listed`));
   // The nodes of a lost region have events of their own.
@@ -44,6 +51,6 @@ export function stallsText(report: RunReport): string | null {
   if (stalls.length === 0) return null;
   const length = formatRunTime(stalledMs(report));
   return stalls.length === 1
-    ? `the target stalled for ${length}, at ${clockTime(stalls[0]!.fromMs)}`
-    : `the target stalled ${formatCount(stalls.length)} times, for ${length} in total`;
+    ? `the target stalled for ${length}${placeOf(stalls, report)}, at ${clockTime(stalls[0]!.fromMs)}`
+    : `the target stalled ${formatCount(stalls.length)} times${placeOf(stalls, report)}, for ${length} in total`;
 }

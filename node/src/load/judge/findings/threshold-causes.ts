@@ -1,7 +1,7 @@
-import { clip } from '../../../lib/text/clip.ts';
 import { isResources } from '../../plan/step-classes.ts';
 import { findingsOf } from '../../result/findings.ts';
 import type { RunReport, Stall, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
+import { stepWords } from '../figures/names.ts';
 import { type NamedStep, stepsOf } from '../figures/steps.ts';
 import { formatBound, isLowerBound } from '../figures/times.ts';
 import { type Cause, mainCause } from './causes.ts';
@@ -49,11 +49,11 @@ function explain({ condition, actual, limit }: ThresholdReport, report: RunRepor
     (each) =>
       isInWindow(each) && isChecked(each.scenario, each.step) && (isCount || each.slowMs * maxTailFactor >= limit),
   );
-  // A stall does not name its steps, but a step without any long wait was not part of it.
+  // A step without any long wait was not part of a stall.
   const steps = stepsOf(report).filter(({ scenario, name }) => isChecked(scenario, name));
   const hasWaited = ({ longestWaitMs }: Stall): boolean =>
     steps.some(({ response }) => response.max > longestWaitMs / 2);
-  const stalls = (report.stalls ?? []).filter(
+  const hasStalled = (report.stalls ?? []).some(
     (each) => isInWindow(each) && (isCount || each.longestWaitMs >= limit) && hasWaited(each),
   );
   const found = [
@@ -64,7 +64,7 @@ function explain({ condition, actual, limit }: ThresholdReport, report: RunRepor
   // Too few responses with one status are explained by the failures with any other.
   const { status: _wanted, ...anyStatus } = condition;
   const failures = isFiltered ? failureText(anyStatus, report, isChecked) : null;
-  const stalled = stallsText({ ...report, stalls });
+  const stalled = hasStalled ? stallsText(report) : null;
   // Generators that fall behind make any step look slow.
   const failsAnyway = metric.endsWith('Time') && actual - longestOwnDelayMs(report) > limit;
   if (hasOwnDelays(report) && !failsAnyway)
@@ -136,7 +136,7 @@ function slowestStepText(condition: ThresholdCondition, report: RunReport, isChe
   // Steps that wait in the same queue take about the same time, and chance decides which is the slowest.
   const standsOut = others.some(({ response }) => slowest.response[name] > 1.1 * response[name]);
   const parts = [standsOut && !isTold && `is the slowest (${name} ${time})`, mainActivity(slowest)].filter(Boolean);
-  return parts.length === 0 ? null : `${coverage(condition)}step "${clip(slowest.title)}" ${parts.join(', and ')}`;
+  return parts.length === 0 ? null : `${coverage(condition)}${stepWords(slowest, report)} ${parts.join(', and ')}`;
 }
 
 function mainActivity({ phases = {}, response }: NamedStep): string | null {

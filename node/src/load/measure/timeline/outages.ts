@@ -52,7 +52,7 @@ function failedShareOf(spans: Series): number {
   return failed / Math.max(1, failed + sumBy(spans, succeededIn));
 }
 
-export const overlap = (one: Time, other: Time): boolean => one.fromMs < other.toMs && other.fromMs < one.toMs;
+const overlap = (one: Time, other: Time): boolean => one.fromMs < other.toMs && other.fromMs < one.toMs;
 
 /**
  * Finds the times up to `endMs` in which a region failed while the target served others. `stalls` are those of all

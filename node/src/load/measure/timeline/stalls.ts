@@ -9,8 +9,8 @@ import {
 } from '../histogram/log-histogram.ts';
 import type { ErrorCategory } from '../../plan/error-categories.ts';
 
-/** A possible stall, judged from one span alone. `stallsOf` checks it against other spans and the usual times. */
-export interface SpanStall extends Stall {
+/** A possible stall, judged from one span alone. judge/course/stalls.ts checks it against other spans and the usual times. */
+export interface SpanStall extends Omit<Stall, 'subject'> {
   /** When the last stuck request was sent. Present if the span has neither responses nor newly stuck requests. */
   readonly lastSentMs?: number;
   /** The most requests that were overdue at once. The spans of earlier releases lack it. */
@@ -33,22 +33,8 @@ export interface Waits {
   readonly stall?: SpanStall;
 }
 
-/** The spans of a step, and its usual response time (p25 of the whole run). */
-export interface StepWaits {
-  readonly series: readonly Waits[];
-  readonly usualMs: number;
-  /** The end of the step's own load, if other loads go on. */
-  readonly endMs?: number;
-}
-
+/** Fewer stuck requests are the tail of the response times. */
 const minStuckShare = 0.1;
-/** A step that always takes seconds is slow, but does not stall. */
-const minTimesUsual = 3;
-const minTimesSlowest = 5;
-const manyOverdue = 10;
-const minAbandoned = 3;
-/** Wait times are sampled once a second, so shorter stalls and shorter gaps between stalls cannot be detected. */
-const resolutionMs = 1_000;
 
 interface Bucket {
   readonly bucket: number;
@@ -143,94 +129,4 @@ export function joinStalls(one: SpanStall, other: SpanStall): SpanStall {
     ...(one.lastSentMs !== undefined &&
       other.lastSentMs !== undefined && { lastSentMs: Math.max(one.lastSentMs, other.lastSentMs) }),
   };
-}
-
-/**
- * Returns the stalls up to `endMs`, the end of the load. During a stall, the run as a whole is stuck, and at least one
- * step waits much longer than it usually does.
- */
-export function stallsOf(run: readonly Waits[], steps: readonly StepWaits[], endMs: number): readonly Stall[] {
-  const ofRun = stallsIn({ series: run, usualMs: 0 }, endMs);
-  if (ofRun.length === 0) return [];
-  const byStep = steps.map((step) => stallsIn(step, step.endMs ?? endMs));
-  const ofSteps = joined(byStep.flat());
-  const clear = [
-    ...beyondChance(ofRun, run),
-    ...byStep.flatMap((stalls, at) => beyondChance(stalls, steps[at]!.series)),
-  ];
-  return ofRun
-    .filter(({ fromMs, toMs }) => clear.some((each) => each.fromMs < toMs && fromMs < each.toMs))
-    .flatMap((stall) =>
-      ofSteps.flatMap((ofStep) => {
-        const fromMs = Math.max(stall.fromMs, ofStep.fromMs);
-        const toMs = Math.min(stall.toMs, ofStep.toMs, endMs);
-        const longestWaitMs = Math.min(stall.longestWaitMs, ofStep.longestWaitMs);
-        return toMs - fromMs < resolutionMs / 2 ? [] : [{ fromMs, toMs, longestWaitMs }];
-      }),
-    );
-}
-
-/**
- * If response times have a long tail, a few slow requests sometimes meet by chance. So a stall must hold up many
- * requests, leave several without any response, or last much longer than any response outside the stalls.
- */
-function beyondChance(stalls: readonly SpanStall[], series: readonly Waits[]): readonly Stall[] {
-  if (stalls.length === 0) return [];
-  const ordinary = series.filter(({ from, to, responseUs }) =>
-    stalls.every(({ fromMs, toMs }) => to * 1_000 <= fromMs || from * 1_000 - responseUs.max / 1_000 > toMs),
-  );
-  const slowestMs = Math.max(0, ...ordinary.map(({ responseUs }) => responseUs.max / 1_000));
-  const waiting =
-    sumBy(ordinary, ({ longWaitsUs = emptyLogHistogram }) => countOf(longWaitsUs)) / Math.max(1, ordinary.length);
-  const abandonedIn = (fromMs: number, toMs: number): number =>
-    sumBy(series, ({ from, to, unansweredUs }) =>
-      unansweredUs && to * 1_000 > fromMs && from * 1_000 < toMs ? countOf(unansweredUs) : 0,
-    );
-  return stalls.filter(
-    ({ mostOverdue = Infinity, fromMs, toMs, longestWaitMs }) =>
-      mostOverdue >= manyOverdue + 4 * Math.sqrt(waiting) ||
-      Math.min(longestWaitMs, toMs - fromMs) > slowestMs * minTimesSlowest ||
-      abandonedIn(fromMs, toMs + longestWaitMs) >= minAbandoned,
-  );
-}
-
-function stallsIn({ series, usualMs }: StepWaits, endMs: number): readonly SpanStall[] {
-  const found: Stall[] = [];
-  /** A request that was sent at this time or later has received a response. */
-  let answeredMs = -Infinity;
-  for (const span of series) {
-    // After the load there are no new responses, so even a few hung requests would look like a stall.
-    if (span.from * 1_000 >= endMs) break;
-    const stall = stallIn(span);
-    // Silence is no stall if the target has since responded to a later request. The other users may just be thinking.
-    const isOver = (stall?.lastSentMs ?? Infinity) + resolutionMs < answeredMs;
-    // Skip normal wait times, so that they do not count as the start of a stall that follows them.
-    if (stall !== undefined && !isOver && stall.longestWaitMs > usualMs * 1.5) found.push(stall);
-    if (span.responseUs.counts.length > 0) answeredMs = span.from * 1_000 - span.responseUs.min / 1_000;
-  }
-  return joined(found)
-    .map((stall) => ({
-      ...stall,
-      toMs: Math.max(stall.toMs, stall.fromMs + resolutionMs),
-      longestWaitMs: longestWaitOf(stall, series),
-    }))
-    .filter(({ longestWaitMs }) => longestWaitMs >= usualMs * minTimesUsual);
-}
-
-function joined(parts: readonly Stall[]): readonly Stall[] {
-  const stalls: Stall[] = [];
-  for (const stall of parts.toSorted((one, other) => one.fromMs - other.fromMs)) {
-    const last = stalls.at(-1);
-    if (last === undefined || stall.fromMs > last.toMs + resolutionMs) stalls.push(stall);
-    else stalls[stalls.length - 1] = joinStalls(last, stall);
-  }
-  return stalls;
-}
-
-/** The requests of a stall may go on waiting long after it. */
-function longestWaitOf({ fromMs, toMs, longestWaitMs }: Stall, series: readonly Waits[]): number {
-  return series.reduce((longest, { from, to, longWaitsUs, unansweredUs }) => {
-    const waitMs = Math.max(longWaitsUs?.max ?? 0, unansweredUs?.max ?? 0) / 1_000;
-    return waitMs > longest && from * 1_000 - waitMs <= toMs && to * 1_000 - waitMs >= fromMs ? waitMs : longest;
-  }, longestWaitMs);
 }

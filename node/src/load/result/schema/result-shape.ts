@@ -3,7 +3,7 @@ import { region, requestFigures, scenario, subtotals } from './request-shapes.ts
 import { amount, bins, each, list, object, openEnum, optional, runMs, span, text, type TypeOf } from './values.ts';
 import { metric } from './metric-shapes.ts';
 import { connections, iterations, node, withoutMajority } from './node-shapes.ts';
-import { event, loadPeriod, outage, runPeriod, slowdown, stall } from './timeline-shapes.ts';
+import { episode, event, loadPeriod, outage, runPeriod, slowdown, stall } from './timeline-shapes.ts';
 import { finding, held, threshold, verdict } from './verdict-shapes.ts';
 import { dataUse } from './sent-shapes.ts';
 
@@ -176,6 +176,8 @@ export const resultShape = object({
   timeline: optional(list(runPeriod)),
   /** The events of the run, in chronological order. */
   events: optional(list(event)),
+  /** The gravest troubles of the target, in the order in which they began. Omitted if there are none. */
+  episodes: optional(list(episode)),
   /** In chronological order. Omitted if there are none. */
   stalls: optional(list(stall)),
   /** In chronological order. Omitted if there are none, and before version 4 of the rules. */

@@ -31,8 +31,17 @@ export const event = object({
 });
 export type RunEvent = TypeOf<typeof event>;
 
-export const stall = object({ ...span, longestWaitMs: amount });
-/** A span of run time in which at least a tenth of the requests got no response for much longer than usual. */
+export const episode = object({ ...each(text, 'code', 'subject'), ...span, figures: z.record(text, z.number()) });
+/** A span of run time in which the target was in trouble. The fields are those of a finding about the target. */
+export type ReportedEpisode = TypeOf<typeof episode>;
+
+export const stall = object({
+  ...span,
+  longestWaitMs: amount,
+  /** As in a finding. Present if the stall showed in one step, load or region. */
+  subject: optional(text),
+});
+/** A span of run time in which at least a tenth of its subject's requests got no response for much longer than usual. */
 export type Stall = TypeOf<typeof stall>;
 
 export const outage = object({

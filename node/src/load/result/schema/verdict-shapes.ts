@@ -88,7 +88,7 @@ export type ThresholdReport = TypeOf<typeof threshold>;
 
 const overload = object({
   cause: openEnum<'failures' | 'growth' | 'drops' | 'threshold'>(),
-  /** A clause such as "response times kept growing". */
+  /** A clause such as "requests piled up". */
   text,
 });
 /** Why the target could not sustain a rate. */

@@ -39,7 +39,7 @@ it.each([
 it('the headline and every format say it', async () => {
   const report = await reportOf(siteOf(4, 50), shortRamp);
   const rate = report.held!.ratePerSecond!;
-  const sentence = `highest rate that held was ${rate} iterations/s; beyond that, response times kept growing`;
+  const sentence = `highest rate that held was ${Number(rate.toPrecision(3))} iterations/s; beyond that, requests piled up`;
   expect(headlineOf(report).notes).toContain(`the ${sentence}`);
   for (const format of ['html', 'md', 'xml'] as const) expect(renderAs(format, report)).toContain(sentence);
   const [names, cells] = renderAs('csv', report)
@@ -76,12 +76,12 @@ it.each<[string, Site]>([
     '100 % of the requests failed',
     { responseMs: () => 5, answer: (...request) => ({ status: request.join().includes('/bad') ? 404 : 200 }) },
   ],
-  ['response times kept growing', { responseMs: (atMs, request) => (request.includes('/bad') ? atMs / 10 : 5) }],
+  ['requests piled up', { responseMs: (atMs, request) => (request.includes('/bad') ? atMs / 10 : 5) }],
   ['of the iterations could not start', { responseMs: (_, request) => (request.includes('/bad') ? 900 : 5) }],
 ])('names the other load in which %s', async (text, site) => {
   const other = `{ name: bad, load: { model: rps, target: 10, duration: 8s, maxInFlight: 8 }, steps: [${step('bad')}] }`;
   const { held } = await reportOf(site, '{ model: rps, stages: [{ target: 10, duration: 8s }] }', {
     scenarios: `[{ name: good, steps: [${step('good')}] }, ${other}]`,
   });
-  expect(held!.limit!.text).toContain(`${text} in the load of "bad"`);
+  expect(held!.limit!.text).toContain(`${text} in load "bad"`);
 });

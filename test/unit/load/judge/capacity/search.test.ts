@@ -68,7 +68,9 @@ describe('the search finds within 10 % the capacity of', () => {
       plan: { load: '{ model: concurrent }', scenarios },
     });
     expectFound(capacity, 25);
-    expect(sentenceOf(capacity)).toMatch(/^the target holds 2[\d.]+ iterations\/s \(7[\d.]+ requests\/s\); at /);
+    expect(sentenceOf(capacity)).toMatch(
+      /^the target holds 2[\d.]+ iterations\/s \(7[\d.]+ requests\/s\), with p95 .*; at /,
+    );
   });
 
   it('a target with a threshold that fails long before its queue grows', { tags: 'long' }, async () => {
@@ -118,9 +120,11 @@ describe('the search', () => {
   it('says if the maximum held, or even the lowest rate failed', { tags: 'long' }, async () => {
     const held = await searchAgainst(siteOf(4, 50), { max: 25, min: 10 });
     expect(steps(held)).toEqual(['10 held', '20 held', '25 held', '25 held']);
-    expect(sentenceOf(held)).toBe('the target holds at least 25 iterations/s, which is --max');
+    expect(sentenceOf(held)).toMatch(
+      /^the target holds at least 25 iterations\/s, which is --max, with p95 7\d\.\d ms and p99 7\d\.\d ms$/,
+    );
     expect(sentenceOf(await searchAgainst(siteOf(1, 200), { max: 100 }))).toBe(
-      'even the lowest rate failed: at 10/s, response times kept growing',
+      'even the lowest rate failed: at 10/s, requests piled up',
     );
   });
 

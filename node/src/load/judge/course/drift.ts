@@ -1,0 +1,76 @@
+import { sumBy } from '../../../lib/sum.ts';
+import { during, partsOf, timeOf, total } from './division.ts';
+import { type Episode, minResponses, type Subject } from './episode.ts';
+import { medianMs, percentileMs, type Points } from './points.ts';
+import { middle } from './times.ts';
+
+/** Fewer parts cannot tell a line from a jump, and more only cost time. A rise must cover the last few. */
+const partCount = { min: 10, max: 24, rising: 4 };
+/** The smaller a rise is, the straighter it must be, because a level that wanders also rises for a while. */
+const clearRises = [
+  { ratio: middle.ratio, timesError: 6 },
+  { ratio: 1.3, timesError: 15 },
+];
+/** A line from the start is the simpler story, so it may fit this much worse than one that begins later. */
+const startBonus = 1.3;
+/** The error of the line must be below this share of that of the best jump. */
+const maxErrorOfJump = 0.9;
+/** From one third to the next, a line rises by a third of its height. A steady rise must make at least this share. */
+const minRiseInThird = 0.15;
+
+interface Fit {
+  readonly fromMs: number;
+  readonly usualMs: number;
+  readonly slowMs: number;
+  /** The typical relative distance between the medians and the fitted curve. */
+  readonly error: number;
+}
+
+/** The median alone jumps between the times of quick and slow steps, so the fit takes the geometric mean of these percentiles. */
+const fitted = [10, 30, 50, 70, 90];
+const levelMs = (points: Points): number =>
+  Math.exp(sumBy(fitted, (each) => Math.log(percentileMs(points, each))) / fitted.length);
+
+/** Returns an episode if the median rose along a line until the end. Each point must have times. */
+export function driftIn(points: Points, subject: Subject): Episode | null {
+  const parts = partsOf(points, Math.min(partCount.max, Math.floor(total(points, 'timed') / minResponses)));
+  if (parts.length < partCount.min || medianMs(parts.at(-1)!) < medianMs(parts[0]!) + middle.riseMs) return null;
+  const [times, valuesMs, { toMs }] = [parts.map(timeOf), parts.map(levelMs), timeOf(points)];
+  /** Fits a curve that is flat, and then rises from 0 to 1 in the given shape, for each possible start of the rise. */
+  const fitsOf = (shape: (progress: number) => number): readonly Fit[] =>
+    times.map(({ fromMs }) => {
+      const heights = times.map((time) => shape(Math.max(0, (time.fromMs + time.toMs) / 2 - fromMs) / (toMs - fromMs)));
+      return { fromMs, ...fitLine(heights, valuesMs) };
+    });
+  const bestOf = (fits: readonly Fit[]): Fit => fits.reduce((best, fit) => (fit.error < best.error ? fit : best));
+  const lines = fitsOf((progress) => progress).slice(0, -partCount.rising);
+  const { fromMs, usualMs, slowMs, error } =
+    lines[0]!.error < startBonus * bestOf(lines).error ? lines[0]! : bestOf(lines);
+  const rise = Math.log(slowMs / usualMs);
+  const isClear = clearRises.some(({ ratio, timesError }) => rise >= Math.max(Math.log(ratio), timesError * error));
+  if (!isClear || error > maxErrorOfJump * bestOf(fitsOf(Math.sign).slice(1)).error) return null;
+  const [usual, worst] = [parts.slice(0, partCount.rising).flat(), parts.slice(-partCount.rising).flat()];
+  // The ends of the line may lie beyond all that was measured.
+  const rising = parts.filter((part) => part[0]!.fromMs >= fromMs);
+  const figures = { usualMs: medianMs(rising[0]!), slowMs: medianMs(rising.at(-1)!) };
+  const [early, mid, late] = partsOf(during(subject.points, { fromMs, toMs }), 3).map(medianMs);
+  const isSteady =
+    Math.min(mid! - early!, late! - mid!) > minRiseInThird * Math.max(figures.slowMs - figures.usualMs, late! - early!);
+  if (!isSteady || figures.slowMs < figures.usualMs * clearRises.at(-1)!.ratio) return null;
+  return { code: 'target_slowing', subject, fromMs, toMs, usual, worst, figures };
+}
+
+/** Least squares with relative errors, because longer times vary more. */
+function fitLine(heights: readonly number[], valuesMs: readonly number[]): Omit<Fit, 'fromMs'> {
+  const weighted = (of: (height: number, ms: number) => number): number =>
+    sumBy(valuesMs, (ms, at) => of(heights[at]!, ms) / ms ** 2);
+  const weight = weighted(() => 1);
+  const [meanHeight, meanMs] = [weighted((height) => height) / weight, weighted((_, ms) => ms) / weight];
+  const riseMs =
+    weighted((height, ms) => (height - meanHeight) * ms) / weighted((height) => (height - meanHeight) ** 2);
+  const startMs = meanMs - riseMs * meanHeight;
+  const squares = weighted((height, ms) => (startMs + riseMs * height - ms) ** 2);
+  // A steep line may begin below zero.
+  const usualMs = Math.max(startMs, Math.min(...valuesMs) / 2);
+  return { usualMs, slowMs: startMs + riseMs, error: Math.sqrt(squares / (valuesMs.length - 2)) };
+}

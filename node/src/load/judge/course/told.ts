@@ -1,0 +1,88 @@
+import { groupBy } from '../../../lib/collections.ts';
+import { sumBy } from '../../../lib/sum.ts';
+import type { TimeSpan } from '../../result/rates.ts';
+import { overlap, timeOf, widened } from './division.ts';
+import {
+  type Episode,
+  harmOf,
+  idOf,
+  isBrief,
+  isStall,
+  lastsToEnd,
+  periodMsOf,
+  reachOf,
+  type Subject,
+} from './episode.ts';
+import { recoveryMs, sufferedAlone } from './good-news.ts';
+
+/** An episode that gets a sentence. It stands for all recurrences of its trouble. */
+export interface Incident extends Episode {
+  /** Whether the other parts of the same kind were seen to be well. */
+  readonly isAlone: boolean;
+  /** Whether the trouble went on until the end of the load, or until now. */
+  readonly isOpen: boolean;
+}
+
+/** Enough for three troubles and a consequence. The table of episodes has the rest. */
+const maxIncidents = 4;
+
+/**
+ * Chooses the gravest troubles, in the order in which they began. Stalls have a sentence of their own, and so do the
+ * `others`, which limit a recovery all the same.
+ */
+export function incidentsOf(
+  episodes: readonly Episode[],
+  subjects: readonly Subject[],
+  others: readonly TimeSpan[],
+): readonly Incident[] {
+  const groups = groupBy(
+    episodes.filter((each) => !isStall(each)),
+    ({ code, subject, worst }) =>
+      `${code === 'target_slow' && isBrief(worst) ? 'target_slow_tail' : code} ${idOf(subject)}`,
+  );
+  const told = [...groups.values()]
+    .flatMap(byPhase)
+    .map((group) => ({ group, harm: sumBy(group, harmOf) }))
+    .sort((one, other) => other.harm - one.harm)
+    .map(({ group }) => group);
+  // What began first may be the cause of all the rest, however little harm it did itself.
+  const first = told.find(
+    ([each]) => each === episodes.find((early) => overlap(widened(early, periodMsOf(early)), told[0]![0]!)),
+  );
+  const chosen = [...new Set([...(first ? [first] : []), ...told])]
+    .slice(0, maxIncidents)
+    .sort(([one], [other]) => episodes.indexOf(one!) - episodes.indexOf(other!));
+  return chosen.map((group) => {
+    const [worst, last, time] = [worstOf(group), group.at(-1)!, timeOf(group)];
+    const { subject } = worst;
+    const endMs = reachOf(last).toMs;
+    const troubles = [
+      ...chosen.filter((each) => each !== group).map((each) => timeOf(each.map(reachOf))),
+      ...episodes.filter(isStall),
+      ...others,
+    ];
+    const nextMs = Math.min(...troubles.flatMap(({ fromMs, toMs }) => (toMs > endMs ? fromMs : [])));
+    const recoveredAtMs = recoveryMs(group, nextMs, subjects);
+    const figures = {
+      ...worst.figures,
+      ...(recoveredAtMs !== null && { recoveredAtMs }),
+      ...(group.length > 1 && { occurrences: group.length, firstFromMs: time.fromMs, lastToMs: time.toMs }),
+    };
+    return {
+      ...worst,
+      figures,
+      isAlone: sufferedAlone(subject, worst, subjects) && sufferedAlone(subject, time, subjects),
+      isOpen: lastsToEnd(last),
+    };
+  });
+}
+
+const worstOf = (group: readonly Episode[]): Episode =>
+  group.map((each) => ({ each, harm: harmOf(each) })).reduce((most, next) => (next.harm > most.harm ? next : most))
+    .each;
+
+/** Two or three adjoining episodes are phases of one trouble, such as an outage and a partial recovery, and no recurrences. */
+function byPhase(group: readonly Episode[]): readonly (readonly Episode[])[] {
+  const adjoins = group.some((each, at) => each.fromMs === group[at - 1]?.toMs);
+  return adjoins && group.length < maxIncidents ? group.map((each) => [each]) : [group];
+}

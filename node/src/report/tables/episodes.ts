@@ -1,0 +1,45 @@
+import { clockTime, formatCount, formatMs, formatShare } from '../../lib/text/format-number.ts';
+import { roundRate, subjectWords } from '../../load/judge/findings/course-words.ts';
+import type { ReportedEpisode, RunReport } from '../../load/result/schema/report.ts';
+import { type Column, figure, type Table, tableOf, text } from './table.ts';
+
+const names: Readonly<Record<string, string>> = {
+  target_overloaded: 'overloaded',
+  target_saturated: 'levelled off',
+  target_capped: 'capped',
+  target_failing: 'failing',
+  target_slowing: 'steadily slower',
+  target_slow: 'slow',
+  target_slow_tail: 'slow tail',
+  target_slow_start: 'slow start',
+  target_stalled: 'stalled',
+};
+
+function timeText({ code, figures: { slowMs, longestWaitMs, percentile } }: ReportedEpisode): string {
+  if (longestWaitMs !== undefined) return `max ${formatMs(longestWaitMs)}`;
+  return slowMs === undefined ? '' : `p${percentile ?? (code === 'target_overloaded' ? 95 : 50)} ${formatMs(slowMs)}`;
+}
+
+/** Lists the episodes of a run, with the figures that its sentences quote. */
+export function episodeTable(report: RunReport): Table {
+  const { episodes = [] } = report;
+  const column = (title: string, name: string, format: (value: number) => string): Column<ReportedEpisode> =>
+    figure(title, ({ figures }) => (name in figures ? format(figures[name]!) : ''));
+  const columns: readonly Column<ReportedEpisode>[] = [
+    text('Trouble', ({ code }) => names[code] ?? code),
+    text('Where', ({ subject }) => subjectWords(subject, report) ?? 'the run'),
+    figure('From', ({ fromMs }) => clockTime(fromMs)),
+    figure('To', ({ toMs }) => clockTime(toMs)),
+    column('Users', 'users', formatCount),
+    column('Offered/s', 'offeredPerSecond', roundRate),
+    column('Served/s', 'servedPerSecond', roundRate),
+    column('Failed', 'failedShare', (share) => formatShare(share, 1)),
+    figure('Time', timeText),
+    column('Usually', 'usualMs', formatMs),
+  ];
+  return tableOf(
+    'Episodes',
+    episodes,
+    columns.filter(({ cell }) => episodes.some(cell)),
+  );
+}
