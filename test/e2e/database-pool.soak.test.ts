@@ -57,11 +57,9 @@ it(
     const { api } = cluster.members.find(({ id }) => id !== leader)!;
     const expectExplanation = async (): Promise<void> => {
       const verdict = await page.locator('.verdict').textContent();
-      expect(verdict).toMatch(
-        /p95 response time in scenario "readers" after the first 3.0 s was .*, but must be below 200 ms/,
-      );
-      expect(verdict).toMatch(/while "export" ran, step "readers \/ read an article" slowed .* "pool" explains \d+ %/);
-      await page.getByText('limit: p95 < 200 ms from 3.0 s').first().waitFor();
+      expect(verdict).toMatch(/p95 response time in scenario "readers" from 0:03 on was .*, but must be below 200 ms/);
+      expect(verdict).toMatch(/while load "export" ran, step "read an article" slowed .* "pool" explains \d+ %/);
+      await page.getByText('limit: p95 < 200 ms from 0:03').first().waitFor();
       const charts = ['p95 of each scenario', 'Where the server spent its time', 'poolWaiting'];
       // The details of a step, further up, have a chart of the same name.
       const boxes = await Promise.all(charts.map((name) => page.getByRole('img', { name }).last().boundingBox()));

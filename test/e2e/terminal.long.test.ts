@@ -46,14 +46,14 @@ const stopAtFailure = 'thresholds: [{ metric: failedRequests, expect: count < 1,
 
 /** Every part of the view but the charts, from top to bottom, after responses have arrived. */
 const wholeView =
-  /^結果 shop · .*\nrunning [█░]+ .* of 5 min 0 s\n[^]*^now .*\/s[^]*^whole run .*\ds?m?s\n[^]*^errors[^]*^nodes[^]*^(IN PROGRESS|FAILING)/m;
+  /^結果 shop · .*\nrunning [█░]+ .* of 5:00\n[^]*^now .*\/s[^]*^whole run .*\ds?m?s\n[^]*^errors[^]*^nodes[^]*^(IN PROGRESS|FAILING)/m;
 /** A busy machine may spoil the verdict, whose reasons then take the place of the charts. */
 const inCharts = ({ source }: RegExp): RegExp => new RegExp(`${source}|^verdict (?:DEGRADED|GENERATOR|TARGET)`, 'm');
 const charts = inCharts(/^requests completed per second +time +now +whole run\n[^]*^response time, p99/);
 const answering = /^\d+ iterations? in flight/m;
 const partsOfView = /^running [█░]|completed per second|┤|^IN PROGRESS|^FAILING|^now /m;
 /** A progress bar whose row has exactly this width. */
-const barOf = (columns: number): RegExp => new RegExp(`^(?=running [█░]+ .* of 5 min 0 s$).{${columns - 1}}$`, 'm');
+const barOf = (columns: number): RegExp => new RegExp(`^(?=running [█░]+ .* of 5:00$).{${columns - 1}}$`, 'm');
 
 async function startRun(context: TestContext, terminal: Terminal): ReturnType<typeof startTarget> {
   const target = await startTarget(context);

@@ -1,4 +1,4 @@
-import { formatRunTime } from '../lib/text/format-number.ts';
+import { clockTime } from '../lib/text/format-number.ts';
 import { exactValue } from '../load/judge/findings/thresholds.ts';
 import type { RunReport, ThresholdCondition, ThresholdReport } from '../load/result/schema/report.ts';
 import type { Color } from './series-colors.ts';
@@ -22,7 +22,7 @@ const maxLimits = 4;
 export function limitOf({ limit, unit, passed }: ThresholdReport, condition: ThresholdCondition): Limit {
   const { statistic, operator, fromMs = 0, toMs = Infinity } = condition;
   const window =
-    (fromMs > 0 ? ` from ${formatRunTime(fromMs)}` : '') + (toMs < Infinity ? ` until ${formatRunTime(toMs)}` : '');
+    (fromMs > 0 ? ` from ${clockTime(fromMs)}` : '') + (toMs < Infinity ? ` until ${clockTime(toMs)}` : '');
   return {
     fromMs,
     toMs,

@@ -21,7 +21,7 @@ const summaryOf = (report: RunReport): string => renderReport(report, { color: f
 describe('the headline', () => {
   it('has the measured value beside the limit', () => {
     expect(headlineOf(windowed).reason).toBe(
-      '1 of 1 threshold failed: the p95 response time in step "read" from 10.0 s until 30.0 s was 80.0 ms, but must be below 50 ms',
+      '1 of 1 threshold failed: the p95 response time in step "read" from 0:10 until 0:30 was 80.0 ms, but must be below 50 ms',
     );
     expect(headlineOf(judgedBy('metric: iterations, scenario: export, expect: count >= 2000')).reason).toContain(
       'the number of iterations in scenario "export" was 20, but must be at least 2,000',

@@ -59,7 +59,7 @@ describe('the verdict with several loads', () => {
     ]);
     expect(report.verdict).toMatchObject({
       kind: 'valid',
-      notes: [expect.stringMatching(/node b .* 4.0 s.* overlapped/)],
+      notes: [expect.stringMatching(/node b .* 0:04.* overlapped/)],
     });
   });
 
@@ -92,7 +92,7 @@ describe('reports of several loads', () => {
     const slow = periods.filter((period) => lines[0]!.measure(period)! > 50);
     expect([slow[0]!.fromMs, slow.at(-1)!.toMs]).toEqual([20_000, 30_000]);
     expect(lanes[2]!.path).toMatch(/^M500 .*H750V1000z$/);
-    expect(summaryOf(mixedInput())).toMatch(/export +________████____ +20 s to 30 s/);
+    expect(summaryOf(mixedInput())).toMatch(/export +________████____ +0:20 to 0:30/);
   });
 
   it('call hung requests a stall only while their own load is on', () => {

@@ -46,7 +46,7 @@ describe('a failed run with many findings', () => {
     expect(texts(report, '.verdict > :is(h2, p), .verdict dl > *')).toEqual([
       expect.stringMatching(/^Failed: .*p95 response time was 80/),
       'Why',
-      expect.stringMatching(/^From 20.0 s to 30.0 s, while "export" ran.*"pool" explains 100 %/),
+      expect.stringMatching(/^From 0:20 to 0:30, while load "export" ran.*"pool" explains 100 %/),
       'Measurement',
       expect.stringMatching(/^Cannot be trusted \(generator-limited\).*\.Sent late\.No CPU\.$/),
     ]);
@@ -59,13 +59,13 @@ describe('a failed run with many findings', () => {
 
   it('has the same parts in Markdown', () => {
     expect(renderAs('md', report)).toMatch(
-      /below 50 ms\*\*\n\n\*\*Why:\*\* From 20.*\n\n\*\*Measurement:\*\* Cannot be .*\n\n- Sent late.\n- No CPU.\n\n<details><summary>4 more details/,
+      /below 50 ms\*\*\n\n\*\*Why:\*\* From 0:20.*\n\n\*\*Measurement:\*\* Cannot be .*\n\n- Sent late.\n- No CPU.\n\n<details><summary>4 more details/,
     );
   });
 
   it('ends with them in a terminal, below the other findings', () => {
     expect(renderReport(report, { color: false, width: 300 })).toMatch(
-      /\nnote: read late\n[^]*\n\nFAILED: .*\nWHY: from 20.*\nGENERATOR-LIMITED: .*\n {2}- sent late\n {2}- no CPU$/,
+      /\nnote: read late\n[^]*\n\nFAILED: .*\nWHY: from 0:20.*\nGENERATOR-LIMITED: .*\n {2}- sent late\n {2}- no CPU$/,
     );
   });
 });

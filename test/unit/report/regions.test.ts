@@ -135,7 +135,7 @@ describe('a region that fails while the others are served', () => {
     } as const;
     expect(buildReport({ ...input, nodes: [lost, ...input.nodes] }).outages).toBeUndefined();
     expect(summaryOf(buildReport({ ...input, nodes: input.nodes.with(0, lost) }))).toMatch(
-      /region asia was out of contact from 9.0 s to 20.0 s, while the target served us/i,
+      /region asia was out of contact from 0:09 to 0:20, while the target served us/i,
     );
   });
 });

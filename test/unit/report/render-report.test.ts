@@ -42,8 +42,8 @@ describe('the verbose text report', () => {
   it.each([3_000, 3_020])('names no empty span for a node that was lost from 3,000 to %i ms', (toMs) => {
     const nodes = [node('a', { fired: 90 }, { state: 'lost', lost: { fromMs: 3_000, toMs, arrivals: 4 } })];
     const shown = text(input({ nodes }), 200);
-    expect(shown).toContain('node a was lost: no measurements after 3.0 s (4 planned iterations)');
-    expect(shown).not.toContain('3.0 s to 3.0 s');
+    expect(shown).toContain('node a was lost: no measurements after 0:03 (4 planned iterations)');
+    expect(shown).not.toContain('0:03 to 0:03');
   });
 
   it('blames no duration for iterations that did not fit, because stages may have ended the run', () => {
@@ -56,8 +56,8 @@ describe('the verbose text report', () => {
     const spans = [span, ...Array.from({ length: 11 }, () => ({ ...span, arrivals: null }))];
     const lines = text(input({ withoutMajority: spans }), 200).split('\n');
     const at = lines.indexOf('no leader with a majority of the nodes');
-    expect(lines[at + 1]).toMatch(/^ {2}6\.2 s to 12\.1 s: .*from 7\.7 s on \(4,400 /);
-    expect(lines[at + 2]).toMatch(/^ {2}6\.2 s to 12\.1 s: .*from 7\.7 s on$/);
+    expect(lines[at + 1]).toMatch(/^ {2}0:06 to 0:12: .*from 0:07 on \(4,400 /);
+    expect(lines[at + 2]).toMatch(/^ {2}0:06 to 0:12: .*from 0:07 on$/);
     expect(lines[at + 11]).toContain('2 more times');
   });
 
@@ -72,9 +72,9 @@ describe('the verbose text report', () => {
     const run = { ...input().run, durationMs: 5_400, ended: 'stopped' };
     const page = text(input({ run }), 200);
     expect(page).toContain('5.4 s of 20.0 s  ·  stopped');
-    expect(page).toContain('VALID UNTIL IT WAS STOPPED at 5.4 s of 20.0 s');
+    expect(page).toContain('VALID UNTIL IT WAS STOPPED at 0:05 of 0:20');
     expect(page).toContain('  planned until the stop 2,000 = 2,000 started');
-    expect(text({ ...degradedInput(), run }, 200)).toContain('DEGRADED, AND STOPPED at 5.4 s of 20.0 s');
+    expect(text({ ...degradedInput(), run }, 200)).toContain('DEGRADED, AND STOPPED at 0:05 of 0:20');
   });
 
   it('says what the percentiles do not include: requests without a response, unanswered iterations', () => {
@@ -213,7 +213,7 @@ describe('the verbose text report', () => {
   it('tells how the load was redistributed if the nodes are too old to report events', () => {
     const { events: _, ...older } = buildReport(degradedInput());
     expect(renderReport(older, { width: 100, color: false, verbose: true })).toContain(
-      'events\n  at 13.9 s: node b is not connected',
+      'events\n  at 0:13: node b is not connected',
     );
   });
 
@@ -278,7 +278,7 @@ describe('the verbose text report', () => {
     const lost = { fromMs: 10_000, toMs: 20_000, arrivals: 1_000 };
     const nodes = [node('a', { fired: 1_000, answered: 1_000 }, { state: 'aborted', lost })];
     const begun = text(input({ run, nodes }), 200);
-    expect(begun).toMatch(/ {2}- node a: .* from 10\.0 s to 20\.0 s \(1,000 planned iterations\)/);
+    expect(begun).toMatch(/ {2}- node a: .* from 0:10 to 0:20 \(1,000 planned iterations\)/);
     expect(begun).toContain('planned 2,000 = 1,000 started + 0 dropped + 0 not started + 1,000 lost');
   });
 });

@@ -44,7 +44,7 @@ it.each([
 ])('the headline of a run that %s names missing regions and changes of the load', (_, report, tone) => {
   const loadChanges = [{ fromMs: 4_000, durationMs: 9_000, ratePerSecond: 100, workers: null }];
   const { headline } = overviewOf({ ...report, missingRegions: ['asia', 'west'], loadChanges });
-  expect(headline.reason).toContain('no load came from regions asia, west, and the load was changed at 4');
+  expect(headline.reason).toContain('no load came from regions asia, west, and the load was changed at 0:04');
   expect(headline.tone).toBe(tone);
 });
 

@@ -7,7 +7,7 @@ import type { Plan } from '../../load/plan/plan.ts';
 import { type Schedule, schedulesOf } from '../../load/plan/schedules.ts';
 import { arrivalTimeMs } from '../../load/schedule/arrivals.ts';
 import { awaitedLoads } from '../../load/schedule/chains.ts';
-import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatCounted } from '../../lib/text/format-number.ts';
 import { sparkline } from '../../report/text/layout.ts';
 import { clip } from '../../report/text/width.ts';
 import { printJson, printLine } from '../output.ts';
@@ -50,7 +50,7 @@ function plotLoads(schedules: readonly Schedule[]): readonly string[] {
   const nameOf = (at: number): string =>
     rows.length === 1 ? '' : `  ${clip(visibleText(schedules[at]!.name), nameWidth)}`;
   const legend = rows.some((row) => row.includes(maybeOn)) ? `  ${maybeOn} until its iterations end` : '';
-  return [...rows.map((row, at) => row + nameOf(at)), `0 s${formatRunTime(lengthMs).padStart(plotWidth - 3)}${legend}`];
+  return [...rows.map((row, at) => row + nameOf(at)), `0:00${clockTime(lengthMs).padStart(plotWidth - 4)}${legend}`];
 }
 
 function lastPlottedMs(schedule: Schedule): number {

@@ -2,7 +2,7 @@ import { sum } from '../../lib/sum.ts';
 import { isLowerBound } from '../../load/judge/figures/times.ts';
 import { worstFailures } from '../../load/judge/figures/undiluted.ts';
 import { type Bins, binStartMs, type RunPeriod } from '../../load/result/schema/report.ts';
-import { formatCount, formatMs, formatRate, formatShare, shortTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';
 import type { Size } from './screen.ts';
 import { percentileSeries, series, type Series, valueIn } from '../../report/series.ts';
@@ -55,7 +55,7 @@ export function timeCharts(timeline: readonly RunPeriod[], durationMs: number, s
     const atMs = (first + Math.floor((column * seconds) / columns)) * 1_000;
     return timeline.findLast(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs);
   });
-  const [from, to] = [shortTime(first * 1_000), shortTime((first + seconds) * 1_000)];
+  const [from, to] = [clockTime(first * 1_000), clockTime((first + seconds) * 1_000)];
   const axis = `${' '.repeat(scaleWidth + 1)}${from}${to.padStart(columns - from.length)}`;
   return [...barChart(rate, periods, height), ...barChart(responseTime, periods, height), [span(axis, 'dim')]];
 }

@@ -7,7 +7,7 @@ import { caveatOf, listedThresholds } from '../../load/judge/findings/thresholds
 import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import type { NodeReport, RunReport, UsageReport } from '../../load/result/schema/report.ts';
-import { formatCount, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import { wrap, toneColors } from '../../report/text/layout.ts';
 import { shorten } from '../../report/text/width.ts';
 import { compactMs } from './charts.ts';
@@ -278,7 +278,7 @@ const maxEventsShown = 4;
 
 function latestEvents(report: RunReport): Content {
   const latest = eventsOf(report).slice(-maxEventsShown).reverse();
-  return { title: 'Latest events', items: latest.map(({ atMs, text }) => `at ${formatRunTime(atMs)}: ${text}`) };
+  return { title: 'Latest events', items: latest.map(({ atMs, text }) => `at ${clockTime(atMs)}: ${text}`) };
 }
 
 /** A table that leaves out steps is worth its rows only if it shows this many. */

@@ -6,7 +6,7 @@ import { iterationsText, stageText } from '../../load/judge/findings/setup-teard
 import { failedThresholdCount } from '../../load/judge/findings/thresholds.ts';
 import { isDoubtful, isUnlimited, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
-import { formatCount, formatCounted, formatRate, formatRunTime, shortTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatCount, formatCounted, formatRate, shortTime } from '../../lib/text/format-number.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';
 import { perSecond } from '../../report/series.ts';
 import { formatTime } from '../../report/content/figures.ts';
@@ -31,12 +31,12 @@ export const hasStarted = ({ elapsedMs, iterations }: RunProgress): boolean => e
 
 export const hasEnded = ({ state }: RunProgress): boolean => state === 'finished' || state === 'aborted';
 
-/** Returns, for example, "10.2 s of 20 s" or "120 of 500 iterations". */
+/** Returns, for example, "0:10 of 0:20" or "120 of 500 iterations". */
 export function timeText({ elapsedMs, durationMs, iterations, plannedIterations }: RunProgress): string {
   if (plannedIterations !== undefined)
     return iterationsText(iterations.answered + iterations.failed, plannedIterations);
-  if (isUnlimited(durationMs)) return formatRunTime(elapsedMs);
-  return `${formatRunTime(Math.min(elapsedMs, durationMs))} of ${shortTime(durationMs)}`;
+  if (isUnlimited(durationMs)) return clockTime(elapsedMs);
+  return `${clockTime(Math.min(elapsedMs, durationMs))} of ${clockTime(durationMs)}`;
 }
 
 /** Returns an alarm if no node sends load or the target does not respond, and otherwise null. */

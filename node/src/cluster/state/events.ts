@@ -1,4 +1,4 @@
-import { formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatRunTime } from '../../lib/text/format-number.ts';
 import { stopEvent } from '../../load/aggregate/live-run.ts';
 import type { RunEvent } from '../../load/result/schema/report.ts';
 import { brakedRun } from './braked-run.ts';
@@ -40,7 +40,7 @@ function tableEvents({ agents, changes, tables }: Run): readonly RunEvent[] {
       const joined = tables[tables.findLastIndex((table, at) => at < index && !table.slots.includes(key)) + 1]!;
       return Math.max(joined.fromMs, ((byAgent(agents).get(key)?.lastInterval ?? Infinity) + 1) * 1_000);
     });
-    const text = `${reason}; the others take over at ${formatRunTime(atMs)}`;
+    const text = `${reason}; the others take over at ${clockTime(atMs)}`;
     const shutdowns = reason.split('; ').filter((part) => part.endsWith(shuttingDownText));
     const isGraceful = shutdowns.length >= new Set(gone).size;
     return { atMs: Math.min(atMs, ...endsMs), kind: 'nodeLost', text, ...(isGraceful && { graceful: true }) };

@@ -50,7 +50,7 @@ export function formatBytes(bytes: number): string {
   return `${unit === 0 ? String(value) : threeDigits(value)} ${byteUnits[unit]!}`;
 }
 
-/** Formats a run time: below two minutes in tenths of a second, then in hours, minutes and seconds. */
+/** Formats a length of time: below two minutes in tenths of a second, then in hours, minutes and seconds. */
 export function formatRunTime(ms: number): string {
   const seconds = ms / 1_000;
   if (seconds < 120) return `${seconds.toFixed(1)} s`;
@@ -59,16 +59,20 @@ export function formatRunTime(ms: number): string {
   return `${hours > 0 ? `${hours} h ` : ''}${minutes} min ${rest} s`;
 }
 
-/** Formats a run time without a trailing ".0": 20 s, 10.2 s, 2 min 5 s. */
+/** Formats a length of time without a trailing ".0": 20 s, 10.2 s, 2 min 5 s. */
 export const shortTime = (ms: number): string =>
   ms < 120_000 ? `${Number((ms / 1_000).toFixed(1))} s` : formatRunTime(ms);
 
-/** Formats a run time like a clock: 0:05, 12:30, 1:02:03. */
+/** Formats a point in time of a run like a clock: 0:05, 12:30, 1:02:03. */
 export function clockTime(ms: number): string {
   const seconds = Math.floor(ms / 1_000);
   const two = (part: number): string => String(Math.floor(part) % 60).padStart(2, '0');
   const hours = Math.floor(seconds / 3_600);
   return `${hours > 0 ? `${hours}:${two(seconds / 60)}` : Math.floor(seconds / 60)}:${two(seconds)}`;
 }
+
+/** Formats a part of a run: 0:05 to 0:20. A part within one second is shown as that whole second. */
+export const clockSpan = (fromMs: number, toMs: number): string =>
+  `${clockTime(fromMs)} to ${clockTime(Math.max(toMs, fromMs + 1_000))}`;
 
 export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

@@ -45,7 +45,10 @@ export function verdictsOf(
       allSteps: measured.stepsOfLoads[at]!,
     }),
     ...allowedTime((input.timeline.loads?.[at] ?? []).map(loadPeriodOf)),
-    ...(all.length > 1 && { name: load.schedule.name }),
+    ...(all.length > 1 && {
+      name: load.schedule.name,
+      scenarioNames: load.schedule.scenarios.map((each) => input.plan.scenarios[each]!.name),
+    }),
     ...(input.run.ended === 'completed' && { schedule: load.schedule }),
   }));
   const loads = input.loads.map((load, at): LoadReport => {

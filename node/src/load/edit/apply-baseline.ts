@@ -72,7 +72,7 @@ function conditionOf(threshold: BaselineThreshold, baseline: RunReport, say: Pro
   const found = baselineValue(threshold, baseline);
   if (typeof found === 'string') {
     const names = [threshold.scenario, threshold.step, threshold.region].filter((name) => name !== undefined);
-    const where = names.length === 0 ? '' : ` of ${names.join(' / ')}`;
+    const where = names.length === 0 ? '' : ` of ${[...new Set(names)].join(' / ')}`;
     say(`skipping threshold ${position + 1} (${metric} ${statistic}${where}): ${found}`, 'warning');
     return null;
   }

@@ -1,5 +1,5 @@
 import { sumBy } from '../../lib/sum.ts';
-import { formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
+import { clockSpan, clockTime, formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import type { Finding, RunReport } from '../result/schema/report.ts';
 import { neverBeganReasons } from './chained-loads.ts';
@@ -89,7 +89,7 @@ function missingNodeReasons(judged: VerdictInput): readonly Finding[] {
     reasons.push(
       found(
         'node_out_of_contact',
-        `contact with node ${node} was lost: its measurements end at ${inSeconds(sinceMs)}`,
+        `contact with node ${node} was lost: its measurements end at ${clockTime(sinceMs)}`,
         { sinceMs },
         { subject: `node:${node}` },
       ),
@@ -103,7 +103,7 @@ function missingNodeReasons(judged: VerdictInput): readonly Finding[] {
     if (toMs > fromMs || (arrivals ?? 0) > 0) {
       const planned = arrivals === null ? '' : ` (${formatCounted(arrivals, 'planned iteration')})`;
       const event = state === 'aborted' ? `node ${node}` : `node ${node} was lost`;
-      reasons.push(found('node_lost', `${event}: ${lostTimeText(lost, inSeconds)}${planned}`, figures, where));
+      reasons.push(found('node_lost', `${event}: ${lostTimeText(lost)}${planned}`, figures, where));
     } else if (inFlight > 0 && !run.incomplete) {
       reasons.push(
         found(
@@ -182,8 +182,8 @@ function majorityReasons(run: RunReport['run'], spans: RunReport['withoutMajorit
       arrivals === null || arrivals === 0 ? '' : `, although ${formatCount(arrivals)} ${were(arrivals)} planned`;
     return found(
       'no_majority',
-      `there was no leader with a majority of the nodes from ${inSeconds(agreedMs)} to ${inSeconds(toMs)} of the run: ` +
-        `no iterations could start from ${inSeconds(fromMs)} on${planned}`,
+      `there was no leader with a majority of the nodes from ${clockSpan(agreedMs, toMs)}: ` +
+        `no iterations could start from ${clockTime(fromMs)} on${planned}`,
       { times: 1, ...(arrivals !== null && { iterations: arrivals }) },
       { fromMs: Math.max(0, fromMs), toMs: Math.max(0, toMs) },
     );

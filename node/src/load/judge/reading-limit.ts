@@ -8,6 +8,7 @@ import type { Step } from '../plan/plan.ts';
 import type { Finding } from '../result/schema/report.ts';
 import { found } from './measurement-codes.ts';
 import { sumOf, type ReaderCost, type VerdictInput } from './verdict-input.ts';
+import { stepWords } from './figures/names.ts';
 
 /** Below this share of the processor time, cheaper reading would not have saved the run. */
 const causalShare = 0.25;
@@ -24,7 +25,7 @@ export function readerCostsOf({ scenarios }: NamedPlan, parts: readonly Measurem
     scenario.steps.flatMap((step, row) => {
       const measured = parts.flatMap((part) => part.scenarios[at]?.steps[row] ?? []);
       if (measured.every(({ readingUs }) => readingUs === null)) return [];
-      const place = `step "${clip(step.name)}"${scenarios.length > 1 ? ` in scenario "${clip(scenario.name)}"` : ''}`;
+      const place = stepWords({ scenario: scenario.name, name: step.name }, { scenarios });
       return readersOf(step).map(([key, name]) => ({
         name: `${name} of ${place}`,
         ms: sumBy(measured, ({ readingUs }) => readingUs?.get(key) ?? 0) / 1_000,

@@ -1,5 +1,4 @@
 import { sumBy } from '../../lib/sum.ts';
-import { clip } from '../../lib/text/clip.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import type { Histogram } from '../measure/histogram/histogram.ts';
 import type { StepMeasurements } from '../measure/measurements.ts';
@@ -9,6 +8,7 @@ import type { Schedule } from '../plan/schedules.ts';
 import type { Finding, IterationReport, NodeReport, Outage, RunReport } from '../result/schema/report.ts';
 import type { JudgedThreshold } from './thresholds/judge.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
+import { loadWords } from './figures/names.ts';
 
 /** If a smaller share of the requests is late, p99 still describes the target. Few people look beyond p99. */
 export const maxLateShare = 0.01;
@@ -81,6 +81,7 @@ export interface VerdictInput extends RunState, Pick<RunReport, 'code'> {
 export interface JudgedLoad extends VerdictInput {
   /** Present if the run has other loads. */
   readonly name?: string;
+  readonly scenarioNames?: readonly string[];
   /** The times that the load got. Present if the run has completed. */
   readonly schedule?: Schedule;
 }
@@ -96,7 +97,11 @@ export const ofEachLoad = (
       .map((each) =>
         load.name === undefined
           ? each
-          : { ...each, subject: `load:${load.name}`, text: `load "${clip(load.name)}": ${each.text}` },
+          : {
+              ...each,
+              subject: `load:${load.name}`,
+              text: `${loadWords(load.scenarioNames ?? [load.name])}: ${each.text}`,
+            },
       ),
   );
 

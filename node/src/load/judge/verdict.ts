@@ -7,7 +7,8 @@ import { regionsBehindDrops } from './drops.ts';
 import { generatorLimits } from './generator-limits.ts';
 import { found } from './measurement-codes.ts';
 import { missingLoad } from './missing-load.ts';
-import { inSeconds, ofEachLoad, type JudgedLoad, type VerdictInput } from './verdict-input.ts';
+import { ofEachLoad, type JudgedLoad, type VerdictInput } from './verdict-input.ts';
+import { clockTime } from '../../lib/text/format-number.ts';
 
 /**
  * Judges whether the measurements describe the load that the plan asks for. Missing data takes precedence over late
@@ -57,7 +58,7 @@ const overlapNotes = ({ possibleOverlaps = [] }: VerdictInput): readonly Finding
   possibleOverlaps.map(({ node, atMs }) =>
     found(
       'users_may_overlap',
-      `node ${node} could not be reached when its users moved at ${inSeconds(atMs)}, so their last iterations there may ` +
+      `node ${node} could not be reached when its users moved at ${clockTime(atMs)}, so their last iterations there may ` +
         'have overlapped with their first ones on other nodes',
       { atMs },
       { subject: `node:${node}` },
@@ -71,7 +72,7 @@ function lateStopNotes({ lateStops = [] }: VerdictInput): readonly Finding[] {
   return [
     found(
       'stop_late',
-      `the stop did not reach ${nodes} in time (cut off, or older than 0.5.0), so load may have been sent until ${inSeconds(untilMs)}`,
+      `the stop did not reach ${nodes} in time (cut off, or older than 0.5.0), so load may have been sent until ${clockTime(untilMs)}`,
       { nodes: lateStops.length, untilMs },
     ),
   ];

@@ -7,6 +7,7 @@ import { isWaiting } from './chains.ts';
 import { isSameRate, isSameUsers } from './load-changes.ts';
 import { iterationsPerUser } from './pools.ts';
 import type { LoadTerms } from './types.ts';
+import { clockTime } from '../../lib/text/format-number.ts';
 
 /**
  * Enough for a change every minute of a working day. Each change adds a stripe table that is kept for the whole run and
@@ -44,8 +45,7 @@ export function changedLoads(
   if (scenario !== undefined && !hasAmount && all.length > 1)
     throw invalid('the duration belongs to the whole run; leave out "scenario"');
   const schedule = scheduleOf(plan, Math.max(0, named));
-  if (hasAmount && (schedule.load.untilMs ?? Infinity) <= fromMs)
-    throw invalid(`the load of ${schedule.name} has ended`);
+  if (hasAmount && (schedule.load.untilMs ?? Infinity) <= fromMs) throw invalid(`${wordsOf(schedule)} has ended`);
   if (users !== undefined && iterationsPerUser(schedule) !== null)
     throw invalid('with iterationsPerUser, the number of users is fixed');
   const changed = all.map((terms, index) => changedTerms(terms, index === schedule.index ? change : duration, fromMs));
@@ -53,7 +53,7 @@ export function changedLoads(
   const late = schedulesOf(plan).find((each) => soonestStartMs(each) >= (change.durationMs ?? Infinity));
   if (late !== undefined)
     throw invalid(
-      `the load of ${late.name} starts after ${inSeconds(soonestStartMs(late))}, so the duration must be longer; to end the run, stop it`,
+      `${wordsOf(late)} starts at ${clockTime(soonestStartMs(late))}, so the duration must be longer; to end the run, stop it`,
     );
   return changed;
 }
@@ -97,12 +97,17 @@ function checkRange(what: string, value: number | undefined, min: number, max: n
 
 const inSeconds = (ms: number): string => `${Math.round(ms) / 1_000} s`;
 
+const wordsOf = ({ name, scenarios }: Schedule): string =>
+  scenarios.length > 1 ? 'the shared load' : `the load of ${name}`;
+
 const invalid = (why: string): TuttiError => new TuttiError('PLAN_INVALID', `the load cannot change: ${why}`);
 
 /** Returns a sentence such as "the load changed: 50/s to 80/s", or null if the terms are the same. */
 export function describeChange(plan: Plan, from: readonly LoadTerms[], to: readonly LoadTerms[]): string | null {
-  const parts = schedulesOf(plan).flatMap(({ index, name }) =>
-    changedAmounts(from[index]!, to[index]!).map((text) => (from.length === 1 ? text : `${text} for ${name}`)),
+  const parts = schedulesOf(plan).flatMap(({ index, name, scenarios }) =>
+    changedAmounts(from[index]!, to[index]!).map((text) =>
+      from.length === 1 ? text : `${text} for ${scenarios.length > 1 ? 'the shared load' : name}`,
+    ),
   );
   const [fromMs, toMs] = [from[0]!.durationMs, to[0]!.durationMs];
   if (fromMs !== toMs) parts.push(`duration ${inSeconds(fromMs)} to ${inSeconds(toMs)}`);

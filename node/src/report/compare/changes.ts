@@ -10,6 +10,7 @@ import {
   figureRows,
   type Found,
 } from './words.ts';
+import { withoutRepeat } from '../../load/judge/figures/names.ts';
 
 /** The start of a comparison in every format. The caller must escape its texts. */
 export interface WhatChanged {
@@ -78,14 +79,14 @@ function clearChangeOf(step: ComparedStep): { step: ComparedStep; main: Found; r
     return figures.length === 0 ? [] : [`${figures.sort().join(', ')} ${wanted}`];
   });
   const row = figureRow(step, main.figure);
-  return { step, main, row: { ...row, step: step.title, also: also.join('; ') } };
+  return { step, main, row: { ...row, step: withoutRepeat(step.title), also: also.join('; ') } };
 }
 
 const maxStepsNamed = 3;
 
 function sentenceOn(steps: readonly ComparedStep[], predicate: string): readonly string[] {
   if (steps.length === 0) return [];
-  const names = steps.slice(0, maxStepsNamed).map(({ title }) => title);
+  const names = steps.slice(0, maxStepsNamed).map(({ title }) => withoutRepeat(title));
   const more = steps.length > names.length ? `, and ${formatCount(steps.length - names.length)} more` : '';
   return [`${formatCounted(steps.length, 'step')} ${predicate}: ${names.join(', ')}${more}.`];
 }

@@ -20,6 +20,7 @@ import {
   titleOf,
   valueText,
 } from './words.ts';
+import { withoutRepeat } from '../../load/judge/figures/names.ts';
 
 /** Every HTML comparison starts with this text. */
 export const comparisonHtmlStart = '<!doctype html>\n<!-- tutti.comparison/1 -->\n';
@@ -62,7 +63,7 @@ const folded = (title: string, steps: readonly ComparedStep[]): Markup | null =>
   steps.length === 0 ? null : markup`<details><summary><h2>${title}</h2></summary>\n${steps.map(section)}</details>\n`;
 
 function section(step: ComparedStep): Markup {
-  return markup`<section><h2>${step.title}</h2>
+  return markup`<section><h2>${withoutRepeat(step.title)}</h2>
 <div class="compared">${table(stepTable(step))}${distributionChart(step)}</div></section>\n`;
 }
 

@@ -16,6 +16,7 @@ import type { RunReport } from '../../load/result/schema/report.ts';
 import { labelledId, profileText, titleOf as titleOfRun } from '../title.ts';
 import { type Column, figure as figureColumn, type Table, tableOf, titleColumn, type Tone } from '../tables/table.ts';
 import { formatMetric } from '../tables/metrics.ts';
+import { withoutRepeat } from '../../load/judge/figures/names.ts';
 
 /** The texts and tables of a comparison, which all report formats share. The caller must escape them. */
 
@@ -53,7 +54,7 @@ function sentenceOf(found: Found): string {
   const { step, figure, change } = found;
   const values = `from ${valueText(found, figure, 'before')} to ${valueText(found, figure, 'after')}`;
   const direction = change! > 0 ? 'rose' : 'fell';
-  const where = step.isTotal ? 'all steps' : `step ${step.title}`;
+  const where = step.isTotal ? 'all steps' : `step ${withoutRepeat(step.title)}`;
   if (figure === 'failed') return `the failures of ${where} ${direction} ${values}`;
   const size = isManifold(change!) ? `a factor of ${factor(change!)}` : percent(Math.abs(change!)).replace('+', '');
   return `the ${figure} of ${where} ${direction} by ${size}, ${values}`;
@@ -187,7 +188,8 @@ export const narrowFigureColumns: readonly Column<FigureRow>[] = figureColumns.m
   column.id === 'range' ? { ...column, minWidth: 100 } : column,
 );
 
-export const stepTable = (step: ComparedStep): Table => tableOf(step.title, figureRows(step), figureColumns);
+export const stepTable = (step: ComparedStep): Table =>
+  tableOf(withoutRepeat(step.title), figureRows(step), figureColumns);
 
 /** Lists the figures of the plan's own metrics and of the server's timings. Those that changed clearly come first. */
 export function comparedMetricTable({ metrics = [] }: Comparison): Table {

@@ -1,6 +1,6 @@
 import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 import type { RunEvent, RunPeriod, RunReport } from '../../load/result/schema/report.ts';
-import { formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
 
 interface ImpliedEvent {
   readonly atMs: number;
@@ -37,7 +37,7 @@ function clusterEvents(report: RunReport): readonly ImpliedEvent[] {
     ...impliedLoadEvents(report),
     ...withoutMajority.map(({ fromMs, toMs }) => ({
       atMs: fromMs,
-      text: `no iterations could start until ${formatRunTime(toMs)}, because the cluster had no majority`,
+      text: `no iterations could start until ${clockTime(toMs)}, because the cluster had no majority`,
     })),
   ];
 }

@@ -3,7 +3,7 @@ import { formatBound } from '../../load/judge/figures/times.ts';
 import type { StepWords } from '../../load/measure/kinds/kind.ts';
 import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import type { RequestExample, RunReport } from '../../load/result/schema/report.ts';
-import { formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime } from '../../lib/text/format-number.ts';
 
 /** Describes single requests. Their texts come from the target, so the caller must escape them. */
 
@@ -52,7 +52,7 @@ export function exampleResult({ grpcStatus, error, ...example }: RequestExample,
 export function exampleText(example: RequestExample, words: StepWords): string {
   const { atMs, node, traceId } = example;
   const trace = traceId === undefined ? '' : `, trace ${traceId}`;
-  return `${exampleResult(example, words)} after ${exampleTime(example)} (at ${formatRunTime(atMs)}, node ${node}${trace})`;
+  return `${exampleResult(example, words)} after ${exampleTime(example)} (at ${clockTime(atMs)}, node ${node}${trace})`;
 }
 
 const bodyNotes = {

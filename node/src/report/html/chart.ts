@@ -1,6 +1,6 @@
 import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import type { Moment } from '../content/story.ts';
-import { formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime } from '../../lib/text/format-number.ts';
 import type { Span } from '../series.ts';
 import { dotPath, linePath, percent, type Point, size, xOf, yOf } from '../paths.ts';
 import type { Scale } from '../scales.ts';
@@ -134,7 +134,7 @@ function marksOf(marks: readonly Mark[], x: Scale): readonly Markup[] {
 /** Marks the numbered moments of the story. */
 export function storyMarks(story: readonly Moment[]): readonly Mark[] {
   return story.flatMap(({ atMs, mark, text }) =>
-    mark === null ? [] : [{ value: atMs, label: String(mark), tip: `${formatRunTime(atMs)}: ${text}` }],
+    mark === null ? [] : [{ value: atMs, label: String(mark), tip: `${clockTime(atMs)}: ${text}` }],
   );
 }
 

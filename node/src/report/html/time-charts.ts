@@ -3,7 +3,7 @@ import { sumBy } from '../../lib/sum.ts';
 import { errorsByCount } from '../../load/judge/findings/errors.ts';
 import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { hasResponses, isSparse } from '../series-choice.ts';
-import { formatMs, formatRate, formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatMs, formatRate } from '../../lib/text/format-number.ts';
 import { boxes, chart, dots, line, type Mark, sparkline, type Tip, type Chart } from './chart.ts';
 import { type Point, xOf, yOf } from '../paths.ts';
 import { type Column, columnsOf, valueOver } from '../columns.ts';
@@ -109,7 +109,7 @@ function tipsOf<Part extends Span>(
         : [`${each.shortName} ${isBound ? '≥ ' : ''}${isSigned(each) ? signedText(each, value) : format(value)}`];
     });
     const isHighest = isTime && column.parts.length > 1;
-    const text = `${formatRunTime(column.fromMs)} to ${formatRunTime(column.toMs)}: ${isHighest ? 'highest ' : ''}${values.join(', ')}`;
+    const text = `${clockTime(column.fromMs)} to ${clockTime(column.toMs)}: ${isHighest ? 'highest ' : ''}${values.join(', ')}`;
     return values.length === 0 ? [] : [{ from: column.fromMs, to: column.toMs, text }];
   });
 }

@@ -3,7 +3,7 @@ import { timeNotes } from '../../load/judge/figures/times.ts';
 import { overviewOf } from '../../load/judge/findings/overview.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { markdownText } from '../../lib/escape/markdown.ts';
-import { formatCount, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatCount, formatCounted } from '../../lib/text/format-number.ts';
 import {
   commentOf,
   folded,
@@ -60,7 +60,7 @@ function body(report: RunReport, rows: number): readonly string[] {
     section(content.title, 'items' in content ? listOf(content.items.map(markdownText), rows) : blocks(content));
   const closed = (table: Table): readonly string[] => folded(table.title, blocks(table));
   const figures = keyFigures(report).map(({ label, value }) => figure(label, () => value));
-  const story = storyOf(report).map(({ atMs, text }) => `${formatRunTime(atMs)}: ${inLine(text)}`);
+  const story = storyOf(report).map(({ atMs, text }) => `${clockTime(atMs)}: ${inLine(text)}`);
   const nodes = [...blocks(nodeTable(report)), ...markdownTable(usageTable(report), rows)];
   const isAborted = report.verdict.kind === 'aborted';
   return arrange('markdown', report, open, {

@@ -1,4 +1,4 @@
-import { capitalized, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import { capitalized, clockTime, formatMs } from '../../lib/text/format-number.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import {
   bodiesNote,
@@ -37,7 +37,7 @@ function tableOfExamples(title: string, examples: readonly StepExample[], note: 
     figure('Time', exampleTime),
     text<StepExample>('Result', (example) => exampleResult(example, example.words)),
     ...(has('body') ? [text<StepExample>('Start of the body', ({ body = '' }) => body)] : []),
-    figure<StepExample>('At', ({ atMs }) => formatRunTime(atMs)),
+    figure<StepExample>('At', ({ atMs }) => clockTime(atMs)),
     text<StepExample>('Node', ({ node }) => node, { isUnbroken: true }),
     ...(has('traceId')
       ? [text<StepExample>('Trace id', ({ traceId = '' }) => traceId, { isUnbroken: true, link: ({ link }) => link })]

@@ -33,13 +33,13 @@ export interface LiveRow extends Timed {
   readonly recent: Period | null;
 }
 
-/** Lists the steps of all scenarios. A title includes the name of the scenario if the plan has several. */
+/** Lists the steps of all scenarios. A title includes the name of the scenario if it differs and the plan has several. */
 export function liveSteps({ report, recentSteps }: Pick<LiveRun, 'report' | 'recentSteps'>): readonly LiveStep[] {
   return report.scenarios.flatMap(({ name: scenario, steps }, at) =>
     steps.map((step, index) => ({
       ...step,
       scenario,
-      title: report.scenarios.length > 1 ? `${scenario}: ${step.name}` : step.name,
+      title: report.scenarios.length > 1 && scenario !== step.name ? `${scenario}: ${step.name}` : step.name,
       recent: recentSteps[at]?.[index] ?? null,
     })),
   );

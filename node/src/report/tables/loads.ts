@@ -1,4 +1,4 @@
-import { formatCount, shortTime } from '../../lib/text/format-number.ts';
+import { clockSpan, clockTime, formatCount } from '../../lib/text/format-number.ts';
 import { isLimitedByTarget } from '../../load/judge/blame.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { isDoubtful } from '../../load/judge/findings/verdict-text.ts';
@@ -9,7 +9,7 @@ import { type Column, figure, type Table, tableOf, text, type Tone } from './tab
 
 const hasBegun = ({ fromMs, toMs }: LoadReport): boolean => toMs > fromMs;
 const dueText = ({ afterScenario, afterMs }: LoadReport): string =>
-  afterScenario === undefined ? `due at ${shortTime(afterMs)}` : `after ${afterScenario}`;
+  afterScenario === undefined ? `due at ${clockTime(afterMs)}` : `after ${afterScenario}`;
 
 function verdictText(load: LoadReport, report: RunReport): string {
   if (!hasBegun(load)) return 'not begun';
@@ -24,9 +24,7 @@ export const loadColumns = {
   amount: text('Rate or users', ({ load, regions }) =>
     regions ? `${load} (${regions.map(({ name, weight }) => `${name}: ${weight}`).join(', ')})` : load,
   ),
-  time: figure('When', (load) =>
-    hasBegun(load) ? `${shortTime(load.fromMs)} to ${shortTime(load.toMs)}` : dueText(load),
-  ),
+  time: figure('When', (load) => (hasBegun(load) ? clockSpan(load.fromMs, load.toMs) : dueText(load))),
   started: figure('Started', ({ books }) => formatCount(books.fired)),
   rate: figure('Per s', (load) => (hasBegun(load) ? shortRate(load.iterationsPerSecond) : '-')),
   missed: figure('Missed', ({ books }) => formatCount(books.dropped + books.notFired + books.lost)),

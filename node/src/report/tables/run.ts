@@ -1,4 +1,4 @@
-import { formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime, formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
 import { stepsOf } from '../../load/judge/figures/steps.ts';
 import { explainErrors } from '../../load/judge/findings/errors.ts';
 import {
@@ -42,7 +42,7 @@ export function thresholdTable(report: RunReport): Table {
 export const storyTable = (moments: readonly Moment[]): Table =>
   tableOf('Events', moments, [
     ...(moments.some(({ mark }) => mark !== null) ? [figure<Moment>('Mark', ({ mark }) => String(mark ?? ''))] : []),
-    figure('Time', ({ atMs }) => formatRunTime(atMs)),
+    figure('Time', ({ atMs }) => clockTime(atMs)),
     text('What happened', (moment) => moment.text),
   ]);
 

@@ -1,5 +1,12 @@
 import { sum } from '../../lib/sum.ts';
-import { formatCount, formatCounted, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
+import {
+  clockSpan,
+  clockTime,
+  formatCount,
+  formatCounted,
+  formatMs,
+  formatRunTime,
+} from '../../lib/text/format-number.ts';
 import { eventsOf } from '../../load/judge/findings/stalls.ts';
 import { lostTimeText } from '../../load/judge/findings/verdict-text.ts';
 import type { LoadReport, NodeReport, RunReport } from '../../load/result/schema/report.ts';
@@ -112,7 +119,7 @@ export function majorityGaps({ withoutMajority: spans }: RunReport, colors: Colo
   if (spans.length === 0) return [];
   const lines = spans.slice(0, maxSpansShown).flatMap(({ agreedMs, fromMs, toMs, arrivals }) => {
     const due = arrivals === null ? '' : ` (${formatCount(arrivals)} were planned)`;
-    const span = `  ${formatRunTime(agreedMs)} to ${formatRunTime(toMs)}: no iterations could start from ${formatRunTime(fromMs)} on${due}`;
+    const span = `  ${clockSpan(agreedMs, toMs)}: no iterations could start from ${clockTime(fromMs)} on${due}`;
     return wrap(span, width, '    ');
   });
   const title = colors.bold('no leader with a majority of the nodes');
@@ -146,7 +153,7 @@ export function nodes(report: RunReport, colors: Colors, width: number): TextLin
 /** Lists the events of the run. */
 export function events(report: RunReport, colors: Colors, width: number): TextLines {
   const all = [...eventsOf(report), ...impliedLoadEvents(report)];
-  const items = all.map(({ atMs, text }) => `at ${formatRunTime(atMs)}: ${text}`);
+  const items = all.map(({ atMs, text }) => `at ${clockTime(atMs)}: ${text}`);
   return listLines('events', items, colors, width);
 }
 

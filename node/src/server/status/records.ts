@@ -1,6 +1,6 @@
 import type { ClusterState, Run, SourceDecision } from '../../cluster/state/state.ts';
 import type { StatusRecord } from '../../cluster/state/status-record.ts';
-import { formatRunTime } from '../../lib/text/format-number.ts';
+import { clockTime } from '../../lib/text/format-number.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
 import { shownTargetOf } from '../../load/aggregate/tally.ts';
 import { exitCodeOf } from '../../load/judge/exit-code.ts';
@@ -110,7 +110,7 @@ export function endRecord(run: string, report: RunReport | null, reports: readon
 export function interruptionRecord(report: RunReport, reports: readonly string[]): NewRecord {
   const { outcome, reason } = headlineOf(report);
   const lines = [
-    `${outcome}: ${reason}, because it lost its leader after ${formatRunTime(report.run.durationMs)}`,
+    `${outcome}: ${reason}, because it lost its leader at ${clockTime(report.run.durationMs)}`,
     figuresOf(report),
     'if most voters are down, start them again; if their disks are lost, see tutti recover --help',
     ...(reports.length > 0 ? [] : ['for the reports so far: tutti result --node URL --out report.html']),

@@ -23,7 +23,7 @@ describe('what tutti validate says of a run', () => {
     const plot = lines[0]!.slice(10);
     expect([plot[0], plot[29], plot[30], plot[59]]).toEqual(['▁', '█', '█', '▁']);
     expect(lines.slice(1)).toEqual([
-      `          0 s${' '.repeat(51)}60.0 s`,
+      `          0:00${' '.repeat(52)}1:00`,
       'requests  3,000 in 3,000 iterations, if all succeed',
     ]);
   });
@@ -99,7 +99,7 @@ describe('what tutti validate says of several loads', () => {
                 ____________________████████████████████████████████████████  b
                 __________________________________________________█·········  c
                 ______________________________▁▂▃▄▅▆▇█______________________  d
-                0 s                                                   60.0 s  · until its iterations end
+                0:00                                                    1:00  · until its iterations end
       load      a: 10 iterations/s for 20s
                   requests: 200 in 200 iterations, if all succeed
                   regions: eu 80.0 %, us 20.0 %
@@ -120,7 +120,7 @@ describe('what tutti validate says of several loads', () => {
   it.each([
     [
       `${ownRate(10, 'maxInFlight: 5')}, ${thinks('1s')}`,
-      /load of "b", 5 iterations .* set load.maxInFlight to more than 10/,
+      /load "b", 5 iterations .* set load.maxInFlight to more than 10/,
     ],
     [`${users(1, 'duration: 10s')}, ${thinks('6s')}`, /a load of 10s .* set its load.duration to at least 12s/],
     [`${users(1, 'pacing: 2s')}, ${thinks('3s')}`, /"b" has 3s of think time, .* every 2s; raise load.pacing/],

@@ -22,7 +22,7 @@ describe('the plain line', () => {
   it('has the figures of now before those of the whole run', () => {
     const now = recent({ failed: 5, errors: { reset_error: 1, server_error: 4 } });
     expect(describeProgress(progress({ recent: now, failedRequests: 7, responseMsP99: 80 }))).toBe(
-      'running 10.2 s of 20 s | now: 100 iterations/s, 2 in flight, 1 waiting, 5 failed (4 server_error, 1 reset_error), ' +
+      'running 0:10 of 0:20 | now: 100 iterations/s, 2 in flight, 1 waiting, 5 failed (4 server_error, 1 reset_error), ' +
         'p50 4.00 ms, p99 22.0 ms | whole run: 1,000 requests, 7 failed, p50 4.00 ms, p99 80.0 ms | 2 nodes',
     );
   });

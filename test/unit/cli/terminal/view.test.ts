@@ -204,7 +204,7 @@ describe('the charts', () => {
     const timeline = [period(0, { toMs: 96_000, requests: 4_800 }), period(97), period(98, noAnswers), period(99)];
     const rows = plain(timeCharts(timeline, 600_000, { width: 19, height: 1 }));
     expect(rows[1]).toBe('   100┤▄▄▄▄▄▄▄▄ █×█');
-    expect(rows.at(-1)).toBe('       88 s   100 s');
+    expect(rows.at(-1)).toBe('       1:28    1:40');
   });
 
   it('show two humps as two, and a single slow response', () => {

@@ -31,7 +31,7 @@ it('an incomplete result accounts for the measured time, and does not blame the 
   expect(books).toMatchObject({ planned: 101, fired: 85, lost: 16, unanswered: 5, balanced: true });
   expect(verdict.reasons).toEqual([
     'the end of the run is missing: no leader',
-    'node b: no measurements from 1.0 s to 2.0 s (16 planned iterations)',
+    'node b: no measurements from 0:01 to 0:02 (16 planned iterations)',
   ]);
   expect(incompleteInput(Script.running().run, 'no leader')).toBeNull();
 });

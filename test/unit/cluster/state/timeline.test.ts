@@ -69,7 +69,7 @@ it('the verdict so far is degraded from the moment when a node is lost, not only
   expect(liveRun(run, 3_200, () => true).report.verdict.kind).toBe('running');
   expect(liveRun(run, 3_200, (key) => key !== 'b/s1').report.verdict).toEqual({
     kind: 'degraded',
-    reasons: [expect.stringMatching(/^contact with node b was lost: its measurements end at 2/)],
+    reasons: [expect.stringMatching(/^contact with node b was lost: its measurements end at 0:02/)],
   });
 });
 
@@ -89,7 +89,7 @@ describe('the events of a replicated run', () => {
     expect(reportOf(script).events!.map(({ atMs, kind, text }) => `${atMs} ${kind}: ${text}`)).toEqual([
       '2000 noMajority: no load was sent for 0.4 s, because no leader had a majority',
       '2400 leaderElected: a new leader was elected (term 3)',
-      '3000 nodeLost: a is gone; the others take over at 3.0 s',
+      '3000 nodeLost: a is gone; the others take over at 0:03',
       '4000 loadChanged: the load changed: 50/s to 80/s',
       '5000 nodeJoined: a joined; the load was redistributed',
       '5500 stopped: the run was stopped',

@@ -112,7 +112,7 @@ describe('the report of a replicated run', () => {
     const report = buildReport(reportInput(script.run));
     expect(report.books).toMatchObject({ planned: 75, fired: 0, lost: 75, balanced: true });
     expect(report.verdict.kind).toBe('degraded');
-    expect(report.verdict.reasons).toContain('node a: no measurements from 0.0 s to 1.5 s (25 planned iterations)');
+    expect(report.verdict.reasons).toContain('node a: no measurements from 0:00 to 0:01 (25 planned iterations)');
   });
 
   it('plans nothing after the stop if the run was aborted while it drained', () => {
@@ -136,9 +136,9 @@ describe('the report of a replicated run', () => {
       kind: 'degraded',
       reasons: [
         'the run was aborted: node c could not prepare: generators',
-        'node a: no measurements from 1.0 s to 6.0 s (83 planned iterations)',
-        'node b: no measurements from 0.0 s to 6.0 s (100 planned iterations)',
-        'node c: no measurements from 0.0 s to 6.0 s (100 planned iterations)',
+        'node a: no measurements from 0:01 to 0:06 (83 planned iterations)',
+        'node b: no measurements from 0:00 to 0:06 (100 planned iterations)',
+        'node c: no measurements from 0:00 to 0:06 (100 planned iterations)',
       ],
     });
     expect(exitCodeOf(report)).toBe(123);

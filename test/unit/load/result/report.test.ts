@@ -112,7 +112,7 @@ describe('the verdict and its exit code', () => {
     expect(verdict).toEqual({
       kind: 'degraded',
       reasons: [
-        expect.stringMatching(/no leader with a majority .* from 6\.2 s to 12\.1 s .* from 7\.7 s on, .* 440 /),
+        expect.stringMatching(/no leader with a majority .* from 0:06 to 0:12: .* from 0:07 on, .* 440 /),
         expect.stringMatching(/^450 planned iterations .*\(a: 450\), because there was no majority/),
       ],
     });
@@ -120,7 +120,7 @@ describe('the verdict and its exit code', () => {
     const short = { ...span, toMs: 7_710, arrivals: 1 };
     expect(buildReport(input({ withoutMajority: [short] })).verdict.kind).toBe('valid');
     const closed = buildReport(input({ planned: null, withoutMajority: Array(5).fill({ ...span, arrivals: null }) }));
-    expect(closed.verdict.reasons[0]).toMatch(/from 7\.7 s on$/);
+    expect(closed.verdict.reasons[0]).toMatch(/from 0:07 on$/);
     expect(closed.verdict.reasons.slice(3)).toEqual([expect.stringContaining('2 more times')]);
   });
 

@@ -41,6 +41,6 @@ it.each([
 it('refuses a duration that would leave out a late load', () => {
   const plan = planOf(mix([rate(1), rate(1, 'after: 30s')]));
   const changeTo = (durationMs: number) => changedLoads(plan, latestTerms(plan, []), { durationMs }, 5_000);
-  expect(() => changeTo(30_000)).toThrow('the load of b starts after 30 s');
+  expect(() => changeTo(30_000)).toThrow('the load of b starts at 0:30');
   expect(changeTo(31_000)).toMatchObject([{ durationMs: 31_000 }, { durationMs: 31_000 }]);
 });

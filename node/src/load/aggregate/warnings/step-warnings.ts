@@ -55,7 +55,8 @@ export function stepWarnings({ scenarios }: RunReport, input: ReportInput): read
   });
 }
 
-const titleOf = ({ name, steps }: ScenarioReport, row: number): string => `"${steps[row]!.name}" of "${name}"`;
+const titleOf = ({ name, steps }: ScenarioReport, row: number): string =>
+  steps[row]!.name === name ? `"${name}"` : `"${steps[row]!.name}" of "${name}"`;
 const subjectOf = ({ name, steps }: ScenarioReport, row: number): Subject => `step:${name}/${steps[row]!.name}`;
 
 function missedRemainders({ name }: ScenarioReport, sent: SentValues | null): readonly Warning[] {

@@ -125,9 +125,12 @@ function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; rea
     // If the plan has only one step, that step uses the comparison batches of the run.
     batches: steps[side].size === 1 ? runs[side].totals.batches : step.batches,
   });
+  // Programs find a row by its title, so the title keeps a scenario that is named like its step.
+  const titleOf = ({ scenario, name }: NamedStep): string =>
+    runs.after.scenarios.length > 1 ? `${scenario} / ${name}` : name;
   const rows = [...steps.after]
     .filter(([name]) => steps.before.has(name))
-    .map(([name, { title }]): Row => ({ title, ...both((side) => measured(side, steps[side].get(name)!)) }));
+    .map(([name, step]): Row => ({ title: titleOf(step), ...both((side) => measured(side, steps[side].get(name)!)) }));
   const unmatched = sides.flatMap((side) => {
     const own = [...steps[side]].filter(([name]) => !sides.every((each) => steps[each].has(name)));
     const named = own.slice(0, maxStepsNamed).map(([, { title }]) => title);

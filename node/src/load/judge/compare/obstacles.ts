@@ -4,6 +4,7 @@ import { flawsOf, hasCode, isLimitedByTarget } from '../blame.ts';
 import { runTimeText, verdictText } from '../findings/verdict-text.ts';
 import type { Both } from './comparison.ts';
 import { differencesOfRules } from '../../result/compat/notes.ts';
+import { loadWords } from '../figures/names.ts';
 
 export const runNames = { before: 'the first run', after: 'the second run' } as const;
 export const sides = ['before', 'after'] as const;
@@ -87,12 +88,12 @@ function differenceByLoad(before: readonly LoadReport[], after: readonly LoadRep
   for (const [at, one] of before.entries()) {
     // A scenario that was renamed keeps its position.
     const other = after.find(({ name }) => name === one.name) ?? after[at];
-    if (other === undefined) return `only ${runNames.before} has "${one.name}"`;
+    if (other === undefined) return `only ${runNames.before} has ${loadWords(one.scenarios)}`;
     const difference =
       textOf(one) === textOf(other)
         ? meanDifference(meanOf(one), meanOf(other))
         : `${textOf(one)}, then ${textOf(other)}`;
-    if (difference !== null) return `"${one.name}" had ${difference}`;
+    if (difference !== null) return `${loadWords(one.scenarios)} had ${difference}`;
   }
   return null;
 }

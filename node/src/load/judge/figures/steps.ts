@@ -3,10 +3,11 @@ import { formatCounted } from '../../../lib/text/format-number.ts';
 import type { StepWords } from '../../measure/kinds/kind.ts';
 import { wordsOf } from '../../measure/kinds/kinds.ts';
 import { isResources } from '../../plan/step-classes.ts';
+import { withoutRepeat } from './names.ts';
 
 interface Named extends Pick<ScenarioReport, 'measured'> {
   readonly scenario: string;
-  /** The name, prefixed with the scenario's name if the plan has several scenarios. */
+  /** The name, prefixed with the scenario's name if that differs and the plan has several scenarios. */
   readonly title: string;
 }
 
@@ -35,7 +36,7 @@ function partsOf<Part extends { readonly name: string }>(
       ...part,
       scenario: each.name,
       ...(each.measured === false && { measured: false as const }),
-      title: scenarios.length > 1 ? `${each.name} / ${part.name}` : part.name,
+      title: scenarios.length > 1 ? withoutRepeat(`${each.name} / ${part.name}`) : part.name,
     })),
   );
 }

@@ -1,5 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
+import { clockTime, formatCounted } from '../../../lib/text/format-number.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 
 /** The JSON result lists them all. */
@@ -23,5 +23,5 @@ function loadChangeText({ loadChanges }: RunReport): string | null {
   const [firstMs, ...later] = new Set(loadChanges.map(({ fromMs }) => fromMs));
   if (firstMs === undefined) return null;
   const times = later.length === 0 ? '' : ` ${formatCounted(later.length + 1, 'time')}, first`;
-  return `the load was changed${times} at ${formatRunTime(firstMs)}`;
+  return `the load was changed${times} at ${clockTime(firstMs)}`;
 }

@@ -1,5 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { capitalized, formatCount, formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
+import { capitalized, clockSpan, formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import type { Outage, RunReport } from '../../result/schema/report.ts';
 
 /** The JSON result lists them all. */
@@ -26,7 +26,7 @@ function outageTitle({ region, kind }: Outage): string {
 const servedText = ({ served }: Outage): string => `the target served ${namesOf(served)}`;
 
 export const outageText = (outage: Outage): string =>
-  `${outageTitle(outage)} from ${formatRunTime(outage.fromMs)} to ${formatRunTime(outage.toMs)}, while ${servedText(outage)}`;
+  `${outageTitle(outage)} from ${clockSpan(outage.fromMs, outage.toMs)}, while ${servedText(outage)}`;
 
 const outageAdvice = ({ kind }: Outage): string =>
   kind === 'lost'

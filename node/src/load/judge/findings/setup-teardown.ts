@@ -1,7 +1,7 @@
-import { clip } from '../../../lib/text/clip.ts';
 import type { RunProgress } from '../../result/progress.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
+import { loadWords } from '../figures/names.ts';
 
 // Describes the setup, the teardown and a fixed number of iterations in words.
 
@@ -19,7 +19,7 @@ export function cappedIterations({ run, books, loads = [] }: RunReport): string 
     due === null || due >= all ? [] : [`${what} reached its planned end after ${iterationsText(due, all)}`];
   const texts =
     loads.length > 1
-      ? loads.flatMap((load) => capped(`load "${clip(load.name)}"`, load.books.planned, load.plannedIterations))
+      ? loads.flatMap((load) => capped(loadWords(load.scenarios), load.books.planned, load.plannedIterations))
       : capped('the run', books.planned, run.plannedIterations);
   return texts.join('; ') || null;
 }

@@ -1,27 +1,28 @@
-import { clip } from '../../../lib/text/clip.ts';
-import { formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
+import { clockSpan, formatMs } from '../../../lib/text/format-number.ts';
 import type { RunReport, Slowdown } from '../../result/schema/report.ts';
 import { metricWords } from './thresholds.ts';
+import { loadWords, stepWords } from '../figures/names.ts';
 
 const maxSlowdownsNamed = 2;
 const maxLoadsNamed = 5;
 
 /** Says why a step slowed down. Steps that the same timing slowed at the same time share a sentence. */
-export function slowdownTexts({ slowdowns = [], scenarios }: RunReport): readonly string[] {
+export function slowdownTexts({ slowdowns = [], scenarios, loads: all = [] }: RunReport): readonly string[] {
   const firstLike = ({ timing, fromMs, toMs }: Slowdown): Slowdown | undefined =>
     slowdowns.find((each) => each.timing.name === timing.name && each.fromMs < toMs && fromMs < each.toMs);
-  const nameOf = ({ scenario, step }: Slowdown): string =>
-    `"${scenarios.length > 1 ? `${clip(scenario)} / ` : ''}${clip(step)}"`;
+  const nameOf = ({ scenario, step }: Slowdown): string => stepWords({ scenario, name: step }, { scenarios });
   const rise = (of: Slowdown | Slowdown['timing']): string => `from ${formatMs(of.usualMs)} to ${formatMs(of.slowMs)}`;
   const firsts = slowdowns.filter((each) => firstLike(each) === each);
   return firsts.slice(0, maxSlowdownsNamed).map((first) => {
     const { fromMs, toMs, usualMs, slowMs, timing, during } = first;
     const percent = Math.round(100 * Math.min(1, (timing.slowMs - timing.usualMs) / (slowMs - usualMs)));
-    const loads = during.slice(0, maxLoadsNamed).map((name) => `"${clip(name)}"`);
+    const loads = during
+      .slice(0, maxLoadsNamed)
+      .map((name) => loadWords(all.find((each) => each.name === name)?.scenarios ?? [name]));
     const [next, ...rest] = slowdowns.filter((each) => each !== first && firstLike(each) === first);
     return (
-      `from ${formatRunTime(fromMs)} to ${formatRunTime(toMs)}, ${loads.length > 0 ? `while ${loads.join(' and ')} ran, ` : ''}` +
-      `step ${nameOf(first)} slowed ${rise(first)} on average. ` +
+      `from ${clockSpan(fromMs, toMs)}, ${loads.length > 0 ? `while ${loads.join(' and ')} ran, ` : ''}` +
+      `${nameOf(first)} slowed ${rise(first)} on average. ` +
       `The ${metricWords(timing.name)} explains ${percent} % of that: it rose ${rise(timing)}` +
       (next ? `, and also slowed ${nameOf(next)}${rest.length > 0 ? ' and other steps' : ''}` : '')
     );

@@ -1,11 +1,11 @@
 import { sumBy } from '../../../lib/sum.ts';
 import {
+  clockTime,
   formatCount,
   formatCounted,
+  formatMs,
   formatNumber,
   formatRate,
-  formatRunTime,
-  formatMs,
 } from '../../../lib/text/format-number.ts';
 import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
 import { formatBound } from '../figures/times.ts';
@@ -107,9 +107,11 @@ function subjectOf(condition: ThresholdCondition): string {
     `the ${statistics.get(statistic) ?? statistic} ${metricWords(metric)}`,
     filter && (metric === 'requests' ? filter : `of requests ${filter}`),
     only && `(only ${only})`,
-    ...Object.entries({ step, scenario, region }).map(([kind, name]) => name && `in ${kind} "${name}"`),
-    fromMs && `${toMs ? 'from' : 'after the first'} ${formatRunTime(fromMs)}`,
-    toMs && `until ${formatRunTime(toMs)}`,
+    ...Object.entries({ step, scenario: scenario !== step && scenario, region }).map(
+      ([kind, name]) => name && `in ${kind} "${name}"`,
+    ),
+    fromMs && `from ${clockTime(fromMs)}${toMs ? '' : ' on'}`,
+    toMs && `until ${clockTime(toMs)}`,
   ];
   return parts.filter(Boolean).join(' ');
 }

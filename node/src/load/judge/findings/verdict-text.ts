@@ -1,5 +1,5 @@
 import type { NodeReport, RunReport, Verdict } from '../../result/schema/report.ts';
-import { formatRunTime } from '../../../lib/text/format-number.ts';
+import { clockTime, formatRunTime } from '../../../lib/text/format-number.ts';
 import { isLimitedByTarget } from '../blame.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { unansweredText } from './outages.ts';
@@ -29,11 +29,11 @@ export function verdictText(report: RunReport): VerdictText {
 }
 
 /** Returns how long the run took, such as "20.0 s", or "5.4 s of 20.0 s" if it has not reached its planned end. */
-export function runTimeText(run: RunReport['run']): string {
+export function runTimeText(run: RunReport['run'], format = formatRunTime): string {
   const { durationMs, plannedDurationMs, plannedIterations, ended } = run;
   const isCap = plannedIterations !== undefined || ended === 'completed' || isUnlimited(plannedDurationMs);
-  const reached = formatRunTime(durationMs);
-  return durationMs >= plannedDurationMs || isCap ? reached : `${reached} of ${formatRunTime(plannedDurationMs)}`;
+  const reached = format(durationMs);
+  return durationMs >= plannedDurationMs || isCap ? reached : `${reached} of ${format(plannedDurationMs)}`;
 }
 
 /** Returns whether this is the duration of a plan that sets none, and ends with its last iteration. */
@@ -58,15 +58,17 @@ function wordsOf(report: RunReport): readonly [title: string, meaning: string] {
   const { run } = report;
   const { kind } = report.verdict;
   if (kind === 'aborted') return ['ABORTED before the start', meanings.aborted];
-  if (run.incomplete) return [`INCOMPLETE, ABORTED at ${runTimeText(run)}`, 'any later measurements are missing'];
+  if (run.incomplete)
+    return [`INCOMPLETE, ABORTED at ${runTimeText(run, clockTime)}`, 'any later measurements are missing'];
   const word = isLimitedByTarget(report) ? 'TARGET-LIMITED' : kind === 'running' ? 'VALID' : kind.toUpperCase();
   const meaning = meaningOf(report);
   // While the run is in progress, the verdict can still change.
   if (run.ended === null) return [`${word} SO FAR`, meaning];
   if (run.ended !== 'stopped' || run.durationMs >= run.plannedDurationMs) return [word, meaning];
   // If a run was stopped early, the verdict covers only the time up to the stop.
-  if (kind === 'valid') return [`VALID UNTIL IT WAS STOPPED at ${runTimeText(run)}`, `until then, ${meanings.valid}`];
-  return [`${word}, AND STOPPED at ${runTimeText(run)}`, meaning];
+  if (kind === 'valid')
+    return [`VALID UNTIL IT WAS STOPPED at ${runTimeText(run, clockTime)}`, `until then, ${meanings.valid}`];
+  return [`${word}, AND STOPPED at ${runTimeText(run, clockTime)}`, meaning];
 }
 
 const meanings = {
@@ -81,7 +83,7 @@ const meanings = {
 export const isDoubtful = ({ kind }: Verdict): boolean => kind === 'degraded' || kind === 'generator-limited';
 
 /** Says for which time a lost node has no measurements. A span that is too short to show has only its start. */
-export function lostTimeText({ fromMs, toMs }: NonNullable<NodeReport['lost']>, format = formatRunTime): string {
-  const [from, to] = [format(fromMs), format(toMs)];
+export function lostTimeText({ fromMs, toMs }: NonNullable<NodeReport['lost']>): string {
+  const [from, to] = [clockTime(fromMs), clockTime(toMs)];
   return from === to ? `no measurements after ${from}` : `no measurements from ${from} to ${to}`;
 }

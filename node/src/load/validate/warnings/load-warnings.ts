@@ -12,6 +12,7 @@ import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { gracefulStopFor, journeyMs, weightedMean } from '../../plan/extent.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
+import { scheduleWords } from '../../judge/figures/names.ts';
 
 /** Returns the mean think time of an iteration, on the shortest way through its flow. */
 export function meanThinkMs(plan: Plan): number {
@@ -22,7 +23,7 @@ export function meanThinkMs(plan: Plan): number {
 export function loadWarnings(whole: Plan, schedule: Schedule): readonly Warning[] {
   const plan = planOf(whole, schedule);
   const isOnlyLoad = schedulesOf(whole).length === 1;
-  const which = isOnlyLoad ? '' : `in the load of "${clip(schedule.name)}", `;
+  const which = isOnlyLoad ? '' : `in ${scheduleWords(schedule, whole)}, `;
   // The other warnings would advise fitting the whole load to what is most likely a slip.
   const oversized = oversizedJourneys(plan, schedule);
   if (oversized.length > 0) return oversized;
