@@ -27,4 +27,4 @@ export const scheduleWords = (schedule: { readonly scenarios: readonly number[] 
   loadWords(schedule.scenarios.map((at) => scenarios[at]!.name));
 
 /** Shortens the title "product / product" to "product". */
-export const withoutRepeat = (title: string): string => title.replace(/^(.+) \/ \1$/, '$1');
+export const withoutRepeat = (title: string): string => title.replace(/^(.+) \/ \1$/s, '$1');
