@@ -13,6 +13,7 @@ import type {
   Percentiles,
   Period,
   RunReport,
+  StageReport,
   StepReport,
 } from '../load/result/schema/report.ts';
 import { kinds } from './kinds/kinds.ts';
@@ -23,7 +24,8 @@ type SentFigure = 'distinctRequests' | 'neverRan' | 'redirectedToGet' | 'cutOff'
 
 interface CsvRow
   extends Breakdown, Features, Pick<StepReport, SentFigure>, Partial<Omit<Period, 'response' | 'metrics' | 'only'>> {
-  readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group';
+  readonly scope: 'run' | 'step' | 'region' | 'region_step' | 'period' | 'group' | 'stage';
+  readonly stage?: StageReport;
   readonly outcome?: string;
   readonly measured?: boolean;
   readonly metrics?: RunReport['metrics'];
@@ -61,13 +63,16 @@ const heldPosition = 16;
 /** Likewise for `profile`. */
 const profilePosition = 19;
 
-const causeColumns = errorCategories.map((cause): Column => [cause, ({ errors }) => errors[cause] ?? 0]);
+const causeColumns = errorCategories.map((cause): Column => [
+  cause,
+  ({ errors, stage }) => (stage ? null : (errors[cause] ?? 0)),
+]);
 const firstReleaseCauses = errorCategories.indexOf('local_error') + 1;
 const newerCauses = errorCategories.indexOf('code_error');
 
 function rateOf(row: CsvRow, run: RunReport['run']): number | null {
   const durationMs = (row.toMs ?? run.durationMs) - (row.fromMs ?? 0);
-  return durationMs > 0 ? rounded(requestRateOf(row, { durationMs })) : null;
+  return durationMs > 0 && !row.stage ? rounded(requestRateOf(row, { durationMs })) : null;
 }
 
 /** Add new columns to `laterColumns`, so that the existing columns keep their positions. */
@@ -89,7 +94,7 @@ const columns: readonly Column[] = [
   ...causeColumns.slice(0, firstReleaseCauses),
   ['target', (_row, { target }) => target],
   ['outcome', ({ outcome }) => outcome],
-  ['not_built', ({ notBuilt = 0 }) => notBuilt],
+  ['not_built', ({ notBuilt = 0, stage }) => (stage ? null : notBuilt)],
   ['unanswered', ({ response }) => response?.unanswered ?? 0],
   ['lower_bounds', ({ response }) => response?.atLeast?.join(' ')],
   ...timeColumns('succeeded', ({ outcomes }) => outcomes?.succeeded),
@@ -126,6 +131,7 @@ const metricFields = [
   'last',
 ] as const;
 const metricColumns = [...metricFields, 'per_second', 'not_recorded'].map((field) => `metric_${field}`);
+const stageRemarks = ['inheritsBacklog', 'leavesBacklog', 'isBlended', 'isUnfinished', 'lacksMeasurements'] as const;
 /** The columns after those of the metrics. */
 const laterColumns: readonly Column[] = [
   ['distinct_requests', ({ distinctRequests }) => distinctRequests?.count],
@@ -136,6 +142,16 @@ const laterColumns: readonly Column[] = [
   ['resources_cached', ({ resources }) => resources?.cached],
   ['resources_skipped', ({ resources }) => resources?.skipped],
   ['label', (_row, { label }) => label],
+  ['stage_load', ({ stage }) => stage?.load],
+  ['stage_number', ({ stage }) => stage?.number],
+  ['planned_unit', ({ stage }) => stage?.planned?.unit],
+  ['planned_from', ({ stage }) => rounded(stage?.planned?.from)],
+  ['planned_to', ({ stage }) => rounded(stage?.planned?.to)],
+  ['offered_per_second', ({ stage }) => stage?.offeredPerSecond],
+  ['served_per_second', ({ stage }) => stage?.servedPerSecond],
+  ['dropped_iterations', ({ stage }) => stage?.dropped],
+  ['period_ms', ({ stage }) => stage?.periodMs],
+  ['stage_remarks', ({ stage }) => stage && stageRemarks.filter((name) => stage[name]).join(' ')],
 ];
 const allColumns = [...columns, ...metricColumns.map((name): Column => [name, () => null]), ...laterColumns];
 const header = allColumns.map(([name]) => name);
@@ -158,7 +174,7 @@ function metricCells(metric: MetricReport, row: CsvRow, run: RunReport['run']): 
 /** Every CSV report starts with this text, after a byte-order mark if it has one. */
 export const csvStart = csvLine(header.slice(0, header.indexOf('failed') + 1));
 
-/** Renders one table with a row for the run and for each step, region, period, group and metric (docs/reference/reports.md). */
+/** Renders one table with a row for the run and for each step, region, period, group, stage and metric (docs/reference/reports.md). */
 export function renderCsv(report: RunReport): string {
   const rows = rowsOf(report).map((row) =>
     row.scenario === undefined ? row : { ...row, ...timeOfScenario(report, row.scenario) },
@@ -226,6 +242,7 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       response: duration,
       ...(duringLoad && { duringLoad }),
     })),
+    ...(report.stages ?? []).map((stage) => ({ scope: 'stage' as const, ...stage, stage, errors: {} })),
   ];
 }
 

@@ -4,6 +4,7 @@ import { episodeTable } from './tables/episodes.ts';
 import { assertionTable, classTable } from './tables/requests.ts';
 import type { List, Table } from './tables/table.ts';
 import { dataTable, sentTable } from './tables/sent.ts';
+import { stageTable } from './tables/stages.ts';
 
 /** The text report has two layouts, `summary` and `verbose`. `terminal` and `live` show a run in progress. */
 const columns = { html: 0, markdown: 1, summary: 2, verbose: 3, terminal: 4, live: 5 } as const;
@@ -36,6 +37,7 @@ const sections = {
   loads:      [78,        104,          70,        20,         10,        'metrics'],
   steps:      [50,        50,           110,       160,        'fixed',   40],
   classes:    [55,        55,           'steps',   'steps',    null,      45,        classTable],
+  stages:     [57,        60,           75,        135,        null,      47,        stageTable],
   kinds:      ['steps',   70,           90,        130,        30,        'steps'],
   outcomes:   ['steps',   80,           'steps',   'steps',    null,      'steps'],
   phases:     ['steps',   130,          60,        100,        null,      'steps'],

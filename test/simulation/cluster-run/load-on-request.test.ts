@@ -36,6 +36,11 @@ describe('a change of the load that a user asks for', () => {
     const { report } = checkFinished(sim);
     expect(report.loadChanges).toMatchObject([{ ratePerSecond: 100, durationMs: 15_000 }]);
     expect(report.timeline!.find(({ fromMs }) => fromMs === 12_000)).toMatchObject({ started: 100 });
+    expect(report.stages).toMatchObject([
+      { fromMs: 0, planned: { to: 50 }, lacksMeasurements: true },
+      { fromMs: report.loadChanges[0]!.fromMs, toMs: 15_000, planned: { to: 100 } },
+    ]);
+    expect(report.stages![1]!.offeredPerSecond).toBeGreaterThan(90);
     expect(report.events!.map(({ kind }) => kind).sort()).toEqual(['leaderElected', 'loadChanged', 'nodeLost']);
   });
 

@@ -24,6 +24,7 @@ import { withWarnings } from './warnings/result-warnings.ts';
 import { choosesStep } from '../plan/step-classes.ts';
 import { withFindings } from '../result/findings.ts';
 import { withSent } from './build-sent.ts';
+import { seriesOfLoad, stagesOf } from './stages/build-stages.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -68,6 +69,7 @@ export function buildReport(input: ReportInput): RunReport {
     ...metrics,
     regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each, input) })),
     ...accounts,
+    ...stagesOf(input, seconds, provisionalBacklog(input)),
     ...(summary.code && { code: summary.code }),
     ...(possibleOverlaps.length > 0 && { possibleOverlaps }),
     ...(input.lateStops && { lateStops: input.lateStops }),
@@ -84,6 +86,16 @@ export function buildReport(input: ReportInput): RunReport {
   };
   const measured = withSent(withSkipped(withFindings(report, 'measurement', findings), input), summary.whole, input);
   return withWarnings(withCourse(measured, course), input);
+}
+
+/** Provisional: a request has waited for three times as long as the load's first responses took. */
+function provisionalBacklog(input: ReportInput): (atMs: number, load: number) => boolean {
+  const known: ReportInput['timeline']['run'][] = [];
+  return (atMs, load) => {
+    const series = (known[load] ??= seriesOfLoad(input, load));
+    const usualUs = series.find(({ responseUs }) => responseUs.max > 0)?.responseUs.max ?? 0;
+    return (series.findLast(({ from }) => from * 1_000 < atMs)?.longWaitsUs?.max ?? 0) > 3 * usualUs;
+  };
 }
 
 type Figures = Pick<RunReport, 'totals' | 'scenarios' | 'regions'>;

@@ -10,6 +10,7 @@ import type { Schedule } from '../plan/schedules.ts';
 import type { LoadTerms } from '../schedule/types.ts';
 import type { NodeReport, RunEvent, RunReport } from '../result/schema/report.ts';
 import { nodesOf } from '../plan/flow.ts';
+import type { TermsFrom } from './stages/planned-stages.ts';
 
 type Copied = 'missing' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | 'endedPerSecond';
 
@@ -37,6 +38,8 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
   readonly users: number | null;
   /** Present if the plan `countsByLoad`. `planned` is then null if it is for any load, and `users` covers all. */
   readonly loads?: readonly ReportedLoad[];
+  /** For each load, its terms under each stripe table. */
+  readonly termsOfLoads?: readonly (readonly TermsFrom[])[];
   /** Never modify the measurements in this list: reports cache their computations by the identity of the list. */
   readonly regions: readonly MeasuredRegion[];
   readonly nodes: readonly ReportNode[];

@@ -9,7 +9,7 @@ import { shortName } from '../plan/limits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { countsByLoad, schedulesOf } from '../plan/schedules.ts';
 import { arrivalTimeMs } from '../schedule/arrivals.ts';
-import { meanUsers } from '../schedule/load-changes.ts';
+import { meanUsers, termsAt } from '../schedule/load-changes.ts';
 import { latestTerms, loadChangesIn, tablesOf } from '../schedule/schedule-tables.ts';
 import type { StripeTable } from '../schedule/types.ts';
 import { PlanValueMask } from '../secrets/plan-value-mask.ts';
@@ -52,6 +52,7 @@ type Tallied =
   | 'settled'
   | 'planned'
   | 'loads'
+  | 'termsOfLoads'
   | 'users'
   | 'regions'
   | 'loadChanges'
@@ -136,6 +137,9 @@ export function reportInputOf(
     ...(countsByLoad(plan) && { loads }),
     ...(stoppedBy !== undefined && { stoppedBy }),
     regions: tally.regions,
+    termsOfLoads: loads.map(({ schedule }) =>
+      tablesOf(plan, schedule, tables).map(({ fromMs }, at, all) => ({ fromMs, terms: termsAt(schedule, all, at) })),
+    ),
     loadChanges: loadChangesIn(plan, tables),
     timeline: tally.timeline,
     reportedSeconds: tally.reportedSeconds,

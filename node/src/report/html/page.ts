@@ -19,6 +19,7 @@ import { note, shortTable, table } from './table.ts';
 import { type StepRow, stepRows } from '../tables/steps.ts';
 import { slowestTable } from '../tables/details.ts';
 import { errorTable, storyTable } from '../tables/run.ts';
+import { stageTable } from '../tables/stages.ts';
 import { arrange, type Content } from '../sections.ts';
 
 /** Every HTML report starts with this text. */
@@ -100,6 +101,11 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
     metrics: { title: 'Metrics', content: sections.metrics(report, axis) },
     loads: { title: 'Loads', content: sections.loads(report, axis) },
     steps: { title: 'Steps', content: stepTable(report, 'steps', steps, axis) },
+    stages: {
+      title: 'Stages',
+      content: table(stageTable(report), { maxRows: Infinity }),
+      isOpen: (report.stages?.length ?? 0) <= maxOpenStages,
+    },
     errors: draw(errorTable(report)),
     slowest: { title: slowest.title, content: run.traceUrl ? shortTable(slowest, 2 * rowsShown) : null },
     charts: { title: 'Charts', content: sections.charts(report, axis) },
@@ -110,6 +116,9 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
     plan: { title: 'Plan', content: sections.plan(plan, report), isOpen: false },
   });
 }
+
+/** More stages would push the errors a whole screen down. */
+const maxOpenStages = 24;
 
 function figures(report: RunReport): Markup {
   const tiles = keyFigures(report).map(

@@ -28,6 +28,7 @@ import { loadTable } from '../tables/loads.ts';
 import { distanceBar, distanceLegend, distanceTable } from '../content/distance.ts';
 import { metricProblems, metricTable } from '../tables/metrics.ts';
 import { scenarioLabel } from '../tables/steps.ts';
+import { stageTable } from '../tables/stages.ts';
 import { arrange, type Content } from '../sections.ts';
 import { notableSteps } from '../content/figures.ts';
 
@@ -66,6 +67,7 @@ function body(report: RunReport, rows: number): readonly string[] {
   return arrange('markdown', report, open, {
     figures: [...markdownTable(tableOf('Figures', [report], figures)), ...timeNotes(report)],
     thresholds: open(thresholdTable(report)),
+    stages: open(stageTable(report, rows)),
     loads: open(loadTable(report)),
     steps: section('Steps', stepTable(report, rows)),
     metrics: [...open(metricTable(report)), ...listOf(metricProblems(report).map(inLine), rows)],

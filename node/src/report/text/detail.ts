@@ -14,6 +14,7 @@ export interface Detail {
   readonly hasLosses: boolean;
   readonly causes: number;
   readonly serverTimings: number;
+  readonly stages: number;
 }
 
 /** With six thresholds, the summary of five steps without failures still fits a terminal of 24 rows. */
@@ -26,6 +27,7 @@ export const fullDetail: Detail = {
   hasLosses: true,
   causes: 5,
   serverTimings: 5,
+  stages: 6,
 };
 
 type Omissions = readonly Partial<Detail>[];
@@ -45,6 +47,8 @@ const minor: Omissions = [
 export const levelsOfShort = levelsOf([
   { splitsTimes: false },
   ...minor,
+  { stages: 3 },
+  { stages: 0 },
   { serverTimings: 0 },
   { hasLosses: false },
   ...[4, 3, 2, 1, 0].map((causes) => ({ causes })),

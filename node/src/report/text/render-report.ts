@@ -23,6 +23,7 @@ import { labelledId, profileText } from '../title.ts';
 import { regionSection } from './region-section.ts';
 import { arrange, type Content } from '../sections.ts';
 import { usageTable } from '../tables/usage.ts';
+import { stageSection } from './stage-section.ts';
 
 export interface TextOptions {
   /** Whether to use ANSI colours. The caller checks NO_COLOR and whether it writes to a terminal. */
@@ -128,6 +129,7 @@ const allSections = (report: RunReport): readonly Section[] =>
     failures: failuresByStep,
     errors,
     kinds: featureTables(report).map(tableSection),
+    stages: (...given) => stageSection(...given, Infinity),
     figures: allTotals,
     metrics: (...given) => metricSection(...given, Infinity),
     steps: placeOfSteps,
@@ -153,6 +155,7 @@ function summarySections(report: RunReport, detail: Detail): readonly Section[] 
     phases: isTargetSlow && ((...given) => phaseSection(...given, maxPhaseRows.brief)),
     loads: loads.length > 1 && tableSection(compactLoadTable(report)),
     regions: regionSection,
+    stages: (...given) => stageSection(...given, detail.stages),
     // A stream is judged by the time to its first event, which the table of steps lacks.
     kinds: tableSection(stream.table!(stepsOf(report))),
     metrics: (...given) => metricSection(...given, detail.serverTimings),

@@ -3,7 +3,7 @@ import { region, requestFigures, scenario, subtotals } from './request-shapes.ts
 import { amount, bins, each, list, object, openEnum, optional, runMs, span, text, type TypeOf } from './values.ts';
 import { metric } from './metric-shapes.ts';
 import { connections, iterations, node, withoutMajority } from './node-shapes.ts';
-import { episode, event, loadPeriod, outage, runPeriod, slowdown, stall } from './timeline-shapes.ts';
+import { episode, event, loadPeriod, outage, runPeriod, slowdown, stage, stall } from './timeline-shapes.ts';
 import { finding, held, threshold, verdict } from './verdict-shapes.ts';
 import { dataUse } from './sent-shapes.ts';
 
@@ -146,6 +146,8 @@ export const resultShape = object({
   books: iterations,
   /** Present if the plan has several loads, or one with `after`, `pacing` or `regions`. The shared load comes first. */
   loads: optional(list(load)),
+  /** By load, and then in chronological order. Omitted if all loads were constant, and in results up to 0.7.0. */
+  stages: optional(list(stage)),
   /** The nodes that could not be reached when their users moved to other nodes. Omitted if there are none. */
   possibleOverlaps: optional(list(object({ node: text, atMs: z.number() }))),
   /** The nodes that a stop did not reach in time, and until when they were allowed to send. */

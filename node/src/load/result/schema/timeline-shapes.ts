@@ -1,5 +1,18 @@
 import * as z from 'zod';
-import { amount, bins, each, list, object, openEnum, optional, span, text, type TypeOf } from './values.ts';
+import {
+  amount,
+  bins,
+  coarsePercentiles,
+  each,
+  list,
+  object,
+  openEnum,
+  optional,
+  runMs,
+  span,
+  text,
+  type TypeOf,
+} from './values.ts';
 import { period } from './request-shapes.ts';
 
 export const runPeriod = period.extend({
@@ -67,3 +80,35 @@ export const slowdown = object({
   during: list(text),
 });
 export type Slowdown = TypeOf<typeof slowdown>;
+
+export const stage = object({
+  /** The name of its load, if the plan has several. */
+  load: optional(text),
+  /** Its position in the plan's stages or the model's phases, from 1. Omitted after the last one, and after a change. */
+  number: optional(amount),
+  ...span,
+  /** The iterations per second or the users at both ends. Omitted if it stands for all later stages. */
+  planned: optional(object({ unit: openEnum<'perSecond' | 'users'>(), ...each(z.number(), 'from', 'to') })),
+  /** The requests that began during the stage, and those of its dropped iterations. */
+  offeredPerSecond: amount,
+  /** The requests that succeeded during the stage, whichever stage sent them. */
+  servedPerSecond: amount,
+  /** The requests that began in the stage, whenever they ended. The last stage includes those after the load. */
+  ...each(amount, 'requests', 'failed'),
+  response: coarsePercentiles,
+  /** The iterations that were not started. */
+  dropped: amount,
+  /** The widest period of the timeline from which the figures come. */
+  periodMs: runMs,
+  /** See docs/reference/stages.md. */
+  ...each(
+    optional(z.literal(true)),
+    'inheritsBacklog',
+    'leavesBacklog',
+    'isBlended',
+    'isUnfinished',
+    'lacksMeasurements',
+  ),
+});
+/** A span of run time in which a load followed one straight line. */
+export type StageReport = TypeOf<typeof stage>;
