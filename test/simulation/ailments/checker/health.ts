@@ -10,10 +10,12 @@ export const minHarmed = 5;
 /** Chance yields such evidence once in e^10 tries, which is rare even among all windows and steps of a run. */
 const minEvidence = 10;
 /** No reader calls twice the median or three times p95 "as before", unless the difference is too small to feel. */
-const [slowFactor, slowMarginMs, tailFactor, tailMarginMs] = [2, 20, 3, 100];
+const [slowFactor, slowMarginMs, tailFactor, tailMarginMs] = [2, 20, 3, 50];
 /** The further share of failures or very slow requests that makes a target unwell, and the share that chance explains. */
 export const unwellShare = 0.05;
 const chanceShare = 0.01;
+/** Nor is a target as before if this share takes twice p95, as with one ill backend among several. */
+const laggingShare = 0.15;
 
 const keyOf = ({ step, region }: Logged): string => `${step} ${region}`;
 
@@ -53,8 +55,8 @@ export class Health {
     return this.#usual.get(keyOf(request))?.p50 ?? 0;
   }
 
-  isVerySlow(request: Logged): boolean {
-    return timeOf(request) > (this.#usual.get(keyOf(request))?.p95 ?? Infinity) * tailFactor + tailMarginMs;
+  isVerySlow(request: Logged, factor = tailFactor): boolean {
+    return timeOf(request) > (this.#usual.get(keyOf(request))?.p95 ?? Infinity) * factor + tailMarginMs;
   }
 
   /** Says how these requests were clearly unwell, or returns null. */
@@ -63,6 +65,7 @@ export class Health {
     const signs = [
       ['failed', log, hasFailed, usualShare + unwellShare, usualShare + chanceShare],
       ['were very slow', log, (each: Logged) => this.isVerySlow(each), unwellShare, chanceShare],
+      ['lagged', log, (each: Logged) => this.isVerySlow(each, slowFactor), laggingShare, unwellShare],
       [
         'were slow',
         log.filter(isTimed),

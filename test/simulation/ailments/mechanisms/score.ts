@@ -43,8 +43,11 @@ export function score(report: RunReport, log: readonly Attributed[], run: Mechan
     ...each,
     objections: [...each.objections, ...againstCapacity(each, report, run)],
   }));
-  for (const each of checked)
+  // All stalls make one sentence. Otherwise, one run with hundreds of them would decide the score.
+  for (const parts of groupsOf(checked, (each) => (each.name === 'stall' ? each.name : each))) {
+    const each = parts.find(({ objections }) => objections.length > 0) ?? parts[0]!;
     mark(each.isGoodNews ? 'goodNews' : 'sentence', each.objections.length === 0, describeLie(each));
+  }
 
   const { claims, findings } = evidence;
   const truths = checked.flatMap(({ claim, isGoodNews, objections }) =>
@@ -64,7 +67,12 @@ export function score(report: RunReport, log: readonly Attributed[], run: Mechan
     // A stall has an end, but no words for a recovery.
     if (hasClearlyRecovered(harms, evidence, run) && (findings.length > 0 || claims.length === 0))
       mark('recoveryTold', findings.some(saysRecovered), fault);
-    if (run.troubles.length === 1 && worst.subject.startsWith('step:')) {
+    // If no journey gets past its first step, nothing shows that the other steps are well.
+    const blocksAll =
+      run.scenarios.length === 1 &&
+      worst.subject === evidence.steps[0]!.subject &&
+      (worst.trouble.kind === 'hang' || (worst.trouble.kind === 'errors' && worst.trouble.share === 1));
+    if (run.troubles.length === 1 && worst.subject.startsWith('step:') && !blocksAll) {
       const victims = worst.requests.filter((each) => !belongsTo(each, worst.subject));
       const own = worst.requests.filter((each) => belongsTo(each, worst.subject));
       const first = claims.toSorted((one, other) => extentOf(one).fromMs - extentOf(other).fromMs)[0];
