@@ -24,8 +24,8 @@ const alone = [
   // These require that no load is late or lost, and generators yield the processor to any other program.
   'test/e2e/{sound-run,leader-failure,true-figures}.long.test.ts',
   'test/e2e/distant-bytes.soak.test.ts',
-  // Beside other tests, its site would be slow at random, which is an ailment too.
-  'test/apps/ailments.soak.test.ts',
+  // Beside other tests, their sites would be slow at random, which is an ailment too.
+  'test/apps/{ailments,row-locks}.soak.test.ts',
   // A machine has one Kubernetes, whose pods take the processor from other tests, and a hundred nodes need 16 GB.
   'test/e2e/{helm-chart,kube-run,large-cluster}.soak.test.ts',
 ];
