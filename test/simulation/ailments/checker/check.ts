@@ -3,7 +3,7 @@ import { checkBadNews, noticeable } from './bad-news.ts';
 import { type Claim, Evidence, extentOf } from './evidence.ts';
 import type { Objection } from './figures.ts';
 import { checkHeld, checkOnly, checkRecovery, saysRecovered } from './good-news.ts';
-import { begunIn, isTimed, type Log } from './log.ts';
+import { begunIn, groupsOf, isTimed, type Log, quantile } from './log.ts';
 
 /** One statement of a report. It is true if it has no objections. */
 export interface Checked {
@@ -14,6 +14,10 @@ export interface Checked {
 }
 
 const maxFindings = 4;
+/** A step with fewer requests has no calm time to compare with, so widely spread times count as a queue. */
+const fewRequests = 60;
+const mayHaveQueued = (step: Log): boolean =>
+  step.length < fewRequests && quantile(step, 0.9) > 4 * quantile(step, 0.2);
 
 const checked = (name: string, isGoodNews: boolean, objections: readonly Objection[], claim?: Claim): Checked => ({
   name,
@@ -46,7 +50,9 @@ export function checkAll(evidence: Evidence): readonly Checked[] {
     const later = begunIn(evidence.log, { fromMs: held.fromMs ?? 0, toMs: Infinity }).filter(isTimed);
     all.push(
       checked('growth', false, [
-        evidence.complaint(later, evidence.health, noticeable) === null && 'the target kept up',
+        evidence.complaint(later, evidence.health, noticeable) === null &&
+          !groupsOf(evidence.log, ({ step }) => step).some(mayHaveQueued) &&
+          'the target kept up',
       ]),
     );
   }
