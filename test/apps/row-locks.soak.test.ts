@@ -29,8 +29,8 @@ async function checkedRun(shop: Shop, load: object, seconds: number, trouble?: (
 }
 
 /** Measures the checkouts in a second without tutti, with enough clients to keep the row locked. */
-async function measureLimit({ sandbox }: Shop): Promise<number> {
-  const [clients, rounds, startMs] = [5, 30, performance.now()];
+async function measureLimit({ sandbox }: Shop, rounds = 30): Promise<number> {
+  const [clients, startMs] = [5, performance.now()];
   await Promise.all(
     Array.from({ length: clients }, async () => {
       for (let round = 0; round < rounds; round++) await (await fetch(`${sandbox.url}/checkout`)).json();
@@ -58,11 +58,17 @@ describe('with a real PostgreSQL, tutti tells the truth about', { timeout: 900_0
     expect(report.held?.ratePerSecond).toBeLessThan(limit * 1.1);
   });
 
-  it('the capacity of a hot row', async (context) => {
+  it('the capacity of a hot row that one visit in ten locks', { timeout: 2_400_000 }, async (context) => {
     const shop = await startShop(context);
-    const limit = await measureLimit(shop);
+    await shop.sql('UPDATE stock SET payment_seconds = 0.45');
+    const limit = 10 * (await measureLimit(shop, 4));
     shop.keep('limit.txt', `${limit}\n`);
-    const { outcome, held } = (await shop.load(['capacity', '--min=16', '--max=32'], steady, 20)) as Capacity;
+    const { outcome, held } = (await shop.load(
+      ['capacity', '--min=16', '--max=32'],
+      steady,
+      20,
+      [3, 3, 3, 1],
+    )) as Capacity;
     expect(outcome).toBe('found');
     expect(held?.ratePerSecond).toBeGreaterThan(limit * 0.9);
     expect(held?.ratePerSecond).toBeLessThan(limit * 1.1);

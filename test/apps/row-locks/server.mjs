@@ -13,7 +13,7 @@ const checkouts = SHARES_POOL === 'true' ? pages : poolOf(40);
 express()
   .get('/checkout', async (_request, response) => {
     // Both statements are one transaction, so the row stays locked during the payment.
-    await checkouts.query('UPDATE stock SET sold = sold + 1; SELECT pg_sleep(0.04)');
+    await checkouts.query('UPDATE stock SET sold = sold + 1; SELECT pg_sleep(payment_seconds) FROM stock');
     response.json({ sold: true });
   })
   .get('/:page', async ({ params }, response) => {

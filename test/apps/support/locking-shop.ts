@@ -19,8 +19,8 @@ export interface Shop {
   sql(statements: string): Promise<void>;
   killDatabase(): Promise<void>;
   startDatabase(): Promise<void>;
-  /** Runs a command of tutti with a journey through all pages, and returns its JSON result. */
-  load(command: readonly string[], load: object, seconds: number): Promise<unknown>;
+  /** Runs a command of tutti and returns its JSON result. Each visit sees all pages, or one page by these `weights`. */
+  load(command: readonly string[], load: object, seconds: number, weights?: readonly number[]): Promise<unknown>;
   /** What nginx has logged over HTTPS, with times since this Unix time. */
   log(startMs: number): Log;
   /** Saves a file if TUTTI_TEST_RESULTS names a folder. */
@@ -30,7 +30,9 @@ export interface Shop {
 /** nginx logs this status if the client closed the connection first. */
 const clientClosed = '499';
 
-/** Starts test/apps/row-locks with PostgreSQL, behind nginx. Unless it `sharesPool`, checkout has its own connections. */
+/**
+ * Starts test/apps/row-locks with PostgreSQL, behind nginx. Unless it `sharesPool`, checkout has its own connections.
+ */
 export async function startShop(context: TestContext, sharesPool = false): Promise<Shop> {
   const nginx = await availableOrSkip(context, () => findDebianProgram('nginx', 'nginx'));
   const database = await availableOrSkip(context, () => PostgresServer.start());
@@ -48,15 +50,17 @@ export async function startShop(context: TestContext, sharesPool = false): Promi
       await client.connect();
       await client.query(statements);
     },
-    async load(command, load, seconds) {
+    async load(command, load, seconds, weights) {
       const steps = ['product', 'list', 'search', 'checkout'].map((name) => ({ name, request: { path: `/${name}` } }));
-      const config = { baseUrl: `https://127.0.0.1:${securePort}`, duration: `${seconds}s`, timeout: '20s' };
+      const config = { baseUrl: `https://127.0.0.1:${securePort}`, duration: `${seconds}s`, timeout: '25s' };
       const plan = planFile(
         sandbox.folder,
         JSON.stringify({
           config,
           load: { model: 'rps', maxInFlight: 1_000, ...load },
-          scenarios: [{ name: 'shop', steps }],
+          scenarios: weights
+            ? steps.map((step, at) => ({ name: step.name, weight: weights[at], steps: [step] }))
+            : [{ name: 'shop', steps }],
         }),
       );
       const result = sandbox.path('result.json');
@@ -93,7 +97,7 @@ export async function startShop(context: TestContext, sharesPool = false): Promi
   };
   await shop.killDatabase();
   await shop.startDatabase();
-  await shop.sql(`CREATE TABLE stock AS SELECT 0 AS sold;
+  await shop.sql(`CREATE TABLE stock AS SELECT 0 AS sold, 0.04 AS payment_seconds;
     CREATE TABLE pages (name, seconds) AS VALUES ('product', 0.04), ('list', 0.05), ('search', 0.06)`);
   sandbox.serve('shop', [process.execPath, sandbox.path('app/server.mjs')], {
     DATABASE_URL: database.url,

@@ -5,7 +5,7 @@ import { reportOf, simulateSeed } from './mechanisms/run-seed.ts';
 import { allowedShares, faultsOf, type Mark, score, totalsOf } from './mechanisms/score.ts';
 
 /** Tune the judges only with lower seeds. */
-const firstSeed = 700_000;
+const firstSeed = 900_000;
 const seeds = (length: number): readonly number[] => Array.from({ length }, (_, at) => firstSeed + at);
 /** A small sample may exceed a share by this many standard deviations. The soak may not. */
 const deviations = byDepth({ all: 2, soak: 0 });
@@ -26,6 +26,12 @@ it('says only what the log shows, and tells the worst trouble', () => {
       return score(reportOf(simulated), simulated.log, simulated.run);
     }),
   );
+});
+
+it('has no false good news on seeds that once had some', () => {
+  const known = [132, 168, 591, 771, 2_091, 2_162, 3_714, 700_108, 700_238, 700_319, 700_469, 700_900, 800_940];
+  const marks = known.map(simulateSeed).flatMap((each) => score(reportOf(each), each.log, each.run));
+  expect(faultsOf(marks.filter(({ kind }) => kind === 'goodNews'))).toEqual([]);
 });
 
 it('finds the capacity within a tenth', async () => {

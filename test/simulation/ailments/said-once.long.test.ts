@@ -15,7 +15,7 @@ const facts = [
   /status 503/,
   /a timeout/,
   /target served \d|levelled off|highest rate|no rate.* held/,
-  /queue grew|levelled off|kept growing/,
+  /queue grew|levelled off|piled up/,
   /\d of [\d,]+ requests failed/,
   /target stalled/,
   /iterations were dropped/,

@@ -1,4 +1,4 @@
-import { sumBy } from '../../../node/src/lib/sum.ts';
+import { sum, sumBy } from '../../../node/src/lib/sum.ts';
 import {
   copySeries,
   countInterval,
@@ -24,7 +24,7 @@ import { parsePlan } from '../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import { schedulesOf } from '../../../node/src/load/plan/schedules.ts';
 import { newestRules } from '../../../node/src/load/result/compat/counting-rules.ts';
-import { arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
+import { arrivalsBefore, arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
 import { Random } from '../world/random.ts';
 import type { Case } from './cases.ts';
 
@@ -38,7 +38,7 @@ export interface Sending extends Pick<
 > {
   /** The share of the users that are active at a run time. */
   readonly shareAt: (ms: number) => number;
-  /** Whether arrivals are a Poisson process. */
+  /** Whether arrivals are independent of each other. Their total stays exact. */
   readonly isBursty?: boolean;
 }
 
@@ -86,6 +86,8 @@ export class Simulation {
   readonly #nodes: readonly SimulatedNode[];
   readonly #regions: readonly MeasuredRegion[];
   readonly #planned = [0, 0];
+  /** How many iterations each scenario of the shared load has left in this round. */
+  #cards: number[] = [];
   #series = copySeries(emptySeries);
   #loadEndMs: number;
   #ended: 'completed' | 'stopped' = 'completed';
@@ -177,7 +179,11 @@ export class Simulation {
       const inFlight = sumBy(this.#nodes, ({ recorder }) => recorder.loads[0]!.inFlight);
       if (load === 0 && inFlight >= this.#run.maxInFlight) node?.recorder.loads[0]!.dropped(1);
       else if (node) this.#iterate(node, load, () => {});
-      this.#arrive(load, position + (this.#run.isBursty ? this.#random.exponential(1) : 1));
+      // The earliest of the arrivals that are left, if each comes at a random time.
+      const [total, left] = [this.#totalOf(load), this.#totalOf(load) - this.#planned[load]!];
+      if (!this.#run.isBursty) this.#arrive(load, position + 1);
+      else if (left > 0)
+        this.#arrive(load, position + (total - 1 - position) * (1 - this.#random.next() ** (1 / left)));
     });
   }
 
@@ -193,12 +199,23 @@ export class Simulation {
     });
   }
 
+  #totalOf(load: number): number {
+    return arrivalsBefore(schedulesOf(this.#plan)[load]!.load, this.#plan.durationMs);
+  }
+
+  /** Keeps the weights exact, as tutti does: in each round of an even load, and over the whole of a bursty one. */
   #pickScenario(load: number): number {
     const { scenarios } = schedulesOf(this.#plan)[load]!;
     if (scenarios.length === 1) return scenarios[0]!;
     const weightOf = (at: number): number => this.#plan.scenarios[at]!.weight;
-    let left = this.#random.between(0, sumBy(scenarios, weightOf));
-    return scenarios.find((at) => (left -= weightOf(at)) <= 0)!;
+    if (sum(this.#cards) === 0) {
+      const rounds = this.#run.isBursty ? Math.ceil(this.#totalOf(load) / sumBy(scenarios, weightOf)) : 1;
+      this.#cards = scenarios.map((at) => weightOf(at) * rounds);
+    }
+    let left = this.#random.between(0, sum(this.#cards));
+    const picked = this.#cards.findIndex((count) => (left -= count) < 0);
+    this.#cards[picked]!--;
+    return scenarios[picked]!;
   }
 
   #iterate(node: SimulatedNode, load: number, done: () => void): void {
@@ -308,7 +325,8 @@ export class Simulation {
         tables: [{ fromMs: 0, slots: nodes.map(({ node }) => node) }],
         hooks: {},
         stoppedBy: undefined,
-        regions: this.#regions,
+        // Reports cache their figures by the identity of this list.
+        regions: [...this.#regions],
         timeline,
         reportedSeconds,
       },

@@ -45,6 +45,8 @@ function usualTimes(claim: Claim, own: Log, evidence: Evidence, rank: number): r
   const rest = evidence.untroubled(own);
   return [
     rest,
+    begunIn(own, { fromMs: 0, toMs: claim.fromMs }),
+    own.filter(({ startMs }) => startMs < claim.fromMs || startMs >= claim.toMs),
     rest.filter(({ startMs }) => startMs < claim.fromMs),
     own.filter((each) => !evidence.claims.some((told) => belongsTo(each, told.subject) && overlaps(each, told))),
     evidence.calm.filter((each) => belongsTo(each, claim.subject)),
@@ -73,7 +75,10 @@ const slow: Check = (claim, own, evidence) => {
     outside(
       'slowMs',
       slowMs,
-      evidence.readings(claim).flatMap((each) => around(begunIn(own, each), rank)),
+      // The chart has requests where they ended.
+      [...evidence.readings(claim).map((each) => begunIn(own, each)), endedIn(own, claim)].flatMap((log) =>
+        around(log, rank),
+      ),
       tolerances.time,
     ),
     outside('usualMs', usualMs, usualTimes(claim, own, evidence, rank), tolerances.level),
@@ -220,7 +225,8 @@ const saturated: Check = (claim, own, evidence) => {
 
 const stall: Check = (claim, own, evidence) => {
   const hangs = (each: Logged): boolean =>
-    timeOf(each) > Math.max(hangMs * (1 - tolerances.time.share), 2 * evidence.health.usualMs(each));
+    timeOf(each) >
+    Math.max(hangMs * (1 - tolerances.time.share), each.status === null ? 0 : 2 * evidence.health.usualMs(each));
   const slackMs = slackPeriods * evidence.periodMs(claim.subject);
   const share = Math.max(...evidence.readings(claim).map((each) => shareOf(begunIn(own, each), hangs) || 0));
   const longest = [
@@ -264,7 +270,9 @@ const course: Check = (claim, own, evidence) => {
   const reachMs = minPeriods * evidence.periodMs(claim.subject);
   const isWell = (start: number, end: number): boolean => {
     const log = own.filter((each) => overlaps(each, { fromMs: start, toMs: end }));
-    return log.length >= minHarmed && !looksUnwell(log, evidence);
+    // A step's few requests before an early trouble make no batch of calm ones.
+    const isSlower = quantile(log, 0.5) > 2 * quantile(begunIn(own, { fromMs: 0, toMs: fromMs }), 0.5);
+    return log.length >= minHarmed && !isSlower && !looksUnwell(log, evidence);
   };
   // A trouble that keeps returning is not over between two of its occurrences.
   const gapMs = occurrences > 1 ? (toMs - fromMs) / (occurrences - 1) : 0;

@@ -36,7 +36,9 @@ export function checkAll(evidence: Evidence): readonly Checked[] {
   const all = claims.flatMap((claim) => {
     const at = findings.indexOf(claim);
     const place = [
-      at > 0 && extentOf(claim).fromMs < extentOf(findings[at - 1]!).fromMs && 'it is out of order',
+      at > 0 &&
+        extentOf(claim).fromMs + evidence.periodMs(findings[at - 1]!.subject) < extentOf(findings[at - 1]!).fromMs &&
+        'it is out of order',
       at >= maxFindings && 'there are too many findings',
     ];
     return [
@@ -47,10 +49,13 @@ export function checkAll(evidence: Evidence): readonly Checked[] {
   });
   if (held?.ratePerSecond) all.push(checked('held', true, checkHeld(held, evidence)));
   if (held?.limit?.cause === 'growth') {
-    const later = begunIn(evidence.log, { fromMs: held.fromMs ?? 0, toMs: Infinity }).filter(isTimed);
+    // After a spike, the higher load came before the one that held.
+    const beyond = [{ fromMs: held.fromMs ?? 0, toMs: Infinity }, ...claims].map((time) =>
+      begunIn(evidence.log, time).filter(isTimed),
+    );
     all.push(
       checked('growth', false, [
-        evidence.complaint(later, evidence.health, noticeable) === null &&
+        beyond.every((log) => evidence.complaint(log, evidence.health, noticeable) === null) &&
           !groupsOf(evidence.log, ({ step }) => step).some(mayHaveQueued) &&
           'the target kept up',
       ]),

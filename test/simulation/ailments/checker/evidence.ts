@@ -22,7 +22,10 @@ export const slackPeriods = 2;
 /** A shorter trouble need not be told. */
 export const minPeriods = 3;
 
-/** The claims of a report, and the log. Beyond the claims, it reads only names, periods and dropped iterations from the report. */
+/**
+ * The claims of a report, and the log. Beyond the claims, it reads only names, periods and dropped iterations from the
+ * report.
+ */
 export class Evidence {
   readonly report: RunReport;
   /** In order of arrival. */

@@ -74,12 +74,12 @@ export function checkOnly(claim: Claim, evidence: Evidence): Objection {
   return evidence.complaint(during, health);
 }
 
-/** A rate held if it was sent, and no step failed or fell behind. */
+/** A rate held if at least that much was sent, and no step failed or fell behind. */
 export function checkHeld({ ratePerSecond, fromMs = 0, toMs = 0 }: HeldLoad, evidence: Evidence): readonly Objection[] {
   const window = { subject: 'run', fromMs, toMs };
   const sent = evidence.readings(window).map((each) => perSecond(evidence.iterationsIn(each), each));
   return [
-    outside('the rate', ratePerSecond!, sent, tolerances.rate),
+    outside('the rate', ratePerSecond!, [0, ...sent], tolerances.rate),
     ...['run', ...evidence.steps.map(({ subject }) => subject)].flatMap((subject) => {
       const own = evidence.of(subject);
       const [arrived, ended] = [begunIn(own, window), endedIn(own, window)];

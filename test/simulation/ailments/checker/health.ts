@@ -11,7 +11,9 @@ export const minHarmed = 5;
 const minEvidence = 10;
 /** No reader calls twice the median or three times p95 "as before", unless the difference is too small to feel. */
 const [slowFactor, slowMarginMs, tailFactor, tailMarginMs] = [2, 20, 3, 50];
-/** The further share of failures or very slow requests that makes a target unwell, and the share that chance explains. */
+/**
+ * The further share of failures or very slow requests that makes a target unwell, and the share that chance explains.
+ */
 export const unwellShare = 0.05;
 const chanceShare = 0.01;
 /** Nor is a target as before if this share takes twice p95, as with one ill backend among several. */
@@ -19,7 +21,10 @@ const laggingShare = 0.15;
 
 const keyOf = ({ step, region }: Logged): string => `${step} ${region}`;
 
-/** Returns the successful requests from the times in which each step was at its best. The log must be in order of arrival. */
+/**
+ * Returns the successful requests from the times in which each step was at its best. The log must be in order of
+ * arrival.
+ */
 export const calmOf = (log: Log): Log =>
   groupsOf(log.filter(isOk), keyOf).flatMap((own) => {
     const count = Math.ceil(own.length / batchSize);

@@ -1,6 +1,6 @@
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { checkAll, type Checked, describeClaim, describeLie } from '../checker/check.ts';
-import { belongsTo, Evidence, extentOf, minPeriods } from '../checker/evidence.ts';
+import { belongsTo, type Claim, Evidence, extentOf, minPeriods } from '../checker/evidence.ts';
 import { overloadShare, saysRecovered } from '../checker/good-news.ts';
 import { minHarmed } from '../checker/health.ts';
 import { begunIn, groupsOf } from '../checker/log.ts';
@@ -75,7 +75,9 @@ export function score(report: RunReport, log: readonly Attributed[], run: Mechan
     if (run.troubles.length === 1 && worst.subject.startsWith('step:') && !blocksAll) {
       const victims = worst.requests.filter((each) => !belongsTo(each, worst.subject));
       const own = worst.requests.filter((each) => belongsTo(each, worst.subject));
-      const first = claims.toSorted((one, other) => extentOf(one).fromMs - extentOf(other).fromMs)[0];
+      // A stall is dated more exactly than a finding, which begins with its period.
+      const startOf = (claim: Claim): number => extentOf(claim).fromMs - (claim.code === 'stall' ? 1_000 : 0);
+      const [first] = claims.toSorted((one, other) => startOf(one) - startOf(other));
       if (victims.length === 0)
         mark(
           'stepNamed',
