@@ -174,7 +174,10 @@ function metricCells(metric: MetricReport, row: CsvRow, run: RunReport['run']): 
 /** Every CSV report starts with this text, after a byte-order mark if it has one. */
 export const csvStart = csvLine(header.slice(0, header.indexOf('failed') + 1));
 
-/** Renders one table with a row for the run and for each step, region, period, group, stage and metric (docs/reference/reports.md). */
+/**
+ * Renders one table with a row for the run and for each step, region, period, group, stage and metric
+ * (docs/reference/reports.md).
+ */
 export function renderCsv(report: RunReport): string {
   const rows = rowsOf(report).map((row) =>
     row.scenario === undefined ? row : { ...row, ...timeOfScenario(report, row.scenario) },

@@ -99,7 +99,14 @@ describe('reports of several loads', () => {
     const stallsFrom = (second: number): unknown => {
       const input = mixedInput();
       const stall = { fromMs: second * 1_000, toMs: (second + 4) * 1_000, longestWaitMs: 4_000 };
-      const hung = [{ ...input.timeline.run[0]!, from: second, to: second + 4, stall }];
+      const responseUs = {
+        first: 200,
+        counts: [10, ...Array<number>(139).fill(0), 10],
+        sum: 25e6,
+        min: 6e3,
+        max: 2.5e6,
+      };
+      const hung = [{ ...input.timeline.run[0]!, from: second, to: second + 4, stall, responseUs }];
       return buildReport({ ...input, timeline: { run: hung, steps: [[], [], [], hung], regions: [] } }).stalls?.length;
     };
     expect([24, 32].map(stallsFrom)).toEqual([1, undefined]);

@@ -73,11 +73,11 @@ describe('a failed run with many findings', () => {
 it.for([
   ['step: save, expect: p95 < 5ms', []],
   ['step: read, expect: p95 < 2ms, to: 10s', []],
-  ['expect: max < 700ms', ['step "export / dump" is the slowest (max 800 ms)']],
+  ['expect: max < 700ms', ['step "dump" is the slowest (max 800 ms)']],
 ] as const)('does not blame a slowdown or a stall that cannot have failed { %s }', ([check, why]) => {
   const overview = overviewOf({ ...slowedRun(check), stalls: [{ fromMs: 0, toMs: 5_000, longestWaitMs: 5_000 }] });
   expect(overview).toMatchObject({ headline: { outcome: 'Failed' }, why });
-  expect(overview.details.join()).toMatch(/stalled.*"pool" explains/);
+  expect([...overview.headline.notes, ...overview.details].join()).toMatch(/stalled.*"pool" explains/);
 });
 
 describe('in a journey with two failing steps', () => {

@@ -1,24 +1,23 @@
 import { sumBy } from '../../lib/sum.ts';
 import { courseOf } from '../judge/course/course.ts';
 import { overlap, secondsOf, sharedSeconds, widened } from '../judge/course/division.ts';
-import { type Episode, harmOf, idOf, isStall, slowMsOf, type Subject } from '../judge/course/episode.ts';
+import {
+  type Course,
+  type Episode,
+  gravestFirst,
+  idOf,
+  isStall,
+  slowMsOf,
+  type Subject,
+} from '../judge/course/episode.ts';
 import { episodesOf } from '../judge/course/find-episodes.ts';
 import { findingOf, reportedEpisode } from '../judge/course/sentences.ts';
 import { incidentsOf } from '../judge/course/told.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { withFindings } from '../result/findings.ts';
-import type { Outage, RunReport, Stall } from '../result/schema/report.ts';
+import type { RunReport, Stall } from '../result/schema/report.ts';
 import { outagesIn } from './build-outages.ts';
-import { subjectsOf } from './course-subjects.ts';
 import type { ReportInput } from './report-input.ts';
-
-/** The one account of a run. Its sentences, stalls, slowdowns, stages and held rate all follow from it. */
-export interface Course {
-  readonly subjects: readonly Subject[];
-  /** In the order in which they began. Trouble that is an outage of a region is not among them. */
-  readonly episodes: readonly Episode[];
-  readonly outages: readonly Outage[];
-}
 
 /** A stall is timed by when its requests were sent, and an outage by whole seconds without a response. */
 const marginMs = 2_000;
@@ -26,9 +25,8 @@ const marginMs = 2_000;
 const maxEpisodesListed = 30;
 
 /** Returns what happened to the target before the second `until`. */
-export function buildCourse(input: ReportInput, report: Pick<RunReport, 'scenarios'>, until: number): Course {
+export function buildCourse(input: ReportInput, subjects: readonly Subject[], until: number): Course {
   if (!rulesOf(input.run).hasDetails) return { subjects: [], episodes: [], outages: [] };
-  const subjects = input.subjects ?? [...subjectsOf(input, report, until)];
   const found = courseOf(subjects);
   const stallsOf = (id: string): readonly Episode[] =>
     subjects
@@ -47,7 +45,7 @@ export function buildCourse(input: ReportInput, report: Pick<RunReport, 'scenari
       overlap(own, episode) ? { ...own, subject: subjects[0]! } : [],
     );
   });
-  return { subjects, episodes: episodes.sort((one, other) => one.fromMs - other.fromMs), outages };
+  return { subjects, episodes, outages };
 }
 
 /** Adds the episodes, the stalls, the outages and the sentences about the target. */
@@ -55,10 +53,10 @@ export function withCourse(report: RunReport, { subjects, episodes, outages }: C
   // The mildest slowdowns show only in the server's timings.
   const slowdowns = (report.slowdowns ?? []).filter((each) => !episodes.some((episode) => overlap(episode, each)));
   const incidents = incidentsOf(episodes, subjects, [...outages.filter(({ kind }) => kind !== 'lost'), ...slowdowns]);
-  const leastHarm = episodes.map(harmOf).sort((one, other) => other - one)[maxEpisodesListed] ?? -1;
-  const listed = episodes.filter(
-    (each) => harmOf(each) > leastHarm || incidents.some(({ worst }) => worst === each.worst),
+  const gravest = new Set(
+    [...gravestFirst(episodes).slice(0, maxEpisodesListed), ...incidents].map(({ worst }) => worst),
   );
+  const listed = episodes.filter(({ worst }) => gravest.has(worst));
   const stalls = joined(episodes.filter(isStall));
   return {
     ...withFindings(
@@ -74,21 +72,19 @@ export function withCourse(report: RunReport, { subjects, episodes, outages }: C
 
 /** Steps that hang at the same time share a stall, so that the lengths of the stalls can be added up. */
 function joined(episodes: readonly Episode[]): readonly Stall[] {
-  const stalls: Stall[] = [];
-  for (const episode of episodes) {
-    const own = {
-      fromMs: episode.fromMs,
-      toMs: episode.toMs,
-      longestWaitMs: slowMsOf(episode),
-      subject: idOf(episode.subject),
-    };
-    const last = own.fromMs <= (stalls.at(-1)?.toMs ?? -1) ? stalls.pop()! : own;
-    stalls.push({
-      fromMs: last.fromMs,
-      toMs: Math.max(last.toMs, own.toMs),
-      longestWaitMs: Math.max(last.longestWaitMs, own.longestWaitMs),
-      ...(last.subject === own.subject && own.subject !== 'run' && { subject: own.subject }),
-    });
+  const groups: Episode[][] = [];
+  for (const episode of episodes.toSorted((one, other) => one.fromMs - other.fromMs)) {
+    if (groups.at(-1)?.some(({ toMs }) => episode.fromMs <= toMs)) groups.at(-1)!.push(episode);
+    else groups.push([episode]);
   }
-  return stalls;
+  return groups.map((group) => {
+    const isOfOne = group.every(({ subject }) => subject === group[0]!.subject);
+    const subject = (isOfOne ? group[0] : group.find(({ isFirst }) => isFirst))?.subject;
+    return {
+      fromMs: group[0]!.fromMs,
+      toMs: Math.max(...group.map(({ toMs }) => toMs)),
+      longestWaitMs: Math.max(...group.map(slowMsOf)),
+      ...(subject && subject.kind !== 'run' && { subject: idOf(subject), ...(!isOfOne && { hasSpread: true }) }),
+    };
+  });
 }

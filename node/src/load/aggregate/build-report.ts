@@ -13,7 +13,8 @@ import { withBatches, withTimelines } from './periods.ts';
 import { buildCourse, withCourse } from './build-course.ts';
 import { subjectsOf } from './course-subjects.ts';
 import type { Subject } from '../judge/course/episode.ts';
-import { episodesOf } from '../judge/course/find-episodes.ts';
+import { risesOf } from '../judge/course/backlogs.ts';
+import { examine } from '../judge/course/find-episodes.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { verdictsOf } from './build-verdicts.ts';
 import { isMeasured, choosesScenario } from '../plan/metrics.ts';
@@ -24,7 +25,7 @@ import { withWarnings } from './warnings/result-warnings.ts';
 import { choosesStep } from '../plan/step-classes.ts';
 import { withFindings } from '../result/findings.ts';
 import { withSent } from './build-sent.ts';
-import { seriesOfLoad, stagesOf } from './stages/build-stages.ts';
+import { stagesOf } from './stages/build-stages.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -36,7 +37,7 @@ export function buildReport(input: ReportInput): RunReport {
   const seconds = shownSeconds(input);
   const timed = withTimelines(rated, input.timeline, seconds);
   const figures = { totals: rated.totals, scenarios: timed.scenarios };
-  const course = buildCourse(input, rated, seconds);
+  const course = input.course ?? buildCourse(input, [...subjectsOf(input, rated, seconds)], seconds);
   const judge = input.run.incomplete ? judgeIncomplete : judgeThresholds;
   const thresholds = judge(input.plan, samples, { ...input, durationMs: input.run.durationMs });
   const { verdict, findings, ...accounts } = verdictsOf(
@@ -47,6 +48,7 @@ export function buildReport(input: ReportInput): RunReport {
   const { possibleOverlaps = [] } = input;
   const nodes = nodesOf(input);
   const missingRegions = regionsWithoutLoad({ ...accounts, nodes }, input.expectedRegions ?? []);
+  const stages = stagesOf(input, seconds, course);
   const report: RunReport = {
     schema: 'tutti.report/1',
     run: input.run,
@@ -62,14 +64,14 @@ export function buildReport(input: ReportInput): RunReport {
         condition: conditionOf(threshold),
       })),
     }),
-    ...heldLoadOf(input, { ...timed, ...accounts }, course),
+    ...heldLoadOf(input, { ...timed, ...accounts, ...stages }, course),
     ...(input.settled && slowdownsOf({ ...timed, ...accounts }, course.episodes)),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
     ...metrics,
     regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each, input) })),
     ...accounts,
-    ...stagesOf(input, seconds, provisionalBacklog(input)),
+    ...stages,
     ...(summary.code && { code: summary.code }),
     ...(possibleOverlaps.length > 0 && { possibleOverlaps }),
     ...(input.lateStops && { lateStops: input.lateStops }),
@@ -86,16 +88,6 @@ export function buildReport(input: ReportInput): RunReport {
   };
   const measured = withSent(withSkipped(withFindings(report, 'measurement', findings), input), summary.whole, input);
   return withWarnings(withCourse(measured, course), input);
-}
-
-/** Provisional: a request has waited for three times as long as the load's first responses took. */
-function provisionalBacklog(input: ReportInput): (atMs: number, load: number) => boolean {
-  const known: ReportInput['timeline']['run'][] = [];
-  return (atMs, load) => {
-    const series = (known[load] ??= seriesOfLoad(input, load));
-    const usualUs = series.find(({ responseUs }) => responseUs.max > 0)?.responseUs.max ?? 0;
-    return (series.findLast(({ from }) => from * 1_000 < atMs)?.longWaitsUs?.max ?? 0) > 3 * usualUs;
-  };
 }
 
 type Figures = Pick<RunReport, 'totals' | 'scenarios' | 'regions'>;
@@ -127,7 +119,7 @@ export async function buildReportInSlices(input: ReportInput, pause: () => Promi
 /** A few milliseconds of work. */
 const pointsPerSlice = 500;
 /** Even an empty timeline costs as much as this many points. */
-const pointsPerSubject = 15;
+const pointsPerPass = 5;
 
 /**
  * Returns an input for which most of the work of `buildReport` is done. It awaits `pause` between slices, so that a large
@@ -137,16 +129,24 @@ export async function prepareReport(input: ReportInput, pause: () => Promise<unk
   await prepareSummary(input, pause);
   if (!rulesOf(input.run).hasDetails) return input;
   const subjects: Subject[] = [];
+  const [{ rated }, seconds] = [figuresOf(input), shownSeconds(input)];
   let points = 0;
-  for (const subject of subjectsOf(input, figuresOf(input).rated, shownSeconds(input))) {
-    subjects.push(subject);
-    episodesOf(subject);
-    points += pointsPerSubject + subject.points.length;
-    if (points < pointsPerSlice) continue;
+  const countPass = async (subject: Subject): Promise<void> => {
+    points += pointsPerPass + subject.points.length;
+    if (points < pointsPerSlice) return;
     points = 0;
     await pause();
+  };
+  for (const subject of subjectsOf(input, rated, seconds)) {
+    subjects.push(subject);
+    const passes = examine(subject);
+    do await countPass(subject);
+    while (!passes.next().done);
+    risesOf(subject);
   }
-  return { ...input, subjects };
+  const course = buildCourse(input, subjects, seconds);
+  if (course.episodes.length > 0) await pause();
+  return { ...input, course };
 }
 
 function conditionOf({

@@ -1,10 +1,13 @@
 import { sumBy } from '../../lib/sum.ts';
-import { mayIdle, workOf } from '../judge/course/backlog.ts';
+import { mayIdle, workOf } from '../judge/course/open-work.ts';
 import type { Subject } from '../judge/course/episode.ts';
 import { countOf } from '../measure/histogram/log-histogram.ts';
-import { type Point, type Points, responsesOf } from '../judge/course/points.ts';
+import { minProxyTimeoutUs, type Point, type Points, responsesOf } from '../judge/course/points.ts';
 import { type NamedStep, stepsOf } from '../judge/figures/steps.ts';
 import { type LoadSpan, mergeSpans, type Series, type Span } from '../measure/timeline/timeline.ts';
+import { isFailedKind } from '../measure/answer-times.ts';
+import { summaryOf } from './report-summary.ts';
+import { isMeasured } from '../plan/metrics.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { loadOf, type ReportInput } from './report-input.ts';
 
@@ -23,6 +26,9 @@ interface Row {
   readonly requests: number;
 }
 
+/** With a lower share of slow failures, the slowest responses of a span are more likely to be successes. */
+const minSlowFailures = 0.1;
+
 /** Lists the run, and its loads, steps and regions if it has several. Their timelines end before the second `until`. */
 export function* subjectsOf(
   input: ReportInput,
@@ -30,9 +36,10 @@ export function* subjectsOf(
   until: number,
 ): Generator<Subject> {
   const { timeline, run, loads = [], nodes } = input;
-  const rows = rowsOf(input, report).filter(({ step }) => step.measured !== false && step.kind !== 'call');
+  const rows = rowsOf(input, report).filter(({ step }) => step.measured !== false);
   const ofLoads = timeline.loads ?? [timeline.run.map(onlyLoadIn)];
   const lastSeconds = nodes.map(({ lastInterval }) => lastInterval + 1);
+  const failsSlowly = slowShareOfFailures(input) > minSlowFailures;
   const subject = (kind: Subject['kind'], name: string, own: readonly Row[], series: Series): Subject => {
     const positions = [...new Set(own.map(({ load }) => load))];
     const endMs = Math.min(until * 1_000, Math.max(...positions.map((at) => loads[at]?.toMs ?? run.durationMs)));
@@ -45,11 +52,12 @@ export function* subjectsOf(
     const spans = first < 0 ? [] : series.slice(first).filter(({ from }) => from < until);
     const steps = own.map(({ step }) => step);
     // A region's share of the load is not recorded.
-    const points = pointsOf(spans, kind === 'region' ? [] : sources, { kind, steps, lastSeconds, endMs });
+    const points = pointsOf(spans, kind === 'region' ? [] : sources, { kind, steps, lastSeconds, endMs, failsSlowly });
     return {
       kind,
       name,
       steps,
+      endMs,
       loads: positions,
       isClosed: sources.every(({ isClosed }) => isClosed),
       requestsPerIteration: sumBy(sources, ({ requests }) => requests),
@@ -60,16 +68,31 @@ export function* subjectsOf(
   const { scenarios, regions } = timeline;
   yield subject('run', '', rows, timeline.run);
   for (const { schedule } of scenarios ? loads : []) {
-    const all = schedule.scenarios
-      .filter((at) => report.scenarios[at]!.measured !== false)
-      .map((at) => scenarios![at]!);
-    const series = (all[0] ?? []).map((_, at) => mergeSpans(all.map((each) => each[at]!)));
     const own = rows.filter(({ load }) => load === schedule.index);
-    yield subject('load', schedule.name, own, series);
+    if (own.length > 0) yield subject('load', schedule.name, own, seriesOfLoad(input, schedule.index));
   }
   for (const row of rows)
     if (row.series) yield subject('step', `${row.step.scenario}/${row.step.name}`, [row], row.series);
   for (const { region, series } of regions.length > 1 ? regions : []) yield subject('region', region, rows, series);
+}
+
+/** Returns the requests of a load's measured scenarios, or of all its scenarios if none is measured. */
+export function seriesOfLoad({ timeline: { run, scenarios }, loads, plan }: ReportInput, load: number): Series {
+  if (scenarios === undefined) return run;
+  const own = loads![load]!.schedule.scenarios;
+  const measured = own.filter((at) => isMeasured(plan.scenarios[at]!));
+  const all = (measured.length > 0 ? measured : own).map((at) => scenarios[at]!);
+  return all[0]!.map((_, at) => mergeSpans(all.map((each) => each[at]!)));
+}
+
+/**
+ * Returns the share of the failed responses that took long, as those of a proxy that gives up do. NaN if none failed.
+ */
+export function slowShareOfFailures(input: ReportInput, load = -1): number {
+  const { stepsOfLoads, allSteps } = summaryOf(input);
+  const steps = stepsOfLoads[load] ?? allSteps;
+  const { responseUs } = steps.answers.of(steps, isFailedKind);
+  return responseUs.countAbove(minProxyTimeoutUs) / responseUs.count;
 }
 
 function onlyLoadIn({ from, to, iterations }: Span): LoadSpan {
@@ -106,9 +129,14 @@ interface Frame extends Pick<Subject, 'kind' | 'steps'> {
   /** The seconds at which the measurements of a node end. */
   readonly lastSeconds: readonly number[];
   readonly endMs: number;
+  readonly failsSlowly: boolean;
 }
 
-function pointsOf(spans: Series, sources: readonly Source[], { kind, steps, lastSeconds, endMs }: Frame): Points {
+function pointsOf(
+  spans: Series,
+  sources: readonly Source[],
+  { kind, steps, lastSeconds, endMs, failsSlowly }: Frame,
+): Points {
   const resampled = sources.map(({ series }) => resample(series, spans));
   // What a step is offered depends on the steps before it, so it counts its own arrivals.
   const isByIteration = kind !== 'step' && sources.length > 0;
@@ -126,7 +154,7 @@ function pointsOf(spans: Series, sources: readonly Source[], { kind, steps, last
     longWaits: longWaitsUs ? countOf(longWaitsUs) : 0,
     started: isByIteration ? sumBy(resampled, (loads) => loads[at]!.started) : undefined,
   }));
-  const responses = responsesOf(spans);
+  const responses = responsesOf(spans, failsSlowly);
   // The live view makes thousands of points every second, so this is one plain loop.
   return workOf(counts, steps.some(mayIdle)).map((work, at): Point => {
     const span = spans[at]!;
@@ -140,7 +168,14 @@ function pointsOf(spans: Series, sources: readonly Source[], { kind, steps, last
       if (isClosed) users += load.users;
     }
     const isPartial = work.toMs > endMs || losses.some(({ from, to }) => from < span.to && span.from < to);
-    return Object.assign(work, responses[at]!, { span, offered, dropped, users, isPartial });
+    // Spreading would make objects that are several times slower to read.
+    const { fromMs, toMs, arrived, jobs, jobVariance, open, lagSeconds, queued, laggedSeconds } = work;
+    const { succeeded, failed, timeouts, times, timed, unanswered, isDelayed } = responses[at]!;
+    // oxfmt-ignore
+    return {
+      fromMs, toMs, arrived, jobs, jobVariance, open, lagSeconds, queued, laggedSeconds,
+      succeeded, failed, timeouts, times, timed, unanswered, isDelayed, span, offered, dropped, users, isPartial,
+    };
   });
 }
 

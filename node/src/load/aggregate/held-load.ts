@@ -14,13 +14,11 @@ import {
   growthOf,
   type Timelines,
 } from '../judge/capacity/rule.ts';
-import { backlogsOf } from '../judge/course/throughput.ts';
-import { during, medianOf, overlap, rateOf, timeOf, total, within } from '../judge/course/division.ts';
-import { type Episode, hasThroughput, idOf, isFailure, isStall, type Subject } from '../judge/course/episode.ts';
-import { episodesOf } from '../judge/course/find-episodes.ts';
+import { rateProver } from '../judge/capacity/proven-rate.ts';
+import { during, medianOf, overlap, rateOf, secondsOf, timeOf, total, within } from '../judge/course/division.ts';
+import { type Course, idOf, minSeconds } from '../judge/course/episode.ts';
 import { scheduleWords } from '../judge/figures/names.ts';
 import { subjectWords } from '../judge/findings/course-words.ts';
-import type { Course } from './build-course.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { choosesStep } from '../plan/step-classes.ts';
 import { choosesScenario, isMeasured } from '../plan/metrics.ts';
@@ -32,13 +30,11 @@ const minWindowSeconds = 5;
 const windowsPerRun = 20;
 const maxWindows = 60;
 
-/** On a ramp, the responses trail the arrivals. The rate that held may exceed the one that was served by this factor. */
-const maxLead = 1.03;
-/**
- * A queue takes a while to show, so a rate does not count if the target later turned out to serve less. If the rate was
- * higher by more than this factor, the target has lost capacity since.
- */
-const maxUnnoticedExcess = 1.5;
+/** Trouble before the rate that held is a limit only if its load was higher by more than chance. */
+const minEarlierExcess = 1.2; /** Windows whose load differs by less than this factor have the same load, as far as counting can tell. */
+const sameLoad = 1.03;
+/** No table has the shares of a single window, so a sentence does not quote them. */
+const tooMany = 'too many';
 
 interface Judged extends TimeSpan {
   readonly periods: readonly Activity[];
@@ -48,87 +44,78 @@ interface Judged extends TimeSpan {
   readonly overload: Overload | null;
 }
 
-/** A time in which a backlog grew or requests hung. `overload` is null if chance may explain it. */
-interface Setback extends TimeSpan {
-  readonly overload: Overload | null;
-}
-
 /** Returns the highest rate that held, if the run has ended, its load grew, and it was long enough to tell. */
 export function heldLoadOf(input: ReportInput, timelines: Timelines, course: Course): Pick<RunReport, 'held'> {
   // Requests that got no response are the sign of overload.
   if (!input.settled || !rulesOf(input.run).timesUnanswered) return {};
   const load = growingLoadOf(input, timelines);
   if (load === null) return {};
-  const subject =
-    course.subjects.find(({ kind, name }) => kind === 'load' && name === load.name) ?? course.subjects[0]!;
-  const setbacks = setbacksOf(course, subject, timelines);
-  const limits = course.subjects
-    .filter(
-      ({ kind, loads }) => kind !== 'region' && loads.length === 1 && subject.loads.every((at) => at === loads[0]),
-    )
-    .flatMap(episodesOf)
-    .filter(hasThroughput);
-  const windows = windowsOf(load).flatMap((window): Judged[] => {
-    const periods = within(load.activity, window);
-    if (periods.length === 0) return [];
-    const time = timeOf(periods);
-    const met = setbacks.filter((each) => overlap(each, time));
-    const overload = overloadIn(input, timelines, load, time, met.find((each) => each.overload)?.overload ?? null);
-    const started = rateOf(periods, 'started');
-    const ratePerSecond = Number(
-      Math.min(started, overload ? Infinity : maxLead * servedIn(time, subject)).toPrecision(4),
-    );
-    const isTooHigh =
-      !load.isClosed && limits.some((limit) => limit.toMs > time.fromMs && exceeds(ratePerSecond, limit));
-    const sent = during(subject.points, time);
-    const isAnswered = total(sent, 'unanswered') <= total(sent, 'timed') * allowedFailedShare(input.plan.thresholds);
-    return [
-      { ...time, periods, ratePerSecond, overload, hasHeld: !overload && met.length === 0 && !isTooHigh && isAnswered },
-    ];
-  });
+  const windows = judgeWindows(input, timelines, course, load);
   const [best] = windows
-    .filter((each) => each.hasHeld && each.ratePerSecond > 0)
-    .sort((one, other) => other.ratePerSecond - one.ratePerSecond);
+    .filter((each, at) => each.hasHeld && !givesWay(each, windows.slice(at + 1), load, course))
+    .sort((one, other) => Number(isShort(one)) - Number(isShort(other)) || other.ratePerSecond - one.ratePerSecond);
   // Compare virtual users by their number and not by their rate, because a slow target lowers their rate.
-  const higher = windows.filter((each) => each.overload && (!best || amountOf(each, load) >= amountOf(best, load)));
-  const limit = (higher.find(({ fromMs }) => fromMs > (best?.fromMs ?? -1)) ?? higher[0])?.overload;
+  const isAbove = (window: Judged, factor: number): boolean =>
+    window.overload !== null && (!best || amountOf(window, load) >= factor * amountOf(best, load));
+  const limit = (
+    windows.find((each) => each.fromMs > (best?.fromMs ?? -1) && isAbove(each, 1)) ??
+    windows.find((each) => isAbove(each, minEarlierExcess))
+  )?.overload;
   const common = { ...(limit && { limit }), ...(load.name !== undefined && { load: load.name }) };
   if (best === undefined) return limit ? { held: { ratePerSecond: null, ...common } } : {};
   return { held: { ...figuresOf(best, load), ...common } };
 }
 
-function exceeds(ratePerSecond: number, { figures, subject }: Episode): boolean {
-  const excess = (ratePerSecond * subject.requestsPerIteration) / figures.servedPerSecond!;
-  return excess > 1 && excess < maxUnnoticedExcess;
+/** A buffer can absorb a shorter burst, so it counts only if nothing else has held. */
+const isShort = (window: Judged): boolean => secondsOf(window) < minWindowSeconds;
+
+/** Returns whether the target later broke down under the same load, and never held it again. */
+function givesWay(window: Judged, later: readonly Judged[], load: GrowingLoad, { episodes }: Course): boolean {
+  const sentIn = (each: Judged): number => (load.isClosed ? usersOf(each) : rateOf(each.periods, 'started'));
+  const last = later.findLastIndex((each) => each.hasHeld && sentIn(each) * sameLoad >= sentIn(window));
+  const broken = later
+    .slice(last + 1)
+    .find((each) => each.overload && episodes.some((episode) => overlap(episode, each)));
+  return (
+    broken !== undefined &&
+    sentIn(broken) <= sentIn(window) * sameLoad &&
+    sentIn(broken) * minEarlierExcess >= sentIn(window)
+  );
 }
 
-/** Returns the iterations a second whose requests ended. The later steps of a long journey meet a rising load much later. */
-function servedIn(time: TimeSpan, { points, loads, requestsPerIteration: planned }: Subject): number {
-  const served = during(points, time);
-  // The mix of several loads may change, so their requests say nothing about their iterations.
-  if (loads.length > 1 || served.length === 0) return Infinity;
-  return (rateOf(served, 'succeeded') + rateOf(served, 'failed')) / planned || 0;
-}
-
-/** Lists the overloads and stalls of the course, and then every queue that was too small to become an episode. */
-function setbacksOf({ episodes, subjects }: Course, growing: Subject, timelines: Timelines): readonly Setback[] {
-  const growthAt = (subject: Subject): Overload =>
-    growthOf(subject === growing ? null : subjectWords(idOf(subject), timelines));
-  const queues = subjects.flatMap((subject) => backlogsOf(subject).map((each) => ({ ...each, subject })));
-  const delays = episodes.filter((each) => !isFailure(each));
-  return [
-    ...delays
-      .filter((each) => isStall(each) || each.code === 'target_overloaded')
-      .map((each) => ({ ...each, overload: growthAt(each.subject) })),
-    ...queues.map((queue) => {
-      const told = delays.find((each) => overlap(each, queue));
-      return {
-        ...queue,
-        overload:
-          queue.growth === 'clear' || (told && queue.growth === 'possible') ? growthAt((told ?? queue).subject) : null,
-      };
-    }),
-  ];
+function judgeWindows(input: ReportInput, timelines: Timelines, course: Course, load: GrowingLoad): readonly Judged[] {
+  const whole = course.subjects.find(({ kind, name }) => kind === 'load' && name === load.name) ?? course.subjects[0]!;
+  const prove = rateProver(course, whole);
+  const stages = (timelines.stages ?? []).filter((each) => each.load === load.name);
+  const jumpsMs = stages.flatMap(({ fromMs, planned }, at) =>
+    at > 0 && planned?.from !== stages[at - 1]!.planned?.to ? fromMs : [],
+  );
+  const regular = windowsOf(load);
+  // A short stage between two jumps may have no room for a regular window.
+  const short = stages.filter(
+    (each) =>
+      jumpsMs.length > 0 && secondsOf(each) >= minSeconds && secondsOf(each) < 2 * secondsOf(regular[0] ?? each),
+  );
+  const windows = [...regular, ...short];
+  return windows
+    .sort((one, other) => one.toMs - other.toMs)
+    .flatMap((window): Judged[] => {
+      const periods = within(load.activity, window);
+      if (periods.length === 0) return [];
+      const [time, started] = [timeOf(periods), rateOf(periods, 'started')];
+      const { perSecond, behind } = prove(time, started);
+      const growth = behind ? growthOf(behind === whole ? null : subjectWords(idOf(behind), timelines)) : null;
+      const overload = overloadIn(input, timelines, load, time, growth);
+      // The timeouts of this window's requests may come much later.
+      const sent = during(whole.points, time);
+      const isAnswered = total(sent, 'unanswered') <= total(sent, 'timed') * allowedFailedShare(input.plan.thresholds);
+      // The mean of the rates before and after a jump was never sent.
+      const spansJump = jumpsMs.some((ms) => time.fromMs < ms && ms < time.toMs);
+      const hasHeld = overload === null && perSecond !== null && isAnswered && !spansJump;
+      return [
+        { ...time, periods, ratePerSecond: Number((hasHeld ? perSecond : started).toPrecision(6)), overload, hasHeld },
+      ];
+    });
 }
 
 function windowsOf({ fromMs, toMs }: TimeSpan): readonly TimeSpan[] {
@@ -168,19 +155,20 @@ function overloadIn(
     .flatMap((each) => splitByPlan(each, plan))
     .find((threshold) => fails(threshold, input, time));
   return (
-    failuresIn(within(load.requests, time), allowed) ??
+    failuresIn(within(load.requests, time), allowed, tooMany) ??
     ofLoads(({ scenarios }) =>
       failuresIn(
         scenarios.flatMap((at) =>
           isMeasured(plan.scenarios[at]!) ? within(timelines.scenarios[at]!.timeline, time) : [],
         ),
         allowed,
+        tooMany,
       ),
     ) ??
     growth ??
-    failuresOfSteps(timelines, time, allowed) ??
-    ofLoads(({ index }) => dropsIn(within(timeline.loads?.[index]?.map(loadPeriodOf), time))) ??
-    dropsIn(within(timelines.timeline, time)) ??
+    failuresOfSteps(timelines, time, allowed, tooMany) ??
+    ofLoads(({ index }) => dropsIn(within(timeline.loads?.[index]?.map(loadPeriodOf), time), tooMany)) ??
+    dropsIn(within(timelines.timeline, time), tooMany) ??
     (failed ? { cause: 'threshold', text: `${describeThreshold(failed)} failed` } : null)
   );
 }

@@ -1,8 +1,8 @@
 import { sum, sumBy } from '../../lib/sum.ts';
 import type { RecentFigures } from '../result/progress.ts';
 import type { LoadPeriod, Period, RunPeriod, RunReport, ComparisonBatch } from '../result/schema/report.ts';
-import { binsOf, countOf, mergeHistograms, percentilesOf } from '../measure/histogram/log-histogram.ts';
-import { stuckIn } from '../measure/timeline/stalls.ts';
+import { binsOf, countOf, mergeHistograms } from '../measure/histogram/log-histogram.ts';
+import { shownPercentiles, stuckIn } from '../measure/timeline/stalls.ts';
 import { mergeSpans, type LoadSpan, type Series, type Span, type Timeline } from '../measure/timeline/timeline.ts';
 import { gauges, timelineCounters } from '../measure/kinds/kinds.ts';
 import { countsOf } from '../measure/measurements.ts';
@@ -42,8 +42,7 @@ export function withTimelines(
 export function periodOf(span: Span): Period {
   const known = periods.get(span);
   if (known !== undefined) return known;
-  const { from, to, requests, errors, waiting, responseUs, notBuilt, metrics, only } = span;
-  const stuckUs = stuckIn(span);
+  const { from, to, requests, errors, waiting, notBuilt, metrics, only } = span;
   const period = {
     fromMs: from * 1_000,
     toMs: to * 1_000,
@@ -56,7 +55,7 @@ export function periodOf(span: Span): Period {
     ...(span.longWaitsUs && { longWaits: countOf(span.longWaitsUs) }),
     ...Object.fromEntries(gauges.flatMap((name) => (span[name] ? [[name, perSecond(span[name], span)] as const] : []))),
     ...countsOf(timelineCounters, (name) => span[name] ?? 0),
-    response: percentilesOf(mergeHistograms([responseUs, stuckUs]), countOf(stuckUs)),
+    response: shownPercentiles(span),
     ...(metrics && {
       metrics: Object.fromEntries(Object.entries(metrics).map(([name, each]) => [name, metricPeriodOf(each)])),
     }),

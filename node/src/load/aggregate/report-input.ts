@@ -1,4 +1,4 @@
-import type { Subject } from '../judge/course/episode.ts';
+import type { Course } from '../judge/course/episode.ts';
 import type { JudgedPlan } from '../judge/thresholds/sample.ts';
 import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
 import type { RunState } from '../judge/verdict-input.ts';
@@ -46,8 +46,8 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
   readonly timeline: Timeline;
   /** The steps' series, if `timeline` lacks them to keep the report small. The findings still need them. */
   readonly hiddenSteps?: Timeline['steps'];
-  /** Set by `prepareReport`, which has already examined their timelines. */
-  readonly subjects?: readonly Subject[];
+  /** Set by `prepareReport`, which has already examined the timelines. */
+  readonly course?: Course;
   /** How many seconds all nodes have reported. The report omits later seconds, which would look like a drop in load. */
   readonly reportedSeconds: number;
   readonly events: readonly RunEvent[];

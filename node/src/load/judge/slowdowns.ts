@@ -3,7 +3,6 @@ import { isServerTiming } from '../plan/metrics.ts';
 import type { TimeSpan } from '../result/rates.ts';
 import type { Period, RunReport, Slowdown } from '../result/schema/report.ts';
 import {
-  minStandardErrors,
   outside,
   secondsIn,
   sharedSeconds,
@@ -11,12 +10,17 @@ import {
   unusualStretches,
   during as periodsDuring,
 } from './course/division.ts';
+import { minStandardErrors } from './course/shares.ts';
 import { type Episode, isFailure, minResponses, reachOf } from './course/episode.ts';
 import { measuredSteps, stepsOf } from './figures/steps.ts';
 
-// Explains the episodes of a run by the server's timings. It compares means, because they add up and percentiles do not.
+// Explains the episodes of a run by the server's timings. It compares means, because they add up and percentiles do
+// not.
 
-/** A mean is slow if it exceeds the usual one by both of these. Timings lack the noise of the network, so less will do than for an episode. */
+/**
+ * A mean is slow if it exceeds the usual one by both of these. Timings lack the noise of the network, so less will do
+ * than for an episode.
+ */
 const minRatio = 1.5;
 const minRiseMs = 5;
 /** A single slow period is an outlier. */
@@ -66,7 +70,8 @@ export function slowdownsOf(
       worstOf(
         own.map(({ fromMs, toMs }, at) => ({ fromMs, toMs, usual, slow: periodsDuring(periods, reachOf(own[at]!)) })),
       ) ??
-      // A timing also shows what is too mild for an episode, or what a larger delay in the network or a generator hides.
+      // A timing also shows what is too mild for an episode, or what a larger delay in the network or a generator
+      // hides.
       worstOf(names.flatMap((name) => slowStretch(periods, timingTime(name)) ?? []));
     return worst ? [{ scenario, step, ...worst }] : [];
   });

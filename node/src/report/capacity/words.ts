@@ -1,5 +1,6 @@
 import { type Capacity, decisiveRuns, type SearchRun } from '../../load/comparisons.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
+import { loadWords } from '../../load/judge/figures/names.ts';
 import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
 import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
 import { shortName } from '../../load/plan/limits.ts';
@@ -16,10 +17,12 @@ const atRate = ({ ratePerSecond }: SearchRun): string => `at ${shortRate(ratePer
 /** Says which of several loads the search raises, and what it does with the others. */
 export function loadNotes({ loads }: Pick<Capacity, 'loads'>): readonly string[] {
   if (loads === undefined) return [];
+  // A load is named after its scenarios, joined by commas.
+  const nameOf = (name: string): string => loadWords(name.split(', '));
   return [
-    `the search raises only the load of "${loads.raised}"; --load chooses another`,
-    ...loads.background.map(({ name, load }) => `"${name}" runs in the background: ${load}`),
-    ...loads.leftOut.map((name) => `"${name}" is left out, because the plan runs it at another time`),
+    `the search raises only ${nameOf(loads.raised)}; --load chooses another`,
+    ...loads.background.map(({ name, load }) => `${nameOf(name)} runs in the background: ${load}`),
+    ...loads.leftOut.map((name) => `${nameOf(name)} is left out, because the plan runs it at another time`),
   ];
 }
 

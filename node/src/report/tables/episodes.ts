@@ -40,6 +40,6 @@ export function episodeTable(report: RunReport): Table {
   return tableOf(
     'Episodes',
     episodes,
-    columns.filter(({ cell }) => episodes.some(cell)),
+    columns.filter(({ cell, kind }) => kind === 'text' || episodes.some(cell)),
   );
 }

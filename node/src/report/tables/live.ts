@@ -33,7 +33,9 @@ export interface LiveRow extends Timed {
   readonly recent: Period | null;
 }
 
-/** Lists the steps of all scenarios. A title includes the name of the scenario if it differs and the plan has several. */
+/**
+ * Lists the steps of all scenarios. A title includes the name of the scenario if it differs and the plan has several.
+ */
 export function liveSteps({ report, recentSteps }: Pick<LiveRun, 'report' | 'recentSteps'>): readonly LiveStep[] {
   return report.scenarios.flatMap(({ name: scenario, steps }, at) =>
     steps.map((step, index) => ({

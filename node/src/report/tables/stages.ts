@@ -10,7 +10,9 @@ import type { RunReport, StageReport } from '../../load/result/schema/report.ts'
 import { formatTime } from '../content/figures.ts';
 import { badIfFailed, figure, type Table, tableOf, text } from './table.ts';
 
-/** Returns the figures for each stage. Of more than `most` stages, it keeps those with the highest load and the worst. */
+/**
+ * Returns the figures for each stage. Of more than `most` stages, it keeps those with the highest load and the worst.
+ */
 export function stageTable(report: RunReport, most = Infinity): Table<StageReport> {
   const { stages = [] } = report;
   const shown = notableStages(stages, most);

@@ -37,6 +37,8 @@ export interface Site {
   readonly downloadMs?: number;
   /** Whether the response stays open after its body, as a stream does. */
   readonly staysOpen?: boolean;
+  /** How often such a response repeats its body. */
+  readonly repeatsMs?: number;
   readonly roundTripMs?: number;
   readonly handshakeCpuMs?: number;
   readonly sendCpuMs?: number;
@@ -109,10 +111,15 @@ class Machine implements EventLoop, Network {
         const resets = rejection === 'reset' || this.#site.resets?.(this.nowMs()) === true;
         after(responseMs(this.nowMs(), request), readCpuMs, () => {
           if (resets) return void socket.emit('close');
-          const length = body.length + Number(this.#site.staysOpen ?? false);
+          const { staysOpen = false, repeatsMs } = this.#site;
+          const length = repeatsMs ? 1e6 : body.length + Number(staysOpen);
+          const sendBody = (): void => {
+            onread.callback(buffer.write(body), buffer);
+            if (repeatsMs) after(repeatsMs, readCpuMs, sendBody);
+          };
           const head = [`HTTP/1.1 ${status} `, ...headers, `Content-Length: ${length}`, '\r\n'].join('\r\n');
           onread.callback(buffer.write(head), buffer);
-          if (body !== '') after(downloadMs, readCpuMs, () => onread.callback(buffer.write(body), buffer));
+          if (body !== '') after(downloadMs, readCpuMs, sendBody);
         });
         this.#work(sendCpuMs);
       },

@@ -101,7 +101,10 @@ it('names the timeouts of a target that hangs only once at the top', () => {
   const site: Site = { responseMs: (atMs) => (atMs > 4_000 ? 1e9 : 4) };
   const text = `${textOf({ config: 'duration: 10s, timeout: 1s' })}thresholds: [{ metric: failedRequests, expect: share < 1% }]`;
   const { headline, why } = overviewOf(runAgainst(site, planOf(text)).report());
-  expect([...headline.notes, ...why]).toEqual([expect.stringMatching(/^from 0:05, .*timeout/)]);
+  expect([...headline.notes, ...why]).toEqual([
+    expect.stringMatching(/^the target stalled/),
+    expect.stringMatching(/^from 0:05, .*timeout/),
+  ]);
 });
 
 it('suspects a generator of failing a threshold only if it was late enough for that', () => {

@@ -146,6 +146,6 @@ it.each([
 
 it('costly reading is the first reason, with its step', () => {
   const { reasons } = reportOf({ requests: 100, sentLate: 20, readingMs: 6_000, usage: { cpuMs: 8_000 } }).verdict;
-  expect(reasons[0]).toMatch(/^reading responses took 75.0 %.* "until" of step "list products" .* 60.0 ms for each/);
+  expect(reasons[0]).toMatch(/^reading responses took 75.0 %.* "until" of step "list products", with 60.0 ms for each/);
   expect(reasons).toHaveLength(2);
 });

@@ -38,7 +38,7 @@ const between = (from: number, to: number, times: Partial<Times>) => (second: nu
 it('names the innermost timing that explains a slowdown, and the load that came with it', () => {
   const slowdowns = slowdownsWith(between(20, 30, { pool: 360, query: 48 }));
   expect(headlineOf({ ...report, slowdowns, findings: [] }).notes[0]).toBe(
-    'from 20.0 s to 30.0 s, while "export" ran, step "browse / read" slowed from 10.0 ms to 410 ms on average. ' +
+    'from 0:20 to 0:30, while load "export" ran, step "read" slowed from 10.0 ms to 410 ms on average. ' +
       'The server timing "pool" explains 90 % of that: it rose from 0.00 ms to 360 ms',
   );
 });

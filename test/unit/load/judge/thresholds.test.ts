@@ -148,7 +148,7 @@ describe('a report with thresholds', () => {
     const report = reportOf([failing, passing], { run, stoppedBy: 1 });
     expect(report.thresholds).toMatchObject([{ passed: false }, { passed: false, stoppedRun: true }]);
     expect(textOf(report)).toMatch(
-      /\nFAILED: 2 of 2 thresholds failed; the first: the p95 response time .*\n.*\nthe run was stopped because of requests count > 5\n/,
+      /\nFAILED: 2 of 2 thresholds failed; one of them: the p95 response time .*\n.*\nthe run was stopped because of requests count > 5\n/,
     );
   });
 });

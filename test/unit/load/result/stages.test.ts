@@ -280,3 +280,19 @@ describe('reports', () => {
     });
   });
 });
+
+it('counts the requests that a stop cuts off once', () => {
+  const dying: Site = { responseMs: (atMs) => (atMs >= 8_000 ? 1e9 : 10) };
+  const stages = stagesOf(
+    dying,
+    planOf(`${rate}, ${levels([5, 5], [10, 20])}`),
+    ({ timeline }) => timeline!.length >= 9,
+  );
+  expect(stages.at(-1)).toMatchObject({ requests: 50, failed: 20 });
+});
+
+it('does not count what a queue serves after a load that ends within a second', () => {
+  let freeMs = 0;
+  const queue: Site = { responseMs: (atMs) => (freeMs = Math.max(freeMs, atMs) + 125) - atMs };
+  expect(stagesOf(queue, planOf(`${rate}, ${levels([5, 5], [15, 4.2])}`)).at(-1)!.servedPerSecond).toEqual(near(8));
+});

@@ -1,14 +1,15 @@
 import { sum, sumBy } from '../../../lib/sum.ts';
 import { countOf, mergeHistograms, percentilesOf } from '../../measure/histogram/log-histogram.ts';
-import { mergeSpans, type Series, type Span } from '../../measure/timeline/timeline.ts';
-import { isMeasured } from '../../plan/metrics.ts';
+import type { Span } from '../../measure/timeline/timeline.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
 import type { RunReport, StageReport } from '../../result/schema/report.ts';
 import type { ReportInput } from '../report-input.ts';
-import { summaryOf } from '../report-summary.ts';
+import { backlogsIn } from '../../judge/course/backlogs.ts';
+import { rateOf, within } from '../../judge/course/division.ts';
+import type { Course, Subject } from '../../judge/course/episode.ts';
+import { seriesOfLoad, slowShareOfFailures } from '../course-subjects.ts';
 import { type PlannedStage, plannedStages } from './planned-stages.ts';
 import { longWaitUs, portion, type SentSpan, sentSpans } from './sent-spans.ts';
-import { isFailedKind } from '../../measure/answer-times.ts';
 
 /** A timeline has at most this many periods, so more stages would only repeat their figures. */
 const maxStages = 600;
@@ -16,18 +17,18 @@ const maxStages = 600;
 const maxForeignShare = 0.01;
 /** A start is known to about half a period, which is over a tenth of a stage with fewer periods than this. */
 const minPeriods = 5;
+/**
+ * The start of a backlog is known only to this much, so one that begins with a stage is not left by the stage before.
+ */
+const onsetMs = 1_000;
 /** Iterations go on during a stage that plans no load, so such a stage needs a weight too. */
 const leastAmount = 1e-6;
 
 /**
- * Returns the figures for each stage of each load that is not constant, up to the second `until`. `hasBacklog` gets the
- * position of the load. Runs that did not time their unanswered requests have no stages, because a hang would look good.
+ * Returns the figures for each stage of each load that is not constant, up to the second `until`. Runs that did not time
+ * their unanswered requests have no stages, because a hang would look good.
  */
-export function stagesOf(
-  input: ReportInput,
-  until: number,
-  hasBacklog: (atMs: number, load: number) => boolean,
-): Pick<RunReport, 'stages'> {
+export function stagesOf(input: ReportInput, until: number, course: Course): Pick<RunReport, 'stages'> {
   const { loads = [], termsOfLoads = [], run, settled } = input;
   if (!rulesOf(run).timesUnanswered || until === 0) return {};
   const stages = termsOfLoads.flatMap((history, load) => {
@@ -35,10 +36,28 @@ export function stagesOf(
     const time = { fromMs, toMs: settled ? toMs : Math.min(toMs, until * 1_000) };
     const planned = plannedStages(history, time, Math.ceil(maxStages / termsOfLoads.length));
     if (planned.length === 0) return [];
-    const leaves = planned.map((stage) => hasBacklog(stage.toMs, load));
+    const isOwn = ({ loads: [first, ...others] }: Subject): boolean => first === load && others.length === 0;
+    const backlogs = backlogsIn(course).filter(({ subject }) => isOwn(subject));
+    const leaves = planned.map((stage) =>
+      backlogs.some(
+        (each) =>
+          (each.isCertain && each.fromMs + onsetMs < stage.toMs && stage.toMs <= each.drainedMs) ||
+          (each.isLarge && each.toMs === stage.toMs),
+      ),
+    );
+    const points = course.subjects.find(isOwn)?.points ?? [];
     return withFigures(planned, input, load, until).map((stage, at, all): StageReport => ({
       ...(loads.length > 1 && { load: schedule!.name }),
       ...stage,
+      // A backlog holds back the later steps of journeys. They were offered all the same, as in the sentence on an
+      // overload.
+      ...(leaves[at] &&
+        !stage.isBlended && {
+          offeredPerSecond: Math.max(
+            stage.offeredPerSecond,
+            Number(rateOf(within(points, stage), 'offered').toFixed(3)) || 0,
+          ),
+        }),
       ...([all[at - 1], all[at + 1]].some(spillsOver) && { isBlended: true }),
       ...(leaves[at - 1] && { inheritsBacklog: true }),
       ...(leaves[at] && { leavesBacklog: true }),
@@ -61,7 +80,11 @@ function withFigures(
   const isShown = ({ from }: Seconds): boolean => from < until;
   const lostSeconds = nodes.flatMap(({ lost, lastInterval }) => (lost ? [lastInterval + 1] : []));
   const gaps = [...nodes.flatMap((node) => (node.loads?.[load] ?? node).lost ?? []), ...input.withoutMajority];
-  const spans = sentSpans(seriesOfLoad(input, load).filter(isShown), failsSlowly(input, load), lostSeconds);
+  const spans = sentSpans(
+    seriesOfLoad(input, load).filter(isShown),
+    slowShareOfFailures(input, load) > 1 / 2,
+    lostSeconds,
+  );
   const iterations = (
     timeline.loads?.[load] ??
     timeline.run.map((span) => ({ from: span.from, to: span.to, started: 0, dropped: 0, ...span.iterations }))
@@ -79,7 +102,10 @@ function withFigures(
     const { fromMs, toMs } = stage;
     const parts = ofRequests[at]!;
     const during = parts.filter(({ span }) => span.from * 1_000 < toMs);
-    const perSecond = (count: number): number => Math.round((count * 1e6) / (toMs - fromMs)) / 1_000;
+    const perSecond = (count: number, untilMs = toMs): number => Math.round((count * 1e6) / (untilMs - fromMs)) / 1_000;
+    // A target goes on serving its backlog in the rest of the period in which the load ends.
+    const isCut = at === stages.length - 1 && during.length > 1 && during.at(-1)!.span.to * 1_000 > toMs;
+    const [served, servedUntilMs] = isCut ? [during.slice(0, -1), during.at(-1)!.span.from * 1_000] : [during, toMs];
     const times = (name: 'responseUs' | 'unansweredUs'): SentSpan[typeof name] =>
       mergeHistograms(parts.map(({ span, fromShare, toShare }) => portion(span[name], fromShare, toShare)));
     const [failed, dropped, unansweredUs] = [
@@ -91,7 +117,7 @@ function withFigures(
     return {
       ...stage,
       offeredPerSecond: perSecond(total(during, 'sent') + dropped * requestsPerIteration),
-      servedPerSecond: perSecond(total(during, 'succeeded')),
+      servedPerSecond: perSecond(total(served, 'succeeded'), servedUntilMs),
       requests: Math.max(failed, total(parts, 'sent')),
       failed,
       dropped,
@@ -101,23 +127,6 @@ function withFigures(
       ...(gaps.some((gap) => gap.fromMs < toMs && fromMs < gap.toMs) && { lacksMeasurements: true }),
     };
   });
-}
-
-/** Returns the requests of a load's measured scenarios, or of all its scenarios if none is measured. */
-export function seriesOfLoad({ timeline: { run, scenarios }, loads, plan }: ReportInput, load: number): Series {
-  if (scenarios === undefined) return run;
-  const own = loads![load]!.schedule.scenarios;
-  const measured = own.filter((at) => isMeasured(plan.scenarios[at]!));
-  const all = (measured.length > 0 ? measured : own).map((at) => scenarios[at]!);
-  return all[0]!.map((_, at) => mergeSpans(all.map((each) => each[at]!)));
-}
-
-/** Returns whether most responses that failed took long, as those of a gateway that times out do. */
-function failsSlowly(input: ReportInput, load: number): boolean {
-  const { stepsOfLoads, allSteps } = summaryOf(input);
-  const steps = stepsOfLoads[load] ?? allSteps;
-  const { responseUs } = steps.answers.of(steps, isFailedKind);
-  return responseUs.countAbove(longWaitUs) > responseUs.count / 2;
 }
 
 type Seconds = Pick<Span, 'from' | 'to'>;

@@ -5,6 +5,8 @@ import {
   emptyLogHistogram,
   type LogHistogram,
   mergeHistograms,
+  slowest,
+  withCounts,
 } from '../../measure/histogram/log-histogram.ts';
 import { byStart } from '../../measure/timeline/by-start.ts';
 import type { Series, Span } from '../../measure/timeline/timeline.ts';
@@ -49,20 +51,15 @@ export function sentSpans(series: Series, failsSlowly: boolean, lostSeconds: rea
   });
   // Waits count back from the end of their span, and `byStart` counts back from its middle.
   const centredOnEnds = series.map((span) => ({ ...span, to: 2 * span.to - span.from }));
-  const moved = (times: readonly LogHistogram[], spans = series): readonly LogHistogram[] =>
-    times.every(({ max }) => max < longWaitUs)
-      ? times
-      : withinWaiting(
-          series,
-          times,
-          byStart(spans, (_, at) => times[at]!),
-        );
   const begun = {
-    responses: moved(series.map(({ responseUs }) => responseUs)),
-    unanswered: moved(series.map(unansweredIn)),
-    failures: moved(slowFailures),
-    broken: moved(broken, centredOnEnds),
-    neverEnded: moved(neverEnded, centredOnEnds),
+    responses: byStart(
+      series,
+      series.map(({ responseUs }) => responseUs),
+    ),
+    unanswered: byStart(series, series.map(unansweredIn)),
+    failures: byStart(series, slowFailures),
+    broken: byStart(centredOnEnds, broken),
+    neverEnded: byStart(centredOnEnds, neverEnded),
   };
   let open = 0;
   return series.map((span, at) => {
@@ -71,8 +68,11 @@ export function sentSpans(series: Series, failsSlowly: boolean, lostSeconds: rea
     const unansweredUs = mergeHistograms([begun.unanswered[at]!, begun.broken[at]!, begun.neverEnded[at]!]);
     const brokenHere = at === 0 ? 0 : countOf(broken[at - 1]!);
     const timedHere = countOf(span.responseUs) + countOf(unansweredIn(span)) + brokenHere;
+    // The requests that the end of the run cuts off count as ended, and still as waiting.
+    const isEnd = at === series.length - 1 && span.longWaitsUs === undefined && unansweredIn(span).min >= longWaitUs;
+    const givenUp = isEnd ? Math.min(waiting, span.errors.timeout_error ?? 0) : 0;
     // Only a span of one second knows exactly how many requests were open at its end.
-    const growth = to - from === 1 ? waiting - open : countOf(responseUs) + countOf(unansweredUs) - timedHere;
+    const growth = to - from === 1 ? waiting - givenUp - open : countOf(responseUs) + countOf(unansweredUs) - timedHere;
     open += growth - countOf(neverEnded[at]!);
     const failedAtOnce = failedIn(span) - countOf(slowFailures[at]!) - brokenHere;
     return {
@@ -106,31 +106,6 @@ function vanished(span: Span, next: Span): number {
   return Math.max(0, countOf(waitsIn(span)) - ended - above(waitsIn(next), longWaitUs + (next.to - span.to) * 1e6));
 }
 
-/**
- * The start of a request is an estimate, and half a second of hung requests would ruin the p99 of the healthy stage
- * before them. So this lets no more requests cross the end of a span than were waiting in it.
- */
-function withinWaiting(
-  series: Series,
-  ended: readonly LogHistogram[],
-  begun: readonly LogHistogram[],
-): readonly LogHistogram[] {
-  let [crossing, tooEarly] = [0, emptyLogHistogram];
-  return series.map(({ waiting }, at) => {
-    const all = mergeHistograms([begun[at]!, tooEarly]);
-    crossing += countOf(begun[at]!) - countOf(ended[at]!);
-    tooEarly = slowest(all, crossing - waiting);
-    const { first, counts } = tooEarly;
-    return counts.length === 0 ? all : withCounts(all, (count, bucket) => count - (counts[bucket - first] ?? 0));
-  });
-}
-
-function slowest(times: LogHistogram, most: number): LogHistogram {
-  if (most <= 0) return emptyLogHistogram;
-  let taken = most - countOf(times);
-  return withCounts(times, (count) => Math.max(0, Math.min(count, (taken += count))));
-}
-
 /** Its multiples spread evenly between whole numbers, so buckets of a single value do not all round the same way. */
 const goldenRatio = (1 + Math.sqrt(5)) / 2;
 
@@ -142,20 +117,4 @@ export function portion(times: LogHistogram, fromShare: number, toShare: number)
     const offset = (bucket * goldenRatio) % 1;
     return Math.floor(count * toShare + offset) - Math.floor(count * fromShare + offset);
   });
-}
-
-/** Returns some of the values, chosen from the fastest bucket on. Their sum and extremes are estimates. */
-function withCounts(times: LogHistogram, keep: (count: number, bucket: number) => number): LogHistogram {
-  const kept = times.counts.map((count, at) => keep(count, times.first + at));
-  const [first, last] = [kept.findIndex(Boolean), kept.findLastIndex(Boolean)];
-  if (first < 0) return emptyLogHistogram;
-  const usAt = (at: number): number => Math.min(times.max, Math.max(times.min, coarseMiddleOf(times.first + at)));
-  const total = sum(kept.map((count, at) => count && count * usAt(at)));
-  return {
-    first: times.first + first,
-    counts: kept.slice(first, last + 1),
-    sum: total,
-    min: usAt(first),
-    max: usAt(last),
-  };
 }

@@ -7,7 +7,7 @@ import { teardownFailure } from '../findings/setup-teardown.ts';
 import { describeActual } from '../findings/thresholds.ts';
 import { worstFailures } from '../figures/undiluted.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
-import { growthIn, judgeGrowth } from '../course/backlog.ts';
+import { chanceIn, growthIn, judgeGrowth } from '../course/open-work.ts';
 import { within } from '../course/division.ts';
 import { loadWords } from '../figures/names.ts';
 import { measuredSteps } from '../figures/steps.ts';
@@ -34,6 +34,10 @@ const evidentSeconds = 3;
 const evidentFailedShare = 0.1;
 /** The backlog must grow by this share of the load in each of these seconds. */
 const evidentShortfall = 0.05;
+/** The question is asked again every second, so the answer needs more evidence than at the end of a run. */
+const evidentDeviations = 4;
+/** A probe has few requests, so its slowest shows a queue only if it took this much longer than any usual one. */
+const probeOutlier = { factor: 2, plusMs: 1_000 };
 
 type Totals = Pick<RunReport['totals'], 'requests' | 'failedRequests' | 'notBuilt' | 'response' | 'service' | 'only'>;
 
@@ -69,11 +73,13 @@ export function evidentOverload(report: RunReport, { raised, thresholds, usual }
   const share = Math.max(evidentFailedShare, 2 * allowedFailedShare(thresholds));
   if (latest.length === evidentSeconds && latest.every((second) => failuresIn(second, share) !== null))
     return failuresIn(latest.flat(), share);
-  // Also require that the target is slower than usual, because the backlog of a slow target grows at the start of any run.
+  // Also require that the target is slower than usual, because the backlog of a slow target grows at the start of any
+  // run.
   if (usual === undefined || !isSlowerThan(meanMsOf(latest.at(-1) ?? []), usual.response.p99)) return null;
   const work = workIn(report, report.timeline ?? [], measuredSteps(report));
   const behind = work.slice(work.findLastIndex((each) => growthIn([each]) <= evidentShortfall * each.jobs) + 1);
-  return behind.length >= evidentSeconds && judgeGrowth(behind) === 'clear' ? growthOf() : null;
+  const isEvident = behind.length >= evidentSeconds && growthIn(behind) > evidentDeviations * (1 + chanceIn(behind));
+  return isEvident && judgeGrowth(behind) === 'clear' ? growthOf() : null;
 }
 
 /** Judges one run of a search. `stoppedFor` is the overload for which the search stopped the run early, or null. */
@@ -136,8 +142,11 @@ function recoveryOf(report: RunReport, criteria: Criteria): Result {
   const { thresholds, usual } = criteria;
   const failures = failuresOfLoads(report, allowedFailedShare(thresholds));
   if (failures !== undefined) return ['failed', failures];
-  const [ms, usualMs] = [totalsOf(report, criteria).service.p90, usual!.service.p99];
-  return isSlowerThan(ms, usualMs)
+  const { p90: ms, p99 } = totalsOf(report, criteria).service;
+  // The queue of a rare step shows only in the tail.
+  if (!isSlowerThan(ms, usual!.service.p99) && p99 > usual!.service.max * probeOutlier.factor + probeOutlier.plusMs)
+    return ['failed', `p99 was ${formatMs(p99)}, and ${formatMs(usual!.service.p99)} at first`];
+  return isSlowerThan(ms, usual!.service.p99)
     ? ['failed', `p90 was ${formatMs(ms)}, and ${formatMs(usual!.service.p90)} at first`]
     : ['held'];
 }
@@ -147,7 +156,7 @@ function resultOf(planned: PlannedRun, report: RunReport, criteria: Criteria, st
   const allowed = allowedFailedShare(criteria.thresholds);
   const failed = thresholds.find(({ passed }) => passed === false);
   const isLongest = planned.durationMs >= criteria.longestMs;
-  const kept = keepingUp(report, stoppedFor ? 0 : Math.max(criteria.warmUpMs, run.durationMs * warmUpShare));
+  const kept = keepingUp(report, stoppedFor ? 0 : Math.max(criteria.warmUpMs, run.durationMs * warmUpShare), allowed);
   const drops = dropsIn(within(report.timeline, { fromMs: criteria.warmUpMs, toMs: run.durationMs }));
   const growth = 'overload' in kept ? kept.overload : null;
   const reason =

@@ -1,12 +1,21 @@
-import { sumBy } from '../../../lib/sum.ts';
+import { sum, sumBy } from '../../../lib/sum.ts';
 import type { Overload, Period, RunReport } from '../../result/schema/report.ts';
-import { chanceIn, type Growth, growthIn, judgeGrowth, mayIdle, type Work, workOf } from '../course/backlog.ts';
+import {
+  chanceIn,
+  type Growth,
+  growthIn,
+  isBusy,
+  judgeGrowth,
+  mayIdle,
+  type Work,
+  workOf,
+} from '../course/open-work.ts';
 import { partsOf, total, within } from '../course/division.ts';
 import { stepWords } from '../figures/names.ts';
 import { measuredSteps, type NamedStep } from '../figures/steps.ts';
 import { growthOf } from './rule.ts';
 
-// Applies the notion of overload (../course/backlog.ts) to the result of one run of a search.
+// Applies the notion of overload (../course/open-work.ts) to the result of one run of a search.
 
 /**
  * - behind: a backlog clearly grew.
@@ -19,9 +28,10 @@ export type KeepingUp =
 
 /** The search promises its answer to within a tenth. */
 const maxHiddenShortfall = 0.1;
+/** With this margin, chance hides such an overload in about one run of forty. */
 const standardErrors = 2;
-/** A step with fewer open requests on average is idle part of the time, so it has room for more. */
-const minBusyRequests = 0.75;
+/** A step is named if it has this share of the growth. Otherwise several steps wait in one queue. */
+const minMainShare = 2 / 3;
 
 /** Returns the open work of a timeline from the result, while the load was on. */
 export function workIn(
@@ -37,8 +47,10 @@ export function workIn(
   return within(workOf(counts, steps.some(mayIdle)), { fromMs: 0, toMs: run.durationMs });
 }
 
-/** Looks at each step, because the queue of a rare step would vanish among all requests, and at all of them together. */
-export function keepingUp(report: RunReport, warmUpMs: number): KeepingUp {
+/**
+ * Looks at each step, because the queue of a rare step would vanish among all requests, and at all of them together.
+ */
+export function keepingUp(report: RunReport, warmUpMs: number, allowedShare: number): KeepingUp {
   const steps = measuredSteps(report);
   const judge = (periods: readonly Period[], own: readonly NamedStep[]): { work: readonly Work[]; growth: Growth } => {
     const work = workIn(report, periods, own).filter(({ fromMs }) => fromMs >= warmUpMs);
@@ -47,7 +59,13 @@ export function keepingUp(report: RunReport, warmUpMs: number): KeepingUp {
     const isWaiting =
       (early.at(-1)?.open ?? 0) > 1 &&
       periods.every(({ requests, toMs }) => requests === 0 || toMs > early.at(-1)!.toMs);
-    return { work, growth: isWaiting ? 'possible' : judgeGrowth(work) };
+    // Timeouts keep a queue from growing, so they count towards it, unless the plan allows so many.
+    const timeouts = new Map(periods.map(({ fromMs, errors }) => [fromMs, errors.timeout_error ?? 0]));
+    const isSteady = own.some(mayIdle) || sum(timeouts.values()) <= allowedShare * total(work, 'jobs');
+    return {
+      work,
+      growth: isWaiting ? 'possible' : judgeGrowth(work, ({ fromMs }) => (isSteady ? 0 : timeouts.get(fromMs)!)),
+    };
   };
   const ofSteps = steps.flatMap((step) => (step.timeline ? [{ step, ...judge(step.timeline, [step]) }] : []));
   const all = [judge(report.timeline ?? [], steps), ...ofSteps];
@@ -55,12 +73,12 @@ export function keepingUp(report: RunReport, warmUpMs: number): KeepingUp {
     return { state: all.every(({ work }) => isProven(work)) ? 'kept' : 'unproven' };
   const growing = ofSteps.filter(({ growth }) => growth !== 'none');
   const main = growing.find(
-    ({ work }) => growthIn(work) > (2 / 3) * sumBy(ofSteps, (each) => Math.max(0, growthIn(each.work))),
+    ({ work }) => growthIn(work) > minMainShare * sumBy(ofSteps, (each) => Math.max(0, growthIn(each.work))),
   );
   const state = all.some(({ growth }) => growth === 'clear') ? 'behind' : 'growing';
   return { state, overload: growthOf(main && stepWords(main.step, report)) };
 }
 
 const isProven = (work: readonly Work[]): boolean =>
-  total(work, 'open') <= minBusyRequests * work.length ||
+  !isBusy(work) ||
   Math.max(0, growthIn(work)) + standardErrors * chanceIn(work) < maxHiddenShortfall * total(work, 'jobs');

@@ -6,20 +6,25 @@ import { attemptsOf } from '../figures/times.ts';
 import { stepWords } from '../figures/names.ts';
 import { measuredSteps } from '../figures/steps.ts';
 import type { TimeSpan } from '../../result/rates.ts';
-import { during, minBad } from '../course/division.ts';
+import { during } from '../course/division.ts';
+import { minBad } from '../course/shares.ts';
 import { sumOfClasses } from '../../measure/timeline/class-counts.ts';
 import { failuresByClass, shareText } from '../figures/undiluted.ts';
 
 // Decides whether the target sustains ("holds") a rate, as described in docs/reference/capacity.md. The capacity search
-// and runs with a growing load share this rule.
+// and runs with a growing load share this rule. If a function gets an `amount`, its text has these words instead of a
+// share.
 
 /** Most targets lose a request now and then, at any load. */
 const defaultFailedShare = 0.01;
 const maxDroppedShare = 0.01;
-/** One step may have this many times the allowed share of failures, because the failures of a run are seldom spread evenly. */
+/**
+ * One step may have this many times the allowed share of failures, because the failures of a run are seldom spread
+ * evenly.
+ */
 const stepFactor = 5;
 
-export type Timelines = Pick<RunReport, 'scenarios' | 'timeline' | 'loads'>;
+export type Timelines = Pick<RunReport, 'scenarios' | 'timeline' | 'loads' | 'stages'>;
 
 /** Returns the share of requests that may fail: what a threshold on all failures allows, or else 1 %. */
 export function allowedFailedShare(thresholds: readonly Threshold[] = []): number {
@@ -34,32 +39,42 @@ export function allowedFailedShare(thresholds: readonly Threshold[] = []): numbe
   return own.length === 0 ? defaultFailedShare : Math.min(...own.map(({ limit }) => limit));
 }
 
-/** Returns an overload if a step turned away too much of its load. A rare step could fail entirely within the limit of the run. */
-export function failuresOfSteps(run: Timelines, time: TimeSpan, allowedShare: number): Overload | null {
+/**
+ * Returns an overload if a step turned away too much of its load. A rare step could fail entirely within the limit of
+ * the run.
+ */
+export function failuresOfSteps(
+  run: Timelines,
+  time: TimeSpan,
+  allowedShare: number,
+  amount?: string,
+): Overload | null {
   for (const step of measuredSteps(run)) {
     const periods = step.failed < minBad ? [] : during(step.timeline ?? [], time);
     const failures =
-      sumBy(periods, ({ failed }) => failed) < minBad ? null : failuresIn(periods, allowedShare * stepFactor);
+      sumBy(periods, ({ failed }) => failed) < minBad ? null : failuresIn(periods, allowedShare * stepFactor, amount);
     if (failures !== null) return { ...failures, text: `${failures.text} in ${stepWords(step, run)}` };
   }
   return null;
 }
 
 /** Returns an overload if too many steps of one class failed. A single failure among several steps is not enough. */
-export function failuresIn(periods: readonly Period[], allowedShare: number): Overload | null {
+export function failuresIn(periods: readonly Period[], allowedShare: number, amount?: string): Overload | null {
   const all = { failed: sumBy(periods, (period) => period.failed), requests: sumBy(periods, attemptsOf) };
   const worst = failuresByClass({ ...all, ...sumOfClasses(periods) }).find(
     ({ failed, attempts }) => failed > attempts * allowedShare && (failed > 1 || all.requests === 1),
   );
-  return worst ? { cause: 'failures', text: `${shareText(worst)} of the ${worst.only ?? 'requests'} failed` } : null;
+  return worst
+    ? { cause: 'failures', text: `${amount ?? shareText(worst)} of the ${worst.only ?? 'requests'} failed` }
+    : null;
 }
 
 /** Returns an overload if too many iterations could not start. */
-export function dropsIn(periods: readonly Pick<RunPeriod, 'started' | 'dropped'>[]): Overload | null {
+export function dropsIn(periods: readonly Pick<RunPeriod, 'started' | 'dropped'>[], amount?: string): Overload | null {
   const dropped = sumBy(periods, (period) => period.dropped);
   const due = dropped + sumBy(periods, (period) => period.started);
   if (dropped <= due * maxDroppedShare) return null;
-  return { cause: 'drops', text: `${formatShare(dropped, due)} of the iterations could not start` };
+  return { cause: 'drops', text: `${amount ?? formatShare(dropped, due)} of the iterations could not start` };
 }
 
 /** Describes a growing backlog. `part` names the step or load that has it. */

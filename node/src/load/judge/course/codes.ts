@@ -30,7 +30,7 @@ export const courseCodes = {
   target_slow_start: { meaning: 'The target was slow at first.', figures: [...times, 'recoveredAtMs'] },
 } as const satisfies FindingCodes;
 
-type FindingCode = keyof typeof courseCodes;
+export type FindingCode = keyof typeof courseCodes;
 /** A stall is an episode too, but no finding, because the headline tells it. */
 export type CourseCode = FindingCode | 'target_stalled';
 export type CourseFigures = Partial<

@@ -26,7 +26,10 @@ interface Fit {
   readonly error: number;
 }
 
-/** The median alone jumps between the times of quick and slow steps, so the fit takes the geometric mean of these percentiles. */
+/**
+ * The median alone jumps between the times of quick and slow steps, so the fit takes the geometric mean of these
+ * percentiles.
+ */
 const fitted = [10, 30, 50, 70, 90];
 const levelMs = (points: Points): number =>
   Math.exp(sumBy(fitted, (each) => Math.log(percentileMs(points, each))) / fitted.length);
@@ -34,7 +37,12 @@ const levelMs = (points: Points): number =>
 /** Returns an episode if the median rose along a line until the end. Each point must have times. */
 export function driftIn(points: Points, subject: Subject): Episode | null {
   const parts = partsOf(points, Math.min(partCount.max, Math.floor(total(points, 'timed') / minResponses)));
-  if (parts.length < partCount.min || medianMs(parts.at(-1)!) < medianMs(parts[0]!) + middle.riseMs) return null;
+  if (
+    parts.length < partCount.min ||
+    medianMs(parts.at(-1)!) <
+      Math.max(medianMs(parts[0]!) + middle.riseMs, medianMs(parts[0]!) * Math.sqrt(clearRises.at(-1)!.ratio))
+  )
+    return null;
   const [times, valuesMs, { toMs }] = [parts.map(timeOf), parts.map(levelMs), timeOf(points)];
   /** Fits a curve that is flat, and then rises from 0 to 1 in the given shape, for each possible start of the rise. */
   const fitsOf = (shape: (progress: number) => number): readonly Fit[] =>
@@ -52,7 +60,8 @@ export function driftIn(points: Points, subject: Subject): Episode | null {
   const [usual, worst] = [parts.slice(0, partCount.rising).flat(), parts.slice(-partCount.rising).flat()];
   // The ends of the line may lie beyond all that was measured.
   const rising = parts.filter((part) => part[0]!.fromMs >= fromMs);
-  const figures = { usualMs: medianMs(rising[0]!), slowMs: medianMs(rising.at(-1)!) };
+  const first = parts.find((part) => part.at(-1)!.toMs === fromMs) ?? rising[0]!;
+  const figures = { usualMs: medianMs(first), slowMs: medianMs(rising.at(-1)!) };
   const [early, mid, late] = partsOf(during(subject.points, { fromMs, toMs }), 3).map(medianMs);
   const isSteady =
     Math.min(mid! - early!, late! - mid!) > minRiseInThird * Math.max(figures.slowMs - figures.usualMs, late! - early!);
@@ -63,7 +72,7 @@ export function driftIn(points: Points, subject: Subject): Episode | null {
 /** Least squares with relative errors, because longer times vary more. */
 function fitLine(heights: readonly number[], valuesMs: readonly number[]): Omit<Fit, 'fromMs'> {
   const weighted = (of: (height: number, ms: number) => number): number =>
-    sumBy(valuesMs, (ms, at) => of(heights[at]!, ms) / ms ** 2);
+    valuesMs.reduce((all, ms, at) => all + of(heights[at]!, ms) / (ms * ms), 0);
   const weight = weighted(() => 1);
   const [meanHeight, meanMs] = [weighted((height) => height) / weight, weighted((_, ms) => ms) / weight];
   const riseMs =

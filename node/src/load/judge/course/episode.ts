@@ -1,8 +1,10 @@
 import type { TimeSpan } from '../../result/rates.ts';
+import type { Outage } from '../../result/schema/report.ts';
 import type { NamedStep } from '../figures/steps.ts';
 import type { CourseCode, CourseFigures } from './codes.ts';
-import { secondsIn, secondsOf, type Share, total, within } from './division.ts';
-import { failedIn, medianMs, percentileMs, type Points, slowerThan } from './points.ts';
+import { secondsIn, secondsOf, total, within } from './division.ts';
+import type { Share } from './shares.ts';
+import { failedIn, medianMs, type Points, quickMs, slowerThan } from './points.ts';
 
 /** The whole run or a part of it, with its timeline while the load was on. */
 export interface Subject {
@@ -14,6 +16,8 @@ export interface Subject {
   readonly isClosed: boolean;
   /** How many of its requests an iteration of these loads asks for. */
   readonly requestsPerIteration: number;
+  /** The end of its load, or the present. */
+  readonly endMs: number;
   readonly points: Points;
   /** The rest of the timeline, in which the last responses arrived. */
   readonly afterLoad: Points;
@@ -29,16 +33,34 @@ export interface Episode extends TimeSpan {
   readonly usual: Points;
   /** When the backlog that it left was gone. */
   readonly drainedMs?: number;
-  /** Marks a stall in which hardly any response arrived. In another stall, some requests hung while the rest were served. */
+  /**
+   * Marks a stall in which hardly any response arrived. In another stall, some requests hung while the rest were
+   * served.
+   */
   readonly isSilent?: boolean;
+  /** Whether its step was in trouble while the others were still well. */
+  readonly isFirst?: boolean;
   /** Whether other steps had the same trouble, without an episode of their own in the list. */
   readonly isShared?: boolean;
 }
+
+/** The one account of a run. Its sentences, stalls, slowdowns, stages and held rate all follow from it. */
+export interface Course {
+  readonly subjects: readonly Subject[];
+  /** In the order in which they began. Trouble that is an outage of a region is not among them. */
+  readonly episodes: readonly Episode[];
+  readonly outages: readonly Outage[];
+}
+
+/** Work that yields whenever it could be paused. */
+export type Passes<Result> = Generator<void, Result, void>;
 
 /** Shorter trouble is told only if it recurs, or if requests hung or failed. */
 export const minSeconds = 3;
 /** Fewer responses have no median to speak of. */
 export const minResponses = 10;
+/** Up to this multiple of the usual time, a response is ordinary. */
+export const ordinaryFactor = 2;
 
 export const isBrief = (points: Points): boolean => secondsIn(points) < minSeconds;
 export const idOf = ({ kind, name }: Subject): string => (kind === 'run' ? 'run' : `${kind}:${name}`);
@@ -59,7 +81,7 @@ export const lastsToEnd = ({ subject, toMs }: Episode): boolean =>
 /** Returns how many times slower the target was than usual. */
 export function slowdownOf(episode: Episode): number {
   const { figures, usual, subject } = episode;
-  return slowMsOf(episode) / (figures.usualMs ?? (medianMs(usual) || percentileMs(subject.points, 25)));
+  return slowMsOf(episode) / (figures.usualMs ?? (medianMs(usual) || quickMs(subject.points)));
 }
 
 /** Returns a function that counts the requests of any timeline that fared like those of the episode. */
@@ -80,6 +102,12 @@ export function harmOf(episode: Episode): number {
   const points = episode.drainedMs === undefined ? worst : within(subject.points, reachOf(episode));
   return weight * victimsOf(episode)(points).bad + total(worst, 'dropped');
 }
+
+export const gravestFirst = (episodes: readonly Episode[]): readonly Episode[] =>
+  episodes
+    .map((episode) => ({ episode, harm: harmOf(episode) }))
+    .sort((one, other) => other.harm - one.harm)
+    .map(({ episode }) => episode);
 
 /** Returns the last stretch of ordinary points before a time, or the longest one if those before it are too short. */
 export function beside(time: TimeSpan, ordinary: readonly Points[]): Points {

@@ -1,31 +1,25 @@
 import { sum, sumBy } from '../../../lib/sum.ts';
 import type { NamedStep } from '../figures/steps.ts';
 import { categoryNames, type Cause, causesIn } from '../findings/causes.ts';
-import {
-  cutAt,
-  lead,
-  likelier,
-  minBad,
-  minStandardErrors,
-  between,
-  partsOf,
-  raisedStretches,
-  rateOf,
-  secondsIn,
-  secondsOf,
-  timeOf,
-  total,
-} from './division.ts';
-import { beside, type Episode, type Subject } from './episode.ts';
-import { failedIn, failedShareOf, type Points, targetErrors } from './points.ts';
+import { cutAt, between, partsOf, slices, rateOf, secondsIn, secondsOf, timeOf, total } from './division.ts';
+import { lead, likelier, minBad, minStandardErrors, raisedRanges, type Share } from './shares.ts';
+import { beside, type Episode, isBrief, type Subject } from './episode.ts';
+import { failedIn, failedShareOf, type Point, type Points, targetErrors } from './points.ts';
 
 /** A lower share of failures is left to the totals. */
 const minShare = 0.03;
+/** A few stray requests do not spoil a statement about all of them. */
 const nearlyAll = 0.95;
-/** An outage and the partial recovery after it are told apart if their shares are nearer to one of these than to the other. */
+/**
+ * An outage and the partial recovery after it are told apart if their shares are nearer to one of these than to the
+ * other.
+ */
 const levels = { partial: 0.5, outage: 0.98 };
 /** The statuses with which servers turn away requests above a limit. */
 const refusals = ['429', '503', 'RESOURCE_EXHAUSTED'];
+export const isRefusal = (status = ''): boolean => refusals.includes(status);
+
+const shareOf = ({ failed, succeeded }: Point): Share => ({ bad: failed, count: failed + succeeded });
 
 /** Finds the stretches in which requests failed. */
 export function failuresIn(subject: Subject): readonly Episode[] {
@@ -34,7 +28,7 @@ export function failuresIn(subject: Subject): readonly Episode[] {
   const last = points.filter(({ timed }) => timed > 0).slice(-2);
   const hasDied = total(last, 'unanswered') > total(last, 'timed') / 2;
   const ended = [...points, ...(hasDied ? afterLoad : [])].filter(({ succeeded, failed }) => succeeded + failed > 0);
-  const stretches = raisedStretches(ended, (point) => failedIn([point]));
+  const stretches = slices(ended, raisedRanges(ended.map(shareOf)));
   const episodeOf = (worst: Points, usual: Points): Episode => {
     const capped = capIn(worst, subject);
     const figures = capped ?? { failedShare: failedShareOf(coreOf(worst)) };
@@ -52,12 +46,17 @@ export function failuresIn(subject: Subject): readonly Episode[] {
   );
 }
 
+/** Returns whether the target turned requests away, as it does above a limit. */
+export const refusesIn = (points: Points, { steps }: Subject): boolean =>
+  failedShareOf(points) >= minShare && isRefusal(failureIn(points, steps).status);
+
 /** Leaves out the first and the last point, because trouble seldom begins and ends exactly between two points. */
 const coreOf = (stretch: Points): Points => (stretch.length > 3 ? stretch.slice(1, -1) : stretch);
 
 function byLevel(stretch: Points): readonly Points[] {
-  const shares = stretch.map((point) => failedIn([point]));
-  const outages = likelier(stretch, shares, levels.partial, levels.outage);
+  const outages = slices(stretch, likelier(stretch.map(shareOf), levels.partial, levels.outage)).filter(
+    (each) => !isBrief(each) && failedShareOf(coreOf(each)) >= nearlyAll,
+  );
   // A point or two beside an outage are its edge.
   const partial = cutAt(stretch, outages).filter((piece) => !outages.includes(piece) && piece.length > 2);
   return cutAt(stretch, partial);
@@ -69,7 +68,9 @@ const cap = {
   minSuccesses: 20,
   /** The successes may rise by this share under a steady load, because a limit often allows bursts. */
   maxRise: 0.15,
-  /** A limit leaves at most this share of the scatter that random failures would. A few points must be more even still. */
+  /**
+   * A limit leaves at most this share of the scatter that random failures would. A few points must be more even still.
+   */
   maxScatter: 0.3,
   scatterPerPoint: 0.01,
   /** If the load rises by this share and this many standard errors, the successes may follow a quarter of the way. */
@@ -86,6 +87,8 @@ function capIn(stretch: Points, { steps }: Subject): Episode['figures'] | null {
   // A limit refuses at once and without a break. Timeouts come from a queue.
   if (total(inner, 'timeouts') > total(inner, 'failed') / 2 || secondsIn(inner) < nearlyAll * secondsOf(timeOf(inner)))
     return null;
+  const overTime = partsOf(stretch, 2).map((half) => rateOf(half, 'succeeded'));
+  if (Math.max(...overTime) > (1 + 2 * cap.maxRise) * Math.min(...overTime)) return null;
   const byLoad = partsOf(inner, 6).toSorted((one, other) => rateOf(one, 'offered') - rateOf(other, 'offered'));
   const halves = partsOf(byLoad.flat(), 2);
   const riseOf = (amount: 'offered' | 'succeeded'): number =>
@@ -107,7 +110,7 @@ function capIn(stretch: Points, { steps }: Subject): Episode['figures'] | null {
     riseOf('offered') > Math.max(cap.minLoadRise, margin) &&
     Math.abs(riseOf('succeeded')) < riseOf('offered') * cap.maxFollowed;
   const { status = '' } = failureIn(stretch, steps);
-  if (!ignoresLoad && !(isFlat && (status === '429' || (isEven && refusals.includes(status))))) return null;
+  if (!ignoresLoad && !(isFlat && (status === '429' || (isEven && isRefusal(status))))) return null;
   const seconds = secondsIn(inner);
   return { servedPerSecond: succeeded / seconds, offeredPerSecond: total(inner, 'arrived') / seconds, failedShare };
 }

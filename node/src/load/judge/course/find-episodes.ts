@@ -1,51 +1,81 @@
-import { getOrAdd } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
-import { mayIdle } from './backlog.ts';
-import { outside, overlap, secondsIn, secondsOf, sharedSeconds, timeOf, total, widened } from './division.ts';
+import { mayIdle } from './open-work.ts';
+import { during, outside, overlap, secondsIn, secondsOf, sharedSeconds, timeOf, widened } from './division.ts';
 import { driftIn } from './drift.ts';
 import {
   type Episode,
   hasThroughput,
   isBrief,
+  isFailure,
+  isStall,
   lastsToEnd,
   minSeconds,
+  ordinaryFactor,
+  type Passes,
   periodMsOf,
   reachOf,
   slowMsOf,
   type Subject,
 } from './episode.ts';
-import { failuresIn } from './failures.ts';
+import { failuresIn, refusesIn } from './failures.ts';
 import { percentileMs, type Points } from './points.ts';
-import { stallsIn } from './stalls.ts';
-import { overloadsIn, saturationIn } from './throughput.ts';
+import { slowIfMoving, stallsIn } from './stalls.ts';
+import { saturationIn } from './saturation.ts';
+import { overloadsIn } from './throughput.ts';
 import { slowSpells } from './times.ts';
+
+/** Where more requests failed, the failures are the news, and the remaining times are a biased sample. */
+const maxFailedShare = 0.7;
 
 const known = new WeakMap<Subject, readonly Episode[]>();
 
-/** Returns what one timeline shows. The result is kept, so a caller can do this work ahead, one subject at a time. */
-export const episodesOf = (subject: Subject): readonly Episode[] =>
-  getOrAdd(known, subject, () => findEpisodes(subject));
+/** Returns what one timeline shows. */
+export function episodesOf(subject: Subject): readonly Episode[] {
+  if (!known.has(subject)) Array.from(examine(subject));
+  return known.get(subject)!;
+}
 
-function findEpisodes(subject: Subject): readonly Episode[] {
+/** Does the work of `episodesOf` ahead, and yields after each pass over the timeline, so that a caller can pause. */
+export function* examine(subject: Subject): Passes<void> {
+  known.set(subject, (yield* findEpisodes(subject)).map(withinLoad));
+}
+
+/** A wide period may reach beyond the load. Only failures can happen there. */
+const withinLoad = (episode: Episode): Episode =>
+  isFailure(episode) ? episode : { ...episode, toMs: Math.min(episode.toMs, episode.subject.endMs) };
+
+function* findEpisodes(subject: Subject): Passes<readonly Episode[]> {
   if (subject.points.length === 0) return [];
-  const [failures, hung] = [failuresIn(subject), stallsIn(subject)];
+  const hung = stallsIn(subject);
+  let failures = failuresIn(subject);
   if (waitsForConnections(subject)) return [...failures, ...hung];
+  yield;
   const saturation = saturationIn(outside(subject.points, failures), subject);
-  const limits = saturation ? [saturation] : overloadsIn(subject);
+  const limits = saturation
+    ? [saturation]
+    : overloadsIn(subject, subject.kind !== 'step' && failures.length === 0 && refusesIn(subject.points, subject));
+  const outages = failures.filter(({ figures }) => figures.failedShare! > maxFailedShare);
+  yield;
   const timed = timedPoints(subject);
-  const spellsBeside = (some: readonly Episode[]): readonly Episode[] =>
-    slowSpells(timed, [...limits, ...some.map(reachOf)], failures, subject);
-  const first = spellsBeside([]);
+  const spellsBeside = (some: readonly Episode[]): Passes<readonly Episode[]> =>
+    slowSpells(timed, [...limits, ...outages, ...some.map(reachOf)], failures, subject);
+  const first = yield* spellsBeside([]);
   const stalls = hung.filter((stall) => ![...limits, ...first].some((slow) => isPartOf(stall, slow)));
-  const causes = [...limits, ...stalls];
-  const spells = (stalls.length > 0 ? spellsBeside(stalls) : first).filter(
+  const causes = [...limits, ...stalls.map(slowIfMoving)];
+  // The timeouts after the load are those of the stall in which it ended, and no further trouble.
+  if (causes.some((each) => isStall(each) && lastsToEnd(each)))
+    failures = failures.filter(({ fromMs }) => fromMs < subject.endMs);
+  const spells = (stalls.length > 0 ? yield* spellsBeside(stalls) : first).filter(
     (spell) => !causes.some((cause) => isFringe(spell, cause)),
   );
   // A spell that has passed may lie on top of a drift, or be the part of it before a lull.
   const { fromMs, toMs } = timeOf(subject.points);
-  for (const untilMs of limits.length > 0 ? [] : [(fromMs + toMs) / 2, toMs - 1_000 * minSeconds]) {
-    const passed = spells.filter((spell) => spell.toMs < untilMs);
-    const drift = driftIn(outside(timed, [...passed, ...stalls].map(reachOf)), subject);
+  const choices = [0, (fromMs + toMs) / 2, toMs - 1_000 * minSeconds].map(
+    (ms) => spells.filter((spell) => spell.toMs < ms).length,
+  );
+  for (const count of new Set(limits.length > 0 ? [] : choices)) {
+    const passed = spells.slice(0, count);
+    const drift = driftIn(outside(timed, [...passed, ...stalls, ...outages].map(reachOf)), subject);
     if (drift) return [...causes, ...failures, ...passed, drift];
   }
   // Requests that a proxy gives up on look like those above a limit, but the overload already has the rates.
@@ -66,12 +96,15 @@ function findEpisodes(subject: Subject): readonly Episode[] {
 /** Responses are already slow while a queue forms, and still slow while its last requests are served. */
 const isFringe = (spell: Episode, cause: Episode): boolean =>
   overlap(widened(spell, periodMsOf(spell)), reachOf(cause)) &&
-  secondsOf(spell) < secondsOf(cause) &&
+  (secondsOf(spell) < secondsOf(cause) ||
+    (spell.fromMs >= cause.toMs && spell.toMs <= reachOf(cause).toMs + 1_000 * minSeconds)) &&
   slowMsOf(spell) <= slowMsOf(cause) &&
   (isBrief(spell.worst) || !lastsToEnd(spell));
 
-/** A stall stands out from the slow responses around it if its requests waited this many times longer than the slowest. */
-const minStallFactor = { silent: 1.3, partial: 3 };
+/**
+ * A stall stands out from the slow responses around it if its requests waited this many times longer than the slowest.
+ */
+const minStallFactor = { silent: 1.5, partial: 3 };
 
 /** In a long queue or on a slow target, requests become overdue although the responses keep coming. */
 function isPartOf(stall: Episode, slow: Episode): boolean {
@@ -83,19 +116,15 @@ function isPartOf(stall: Episode, slow: Episode): boolean {
       slowMsOf(stall) < minStallFactor.partial * Math.max(slowMsOf(slow), percentileMs(slow.worst, 99))
     );
   const rest = outside(slow.worst, [widened(stall, periodMsOf(stall))]);
-  // After a stall, each request waits less than the one before it, so only the later ones show that the target stays slow.
-  if (stall.isSilent)
-    return (
-      slowMsOf(stall) <
-        minStallFactor.silent *
-          percentileMs(
-            outside(rest, [around]).filter(({ fromMs }) => fromMs > stall.toMs),
-            95,
-          ) &&
-      stall.fromMs < slow.fromMs + 2 * periodMsOf(stall) &&
-      total(stall.worst, 'unanswered') === 0
-    );
-  return secondsIn(rest) > secondsOf(stall) / 2 && slowMsOf(stall) < minStallFactor.partial * percentileMs(rest, 99);
+  if (!stall.isSilent)
+    return secondsIn(rest) > secondsOf(stall) / 2 && slowMsOf(stall) < minStallFactor.partial * percentileMs(rest, 99);
+  // A target that has just become slow is silent until its first slow response, and so are users that wait in step.
+  // After a real stall, each request waits less than the one before it, so only the later ones can tell the difference.
+  const later = during(slow.worst, { fromMs: around.toMs, toMs: around.toMs + 2 * slowMsOf(stall) });
+  const hasResumed = during(slow.subject.points, { fromMs: stall.toMs, toMs: around.toMs + slowMsOf(stall) }).some(
+    (point) => percentileMs([point], 100) < ordinaryFactor * slow.figures.usualMs!,
+  );
+  return !hasResumed && slowMsOf(stall) < minStallFactor.silent * percentileMs(later, 75);
 }
 
 /** Returns the points whose times describe the target. */
@@ -103,10 +132,7 @@ function timedPoints({ points, afterLoad, steps }: Subject): Points {
   const last = afterLoad.at(-1) ?? points.at(-1)!;
   // A stream that is still open has no time yet, so the latest points would show only the shortest streams.
   const endMs = steps.some(mayIdle) && last.span.waiting > 0 ? last.toMs - percentileMs(points, 100) : Infinity;
-  // Where most requests were refused, the failures are the news, and the remaining times are a biased sample.
-  return points.filter(
-    (each) => each.timed > 0 && !each.isDelayed && each.toMs <= endMs && each.failed - each.timeouts <= each.succeeded,
-  );
+  return points.filter((each) => each.timed > 0 && !each.isDelayed && each.toMs <= endMs);
 }
 
 /** If requests spend this share of their time waiting for a connection, the queue is in tutti and not in the target. */

@@ -1,19 +1,10 @@
 import type { TimeSpan } from '../../result/rates.ts';
-import {
-  during,
-  outside,
-  overlap,
-  partsOf,
-  secondsIn,
-  type Share,
-  timeOf,
-  total,
-  valueOf,
-  within,
-} from './division.ts';
-import { type Episode, minResponses, minSeconds, reachOf, type Subject } from './episode.ts';
+import { during, outside, overlap, partsOf, secondsIn, timeOf, total, within } from './division.ts';
+import { type Share, sumOfShares, valueOf } from './shares.ts';
+import { type Episode, minResponses, minSeconds, reachOf, type Subject, victimsOf } from './episode.ts';
+import { risesOf } from './backlogs.ts';
 import { episodesOf } from './find-episodes.ts';
-import { failedIn, percentileMs, type Points, slowerThan } from './points.ts';
+import { failedIn, medianMs, percentileMs, type Points, slowerThan, quickMs } from './points.ts';
 
 // "Only" and "recovered" are claims. That no trouble was found does not prove them, because finding trouble takes much
 // evidence. Here a slight sign of trouble is enough to withhold the claim.
@@ -26,24 +17,47 @@ const healthy = [
 ];
 /** The noise of a fast target. */
 const slackMs = 10;
+/**
+ * The usual tail may hold trouble that went unnoticed. So the tail of a healthy step also stays within this multiple of
+ * its usual upper quartile, or of the lower one if the run began in trouble.
+ */
+const maxTailFactor = 6;
+const upperQuartile = 75;
 /** A healthy share of failures is the usual one, within these bounds. */
 const failedShare = { min: 0.002, max: 0.03 };
 /** Failures and the tail have few requests, so they may exceed their share by this many standard errors. */
 const standardErrors = 2.5;
+/**
+ * After recurring trouble, the calm must last this many times its longest gap. Two episodes do not make a rhythm yet.
+ */
+const calmGaps = { regular: 2, twice: 0.5 };
+/** Trouble may fade slowly, so a recovery begins where each of these numbers of points is healthy. */
+const settling = [1, 4, 12];
+/** Trouble often begins a little before it shows, so only this share of the time before it is the standard. */
+const trustedShare = 0.85;
 /** A step shows that it is well with this many successes. */
 const minSuccesses = 3;
 
 const exceeds = ({ bad, count }: Share, share: number): boolean =>
   bad > count * share + standardErrors * Math.sqrt(count * share) + 1;
 
-/** Returns a test of whether some points of a subject show no sign of trouble, compared with its time before `sinceMs`. */
+/**
+ * Returns a test of whether some points of a subject show no sign of trouble, compared with its time before `sinceMs`.
+ */
 function healthTest(subject: Subject, sinceMs: number): (points: Points) => boolean {
   const ordinary = outside(subject.points, episodesOf(subject).map(reachOf));
-  const before = ordinary.filter(({ toMs, isDelayed }) => toMs <= sinceMs && !isDelayed);
-  const usual = total(before, 'timed') >= minResponses ? before : ordinary;
+  const firstTroubleMs = Math.min(sinceMs, ...episodesOf(subject).map(({ fromMs }) => fromMs));
+  const earlier = ordinary.filter(({ toMs, isDelayed }) => toMs <= firstTroubleMs && !isDelayed);
+  const before = earlier.slice(0, Math.ceil(earlier.length * trustedShare));
+  const isKnown = total(before, 'timed') >= minResponses;
+  const usual = isKnown ? before : quickestPart(ordinary);
   const allowed = Math.min(failedShare.max, failedShare.min + (valueOf(failedIn(usual)) || 0));
-  const [middleMs, ...tailMs] = healthy.map(
-    ({ percentile, ratio }) => percentileMs(usual, percentile) * ratio + slackMs,
+  const mostMs =
+    subject.steps.length > 1
+      ? Infinity
+      : maxTailFactor * ((isKnown ? percentileMs(usual, upperQuartile) : quickMs(usual)) + slackMs);
+  const [middleMs, ...tailMs] = healthy.map(({ percentile, ratio }) =>
+    Math.min(mostMs, percentileMs(usual, percentile) * ratio + slackMs),
   );
   return (points) => {
     const slow = slowerThan(points, middleMs!);
@@ -56,8 +70,17 @@ function healthTest(subject: Subject, sinceMs: number): (points: Points) => bool
   };
 }
 
+/** A part needs enough requests for a tail. */
+const quickParts = { max: 6, minResponses: 100 };
+
+const quickestPart = (points: Points): Points =>
+  partsOf(points, Math.min(quickParts.max, total(points, 'timed') / quickParts.minResponses)).reduce(
+    (best, part) => (medianMs(part) < medianMs(best) ? part : best),
+    points,
+  );
+
 /** Returns whether a subject was well throughout a time, or null if it had too few requests to tell. */
-export function isWell(subject: Subject, time: TimeSpan): boolean | null {
+function isWell(subject: Subject, time: TimeSpan): boolean | null {
   const points = during(subject.points, time);
   if (episodesOf(subject).some((each) => overlap(each, time)) || !healthTest(subject, time.fromMs)(points))
     return false;
@@ -66,10 +89,28 @@ export function isWell(subject: Subject, time: TimeSpan): boolean | null {
   return total(inner, 'succeeded') >= minSuccesses ? true : null;
 }
 
-/** Returns whether all other steps, loads or regions were seen to be well during a time. */
-export function sufferedAlone(subject: Subject, time: TimeSpan, subjects: readonly Subject[]): boolean {
+/** Another region is spared if it has less than this part of the share of bad requests. */
+const maxRegionShare = 0.15;
+
+/** Returns whether all other steps, loads or regions were seen to be well during an episode, and during `time`. */
+export function sufferedAlone(episode: Episode, time: TimeSpan, subjects: readonly Subject[]): boolean {
+  const { subject } = episode;
   const others = subjects.filter((each) => each !== subject && each.kind === subject.kind);
-  return others.length > 0 && others.every((each) => isWell(each, time) === true);
+  const shareIn = ({ points }: Subject): number => valueOf(victimsOf(episode)(during(points, episode)));
+  // The trouble of a rare step hardly moves the figures of a region. But regions send the same requests, so they can be
+  // compared.
+  if (subject.kind === 'region' && others.some((each) => shareIn(each) > maxRegionShare * shareIn(subject)))
+    return false;
+  // Each of thirty steps may have too few bad requests to stand out, so they are also counted together.
+  const outliers = others.map(({ points }) => {
+    const { percentile, ratio } = healthy.at(-1)!;
+    const [then, usual] = [during(points, episode), outside(points, [time])];
+    const slow = slowerThan(then, percentileMs(usual, percentile) * ratio + slackMs);
+    const expected = (valueOf(failedIn(usual)) || 0) * failedIn(then).count;
+    return { ...slow, bad: slow.bad + failedIn(then).bad - expected };
+  });
+  if (exceeds(sumOfShares(outliers), failedShare.min)) return false;
+  return others.length > 0 && others.every((each) => isWell(each, episode) === true && isWell(each, time) === true);
 }
 
 /**
@@ -85,11 +126,16 @@ export function recoveryMs(episodes: readonly Episode[], untilMs: number, subjec
     .map(reachOf)
     .filter(({ fromMs }) => fromMs <= (later[0]?.fromMs ?? 0));
   const troubleEndMs = others.reduce((ms, { toMs }) => Math.max(ms, toMs), 0);
-  const first = later.findIndex((point) => point.fromMs >= troubleEndMs && isHealthy([point]));
+  const first = later.findIndex(
+    ({ fromMs }, at) => fromMs >= troubleEndMs && settling.every((length) => isHealthy(later.slice(at, at + length))),
+  );
   const calm = first < 0 ? [] : later.slice(first);
   // Between two waves, a target looks well too.
   const longestGapMs = Math.max(0, ...episodes.slice(1).map(({ fromMs }, at) => fromMs - episodes[at]!.toMs));
-  const neededSeconds = Math.max(minSeconds, episodes.length > 2 ? (2 * longestGapMs) / 1_000 : 0);
+  const neededSeconds = Math.max(
+    minSeconds,
+    ((episodes.length > 2 ? calmGaps.regular : calmGaps.twice) * longestGapMs) / 1_000,
+  );
   if (secondsIn(calm) < neededSeconds || total(calm, 'succeeded') < minResponses) return null;
   const time = { fromMs: timeOf(calm).fromMs, toMs: untilMs };
   const staysWell = (each: Subject): boolean => {
@@ -97,6 +143,8 @@ export function recoveryMs(episodes: readonly Episode[], untilMs: number, subjec
     const [test, own] = [healthTest(each, sinceMs), episodesOf(each)];
     if (own.some(({ fromMs, toMs }) => fromMs >= time.fromMs && toMs <= untilMs)) return false;
     if (own.some(({ fromMs }) => fromMs < time.fromMs) && total(points, 'succeeded') < minSuccesses) return false;
+    if (risesOf(each).some((rise) => rise.growth === 'clear' && overlap(rise, time) && rise.toMs <= untilMs))
+      return false;
     // A relapse in the last seconds would vanish among all the requests before it.
     const end = points.filter(({ toMs }) => toMs >= timeOf(calm).toMs - 1_000);
     return [points, ...(each === subject || each.kind === 'run' ? [end, ...partsOf(points, 3)] : [])].every(test);

@@ -39,7 +39,9 @@ function what(incident: Incident, noun: string): string {
   const { servedPerSecond = 0, failedShare = 0, usualMs = 0, slowMs = 0, users = 0, mostUsers = 0 } = incident.figures;
   const served = `${roundRate(servedPerSecond)} ${noun}${roundRate(servedPerSecond) === '1' ? '' : 's'} a second`;
   const { percentile = 50 } = incident.figures;
-  const isLowerBound = total(incident.worst, 'unanswered') > total(incident.worst, 'timed') * (1 - percentile / 100);
+  const isLowerBound =
+    !hasThroughput(incident) &&
+    total(incident.worst, 'unanswered') > total(incident.worst, 'timed') * (1 - percentile / 100);
   const [usual, slow] = [formatMs(usualMs), `${isLowerBound ? 'at least ' : ''}${formatMs(slowMs)}`];
   switch (incident.code) {
     case 'target_overloaded':
@@ -54,11 +56,12 @@ function what(incident: Incident, noun: string): string {
     case 'target_failing':
       return `${failedShare === 1 ? 'all' : `${formatShare(failedShare, 1)} of the`} ${noun}s ${failed(incident)}`;
     case 'target_slowing':
-      return `p50 rose steadily from ${usual} to ${slow}${load(incident, noun) ?? ' under the same load'}`;
+      return `p50 rose steadily from ${usual} to ${slow}${load(incident) ?? ' under the same load'}`;
     case 'target_slow_start':
       return `p50 was ${slow}, and later ${usual}`;
-    default:
-      return `p${percentile} was ${slow} instead of ${usual}${load(incident, noun) ?? ''}`;
+    case 'target_slow':
+    case 'target_slow_tail':
+      return `p${percentile} was ${slow} instead of ${usual}${load(incident) ?? ''}`;
   }
 }
 
@@ -83,16 +86,14 @@ function failed({ worst, subject }: Incident): string {
 }
 
 /** Says how the load differed between the usual and the slow time. Returns null if it was about the same. */
-function load({ usual, worst, subject }: Incident, noun: string): string | null {
+function load({ usual, worst, subject }: Incident): string | null {
   // The chart shows only the load of the whole run. And trouble that began with the run had no earlier load.
   if (subject.kind !== 'run' || !(usual[0] && usual[0].fromMs < worst[0]!.fromMs)) return '';
-  const change = (amount: 'users' | 'offered', unit: string): string | null => {
-    const [before, after] = [usual, worst].map((points: Points) => rateOf(points, amount));
-    if (!hasChanged(usual, worst, amount)) return null;
-    const format = amount === 'users' ? formatCount : roundRate;
-    return `, while the load went from about ${format(before!)} to ${format(after!)} ${unit}`;
-  };
-  return rateOf(worst, 'users') > 0 ? change('users', 'users') : change('offered', `${noun}s a second`);
+  const amount = rateOf(worst, 'users') > 0 ? 'users' : 'offered';
+  const ratio = rateOf(worst, amount) / rateOf(usual, amount);
+  if (Math.max(ratio, 1 / ratio) < loadChange.factor) return null;
+  if (!hasChanged(usual, worst, amount)) return '';
+  return `, under ${ratio > 1 ? 'more' : 'less'} load than before`;
 }
 
 function outcome(incident: Incident, isOver: boolean): string {

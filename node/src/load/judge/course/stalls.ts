@@ -1,31 +1,49 @@
-import { joinStalls, type SpanStall, stallIn } from '../../measure/timeline/stalls.ts';
-import { drainedAtMs } from './backlog.ts';
+import { joinStalls, minStuckShare, type SpanStall, stallIn } from '../../measure/timeline/stalls.ts';
+import type { TimeSpan } from '../../result/rates.ts';
+import { drainedAtMs } from './open-work.ts';
 import {
   during,
-  lead,
-  minStandardErrors,
   between,
+  outside,
   partsOf,
   rateOf,
+  secondsIn,
   secondsOf,
+  stretchesOf,
   timeOf,
   total,
   widened,
   within,
 } from './division.ts';
-import { beside, type Episode, minResponses, type Subject } from './episode.ts';
-import { percentileMs, type Points, slowerThan } from './points.ts';
+import { lead, minStandardErrors } from './shares.ts';
+import {
+  beside,
+  type Episode,
+  isBrief,
+  minResponses,
+  ordinaryFactor,
+  periodMsOf,
+  slowMsOf,
+  type Subject,
+} from './episode.ts';
+import { medianMs, percentileMs, type Points, quickMs, slowerThan } from './points.ts';
 
 /** Wait times are sampled once a second, so shorter stalls and shorter gaps between stalls cannot be detected. */
-export const resolutionMs = 1_000;
-/** A step that always takes seconds is slow, but does not stall. Its usual time is a low percentile, which a long stall spares. */
-const usualPercentile = 25;
+const resolutionMs = 1_000;
+/** A step that always takes seconds is slow, but does not stall. */
 const minTimesUsual = 3;
-/** A few users cannot send enough for statistics. Their stall must outlast all other responses by this factor, or lose this many requests. */
+/**
+ * A few users cannot send enough for statistics. Their stall must outlast all other responses by this factor, or lose
+ * this many requests.
+ */
 const minTimesSlowest = 5;
 const minAbandoned = 3;
 /** In a silent stall, fewer responses arrive than this share of the requests. */
 const maxSilentShare = 0.1;
+/** A gap of up to this length does not end a stall whose requests go on waiting through it. */
+const maxGapMs = 3_000;
+/** A target may have become slow in the meantime, so a stall is also compared with this many points before it. */
+const recentPoints = 10;
 
 /** Finds the times in which requests hung. Each span has kept its own evidence, which is more exact than its width. */
 export function stallsIn(subject: Subject): readonly Episode[] {
@@ -33,86 +51,137 @@ export function stallsIn(subject: Subject): readonly Episode[] {
   if (!points.some(({ span }) => span.stall ?? span.longWaitsUs ?? span.unansweredUs)) return [];
   const all = [...points, ...afterLoad];
   const answered = points.filter(({ unanswered, timed }) => unanswered < timed / 2);
-  const usualMs = percentileMs(answered, usualPercentile) || 0;
-  const candidates = candidatesIn(points, usualMs);
-  const calm = between(
-    points,
-    candidates.map((each) => widened(each, resolutionMs)),
-  );
-  const ordinary = calm.flat();
-  const [tailMs, slowestMs] = [percentileMs(ordinary, 95) || 0, percentileMs(ordinary, 100) || 0];
-  return candidates.flatMap((stall): Episode[] => {
-    const time = {
-      fromMs: stall.fromMs,
-      toMs: Math.min(timeOf(points).toMs, Math.max(stall.toMs, stall.fromMs + resolutionMs)),
+  const usualMs = quickMs(answered) || 0;
+  const candidates = candidatesIn(points, all, usualMs);
+  // The requests of a stall's last second never become overdue, and end in the second after it.
+  const troubled = candidates.map(({ fromMs, toMs }) => ({
+    fromMs: fromMs - resolutionMs,
+    toMs: toMs + 2 * resolutionMs,
+  }));
+  const calm = between(points, troubled);
+  const ordinary = outside(points, troubled);
+  return candidates.flatMap(({ fromMs, longestWaitMs, ...stall }): Episode[] => {
+    const time = { fromMs, toMs: Math.min(subject.endMs, Math.max(stall.toMs, fromMs + resolutionMs)) };
+    const worst = during(points, time);
+    if (worst.length === 0 || time.toMs <= fromMs || longestWaitMs < usualMs * minTimesUsual) return [];
+    const isSilent = isSilentIn(within(worst, { ...time, fromMs: fromMs + usualMs }));
+    const found: Episode = {
+      code: 'target_stalled',
+      subject,
+      ...time,
+      worst,
+      usual: beside(time, calm),
+      isSilent,
+      figures: { longestWaitMs },
     };
-    const [worst, longestWaitMs] = [during(points, time), longestWaitOf(stall, all)];
-    if (worst.length === 0 || longestWaitMs < usualMs * minTimesUsual) return [];
-    const lengthMs = 1_000 * secondsOf(time);
-    // A lock may hold up one step at first, and all others once it has used up a pool.
-    const inner = partsOf(within(points, { ...time, fromMs: time.fromMs + usualMs }), 2).at(-1) ?? [];
-    const isSilent = inner.length > 0 && total(inner, 'succeeded') <= maxSilentShare * total(inner, 'arrived');
-    const hungMs = Math.max(
-      resolutionMs,
-      usualMs * minTimesUsual,
-      isSilent ? 0 : tailMs,
-      longestWaitMs / minTimesUsual,
-    );
-    const around = during(points, widened(time, resolutionMs));
-    const isAbandoned = total(around, 'unanswered') >= minAbandoned;
-    // Requests that end long before the time is over were slow, or met several stalls that a wide span has joined.
-    if (!isAbandoned && longestWaitMs + resolutionMs < lengthMs / 2) return [];
-    const hung = slowerThan(around, hungMs).bad;
-    const sent = { bad: hung, count: Math.max(hung, rateOf(around, 'timed') * secondsOf(widened(time, resolutionMs))) };
-    const isBeyondChance =
-      isAbandoned ||
-      Math.min(longestWaitMs, lengthMs) > slowestMs * minTimesSlowest ||
-      (hung >= minResponses &&
-        !worst.every(({ isDelayed }) => isDelayed) &&
-        lead(sent, slowerThan(ordinary, hungMs)) >= minStandardErrors);
-    if (!isBeyondChance) return [];
-    const drainedMs = isAbandoned ? time.toMs : Math.max(time.toMs, drainedAtMs(worst, all));
-    const usual = beside(time, calm);
-    return [
-      {
-        code: 'target_stalled',
-        subject,
-        ...time,
-        worst,
-        usual,
-        isSilent,
-        drainedMs: Math.min(drainedMs, time.toMs + lengthMs),
-        figures: { longestWaitMs },
-      },
-    ];
+    if (!isRealStall(found, ordinary, usualMs)) return [];
+    // A queue that takes longer to drain than to form is told as an episode of its own.
+    const drainedMs = Math.max(time.toMs, Math.min(drainedAtMs(worst, all), 2 * time.toMs - fromMs));
+    return [total(worst, 'unanswered') >= minAbandoned ? found : { ...found, drainedMs }];
   });
 }
 
-function candidatesIn(points: Points, usualMs: number): readonly SpanStall[] {
-  const found: SpanStall[] = [];
+/**
+ * A few requests in a queue look like a stall. If their late responses kept coming at the usual rate, the target was
+ * slow.
+ */
+export function slowIfMoving(stall: Episode): Episode {
+  const { worst, usual, subject } = stall;
+  const later = during([...subject.points, ...subject.afterLoad], {
+    fromMs: stall.fromMs + resolutionMs,
+    toMs: stall.toMs,
+  });
+  const figures = { usualMs: medianMs(usual), slowMs: medianMs(worst) };
+  const late = later.filter(({ span }) => span.responseUs.min / 1_000 > figures.usualMs);
+  const isMoving = total(late, 'succeeded') >= Math.max(minAbandoned, rateOf(usual, 'succeeded') * secondsIn(later));
+  if (
+    stall.isSilent ||
+    !isMoving ||
+    periodMsOf(stall) > resolutionMs ||
+    !(figures.slowMs > ordinaryFactor * figures.usualMs)
+  )
+    return stall;
+  return { ...stall, code: 'target_slow', ...timeOf(worst), figures };
+}
+
+/**
+ * Half of a stall is enough. A lock may hold up one step at first, and all others once it has used up a pool. And if it is
+ * not fair, some requests still hang after its release.
+ */
+function isSilentIn(points: Points): boolean {
+  const later = partsOf(points, 2).at(-1);
+  if (later && total(later, 'succeeded') <= maxSilentShare * total(later, 'arrived')) return true;
+  return stretchesOf(points, ({ succeeded }) => succeeded === 0).some(
+    (each) => !isBrief(each) && secondsIn(each) > secondsIn(points) / 2,
+  );
+}
+
+/** If response times have a long tail, a few slow requests sometimes meet by chance. */
+function isRealStall(stall: Episode, ordinary: Points, usualMs: number): boolean {
+  const { subject, isSilent, worst } = stall;
+  const [waitMs, lengthMs, time] = [slowMsOf(stall), stall.toMs - stall.fromMs, widened(stall, resolutionMs)];
+  const around = during(subject.points, time);
+  const sentIn = (span: TimeSpan): number => rateOf(around, 'timed') * secondsOf(span);
+  const overdue = Math.max(
+    total(around, 'unanswered'),
+    slowerThan(around, Math.max(resolutionMs, ordinaryFactor * usualMs)).bad,
+  );
+  // A single slow request is a stall only if the whole run waits for it.
+  if (subject.kind !== 'run' && overdue < minAbandoned) return false;
+  if (!isSilent && overdue > 0 && overdue < minStuckShare * sentIn(stall)) return false;
+  if (total(around, 'unanswered') >= minAbandoned) return true;
+  // Requests that end long before the time is over were slow, or met several stalls that a wide span has joined.
+  if (!isSilent && waitMs + resolutionMs < lengthMs / 2) return false;
+  if (Math.min(waitMs, lengthMs) > minTimesSlowest * (percentileMs(ordinary, 100) || 0)) return true;
+  const before = ordinary.filter(({ toMs }) => toMs <= stall.fromMs).slice(-recentPoints);
+  const tailMs = isSilent ? 0 : Math.max(percentileMs(ordinary, 95), percentileMs(before, 75) || 0);
+  const hungMs = Math.max(resolutionMs, usualMs * minTimesUsual, tailMs, waitMs / minTimesUsual);
+  const { bad } = slowerThan(around, hungMs);
+  if (bad < minResponses || waitMs < minTimesUsual * tailMs || worst.every(({ isDelayed }) => isDelayed)) return false;
+  return lead({ bad, count: Math.max(bad, sentIn(time)) }, slowerThan(ordinary, hungMs)) >= minStandardErrors;
+}
+
+function candidatesIn(points: Points, all: Points, usualMs: number): readonly SpanStall[] {
+  const stalls: SpanStall[] = [];
+  const add = (stall: SpanStall): void => {
+    while (stall.fromMs <= (stalls.at(-1)?.toMs ?? -Infinity) + resolutionMs) stall = joinStalls(stalls.pop()!, stall);
+    stalls.push(stall);
+  };
   /** A request that was sent at this time or later has received a response. */
   let answeredMs = -Infinity;
-  for (const { span } of points) {
-    const stall = stallIn(span);
+  for (const { span, fromMs, toMs, succeeded, open } of points) {
+    const [stall, last] = [stallIn(span), stalls.at(-1)];
+    // The errors of a proxy that gives up are responses, but they do not end a stall.
+    const isGivenUp =
+      last !== undefined && succeeded === 0 && open > 0 && span.responseUs.min / 1_000 > last.longestWaitMs / 2;
+    if (isGivenUp && fromMs <= last.toMs + resolutionMs) add({ ...last, toMs });
     // Silence is no stall if the target has since responded to a later request. The other users may just be thinking.
     const isOver = (stall?.lastSentMs ?? Infinity) + resolutionMs < answeredMs;
     // Skip normal wait times, so that they do not count as the start of a stall that follows them.
-    if (stall !== undefined && !isOver && stall.longestWaitMs > (usualMs * minTimesUsual) / 2) found.push(stall);
-    if (span.responseUs.counts.length > 0) answeredMs = span.from * 1_000 - span.responseUs.min / 1_000;
+    if (stall !== undefined && !isOver && stall.longestWaitMs > (usualMs * minTimesUsual) / 2) add(stall);
+    if (span.responseUs.counts.length > 0) answeredMs = fromMs - span.responseUs.min / 1_000;
   }
-  const stalls: SpanStall[] = [];
-  for (const stall of found.sort((one, other) => one.fromMs - other.fromMs)) {
-    const last = stalls.at(-1);
-    if (last === undefined || stall.fromMs > last.toMs + resolutionMs) stalls.push(stall);
-    else stalls[stalls.length - 1] = joinStalls(last, stall);
+  const whole: SpanStall[] = [];
+  for (const each of stalls) {
+    const [stall, last] = [{ ...each, longestWaitMs: longestWaitOf(each, all) }, whole.at(-1)];
+    const gap =
+      last && stall.fromMs - last.toMs < maxGapMs ? during(points, { fromMs: last.toMs, toMs: stall.fromMs }) : [];
+    const goesOn =
+      gap.length > 0 && gap.every(({ span }) => (span.longWaitsUs?.max ?? 0) / 1_000 > span.to * 1_000 - last!.toMs);
+    whole.push(goesOn ? joinStalls(whole.pop()!, stall) : stall);
   }
-  return stalls;
+  return whole;
 }
 
 /** The requests of a stall may go on waiting long after it. */
 function longestWaitOf({ fromMs, toMs, longestWaitMs }: SpanStall, points: Points): number {
-  return points.reduce((longest, point) => {
-    const waitMs = Math.max(point.span.longWaitsUs?.max ?? 0, point.span.unansweredUs?.max ?? 0) / 1_000;
-    return waitMs > longest && point.fromMs - waitMs <= toMs && point.toMs - waitMs >= fromMs ? waitMs : longest;
-  }, longestWaitMs);
+  return during(points, { fromMs, toMs: toMs + percentileMs(points, 100) + 2 * resolutionMs || toMs }).reduce(
+    (longest, point) => {
+      const waitMs = Math.max(point.span.longWaitsUs?.max ?? 0, point.span.unansweredUs?.max ?? 0) / 1_000;
+      return waitMs > longest && point.fromMs - waitMs <= toMs && point.toMs - waitMs + resolutionMs / 2 >= fromMs
+        ? waitMs
+        : longest;
+    },
+    longestWaitMs,
+  );
 }

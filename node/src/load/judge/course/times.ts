@@ -4,20 +4,19 @@ import type { CourseFigures } from './codes.ts';
 import {
   between,
   cutAt,
-  lead,
-  minBad,
-  minStandardErrors,
   outside,
   overlap,
   partsOf,
-  raisedStretches,
+  slices,
+  rateOf,
   secondsIn,
   stretchesOf,
   timeOf,
   total,
 } from './division.ts';
-import { beside, type Episode, isBrief, minResponses, minSeconds, type Subject } from './episode.ts';
-import { medianMs, percentileMs, type Point, type Points, slowerThan } from './points.ts';
+import { lead, minBad, minStandardErrors, raisedRanges, type Share, sumOfShares } from './shares.ts';
+import { beside, type Episode, isBrief, minResponses, minSeconds, type Passes, type Subject } from './episode.ts';
+import { medianMs, percentileMs, type Point, type Points, sharesSlowerThan, slowerThan, timedIn } from './points.ts';
 
 /** A percentile is slow if it exceeds the usual one by both `ratio` and `riseMs`. */
 interface Limit {
@@ -28,10 +27,12 @@ interface Limit {
 
 /** The median of a sound target wanders by up to a factor of two, and a few milliseconds bother nobody. */
 export const middle: Limit = { percentile: 50, ratio: 2.2, riseMs: 10 };
-/** The tail varies more, and any busy machine adds some tens of milliseconds to it. These are the lines of the chart. */
+/**
+ * The tail varies more, and any busy machine adds some tens of milliseconds to it. These are the lines of the chart.
+ */
 const limits: readonly Limit[] = [middle, ...[95, 99].map((percentile) => ({ percentile, ratio: 3, riseMs: 100 }))];
 /** A brief spike must be one that people feel. Its tail says more about it than its median. */
-const briefLimits = [limits[1]!, middle].map((limit) => ({ ...limit, riseMs: 300 }));
+const briefLimits = [limits[1]!, middle].map((limit) => ({ ...limit, ratio: 2, riseMs: 300 }));
 /** Worse trouble within a slow stretch, must stand out further. */
 const strictLimits = limits.map(({ percentile }) => ({ percentile, ratio: 5, riseMs: 200 }));
 /** Two brief spikes may be a coincidence. */
@@ -41,7 +42,7 @@ const maxParts = 16;
 
 /** Returns the figures of the lowest percentile that is slow beyond chance, or null. */
 function contrastOf(slow: Points, usual: Points, asked: readonly Limit[]): CourseFigures | null {
-  if (total(usual, 'timed') < minResponses) return null;
+  if (timedIn(usual) < minResponses) return null;
   const ownDelayMs = sumBy(slow, ({ span }) => span.ownDelayUs ?? 0) / 1_000;
   for (const { percentile, ratio, riseMs } of asked) {
     const [slowMs, usualMs] = [percentileMs(slow, percentile), percentileMs(usual, percentile)];
@@ -56,43 +57,79 @@ function contrastOf(slow: Points, usual: Points, asked: readonly Limit[]): Cours
   return null;
 }
 
-/** Looks for too many requests above a limit, and doubles the limit until none are left. So it sees any part of the tail. */
-function slowStretches(points: Points, asked: readonly Limit[]): readonly Points[] {
+/** Chance lifts fewer than one point in a thousand this far, so it does not explain one in a hundred. */
+const spikes = { standardErrors: 3.2, minShareOfPoints: 0.01 };
+
+/**
+ * Returns single points that stand out too little to count alone, if there are many of them, as after regular pauses.
+ */
+function spikesIn(points: Points, shares: readonly Share[]): readonly Points[] {
+  const all = sumOfShares(shares);
+  const found = stretchesOf(
+    points,
+    (_, at) => shares[at]!.bad >= minBad && lead(shares[at]!, all) >= spikes.standardErrors,
+  ).filter(isBrief);
+  return found.length >= Math.max(minRecurrences, points.length * spikes.minShareOfPoints) ? found : [];
+}
+
+/**
+ * Looks for too many requests above a limit, and doubles the limit until none are left. So it sees any part of the
+ * tail.
+ */
+function* slowStretches(points: Points, asked: readonly Limit[]): Passes<readonly Points[]> {
   const count = Math.min(maxParts, secondsIn(points) / minSeconds, total(points, 'timed') / minResponses);
   if (count < 2) return [];
   const quietMs = Math.min(...partsOf(points, Math.floor(count)).map(medianMs));
   const slow = new Set<Point>();
   const { ratio, riseMs } = asked[0]!;
   for (let ms = quietMs * Math.sqrt(ratio) + riseMs / 2; slowerThan(points, ms).bad >= minBad; ms *= 2) {
-    const stretches = raisedStretches(points, (point) => slowerThan([point], ms));
-    const raised = new Set(stretches.flat());
-    const rest = points.filter((point) => !raised.has(point) && !slow.has(point));
-    for (const stretch of stretches)
-      if (stretch.some((point) => !slow.has(point)) && contrastOf(stretch, rest, asked))
+    const shares = sharesSlowerThan(points, ms);
+    const stretches = [...slices(points, raisedRanges(shares)), ...(asked === limits ? spikesIn(points, shares) : [])];
+    if (stretches.length > 0) yield;
+    const fresh = stretches.filter((stretch) => stretch.some((point) => !slow.has(point)));
+    const rest = fresh.length === 0 ? [] : outside(points, stretches.map(timeOf)).filter((point) => !slow.has(point));
+    for (const stretch of fresh)
+      if (contrastOf(stretch, rest, isBrief(stretch) ? briefLimits : asked))
         for (const point of stretch) slow.add(point);
   }
   return stretchesOf(points, (point) => slow.has(point));
 }
 
-/** Finds the stretches in which requests were slow, outside the times that are `explained`. Each point must have times. */
-export function slowSpells(
+/** A step that gets no requests for a while, because an earlier step fails, is not slow in that time. */
+function cutAtPauses(stretch: Points): readonly Points[] {
+  const pieces: Point[][] = [];
+  const maxPauseMs = 1_000 * Math.max(minSeconds, minResponses / rateOf(stretch, 'timed'));
+  for (const [at, point] of stretch.entries()) {
+    const before = stretch[at - 1];
+    if (before && point.fromMs - before.toMs < maxPauseMs + percentileMs([before], 100)) pieces.at(-1)!.push(point);
+    else pieces.push([point]);
+  }
+  return pieces;
+}
+
+/**
+ * Finds the stretches in which requests were slow, outside the times that are `explained`. Each point must have times.
+ */
+export function* slowSpells(
   timed: Points,
   explained: readonly TimeSpan[],
   failures: readonly TimeSpan[],
   subject: Subject,
-): readonly Episode[] {
+): Passes<readonly Episode[]> {
   const points = outside(timed, explained);
-  const slow = new Set(slowStretches(points, limits).flat());
+  const slow = new Set((yield* slowStretches(points, limits)).flat());
   const quick = points.filter((point) => !slow.has(point));
   // Failures distort the times, so they are part of the usual ones only if little else is left.
   const sound = outside(quick, failures);
   const ordinary = total(sound, 'timed') >= 3 * minResponses && secondsIn(sound) >= minSeconds ? sound : quick;
   if (slow.size === 0 || secondsIn(ordinary) < minSeconds) return [];
-  const stretches = stretchesOf(timed, (point) => slow.has(point));
+  const stretches = stretchesOf(timed, (point) => slow.has(point)).flatMap(cutAtPauses);
   const calm = between(timed, [...explained, ...stretches.map(timeOf)]);
-  const spells = stretches.flatMap((stretch) => {
+  const peaks: (readonly Points[])[] = [];
+  for (const stretch of stretches) peaks.push(yield* slowStretches(stretch, strictLimits));
+  const spells = stretches.flatMap((stretch, at) => {
     const usual = beside(timeOf(stretch), calm);
-    const worse = slowStretches(stretch, strictLimits).filter((piece) => {
+    const worse = peaks[at]!.filter((piece) => {
       const [own, rest] = [piece, outside(stretch, [timeOf(piece)])].map((some) => contrastOf(some, ordinary, limits));
       return (
         !isBrief(piece) &&

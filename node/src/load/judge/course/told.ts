@@ -1,9 +1,11 @@
 import { groupBy } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import type { TimeSpan } from '../../result/rates.ts';
+import type { FindingCode } from './codes.ts';
 import { overlap, timeOf, widened } from './division.ts';
 import {
   type Episode,
+  gravestFirst,
   harmOf,
   idOf,
   isBrief,
@@ -17,6 +19,7 @@ import { recoveryMs, sufferedAlone } from './good-news.ts';
 
 /** An episode that gets a sentence. It stands for all recurrences of its trouble. */
 export interface Incident extends Episode {
+  readonly code: FindingCode;
   /** Whether the other parts of the same kind were seen to be well. */
   readonly isAlone: boolean;
   /** Whether the trouble went on until the end of the load, or until now. */
@@ -25,6 +28,7 @@ export interface Incident extends Episode {
 
 /** Enough for three troubles and a consequence. The table of episodes has the rest. */
 const maxIncidents = 4;
+const gradual: readonly Episode['code'][] = ['target_slowing', 'target_saturated', 'target_overloaded'];
 
 /**
  * Chooses the gravest troubles, in the order in which they began. Stalls have a sentence of their own, and so do the
@@ -53,8 +57,7 @@ export function incidentsOf(
     .slice(0, maxIncidents)
     .sort(([one], [other]) => episodes.indexOf(one!) - episodes.indexOf(other!));
   return chosen.map((group) => {
-    const [worst, last, time] = [worstOf(group), group.at(-1)!, timeOf(group)];
-    const { subject } = worst;
+    const [worst, last, time] = [gravestFirst(group)[0]!, group.at(-1)!, timeOf(group)];
     const endMs = reachOf(last).toMs;
     const troubles = [
       ...chosen.filter((each) => each !== group).map((each) => timeOf(each.map(reachOf))),
@@ -62,7 +65,9 @@ export function incidentsOf(
       ...others,
     ];
     const nextMs = Math.min(...troubles.flatMap(({ fromMs, toMs }) => (toMs > endMs ? fromMs : [])));
-    const recoveredAtMs = recoveryMs(group, nextMs, subjects);
+    // Trouble that comes gradually has begun before it shows.
+    const creepsIn = episodes.some(({ code, fromMs }) => fromMs === nextMs && gradual.includes(code));
+    const recoveredAtMs = creepsIn ? null : recoveryMs(group, nextMs, subjects);
     const figures = {
       ...worst.figures,
       ...(recoveredAtMs !== null && { recoveredAtMs }),
@@ -70,18 +75,20 @@ export function incidentsOf(
     };
     return {
       ...worst,
+      code: worst.code as FindingCode,
       figures,
-      isAlone: sufferedAlone(subject, worst, subjects) && sufferedAlone(subject, time, subjects),
+      isAlone:
+        !episodes.some((each) => each.subject.kind === 'run' && overlap(each, time)) &&
+        sufferedAlone(worst, time, subjects),
       isOpen: lastsToEnd(last),
     };
   });
 }
 
-const worstOf = (group: readonly Episode[]): Episode =>
-  group.map((each) => ({ each, harm: harmOf(each) })).reduce((most, next) => (next.harm > most.harm ? next : most))
-    .each;
-
-/** Two or three adjoining episodes are phases of one trouble, such as an outage and a partial recovery, and no recurrences. */
+/**
+ * Two or three adjoining episodes are phases of one trouble, such as an outage and a partial recovery, and no
+ * recurrences.
+ */
 function byPhase(group: readonly Episode[]): readonly (readonly Episode[])[] {
   const adjoins = group.some((each, at) => each.fromMs === group[at - 1]?.toMs);
   return adjoins && group.length < maxIncidents ? group.map((each) => [each]) : [group];

@@ -8,7 +8,7 @@ import { attemptNoun } from '../figures/steps.ts';
 import { exitCodeOf } from '../exit-code.ts';
 import { deviationText } from './deviations.ts';
 import { endedEarly, failedRequests, failedResources, totalFailure } from './failed-requests.ts';
-import { formatCounted } from '../../../lib/text/format-number.ts';
+import { clockTime, formatCounted } from '../../../lib/text/format-number.ts';
 import { heldText, ratesText } from './held-text.ts';
 import { cappedIterations, iterationsText, teardownFailure } from './setup-teardown.ts';
 import { slowdownTexts } from './slowdown-text.ts';
@@ -199,7 +199,8 @@ function outcomeOf(report: RunReport): Headline {
   }
   if (run.incomplete) return headline('Incomplete', 'bad', run.ended);
   const code = exitCodeOf(report);
-  if (code === exitCodes.stopped) return headline('Stopped', 'warning', `the run ended at ${runTimeText(run)}`);
+  if (code === exitCodes.stopped)
+    return headline('Stopped', 'warning', `the run ended at ${runTimeText(run, clockTime)}`);
   if (code === exitCodes.aborted) return headline('Aborted', 'bad', run.ended);
   if (failures.length > 0) return headline('Failed', 'bad');
   if (isTooSlow) return headline('Too slow', 'bad', doubt);

@@ -7,6 +7,7 @@ import { failedRequests } from './failed-requests.ts';
 import { failureTexts, type Headline, headlineOf } from './headline.ts';
 import { heldText } from './held-text.ts';
 import { slowdownTexts } from './slowdown-text.ts';
+import { endsInStall, stallsText } from './stalls.ts';
 import { thresholdCauses } from './threshold-causes.ts';
 import { verdictText } from './verdict-text.ts';
 
@@ -31,6 +32,8 @@ export interface Overview {
 }
 
 const maxSentencesInPart = 2;
+/** A finding begins with a whole second, and a stall anywhere within one. */
+const roundingMs = 1_000;
 
 /** Sorts the findings of a run into the three parts that every medium shows, and the details. Each fact appears once. */
 export function overviewOf(report: RunReport): Overview {
@@ -41,9 +44,20 @@ export function overviewOf(report: RunReport): Overview {
   const repeated = mainCause(report)?.isTold ? causes.find((text) => text === failedRequests(report)?.text) : undefined;
   const why = causes.filter((text) => text !== repeated).slice(0, maxSentencesInPart);
   const others = headline.notes.slice(ofTarget.length).filter((note) => !why.includes(note));
-  const notes = mainNotes(report, others).filter((note) => note !== repeated);
+  const [stalled, stalledAtMs] = [stallsText(report), report.stalls?.[0]?.fromMs ?? Infinity];
+  const followsStall = ({ fromMs = 0, figures }: Finding): boolean =>
+    (figures['firstFromMs'] ?? fromMs) + roundingMs > stalledAtMs;
+  const main = mainNotes(report, others);
+  // A stall takes its place among the findings. If it began first, it may be their cause, and is never folded away.
+  const early = others.filter(
+    (note) => note === stalled && ofTarget.some(followsStall) && (followsStall(ofTarget[0]!) || main.includes(note)),
+  );
+  const notes = main.filter((note) => note !== repeated && !early.includes(note));
   const showsSlowdown = [...why, ...notes].includes(slowdownTexts(report)[0]!);
-  const course = ofTarget.flatMap((each) => (showsSlowdown && isMainSlowdown(each, report) ? [] : each.text));
+  const course = ofTarget.flatMap((each) => [
+    ...(each === ofTarget.find(followsStall) ? early : []),
+    ...(showsSlowdown && isMainSlowdown(each, report) ? [] : [each.text]),
+  ]);
   const { title, meaning } = verdictText(report);
   const reasons = reasonsBeyondHeadline(report);
   // The sentence on an overload has said how much of the load the target took.
@@ -58,7 +72,7 @@ export function overviewOf(report: RunReport): Overview {
       reasons: reasons.filter((_, at) => isMain(at)),
     },
     details: [
-      ...others.filter((note) => !notes.includes(note)),
+      ...others.filter((note) => !notes.includes(note) && !early.includes(note)),
       ...reasons.filter((_, at) => !isMain(at)),
       ...(report.verdict.notes ?? []),
     ],
@@ -80,7 +94,9 @@ function mainNotes(report: RunReport, notes: readonly string[]): readonly string
   const isFailure = (note: string): boolean =>
     failures.includes(note) || (note === failed?.text && !failed.isAccepted && !isTotalFailure(report));
   const main = (failures.length > 0 ? notes.filter(isFailure) : notes).slice(0, maxSentencesInPart);
-  return notes.filter((note) => main.includes(note) || note === held);
+  return notes.filter(
+    (note) => main.includes(note) || note === held || (note === stallsText(report) && endsInStall(report)),
+  );
 }
 
 /** Returns the reasons of the verdict that the headline has not given. That of an aborted run says why it ended. */

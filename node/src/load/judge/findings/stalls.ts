@@ -13,9 +13,10 @@ export interface TimelineEvent extends Omit<RunEvent, 'kind'> {
 const lengthOf = ({ fromMs, toMs }: Stall): number => toMs - fromMs;
 
 /** Names the step, load or region that all these stalls concern, if there is one. */
-function placeOf([first, ...others]: readonly Stall[], report: RunReport): string {
-  const { subject } = first!;
-  return subject && others.every((each) => each.subject === subject) ? ` in ${subjectWords(subject, report)}` : '';
+function placeOf(stalls: readonly Stall[], report: RunReport): string {
+  const { subject } = stalls[0]!;
+  if (subject === undefined || stalls.some((each) => each.subject !== subject)) return '';
+  return `${stalls.some(({ hasSpread }) => hasSpread) ? ', first' : ''} in ${subjectWords(subject, report)}`;
 }
 
 const stallText = (stall: Stall, report: RunReport): string =>
@@ -50,7 +51,26 @@ export function stallsText(report: RunReport): string | null {
   const { stalls = [] } = report;
   if (stalls.length === 0) return null;
   const length = formatRunTime(stalledMs(report));
-  return stalls.length === 1
-    ? `the target stalled for ${length}${placeOf(stalls, report)}, at ${clockTime(stalls[0]!.fromMs)}`
-    : `the target stalled ${formatCount(stalls.length)} times${placeOf(stalls, report)}, for ${length} in total`;
+  const [first, last, place] = [stalls[0]!, stalls.at(-1)!, placeOf(stalls, report)];
+  const text =
+    stalls.length === 1
+      ? `the target stalled for ${length}${place}, at ${clockTime(first.fromMs)}`
+      : `between ${clockTime(first.fromMs)} and ${clockTime(last.toMs)}, the target stalled ${formatCount(stalls.length)} times${place}, for ${length} in total`;
+  if (endsInStall(report)) return `${text}; ${attemptNoun(report)}s still hung when the load ended`;
+  const longestMs = stalls.reduce((most, { longestWaitMs }) => Math.max(most, longestWaitMs), 0);
+  // The requests of a short stall may never get a response.
+  return longestMs > stalledMs(report) + edgeMs
+    ? `${text}, and ${attemptNoun(report)}s waited up to ${formatMs(longestMs)}`
+    : text;
 }
+
+/** Each end of a stall is known to a second. */
+const edgeMs = 2_000;
+
+/** Returns whether the load ended while the target stalled. */
+export const endsInStall = ({ run, stalls = [] }: RunReport): boolean =>
+  run.ended !== null &&
+  stalls.some(
+    ({ fromMs, toMs, longestWaitMs }) =>
+      toMs + edgeMs > run.durationMs && (toMs >= run.durationMs || longestWaitMs > run.durationMs - fromMs),
+  );

@@ -8,6 +8,7 @@ import { type Cause, mainCause } from './causes.ts';
 import { failedRequests, totalFailure } from './failed-requests.ts';
 import { outageTexts } from './outages.ts';
 import { slowdownTexts } from './slowdown-text.ts';
+import { failedThresholds } from './thresholds.ts';
 import { stallsText } from './stalls.ts';
 import { hasOwnDelays, longestOwnDelayMs } from '../blame.ts';
 
@@ -16,7 +17,7 @@ const maxThresholdsExplained = 5;
 
 /** Says why thresholds failed, as sentences without a full stop. The best explanation of each threshold comes first. */
 export function thresholdCauses(report: RunReport): readonly string[] {
-  const failed = (report.thresholds ?? []).filter(({ passed }) => passed === false).slice(0, maxThresholdsExplained);
+  const failed = failedThresholds(report).slice(0, maxThresholdsExplained);
   const total = totalFailure(report);
   if (failed.length > 0 && total !== null) return [total];
   const causes = failed.map((threshold) => explain(threshold, report).filter((text) => text !== null));

@@ -38,11 +38,25 @@ export function thresholdCount(
 /** Says how many thresholds failed, as in "1 of 2 thresholds failed". */
 export const failedThresholdCount = (report: RunReport): string => thresholdCount(report, 'failed');
 
-/** Says how many thresholds failed, and how the first of them did. Returns null if none did. */
+/** Lists the thresholds that failed. Those of the step or region whose trouble began earliest come first. */
+export function failedThresholds({ thresholds = [], episodes = [] }: RunReport): readonly ThresholdReport[] {
+  const rankOf = ({ condition }: ThresholdReport): number => {
+    const { scenario, step, region } = condition ?? {};
+    const isOwn = (subject: string): boolean =>
+      (scenario ?? step) === undefined
+        ? subject === `region:${region}`
+        : subject.startsWith(scenario ? `step:${scenario}/` : 'step:') && subject.endsWith(step ? `/${step}` : '');
+    const at = episodes.findIndex(({ subject }) => isOwn(subject));
+    return at < 0 ? episodes.length : at;
+  };
+  return thresholds.filter(({ passed }) => passed === false).sort((one, other) => rankOf(one) - rankOf(other));
+}
+
+/** Says how many thresholds failed, and how one of them did. Returns null if none did. */
 export function thresholdFailure(report: RunReport): string | null {
-  const [first, other] = (report.thresholds ?? []).filter(({ passed }) => passed === false);
+  const [first, other] = failedThresholds(report);
   if (first === undefined) return null;
-  return `${failedThresholdCount(report)}${other ? '; the first' : ''}: ${thresholdSentence(first, report)}`;
+  return `${failedThresholdCount(report)}${other ? '; one of them' : ''}: ${thresholdSentence(first, report)}`;
 }
 
 /** Returns, for example, "the p95 response time in step "pay" was 812 ms, but must be below 500 ms". */

@@ -1,4 +1,4 @@
-import { sum, sumBy } from '../../../lib/sum.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import { bucketCount, bucketOf, middleOf, type Histogram } from './histogram.ts';
 import { lowerBounds } from './percentiles.ts';
 import type { Bins, Period } from '../../result/schema/report.ts';
@@ -32,7 +32,7 @@ const coarseBuckets = Uint16Array.from({ length: bucketCount }, (_, bucket) =>
 /** Returns the bucket of a `LogHistogram` for a whole number of microseconds. */
 export const coarseBucketOf = (whole: number): number => coarseBuckets[bucketOf(whole)]!;
 export const coarseMiddleOf = (bucket: number): number => 2 ** ((bucket + 0.5) / bucketsPerOctave);
-export const countOf = ({ counts }: LogHistogram): number => sum(counts);
+export const countOf = ({ counts }: LogHistogram): number => counts.reduce((all, count) => all + count, 0);
 
 /** Returns the same values in wider buckets. */
 export function coarsen(histogram: Histogram): LogHistogram {
@@ -110,4 +110,27 @@ export function binsOf({ first, counts }: LogHistogram): Bins {
     bins[bin] = (bins[bin] ?? 0) + count;
   }
   return { first: firstBin, counts: bins };
+}
+
+/** Returns the highest values, up to `most` of them. */
+export function slowest(times: LogHistogram, most: number): LogHistogram {
+  if (most <= 0) return emptyLogHistogram;
+  let taken = most - countOf(times);
+  return withCounts(times, (count) => Math.max(0, Math.min(count, (taken += count))));
+}
+
+/** Returns some of the values, chosen from the fastest bucket on. Their sum and extremes are estimates. */
+export function withCounts(times: LogHistogram, keep: (count: number, bucket: number) => number): LogHistogram {
+  const kept = times.counts.map((count, at) => keep(count, times.first + at));
+  const [first, last] = [kept.findIndex(Boolean), kept.findLastIndex(Boolean)];
+  if (first < 0) return emptyLogHistogram;
+  const usAt = (at: number): number => Math.min(times.max, Math.max(times.min, coarseMiddleOf(times.first + at)));
+  const total = kept.reduce((all, count, at) => all + (count && count * usAt(at)), 0);
+  return {
+    first: times.first + first,
+    counts: kept.slice(first, last + 1),
+    sum: total,
+    min: usAt(first),
+    max: usAt(last),
+  };
 }

@@ -25,6 +25,8 @@ const minRequests = 3;
 const minTimesSlower = 3;
 /** A target that fails some requests of all regions at random also fails several of one region in a row. */
 const maxChance = 1e-6;
+/** This many spans on each side show whether hung requests are common at that time. */
+const nearbySpans = 20;
 
 const errorsIn = ({ errors }: Span): number => sum(Object.values(errors));
 const succeededIn = (span: Span): number => span.requests + (span.notBuilt ?? 0) - errorsIn(span) + (span.events ?? 0);
@@ -122,10 +124,15 @@ function compare(own: RegionSeries, others: readonly RegionSeries[], time: Time,
   const waitMs = most(({ stall, longWaitsUs }) => stall?.longestWaitMs ?? (longWaitsUs?.max ?? 0) / 1_000);
   const exceeds = (ms: number): boolean => failed >= minRequests || waitMs > ms * minTimesSlower;
   if (affected < minRequests || !(isStall || exceeds(own.usualMs))) return null;
+  const isGuessed = spans.every((span) => span.stall && succeededIn(span) > 0);
+  const reachMs = nearbySpans * 1_000 * most(({ from, to }) => to - from);
   const served = others.filter((other) => {
     const theirs = during(other.series, time);
     const meanMs = sumBy(theirs, ({ responseUs }) => responseUs.sum) / Math.max(1, sumBy(theirs, responsesIn)) / 1_000;
     const chance = Math.max(failedShareOf(theirs), failedShareOf(other.series)) ** affected;
+    // A wide span shows only that some requests hung. That is no outage if it keeps happening to the other region too.
+    const around = during(other.series, { fromMs: time.fromMs - reachMs, toMs: time.toMs + reachMs });
+    if (isGuessed && around.filter(({ stall }) => stall).length >= minRequests) return false;
     return isServed(other, time) && exceeds(meanMs) && chance < maxChance;
   });
   const failedResponses = sumBy(spans, responsesIn) - sumBy(spans, succeededIn);

@@ -1,15 +1,20 @@
+import { getOrAdd } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
-import type { Stall } from '../../result/schema/report.ts';
+import type { Period, Stall } from '../../result/schema/report.ts';
 import {
   coarseMiddleOf,
   countOf,
   emptyLogHistogram,
   mergeHistograms,
+  percentilesOf,
   type LogHistogram,
 } from '../histogram/log-histogram.ts';
 import type { ErrorCategory } from '../../plan/error-categories.ts';
 
-/** A possible stall, judged from one span alone. judge/course/stalls.ts checks it against other spans and the usual times. */
+/**
+ * A possible stall, judged from one span alone. judge/course/stalls.ts checks it against other spans and the usual
+ * times.
+ */
 export interface SpanStall extends Omit<Stall, 'subject'> {
   /** When the last stuck request was sent. Present if the span has neither responses nor newly stuck requests. */
   readonly lastSentMs?: number;
@@ -34,7 +39,7 @@ export interface Waits {
 }
 
 /** Fewer stuck requests are the tail of the response times. */
-const minStuckShare = 0.1;
+export const minStuckShare = 0.1;
 
 interface Bucket {
   readonly bucket: number;
@@ -79,6 +84,15 @@ export function stuckIn(span: Waits): LogHistogram {
   });
   return mergeHistograms([unansweredUs, ...longest]);
 }
+
+const known = new WeakMap<Waits, Period['response']>();
+
+/** Returns the percentiles that the charts show for a span. */
+export const shownPercentiles = (span: Waits): Period['response'] =>
+  getOrAdd(known, span, () => {
+    const stuckUs = stuckIn(span);
+    return percentilesOf(mergeHistograms([span.responseUs, stuckUs]), countOf(stuckUs));
+  });
 
 /**
  * Returns the stall in a span, if there is one. The stall covers the time in which the newly stuck requests were sent.

@@ -34,7 +34,9 @@ export const period = object({
   only: optional(z.partialRecord(openEnum<StepClass>(), object(each(amount, 'attempts', 'failed')))),
   /** The requests that were waiting for a response at the end of a second, averaged over the period. */
   waiting: amount,
-  /** The requests to which the target had owed something for over a second at the end of the period. Omitted if none. */
+  /**
+   * The requests to which the target had owed something for over a second at the end of the period. Omitted if none.
+   */
   longWaits: optional(amount),
   /** Averaged like `waiting`. Omitted if there are none. */
   openWebSockets: optional(amount),

@@ -53,8 +53,12 @@ export const stall = object({
   longestWaitMs: amount,
   /** As in a finding. Present if the stall showed in one step, load or region. */
   subject: optional(text),
+  /** Present if the stall began in that step, and then reached others. */
+  hasSpread: optional(z.literal(true)),
 });
-/** A span of run time in which at least a tenth of its subject's requests got no response for much longer than usual. */
+/**
+ * A span of run time in which at least a tenth of its subject's requests got no response for much longer than usual.
+ */
 export type Stall = TypeOf<typeof stall>;
 
 export const outage = object({
@@ -84,7 +88,9 @@ export type Slowdown = TypeOf<typeof slowdown>;
 export const stage = object({
   /** The name of its load, if the plan has several. */
   load: optional(text),
-  /** Its position in the plan's stages or the model's phases, from 1. Omitted after the last one, and after a change. */
+  /**
+   * Its position in the plan's stages or the model's phases, from 1. Omitted after the last one, and after a change.
+   */
   number: optional(amount),
   ...span,
   /** The iterations per second or the users at both ends. Omitted if it stands for all later stages. */

@@ -67,13 +67,13 @@ it('a pause of the target is no limit, but a threshold of a step is', { tags: 'l
 
 it('no rate holds if everything fails, and a constant load says nothing', async () => {
   const failing = await reportOf({ responseMs: () => 5, answer: () => ({ status: 500 }) }, shortRamp);
-  expect(headlineOf(failing).notes).toContain('no rate held: 100 % of the requests failed');
+  expect(headlineOf(failing).notes).toContain('no rate held: too many of the requests failed');
   expect((await reportOf(siteOf(4, 50), '{ model: rps, target: 5 }')).held).toBeUndefined();
 });
 
 it.each<[string, Site]>([
   [
-    '100 % of the requests failed',
+    'too many of the requests failed',
     { responseMs: () => 5, answer: (...request) => ({ status: request.join().includes('/bad') ? 404 : 200 }) },
   ],
   ['requests piled up', { responseMs: (atMs, request) => (request.includes('/bad') ? atMs / 10 : 5) }],

@@ -47,7 +47,7 @@ thresholds: [{ metric: responseTime, scenario: a, expect: p95 < 1s }, { metric: 
   });
   expect(plan).toMatchObject({ durationMs: 20_000, profile: 'big', thresholds: [{ limit: 4_000 }] });
   expect([...loadNotes(describeLoads(searched)), ...notesOn(searched)].join('\n')).toMatch(
-    /load of "b".*\n"d" runs in the background: 8 iterations\/s\n"c" .*\n"a" is left out/,
+    /load "b".*\nload "d" runs in the background: 8 iterations\/s\nload "c" .*\nload "a" is left out/,
   );
 });
 

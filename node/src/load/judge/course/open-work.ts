@@ -57,9 +57,15 @@ const minDeviations = 2.5;
 const serviceVariance = { min: 0.1, max: 1.5 };
 /** Counting whole requests adds this variance to each change of the backlog, but it does not pile up. */
 const roundingVariance = 1 / 3;
-/** A jump of the load is no burst, so one pair of periods may count only as this many times the variance of random arrivals. */
+/**
+ * A jump of the load is no burst, so one pair of periods may count only as this many times the variance of random
+ * arrivals.
+ */
 const maxBurst = 5;
-/** After a jump in its times, a target falls behind less and less. An overloaded one keeps at least this share of its pace. */
+/**
+ * After a jump in its times, a target falls behind less and less. An overloaded one keeps at least this share of its
+ * pace.
+ */
 const minPaceKept = 1 / 3;
 
 /** Returns whether a step may stay open although the target owes it nothing, as a feed does. */
@@ -102,7 +108,10 @@ export function workOf(counts: readonly Counts[], isIdling: boolean): Works {
   });
 }
 
-/** Returns about 0 for even arrivals, and 1 for random ones. It compares each period with both neighbours, so a ramp is even. */
+/**
+ * Returns about 0 for even arrivals, and 1 for random ones. It compares each period with both neighbours, so a ramp is
+ * even.
+ */
 function burstinessOf(jobs: readonly number[], times: readonly TimeSpan[]): number {
   let [scatter, count] = [0, 0];
   for (let at = 2; at < jobs.length; at++) {
@@ -113,6 +122,10 @@ function burstinessOf(jobs: readonly number[], times: readonly TimeSpan[]): numb
   }
   return count === 0 ? 0 : scatter / count;
 }
+
+/** A step with fewer open requests on average is idle part of the time, so it has room for more. */
+const minBusyRequests = 0.75;
+export const isBusy = (work: Works): boolean => total(work, 'open') > minBusyRequests * work.length;
 
 /** Returns by how many requests the target fell behind. */
 export const growthIn = (work: Works): number =>
@@ -168,7 +181,8 @@ export function queuesIn<Each extends Work>(
   shedOf: ShedOf<Each> = () => 0,
 ): readonly Queue<Each>[] {
   const rising = (some: readonly Each[], riseOf: (each: Each) => number): readonly (readonly Each[])[] => {
-    const jitter = medianOf(some.map((each) => Math.abs(riseOf(each))));
+    const usualRise = medianOf(some.map(riseOf));
+    const jitter = medianOf(some.map((each) => Math.abs(riseOf(each) - usualRise)));
     const gainOf = (each: Each): number => riseOf(each) + shedOf(each) - minShortfall * each.jobs;
     const joined: (readonly Each[])[] = [];
     for (let next of unusualStretches(some, gainOf, minRequests + 2 * jitter)) {
