@@ -64,7 +64,7 @@ export function rateProver(course: Course, whole: Subject): (time: TimeSpan, sta
   const lasting = certain.filter(({ drainedMs, subject }) => drainedMs >= subject.endMs).flatMap(limitOfQueue);
   const limits = [...parts.flatMap(episodesOf).flatMap(limitOfEpisode), ...lasting];
   const waited = course.episodes.filter((each) => !isFailure(each) || total(each.worst, 'timeouts') > 0);
-  const suspects = new Set([whole, ...[...waited, ...backlogs].map(({ subject }) => subject)]);
+  const suspects = new Set([...waited, ...backlogs].map(({ subject }) => subject)).add(whole);
   // A target can serve new requests at full speed while it starves the old ones.
   const hanging = course.episodes
     .filter(isStall)

@@ -28,11 +28,12 @@ interface Limit {
 /** The median of a sound target wanders by up to a factor of two, and a few milliseconds bother nobody. */
 export const middle: Limit = { percentile: 50, ratio: 2.2, riseMs: 10 };
 /**
- * The tail varies more, and any busy machine adds some tens of milliseconds to it. These are the lines of the chart.
+ * The tail varies more, and any busy machine adds some tens of milliseconds to it.
  */
-const limits: readonly Limit[] = [middle, ...[95, 99].map((percentile) => ({ percentile, ratio: 3, riseMs: 100 }))];
+const tail: Limit = { percentile: 95, ratio: 3, riseMs: 100 };
+const limits: readonly Limit[] = [middle, tail, { ...tail, percentile: 99 }];
 /** A brief spike must be one that people feel. Its tail says more about it than its median. */
-const briefLimits = [limits[1]!, middle].map((limit) => ({ ...limit, ratio: 2, riseMs: 300 }));
+const briefLimits = [tail, middle].map((limit) => ({ ...limit, ratio: 2, riseMs: 300 }));
 /** Worse trouble within a slow stretch, must stand out further. */
 const strictLimits = limits.map(({ percentile }) => ({ percentile, ratio: 5, riseMs: 200 }));
 /** Two brief spikes may be a coincidence. */
