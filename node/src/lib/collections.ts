@@ -26,3 +26,20 @@ export function shortList(lines: Iterable<string>, max: number): readonly string
   const distinct = [...new Set(lines)];
   return distinct.length <= max ? distinct : [...distinct.slice(0, max), `and ${distinct.length - max} more`];
 }
+
+/**
+ * Returns the first whole number from `least` on that passes a test, which all higher numbers must pass too. The closer
+ * the `guess` is, the fewer tests it takes.
+ */
+export function firstPassing(passes: (number: number) => boolean, least: number, guess: number): number {
+  let [failing, passing] = [guess - 1, guess];
+  for (let step = 1; !passes(passing); step *= 2) [failing, passing] = [passing, passing + step];
+  for (let step = 1; failing >= least && passes(failing); step *= 2)
+    [failing, passing] = [Math.max(least - 1, failing - step), failing];
+  while (passing - failing > 1) {
+    const middle = Math.floor((failing + passing) / 2);
+    if (passes(middle)) passing = middle;
+    else failing = middle;
+  }
+  return passing;
+}

@@ -13,5 +13,5 @@ export { withStackVariables } from './plan/resolve/set-variables.ts';
 export { selectScenarios } from './plan/select/select-scenarios.ts';
 
 // Choose the load that a search for the capacity raises, and write the plan for each run of the search.
-export { describeLoads, type SearchedPlan, withRaisedLoad } from './edit/raised-load.ts';
+export { arrivalsInSearch, describeLoads, type SearchedPlan, withRaisedLoad } from './edit/raised-load.ts';
 export { notesOn, planFor, thinkTimeMs, warmUpMs } from './edit/search-plan.ts';

@@ -62,11 +62,13 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   const unknown = out.find((name) => !/\.(html?|md|json)$/i.test(name));
   if (unknown !== undefined)
     throw invalid(`--out: ${visibleText(unknown)} must end in .html, .md or .json; --json prints JSON`);
-  // Here, --duration is the time for each rate, and not that of the plan.
-  const { duration: _, ...overrides } = options;
+  // Here, --duration is the time for each rate, and not that of the plan. --arrivals also applies to a load
+  // with users, which the search turns into a rate.
+  const { duration: _, arrivals, ...overrides } = options;
   const given = await loadPlanOrUrl(file, overrides);
   const passedEnv = readPassedEnv(options, given.plan, given.credentials);
-  const loaded = await withRaisedLoad(await withBaseline(given, options), options.load);
+  const searched = await withRaisedLoad(await withBaseline(given, options), options.load);
+  const loaded = { ...searched, arrivals };
   const limits = limitsOf(options, planOf(loaded.plan, loaded.raised));
   const run = isCluster
     ? clusterRunner(clientOf(options), passedEnv)

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { addClusterOptions } from '../cluster/connect.ts';
 import { addPassEnvOption } from '../plan/pass-env.ts';
 import { addFileOption } from '../output.ts';
-import { addTargetOptions, parseDuration, parseRate } from '../plan/plan-overrides.ts';
+import { addTargetOptions, arrivalsOption, parseDuration, parseRate } from '../plan/plan-overrides.ts';
 import { addBaselineOption } from '../results/baseline-option.ts';
 import { addRequestOptions } from '../url/request-options.ts';
 import type { CapacityOptions } from './capacity.ts';
@@ -22,6 +22,7 @@ export function addCapacityCommand(program: Command): void {
       'how long to test each rate; up to 8 times as long if that is too short to tell (default: 20s, plus the think time of an iteration)',
       parseDuration,
     )
+    .addOption(arrivalsOption())
     .option('--generators <count>', 'number of generator processes of this machine [GENERATORS, default: one per core]')
     .option('--allow-code', 'let the plan run its own code, with your permissions and no sandbox [PLAN_ALLOW_CODE]')
     .option('--cluster', 'send the load from a cluster; --node implies this')

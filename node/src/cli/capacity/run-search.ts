@@ -11,7 +11,7 @@ import {
   type SearchLimits,
   type SearchRun,
 } from '../../load/comparisons.ts';
-import { describeLoads, planFor, type SearchedPlan, warmUpMs } from '../../load/editing.ts';
+import { arrivalsInSearch, describeLoads, planFor, type SearchedPlan, warmUpMs } from '../../load/editing.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { planOf } from '../../load/plan/schedules.ts';
 import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
@@ -44,6 +44,7 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     planName: loaded.plan.metadata.name,
     target: new PlanValueMask().url(loaded.plan.baseUrl),
     ...(loaded.plan.profile !== undefined && { profile: loaded.plan.profile }),
+    arrivals: arrivalsInSearch(loaded, loaded.raised),
     ...describeLoads(loaded),
     ...conclusion,
     ...limits,

@@ -96,6 +96,7 @@ function overridesForUrl(overrides: PlanOverrides): PlanOverrides {
     users: _users,
     duration: _duration,
     iterations: _count,
+    arrivals: _arrivals,
     threshold: _limits,
     ...others
   } = overrides;
@@ -137,13 +138,14 @@ async function parseWith(
 }
 
 async function parseSelected(original: string, overrides: PlanOverrides, place: PlanPlace): Promise<LoadedPlan> {
-  const { scenario, rate, users, duration, iterations, ...others } = overrides;
+  const { scenario, rate, users, duration, iterations, arrivals, ...others } = overrides;
   if (scenario === undefined) return parseOverridden(original, overrides, place);
   const ofLoad = {
     ...(rate !== undefined && { rate }),
     ...(users !== undefined && { users }),
     ...(duration !== undefined && { duration }),
     ...(iterations !== undefined && { iterations }),
+    ...(arrivals !== undefined && { arrivals }),
   };
   const { InvalidPlanError } = await import('../../load/parsing.ts');
   const whole = await parseOverridden(original, others, place).catch((thrown: unknown) => {
@@ -173,11 +175,9 @@ interface PlanPlace {
 }
 
 async function parseOverridden(original: string, overrides: PlanOverrides, place: PlanPlace): Promise<LoadedPlan> {
-  const { rate, users, duration, iterations, threshold, baseUrl, profile, moreVariables } = overrides;
-  if (
-    (rate ?? users ?? duration ?? iterations ?? threshold ?? baseUrl ?? profile ?? overrides.var ?? moreVariables) ===
-    undefined
-  )
+  const { rate, users, duration, iterations, arrivals, threshold, baseUrl, profile, moreVariables } = overrides;
+  const ofLoad = rate ?? users ?? duration ?? iterations ?? arrivals;
+  if ((ofLoad ?? threshold ?? baseUrl ?? profile ?? overrides.var ?? moreVariables) === undefined)
     return parse(original, place);
   const { InvalidPlanError } = await import('../../load/parsing.ts');
   const included = await readFiles(original, place, ({ isPartOfPlan }) => isPartOfPlan === true);

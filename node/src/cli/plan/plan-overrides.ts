@@ -30,8 +30,14 @@ export function addLoadOptions(command: Command): Command {
     )
     .option('--iterations <count>', 'end after this many iterations in all; for a URL, each is one request', (text) =>
       wholeNumber(text, planLimits.iterations),
-    );
+    )
+    .addOption(arrivalsOption());
 }
+
+export const arrivalsOption = (): Option =>
+  new Option('--arrivals <spacing>', 'start the iterations of a rate at equal distances, or at random like real users')
+    .choices(['even', 'random'])
+    .conflicts('users');
 
 export const addThresholdOption = (command: Command): Command =>
   command.option(

@@ -80,6 +80,7 @@ export async function planForUrl(
     load: {
       ...(users === undefined ? { model: 'rps', target: rate } : { model: 'concurrent', users: saving && users }),
       iterations,
+      arrivals: given.arrivals,
     },
     scenarios: [{ name: 'URL', steps: [{ name: name(isCall ? method : `${method} ${shownPath}`), ...action }] }],
     thresholds: threshold,
@@ -100,7 +101,7 @@ export async function planFromEnv(
     ...written.document,
     metadata: { ...written.document.metadata, ...metadata },
     config: { ...written.document.config, ...config },
-    ...(load && { load: { ...load, iterations: given.iterations } }),
+    ...(load && { load: { ...load, iterations: given.iterations, arrivals: given.arrivals } }),
   };
   return { ...written, document, origins, warnings: [...warnings, ...written.warnings] };
 }
@@ -139,6 +140,7 @@ function variableFor(secret: string, typed: string): string {
 const optionOfField: readonly (readonly [RegExp, string])[] = [
   [/^thresholds/, '--threshold'],
   [/^load\.iterations/, '--iterations'],
+  [/^load\.arrivals/, '--arrivals'],
   [/^config\.auth/, '-u'],
   [/^config\.duration/, '--duration'],
   [/\.(?:request\.body|grpc\.message)/, '-d'],

@@ -44,6 +44,7 @@ export function growingLoadOf(input: ReportInput, { timeline = [] }: Timelines):
 type Change = Pick<RunReport['loadChanges'][number], 'ratePerSecond' | 'workers'>;
 
 function grows(planned: Pick<Plan, 'load' | 'workers'>, changes: readonly Change[]): boolean {
+  if (planned.load.curve?.model === 'timestamps') return false;
   const values = [
     ...(planned.load.curve?.points.map(({ value }) => value) ?? [rateOf(planned) ?? planned.workers ?? 0]),
     ...changes.map((change) => change.ratePerSecond ?? change.workers ?? 0),

@@ -5,6 +5,7 @@ import type { LiveRun, RunProgress } from '../result/progress.ts';
 import type { RunEvent } from '../result/schema/report.ts';
 import { recentPeriod } from './periods.ts';
 import type { LoadTerms } from '../schedule/types.ts';
+import { followsTimestamps } from '../plan/schedules.ts';
 
 /** Returns what the page and the terminal draw. Standalone runs and clusters both use this. */
 export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: LoadTerms, planned: LoadTerms): LiveRun {
@@ -13,7 +14,8 @@ export function buildLiveRun(input: ReportInput, progress: RunProgress, terms: L
   const hasCurve = curve !== undefined;
   const isSameAmount = (ratePerSecond ?? workers) === (planned.ratePerSecond ?? planned.workers);
   const isAsPlanned = hasCurve || (planned.curve === undefined && isSameAmount);
-  const load = { ratePerSecond, users, durationMs, hasCurve, isAsPlanned };
+  const isFixed = curve?.model === 'timestamps' || input.loads?.some(({ schedule }) => followsTimestamps(schedule));
+  const load = { ratePerSecond, users, durationMs, hasCurve, isAsPlanned, ...(isFixed && { isFixed }) };
   const { plan, settled, timeline, reportedSeconds } = input;
   const whole = buildReport({ ...input, timeline: { ...timeline, steps: [] }, hiddenSteps: timeline.steps });
   const regions = whole.regions.map(({ timeline: _timeline, ...region }) => ({ ...region, scenarios: [] }));

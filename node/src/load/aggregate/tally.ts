@@ -7,8 +7,8 @@ import type { Timeline } from '../measure/timeline/timeline.ts';
 import { describeLoad } from '../plan/describe-load.ts';
 import { shortName } from '../plan/limits.ts';
 import type { Plan } from '../plan/plan.ts';
-import { countsByLoad, schedulesOf } from '../plan/schedules.ts';
-import { arrivalTimeMs } from '../schedule/arrivals.ts';
+import { arrivalsOf, countsByLoad, schedulesOf } from '../plan/schedules.ts';
+import { arrivalTimeMs, evenly } from '../schedule/arrivals.ts';
 import { meanUsers, termsAt } from '../schedule/load-changes.ts';
 import { latestTerms, loadChangesIn, tablesOf } from '../schedule/schedule-tables.ts';
 import type { StripeTable } from '../schedule/types.ts';
@@ -78,7 +78,7 @@ function reportedLoads(
     const { planned, endMs } = outcomes[index]!;
     const fromMs = schedule.load.follows ? Math.min(schedule.startMs, durationMs) : schedule.startMs;
     // Two arrivals at 1/s take two seconds, however soon the second is answered.
-    const { iterations, ...unlimited } = schedule.load;
+    const { iterations, ...unlimited } = evenly(schedule.load);
     const nextMs =
       schedule.isClosed || iterations === undefined
         ? 0
@@ -99,6 +99,7 @@ export function reportInputOf(
   const loads = reportedLoads(tally, durationMs, outcomes);
   const planned = loads.map((load) => load.planned);
   const iterations = fixedIterations(plan);
+  const arrivals = arrivalsOf(schedulesOf(plan));
   const baseline = valueOfTag(plan, baselineTag);
   return {
     run: {
@@ -115,6 +116,7 @@ export function reportInputOf(
       durationMs,
       plannedDurationMs: plan.durationMs,
       load: describeLoad(plan),
+      ...(arrivals && { arrivals }),
       ...(iterations !== undefined && { plannedIterations: iterations }),
       target: shownTargetOf(plan),
       ...(plan.traceUrl !== undefined && { traceUrl: plan.traceUrl }),

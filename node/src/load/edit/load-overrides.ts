@@ -11,6 +11,7 @@ export interface PlanOverrides {
   readonly users?: number;
   readonly duration?: string | number;
   readonly iterations?: number;
+  readonly arrivals?: 'even' | 'random';
   readonly threshold?: readonly { readonly metric: string; readonly expect: string }[];
   readonly baseUrl?: string;
   readonly profile?: string;
@@ -37,10 +38,16 @@ export function loadChanges(root: unknown, overrides: PlanOverrides): readonly C
   const written = loadsIn(plan);
   const loads = written.length > 0 ? written : [{ load: {}, owner: [] }];
   const hasEnd = (overrides.duration ?? overrides.iterations ?? plan.config?.duration) !== undefined;
+  const replacing = (['rate', 'users', 'iterations'] as const).find((name) => overrides[name] !== undefined);
+  if (replacing !== undefined && written.length === 1 && written[0]!.load.model === 'timestamps')
+    throw invalid(
+      `--${replacing}: the timestamps of a data set decide this load; change its speed, or end it sooner with --duration`,
+    );
   return [
     ...amountChanges(loads, overrides, hasEnd),
     ...durationChanges(loads, overrides),
     ...iterationChanges(loads, overrides),
+    ...arrivalChanges(loads, overrides),
   ];
 }
 
@@ -53,7 +60,7 @@ function durationChanges(loads: readonly PlacedLoad[], { duration: value }: Plan
   const ofRun = { option, path: ['config', 'duration'], value };
   // The last stage of the plan's own load is held until `config.duration`.
   const hasLength = ({ load, owner }: PlacedLoad): boolean =>
-    load.duration !== undefined || (owner.length > 0 && load.stages !== undefined);
+    (load.duration ?? load.times) !== undefined || (owner.length > 0 && load.stages !== undefined);
   if (loads.length > 1) {
     // Loads that wait for each other have no known end, so the duration is their cap.
     if (!loads.every(hasLength) || loads.some(({ load }) => load.afterScenario !== undefined)) return [ofRun];
@@ -81,10 +88,25 @@ function iterationChanges(loads: readonly PlacedLoad[], overrides: PlanOverrides
   return [{ ...ofLoad('iterations'), value: iterations }, ofLoad('iterationsPerUser'), ...caps];
 }
 
+function arrivalChanges(loads: readonly PlacedLoad[], { arrivals, rate, users }: PlanOverrides): readonly Change[] {
+  if (arrivals === undefined) return [];
+  const option = '--arrivals';
+  const rates = loads.filter(({ load }) => rate !== undefined || (users === undefined && load.model !== 'concurrent'));
+  if (rates.length === 0) throw invalid(`${option} is for a rate, but users wait for their responses; use --rate`);
+  return rates.map(({ owner }) => ({ option, path: [...owner, 'load', 'arrivals'], value: writtenArrivals(arrivals) }));
+}
+
+/** Leaves out the default, because nodes of earlier releases do not know the key. */
+export const writtenArrivals = (arrivals: string | undefined): 'random' | undefined =>
+  arrivals === 'random' ? arrivals : undefined;
+
 /** The keys that describe a load of any model. */
 const loadKeys = [...new Set(loadSchema.options.flatMap(({ shape }) => Object.keys(shape)))];
 const alwaysKept = ['iterations', 'afterScenario', 'after', 'duration', 'regions'];
-const keptBy = { '--rate': [...alwaysKept, 'maxInFlight'], '--users': [...alwaysKept, 'iterationsPerUser', 'pacing'] };
+const keptBy = {
+  '--rate': [...alwaysKept, 'maxInFlight', 'arrivals'],
+  '--users': [...alwaysKept, 'iterationsPerUser', 'pacing'],
+};
 
 function amountChanges(loads: readonly PlacedLoad[], { rate, users }: PlanOverrides, hasEnd: boolean): Change[] {
   if (rate === undefined && users === undefined) return [];

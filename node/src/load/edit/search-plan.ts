@@ -10,7 +10,8 @@ import { describeThreshold, isKnownOnlyAtEnd, isUpperLimit, type Threshold } fro
 import { readDocument } from '../plan/yaml/document.ts';
 import { withValue } from './apply-overrides.ts';
 import { type LoadedPlan, withText } from './loaded-plan.ts';
-import type { SearchedPlan } from './raised-load.ts';
+import { writtenArrivals } from './load-overrides.ts';
+import { arrivalsInSearch, type SearchedPlan } from './raised-load.ts';
 
 // Derives the plan for each run of a search. These plans are YAML text, so that the nodes of a cluster get ordinary
 // plans.
@@ -75,8 +76,9 @@ export async function planFor(
     const own = at(listAt(root, 'scenarios')[position], 'load');
     const target = schedule === raised ? ratePerSecond : rateOf(schedule);
     const keptKeys = schedule === raised ? ['regions'] : ['regions', 'pacing', 'iterations', 'iterationsPerUser'];
+    const arrivals = writtenArrivals(arrivalsInSearch(searched, schedule));
     const load = {
-      ...(target === null ? { model: 'concurrent' } : { model: 'rps', target }),
+      ...(target === null ? { model: 'concurrent' } : { model: 'rps', target, arrivals }),
       ...Object.fromEntries(keptKeys.map((key) => [key, at(own ?? at(root, 'load'), key)])),
     };
     const workers = target === null ? schedule.workers! : (ownLimitOf(schedule) ?? roomFor(target, durationMs));

@@ -10,7 +10,7 @@ import type { Forecast } from './http/pool/reserve.ts';
 import type { HttpClient } from './http/client.ts';
 import { httpLimits } from './http/limits.ts';
 import type { Origin } from './http/origin.ts';
-import { arrivalsBefore } from '../schedule/arrivals.ts';
+import { arrivalsBefore, evenly } from '../schedule/arrivals.ts';
 import { inFlightLimit } from './in-flight.ts';
 import { termsOf, usersUnder } from '../schedule/load-changes.ts';
 import { kindOf, loadsResources, requestOf } from '../plan/kinds/kinds.ts';
@@ -75,7 +75,7 @@ export function forecastOf(
 /** Returns how many iterations of a load are in flight in the first second, on all machines. */
 function firstInFlight(schedule: Schedule, responseMs: number): number {
   if (schedule.isClosed) return usersUnder(termsOf(schedule), Math.min(1000, schedule.endMs - 1));
-  const starts = arrivalsBefore(schedule.load, 1000);
+  const starts = arrivalsBefore(evenly(schedule.load), 1000);
   return Math.min(starts, schedule.workers ?? Infinity, (starts * responseMs) / 1000);
 }
 

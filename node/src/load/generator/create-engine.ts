@@ -12,7 +12,7 @@ import { compileData } from './scenario/values/data-source.ts';
 import { seededRandom } from './scenario/values/random.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
 import { schedulesOf } from '../plan/schedules.ts';
-import { hash } from '../schedule/choose-scenario.ts';
+import { hash } from '../schedule/hash.ts';
 import { RunContext, type RunInputs, type SharedValues } from './run-context.ts';
 import { SampleRecorder, type SampleRecorderOptions } from './sample-recorder.ts';
 import { createRecorders } from './scenario/sent/scenario-recorder.ts';

@@ -1,6 +1,8 @@
 import { formatDurationMs } from '../../lib/text/units.ts';
 import type { LoadCurve } from './plan.ts';
-import { countsByLoad, type Schedule, schedulesOf } from './schedules.ts';
+import { countsByLoad, followsTimestamps, type Schedule, schedulesOf } from './schedules.ts';
+import { sum } from '../../lib/sum.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
 
 /** The parts of a plan, or of a changed load, that say how much load there is. */
 interface Amount {
@@ -25,9 +27,13 @@ export function describeLoad(of: Schedule | Parameters<typeof schedulesOf>[0]): 
 }
 
 /** Describes the rate, or the users and their pacing, without saying when the load is on. */
-export function describeIntensity({ isClosed, load, workers }: Schedule): string {
+export function describeIntensity({ isClosed, load, workers }: Schedule, isRandom = 'random' in load): string {
   const amount = describeAmount({ ratePerSecond: null, ...load, workers });
-  if (!isClosed) return `${amount} iterations/s`;
+  if (!isClosed) {
+    const rate = `${amount} iterations/s`;
+    if (!isRandom) return rate;
+    return followsTimestamps({ load }) ? `${rate}, random within each second` : `${rate} at random times`;
+  }
   const users = `${amount} concurrent ${amount === '1' ? 'user' : 'users'}`;
   if (!('pacing' in load)) return users;
   const { minMs, maxMs, expression } = load.pacing;
@@ -51,13 +57,19 @@ function describeTotals(schedules: readonly Schedule[]): string {
     if ('ratePerSecond' in load) rate += load.ratePerSecond;
     else users += workers!;
   }
-  const totals = [rate > 0 && `${Number(rate.toFixed(3))} iterations/s`, users > 0 && `${users} concurrent users`];
-  return `${schedules.length} loads with ${totals.filter(Boolean).join(' and ')} in all`;
+  const totals = [rate > 0 && `${rounded(rate)} iterations/s`, users > 0 && `${users} concurrent users`];
+  const random = schedules.filter(({ load }) => 'random' in load).length;
+  const spacing = random === 0 ? '' : `, ${random} of them at random times`;
+  return `${schedules.length} loads with ${totals.filter(Boolean).join(' and ')} in all${spacing}`;
 }
+
+const rounded = (ratePerSecond: number): number => Number(ratePerSecond.toFixed(3));
 
 /** Describes a rate or a number of users without its unit. */
 export function describeAmount({ ratePerSecond, workers, curve }: Amount): string {
   if (curve === undefined) return String(ratePerSecond ?? workers);
+  if (curve.model === 'timestamps')
+    return `${formatCounted(sum(curve.counts), 'timestamp')} at speed ${curve.speed}, up to ${rounded(ratePerSecond!)}`;
   const values = curve.points.map(({ value }) => value);
   const range = `from ${Math.min(...values)} to ${Math.max(...values)}`;
   return `${names[curve.model]} ${range}`;

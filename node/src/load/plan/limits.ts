@@ -59,6 +59,11 @@ export const planLimits = {
   ratePerSecond: 10_000_000,
   /** One iteration in about 17 minutes. No load test needs a lower rate. */
   ratePerSecondMin: 0.001,
+  /** A plan stores a count for each second of the data whose times a load follows. */
+  timestampSeconds: 86_400,
+  /** At these speeds, a second of such data lasts about 17 minutes, or a day lasts under a second. */
+  speedMin: 0.001,
+  speed: 100_000,
   /** With up to this many workers, iteration numbers stay below 2^53 (schedule/iteration-number.ts). */
   workers: 1_000_000,
   /** With `iterationsPerUser`, a log entry may list the iterations of every user. */

@@ -19,6 +19,7 @@ import { withUsedColumns } from './files/read-tables.ts';
 import { selectScenarios } from './select/select-scenarios.ts';
 import { runningScenarios, withoutTurnedOff } from './select/turned-off.ts';
 import { withHeaderWarnings } from './files/header-row.ts';
+import { readTimestamps } from './files/read-timestamps.ts';
 
 /**
  * Parses the text of a plan. Files, object stores, HTTP, the command line and the reducer of the replicated state all
@@ -81,14 +82,18 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Fi
   const data = readPlanData(document, files);
   const { tables, ofScenario } = data.tables;
   document.fillFigures(ofScenario.flatMap((table) => (typeof table === 'number' ? tables[table]!.columns : [])));
+  const timestamps = readTimestamps(document.draft, data.tables, files);
+  // With a duration, such a load is like any other to the rules for chains, thresholds and the length of the run.
+  document.fillIn(timestamps.durations);
   // For a single document, generating a faster parser takes longer than it saves.
   const parsed = planSchema.safeParse(document.value, { reportInput: true, jitless: true });
   const issues = (parsed.error?.issues ?? []).flatMap((issue) => findingsOf(issue, document.value));
   const variables = followVariables(document.draft, data.tables);
   const rules = ruleFindings(document, data.tables, variables);
-  const all = [...ofYaml, ...document.place(withoutConsequences([...issues, ...data.findings, ...rules]))];
+  const findings = withoutConsequences([...issues, ...data.findings, ...timestamps.findings, ...rules]);
+  const all = [...ofYaml, ...document.place(findings)];
   if (!parsed.success || all.length > 0) return all;
-  const complete = { ...data, tables: withUsedColumns(data.tables, variables.usedColumns) };
+  const complete = { ...data, counts: timestamps.counts, tables: withUsedColumns(data.tables, variables.usedColumns) };
   const built = buildPlan(parsed.data, document, complete, variables.setsOfScenario);
   if (runningScenarios(built).length === 0) {
     const message =

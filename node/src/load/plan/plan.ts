@@ -68,7 +68,7 @@ export interface RateChange {
   readonly firstIndex: number;
   /**
    * The number of arrivals that the earlier rates produce by `fromMs`, including a fraction of the next one. At most
-   * `firstIndex`.
+   * the place of arrival `firstIndex` (schedule/arrivals.ts).
    */
   readonly base: number;
 }
@@ -83,7 +83,9 @@ export type DataTable = NonNullable<Plan['tables']>[number];
 export type DataSet = NonNullable<Plan['sets']>[number];
 export type DataFormat = Omit<NonNullable<DataTable['large']>, 'file'>;
 export type LoadCurve = NonNullable<WrittenLoad['curve']>;
-export type CurvePoint = LoadCurve['points'][number];
+export type TimestampCurve = Extract<LoadCurve, { model: 'timestamps' }>;
+export type LineCurve = Exclude<LoadCurve, TimestampCurve>;
+export type CurvePoint = LineCurve['points'][number];
 export type DataStrategy = NonNullable<Scenario['data']>['strategy'];
 export type Method = RequestSpec['method'];
 export type NameValue = RequestSpec['headers'][number];

@@ -50,6 +50,14 @@ export const scheduleOf = (plan: Scheduled, scenario: number): Schedule =>
 /** Returns whether any load has `afterScenario`. The duration of such a plan is only a cap. */
 export const hasChains = (plan: Scheduled): boolean => schedulesOf(plan).some(({ load }) => load.follows !== undefined);
 
+export const followsTimestamps = ({ load }: Pick<Schedule, 'load'>): boolean => load.curve?.model === 'timestamps';
+
+/** Says how the arrivals of some loads are spaced. Returns undefined if all of them have users. */
+export function arrivalsOf(schedules: readonly Schedule[]): 'even' | 'random' | 'mixed' | undefined {
+  const kinds = schedules.filter(({ isClosed }) => !isClosed).map(({ load }) => ('random' in load ? 'random' : 'even'));
+  return new Set(kinds).size > 1 ? 'mixed' : kinds[0];
+}
+
 /** Returns the load that must end before this one begins, or null. */
 export function predecessorOf(plan: Scheduled, { load: { follows } }: Schedule): Schedule | null {
   if (follows === undefined) return null;

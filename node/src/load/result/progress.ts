@@ -87,6 +87,8 @@ export interface LiveRun {
     readonly users: number | null;
     readonly durationMs: number;
     readonly hasCurve: boolean;
+    /** Present if any load of the run follows timestamps, so that none can change. */
+    readonly isFixed?: true;
     /** Whether the rate or the number of users is still as in the plan. Earlier releases omit this field. */
     readonly isAsPlanned?: boolean;
   };

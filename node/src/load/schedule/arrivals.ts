@@ -1,7 +1,9 @@
+import { firstPassing } from '../../lib/collections.ts';
 import { invariant } from '../../lib/invariant.ts';
 import { planLimits } from '../plan/limits.ts';
 import type { Load, LoadCurve, RateChange } from '../plan/plan.ts';
-import { timeOfTotal, totalAt } from './curve.ts';
+import { secondOfRow, timeOfTotal, totalAt, totalTolerance } from './curve.ts';
+import { blockAround, Scatter } from './scatter.ts';
 
 /** What determines the times of arrivals: a constant rate, or a curve whose highest rate is `ratePerSecond`. */
 interface Rate {
@@ -19,10 +21,11 @@ interface Rate {
 export function arrivalTimeMs(load: Load, index: number): number {
   if (load.iterations !== undefined && index >= load.iterations) return Infinity;
   const change = changesOf(load).findLast(({ firstIndex }) => firstIndex <= index);
+  const place = placeOf(load, index);
   const ms =
     change === undefined
-      ? timeAfter(rateOf(load), load.afterMs ?? 0, 0, index)
-      : timeAfter(change, change.fromMs, change.base, index);
+      ? timeAfter(rateOf(load), load.afterMs ?? 0, 0, place)
+      : timeAfter(change, change.fromMs, change.base, place);
   return ms < (load.untilMs ?? Infinity) ? ms : Infinity;
 }
 
@@ -43,12 +46,53 @@ export function arrivalsBefore(load: Load, runMs: number): number {
     base: 0,
   };
   const { fromMs, firstIndex, base } = change;
-  // Rounding can make the estimate wrong by one, which the two loops correct.
-  let count = Math.max(firstIndex, Math.ceil(reachedBy(change, fromMs, base, ms)));
-  if (count > iterations) return iterations;
-  while (count > firstIndex && timeAfter(change, fromMs, base, count - 1) >= ms) count--;
-  while (timeAfter(change, fromMs, base, count) < ms) count++;
-  return Math.min(count, iterations);
+  // Rounding can make the estimate wrong by one, and chance by more.
+  const estimate = Math.max(firstIndex, Math.min(iterations, Math.ceil(reachedBy(change, fromMs, base, ms))));
+  const isDue = (index: number): boolean =>
+    index < iterations && timeAfter(change, fromMs, base, placeOf(load, index)) < ms;
+  return firstPassing((index) => !isDue(index), firstIndex, estimate);
+}
+
+/** Returns the load with the same rates and even arrivals, for whatever must not follow chance. */
+export function evenly(load: Load): Load {
+  if (!('random' in load)) return load;
+  const { random: _random, changes = [], ...planned } = load;
+  return changes.reduce<Load>(
+    (even, { fromMs, ratePerSecond, curve }) => withRate(even, fromMs, ratePerSecond, curve),
+    planned,
+  );
+}
+
+/** Returns how many arrivals a load plans in `lengthMs` without any change, and the area under its rate that they fill. */
+export function plannedTotal(load: Load, lengthMs: number): { readonly count: number; readonly area: number } {
+  const { ratePerSecond, curve } = rateOf(load);
+  // The run may move the start of a load, which must not change any rounding here.
+  const rate = curve ? { ratePerSecond, curve: { ...curve, afterMs: 0 } } : { ratePerSecond };
+  const count = Math.min(load.iterations ?? Infinity, arrivalsBefore({ model: 'rps', ...rate }, lengthMs));
+  return { count, area: Math.min(count, reachedBy(rate, 0, 0, lengthMs)) };
+}
+
+const scatters = new WeakMap<Load, Scatter>();
+
+/** Returns the area under the rate at which an arrival is due: its own number, or a random place near it (ADR 160). */
+function placeOf(load: Load, index: number): number {
+  if (load.model !== 'rps' || load.random === undefined) return index;
+  let scatter = scatters.get(load);
+  if (scatter === undefined) scatters.set(load, (scatter = scatterOf(load, load.random.seed, load.random.lengthMs)));
+  return scatter.placeOf(index);
+}
+
+function scatterOf(load: Load, seed: number, lengthMs: number): Scatter {
+  const total = plannedTotal(load, lengthMs);
+  return new Scatter(seed, (index) => {
+    const second = load.curve?.model === 'timestamps' && index < total.count ? secondOfRow(load.curve, index) : null;
+    const [first, end] = second
+      ? [second.first, Math.min(total.count, second.first + second.count)]
+      : blockAround(index, total.count);
+    // The margin keeps rounding from moving the last arrival beyond the end.
+    const width = Math.max(0, (end === total.count ? total.area : end) - first - 2 * totalTolerance);
+    return { before: [first], counts: [end - first], from: first, width };
+  });
 }
 
 /** Returns the load with another rate from `fromMs` on, which must not be earlier than the last change. */
@@ -62,14 +106,15 @@ export function withRate(load: Load, fromMs: number, ratePerSecond: number, curv
     last === undefined
       ? reachedBy(load, load.afterMs ?? 0, 0, fromMs)
       : reachedBy(last, last.fromMs, last.base, fromMs);
-  const change = { fromMs, ratePerSecond, ...(curve && { curve }), firstIndex, base: Math.min(reached, firstIndex) };
+  const base = Math.min(reached, placeOf(load, firstIndex));
+  const change = { fromMs, ratePerSecond, ...(curve && { curve }), firstIndex, base };
   return { ...load, changes: [...changes, change] };
 }
 
-/** Returns when an arrival is planned if the rate applies from `fromMs` on, and `base` arrivals are due by then. */
-function timeAfter({ ratePerSecond, curve }: Rate, fromMs: number, base: number, index: number): number {
-  if (curve === undefined) return fromMs + ((index - base) * 1000) / ratePerSecond;
-  return Math.max(fromMs, timeOfTotal(curve, totalAt(curve, fromMs) + (index - base)));
+/** Returns when a place is reached if the rate applies from `fromMs` on, and `base` arrivals are due by then. */
+function timeAfter({ ratePerSecond, curve }: Rate, fromMs: number, base: number, place: number): number {
+  if (curve === undefined) return fromMs + ((place - base) * 1000) / ratePerSecond;
+  return Math.max(fromMs, timeOfTotal(curve, totalAt(curve, fromMs) + (place - base)));
 }
 
 /** Returns how many arrivals are due by `ms`, with the fraction of the next one. */

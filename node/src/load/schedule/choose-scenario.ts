@@ -1,20 +1,23 @@
 import { sumBy } from '../../lib/sum.ts';
-import type { Plan } from '../plan/plan.ts';
+import type { Load, Plan } from '../plan/plan.ts';
 import type { Schedule } from '../plan/schedules.ts';
+import { plannedTotal } from './arrivals.ts';
 import { Deck } from './deck.ts';
+import { hash } from './hash.ts';
+import { blockAround, Scatter } from './scatter.ts';
 import { UserMix } from './user-mix.ts';
 
 /** Chooses the scenario of each iteration of one load. All numbers of iterations and users count within that load. */
 export class ScenarioDealer {
   readonly #schedule: Schedule;
   readonly #handOf: (iteration: number) => number;
-  readonly #deck: Deck;
+  readonly #deck: ScenarioOrder;
   readonly #mix: UserMix | null;
 
   constructor(plan: Plan, schedule: Schedule, seed: number) {
     const weights = schedule.scenarios.map((at) => plan.scenarios[at]!.weight);
     this.#schedule = schedule;
-    this.#deck = new Deck(weights, true);
+    this.#deck = orderOf(weights, schedule.load);
     this.#handOf = (iteration) =>
       plan.hasEarlierRules ? drawScenario(plan, seed, iteration) : this.#deck.handOf(iteration);
     this.#mix = isOpenEnded(schedule) && !plan.hasEarlierRules ? new UserMix(weights) : null;
@@ -71,6 +74,25 @@ export class ScenarioDealer {
   }
 }
 
+type ScenarioOrder = Pick<Deck, 'handOf' | 'countBefore'>;
+
+/** Random arrivals shuffle each block of the deck, so costly scenarios can come in a row, and the weights still hold. */
+function orderOf(weights: readonly number[], load: Load): ScenarioOrder {
+  const deck = new Deck(weights, true);
+  if (!('random' in load)) return deck;
+  const total = plannedTotal(load, load.random.lengthMs).count;
+  // The times have the seed itself, and the order must be independent of them.
+  const scatter = new Scatter(~load.random.seed, (iteration) => {
+    const [first, end] = blockAround(iteration, total);
+    const before = weights.map((_, hand) => deck.countBefore(hand, first));
+    return { before, counts: before.map((count, hand) => deck.countBefore(hand, end) - count), from: 0, width: 1 };
+  });
+  return {
+    handOf: (iteration) => scatter.kindOf(iteration),
+    countBefore: (hand, end) => (end === Infinity ? end : scatter.countBefore(hand, end)),
+  };
+}
+
 /** Whether virtual users iterate without a fixed total. Only then are iterations not numbered 0, 1, 2 and so on. */
 export const isOpenEnded = ({ isClosed, load }: Schedule): boolean => isClosed && load.iterations === undefined;
 
@@ -91,18 +113,4 @@ export function drawScenario(
   }
   // Rounding errors can leave a small remainder. It goes to the last scenario with a weight.
   return scenarios.findLastIndex(({ weight }) => weight > 0);
-}
-
-/** Hashes two numbers to 32 bits with the finalizer of MurmurHash3. Neighbouring numbers get unrelated hashes. */
-export function hash(seed: number, index: number): number {
-  let mixed = mix32(seed >>> 0);
-  mixed = mix32(mixed ^ (index >>> 0));
-  return mix32(mixed ^ Math.floor(index / 2 ** 32)) >>> 0;
-}
-
-function mix32(bits: number): number {
-  let mixed = bits + 0x9e3779b9;
-  mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
-  mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
-  return mixed ^ (mixed >>> 16);
 }

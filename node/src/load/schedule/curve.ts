@@ -1,15 +1,18 @@
-import type { CurvePoint, LoadCurve } from '../plan/plan.ts';
+import { firstPassing, getOrAdd } from '../../lib/collections.ts';
+import { invariant } from '../../lib/invariant.ts';
+import type { CurvePoint, LineCurve, LoadCurve, TimestampCurve } from '../plan/plan.ts';
 
 /**
  * Totals are rounded to about 16 digits. Without this allowance, the first arrival after a period without load could be
  * planned at the beginning of that period instead of its end.
  */
-const totalTolerance = 1e-6;
+export const totalTolerance = 1e-6;
 
 /** Returns the rate or the number of users at a run time, with fractions. At a jump, it is the new value. */
 export function valueAt(curve: LoadCurve, runMs: number): number {
   const ms = runMs - (curve.afterMs ?? 0);
   if (ms < 0) return 0;
+  if (curve.model === 'timestamps') return (curve.counts[Math.floor((ms * curve.speed) / 1000)] ?? 0) * curve.speed;
   const withinMs = ms - cyclesBefore(curve, ms) * lastOf(curve).atMs;
   const index = curve.points.findLastIndex(({ atMs }) => atMs <= withinMs);
   const point = curve.points[index]!;
@@ -20,6 +23,10 @@ export function valueAt(curve: LoadCurve, runMs: number): number {
 export function totalAt(curve: LoadCurve, runMs: number): number {
   const ms = runMs - (curve.afterMs ?? 0);
   if (ms < 0) return 0;
+  if (curve.model === 'timestamps') {
+    const passed = Math.min((ms * curve.speed) / 1000, curve.counts.length);
+    return rowsBefore(curve)[Math.floor(passed)]! + (passed % 1) * (curve.counts[Math.floor(passed)] ?? 0);
+  }
   const cycles = cyclesBefore(curve, ms);
   const last = lastOf(curve);
   const withinMs = ms - cycles * last.atMs;
@@ -35,6 +42,10 @@ export function totalAt(curve: LoadCurve, runMs: number): number {
  * form that does not subtract nearly equal numbers.
  */
 export function timeOfTotal(curve: LoadCurve, total: number): number {
+  if (curve.model === 'timestamps') {
+    const { second, first, count } = secondOfRow(curve, total);
+    return count === 0 ? Infinity : (curve.afterMs ?? 0) + ((second + (total - first) / count) * 1000) / curve.speed;
+  }
   const last = lastOf(curve);
   const cycles = curve.repeats === true ? Math.floor((total + totalTolerance) / last.total) : 0;
   const within = Math.max(0, total - cycles * last.total);
@@ -48,6 +59,26 @@ export function timeOfTotal(curve: LoadCurve, total: number): number {
   const untilMs = curve.points[index + 1]?.atMs ?? Infinity;
   return (curve.afterMs ?? 0) + cycles * last.atMs + Math.min(untilMs, point.atMs + seconds * 1000);
 }
+
+/** Returns the second of the data that has a row, with its first row and its count. After the data, the count is 0. */
+export function secondOfRow(
+  curve: TimestampCurve,
+  row: number,
+): Readonly<Record<'second' | 'first' | 'count', number>> {
+  const before = rowsBefore(curve);
+  const guess = Math.floor(Math.min(1, row / before.at(-1)!) * curve.counts.length);
+  const second = firstPassing((each) => row < (before[each + 1] ?? Infinity), 0, guess);
+  return { second, first: before[second]!, count: curve.counts[second] ?? 0 };
+}
+
+const runningTotals = new WeakMap<readonly number[], readonly number[]>();
+
+/** Lists how many rows come before each second, followed by their total. */
+const rowsBefore = ({ counts }: TimestampCurve): readonly number[] =>
+  getOrAdd(runningTotals, counts, () => {
+    let total = 0;
+    return [0, ...counts.map((count) => (total += count))];
+  });
 
 /** Returns the number of virtual users at a run time. */
 export function usersAt(curve: LoadCurve, ms: number): number {
@@ -65,6 +96,7 @@ export interface UserChange {
  * where the line is half way between two numbers, so that the users' time adds up to the area under the curve.
  */
 export function* userChanges(curve: LoadCurve, afterMs: number): Generator<UserChange, undefined> {
+  invariant(curve.model !== 'timestamps', 'only a rate can follow timestamps');
   const startMs = curve.afterMs ?? 0;
   let users = usersAt(curve, afterMs);
   for (const [index, to] of curve.points.entries()) {
@@ -81,17 +113,17 @@ export function* userChanges(curve: LoadCurve, afterMs: number): Generator<UserC
 }
 
 /** How many times the curve has started again by a run time. */
-function cyclesBefore(curve: LoadCurve, ms: number): number {
+function cyclesBefore(curve: LineCurve, ms: number): number {
   return curve.repeats === true ? Math.floor(ms / lastOf(curve).atMs) : 0;
 }
 
 /** Returns how much the value changes per second after a point. */
-function slopeAfter({ points }: LoadCurve, index: number): number {
+function slopeAfter({ points }: LineCurve, index: number): number {
   const from = points[index]!;
   const to = points[index + 1];
   return to === undefined || to.atMs === from.atMs ? 0 : ((to.value - from.value) * 1000) / (to.atMs - from.atMs);
 }
 
-function lastOf({ points }: LoadCurve): CurvePoint {
+function lastOf({ points }: LineCurve): CurvePoint {
   return points.at(-1)!;
 }

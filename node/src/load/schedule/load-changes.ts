@@ -46,6 +46,9 @@ export function isSameUsers(one: LoadTerms, other: LoadTerms): boolean {
 
 function isSameCurve(one: LoadCurve | undefined, other: LoadCurve | undefined): boolean {
   if (one === undefined || other === undefined) return one === other;
+  if (one.model === 'timestamps' && other.model === 'timestamps')
+    return one.speed === other.speed && one.counts.join() === other.counts.join();
+  if (one.model === 'timestamps' || other.model === 'timestamps') return false;
   return (
     one.repeats === other.repeats &&
     one.points.length === other.points.length &&

@@ -2,7 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { describeAmount } from '../plan/describe-load.ts';
 import { planLimits } from '../plan/limits.ts';
 import type { Plan } from '../plan/plan.ts';
-import { type Schedule, scheduleOf, schedulesOf } from '../plan/schedules.ts';
+import { followsTimestamps, type Schedule, scheduleOf, schedulesOf } from '../plan/schedules.ts';
 import { isWaiting } from './chains.ts';
 import { isSameRate, isSameUsers } from './load-changes.ts';
 import { iterationsPerUser } from './pools.ts';
@@ -35,6 +35,10 @@ export function changedLoads(
   change: LoadChange,
   fromMs: number,
 ): readonly LoadTerms[] {
+  if (schedulesOf(plan).some(followsTimestamps))
+    throw invalid(
+      'the timestamps of a data set decide the rate and the length of this run; stop it, and start one with another speed',
+    );
   const { scenario, ratePerSecond, users, ...duration } = change;
   const named = plan.scenarios.findIndex(({ name }) => name === scenario);
   const hasAmount = (ratePerSecond ?? users) !== undefined;

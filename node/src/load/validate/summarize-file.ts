@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { indexTable } from '../plan/files/index-table.ts';
-import type { FileSummary } from '../plan/files/plan-files.ts';
-import type { DataFormat } from '../plan/plan.ts';
+import type { FileSummary, TableReading } from '../plan/files/plan-files.ts';
+import { countBySecond } from '../plan/files/row-times.ts';
 
 /**
  * Hashes a large file, and reads it as test data in each of the data formats. This blocks the thread for seconds, so a
  * node calls it through summary-worker.ts. Throws if the file cannot be read.
  */
-export function summarizeFile(location: string, formats: readonly DataFormat[]): FileSummary {
+export function summarizeFile(location: string, formats: readonly TableReading[]): FileSummary {
   const hash = createHash('sha256');
   if (formats.length > 0) {
     const content = readFileSync(location);
@@ -16,7 +16,9 @@ export function summarizeFile(location: string, formats: readonly DataFormat[]):
       const read = indexTable(content, format);
       if (!read.ok) return { ...format, read };
       const { columns, rowCount } = read.value;
-      return { ...format, read: { ok: true, value: { columns, rowCount } } };
+      const timeColumn = columns.find((name) => name === format.timeColumn);
+      const times = timeColumn !== undefined && { counts: countBySecond(read.value, timeColumn) };
+      return { ...format, read: { ok: true, value: { columns, rowCount } }, ...times };
     });
     return { bytes: content.length, sha256: hash.update(content).digest('hex'), tables };
   }

@@ -129,7 +129,11 @@ function toneOf({ result, purpose }: SearchRun): Tone {
   return result === 'failed' ? 'bad' : 'warning';
 }
 
-export function ruleNote({ thresholds }: Capacity): string {
+export function ruleNote({ thresholds, arrivals }: Capacity): string {
   const own = thresholds.length === 0 ? '' : ` It must also meet ${thresholds.join('; ')}.`;
-  return `A rate holds if few requests fail and the target keeps up with every step.${own}`;
+  const spacing =
+    arrivals === 'random'
+      ? 'Arrivals were random.'
+      : 'Arrivals were even; --arrivals random adds the bursts of real users.';
+  return `A rate holds if few requests fail and the target keeps up with every step.${own} ${spacing}`;
 }

@@ -25,6 +25,7 @@ export function factsOf(report: RunReport): readonly Fact[] {
     Started: run.startedAt?.replace('T', ' ').replace(/(\.\d+)?Z$/, ' UTC') ?? null,
     Duration: runTimeText(run),
     Load: run.load ?? null,
+    Arrivals: run.arrivals ?? null,
     Nodes: nodeCount === 0 ? null : formatCount(nodeCount),
     Connections: totals.connections === undefined ? null : connectionsText(totals.connections),
     'Round trip': roundTripMs === undefined ? null : formatMs(roundTripMs),

@@ -15,6 +15,7 @@ import { planLimits } from '../../load/plan/limits.ts';
 import { isSecretName } from '../../load/plan/template/template.ts';
 import { planContentTypes } from './http/access.ts';
 import { badRequest } from './http/errors.ts';
+import { sum } from '../../lib/sum.ts';
 
 /** A plan as a client sent it. */
 export type SubmittedPlan = Pick<PlanSubmission, 'planText' | 'files' | 'passed'>;
@@ -81,16 +82,21 @@ const table = z.strictObject({
   columns: z.array(z.string()).min(1).max(planLimits.columns),
   rowCount: z.int().min(1).max(planLimits.rows),
 });
+const rowsBySecond = z.array(z.int().min(0)).max(planLimits.timestampSeconds);
 const summary = z.strictObject({
   bytes: z.int().min(0).max(planLimits.largeFileBytes),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
   tables: z.array(
-    z.strictObject({
-      format: z.enum(['csv', 'json']),
-      encoding: z.string().nullable(),
-      columns: table.shape.columns.exactOptional(),
-      read: z.strictObject({ ok: z.literal(true), value: table }),
-    }),
+    z
+      .strictObject({
+        format: z.enum(['csv', 'json']),
+        encoding: z.string().nullable(),
+        columns: table.shape.columns.exactOptional(),
+        timeColumn: z.string().exactOptional(),
+        read: z.strictObject({ ok: z.literal(true), value: table }),
+        counts: z.strictObject({ ok: z.literal(true), value: rowsBySecond }).exactOptional(),
+      })
+      .refine(({ read, counts }) => counts === undefined || sum(counts.value) === read.value.rowCount),
   ),
 }) satisfies z.ZodType<FileSummary>;
 

@@ -10,7 +10,7 @@ import {
   type NamedFile,
   normalized,
 } from '../../load/plan/files/plan-files.ts';
-import type { DataFormat, LargeFile } from '../../load/plan/plan.ts';
+import type { LargeFile } from '../../load/plan/plan.ts';
 import { type FilePlace, type FoundFile, type LocalFile, unreadable } from './places.ts';
 import { unlessAborted } from '../../lib/async/deferred.ts';
 
@@ -114,7 +114,7 @@ export class LargeFiles {
     return null;
   }
 
-  async #summarize(found: FoundFile, formats: readonly DataFormat[]): Promise<FileSummary> {
+  async #summarize(found: FoundFile, formats: NamedFile['formats']): Promise<FileSummary> {
     const { signal } = this.#closed;
     const local = await found.fetch(signal);
     return this.#read(found, local, formats, signal).finally(() => local.release());
@@ -124,7 +124,7 @@ export class LargeFiles {
   async #read(
     { name, version }: FoundFile,
     { location }: LocalFile,
-    formats: readonly DataFormat[],
+    formats: NamedFile['formats'],
     signal: AbortSignal,
   ): Promise<FileSummary> {
     const entry = new URL(`../../load/validate/summary-worker${extname(import.meta.url)}`, import.meta.url);

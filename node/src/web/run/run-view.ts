@@ -62,7 +62,7 @@ function Heading(props: RunViewProps): ComponentChild {
   const { progress, report } = run;
   const [isStopping, setStopping] = useState(false);
   const hasEnded = report.run.ended !== null;
-  const canChange = progress.state === 'running' && progress.plannedIterations === undefined;
+  const canChange = progress.state === 'running' && progress.plannedIterations === undefined && !run.load.isFixed;
   // Stopping a draining run helps only if it has more time left than the default `gracefulStop`.
   const isEnding = progress.state === 'draining' && (progress.draining?.remainingMs ?? 0) <= defaultGracefulStopMs;
   const canStop = isStoppable(progress) && !isEnding;

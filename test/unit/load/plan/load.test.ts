@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { describeLoad } from '../../../../node/src/load/plan/describe-load.ts';
 import { changed, planOf, problemsOf } from './a-plan.ts';
+import type { LineCurve } from '../../../../node/src/load/plan/plan.ts';
 
 const withLoad = (load: string): string => changed('{model: concurrent}', load);
 const withoutDuration = (load: string): string => withLoad(load).replace('  duration: 10s\n', '');
 const points = (text: string): unknown =>
-  planOf(text).load.curve?.points.map(({ atMs, value }) => [atMs / 1000, value]);
+  (planOf(text).load.curve as LineCurve | undefined)?.points.map(({ atMs, value }) => [atMs / 1000, value]);
 
 describe('a load that changes over time', () => {
   it('is a ramp of schema 1.0', () => {
@@ -22,7 +23,7 @@ describe('a load that changes over time', () => {
 
   it('is the daily traffic of schema 1.0, with its ratios', () => {
     const text = withLoad('{model: dailytraffic, min: 1, mid: 5, max: 9, cycleDuration: 100s, midSustainRatio: 0.25}');
-    expect(planOf(text).load.curve?.repeats).toBe(true);
+    expect(planOf(text).load.curve).toHaveProperty('repeats', true);
     expect(points(text)).toEqual([
       [0, 1],
       [20, 9],

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { buildLoads } from '../../../../node/src/load/plan/build/build-load.ts';
-import type { Load, Plan } from '../../../../node/src/load/plan/plan.ts';
+import type { LineCurve, Load, Plan } from '../../../../node/src/load/plan/plan.ts';
 
-export type Rate = Extract<Load, { model: 'rps' }>;
+export type Rate = Extract<Load, { model: 'rps' }> & { readonly curve?: LineCurve };
 type Input = Parameters<typeof buildLoads>[0];
 type Written = NonNullable<Input['load']>;
 
@@ -22,13 +22,17 @@ const dayRatios = {
 /** The load of a plan with these fields, which lasts a minute unless its stages say otherwise. */
 export function loadOf(load: Written): Pick<Plan, 'durationMs' | 'workers' | 'load'> {
   const isStages = 'stages' in load && load.stages !== undefined;
-  return buildLoads({ config: isStages ? {} : { duration: 60_000 }, load, scenarios: [{}] } as Input, () => ({}));
+  return buildLoads(
+    { config: isStages ? {} : { duration: 60_000 }, load, scenarios: [{}] } as Input,
+    () => ({}),
+    new Map(),
+  );
 }
 
 export const rateOf = (load: Written): Rate => {
   const built = loadOf(load).load;
   if (built.model !== 'rps') throw new Error('not a rate');
-  return built;
+  return built as Rate;
 };
 
 export const rateStages = (stages: Stage[], start?: number): Rate =>

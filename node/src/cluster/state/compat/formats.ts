@@ -154,6 +154,13 @@ export const laterFormats: readonly LogFormat[] = [
       (command.kind === 'changeJournal' &&
         command.records.some(({ label, state }) => label !== undefined || state === 'asleep')),
   },
+  {
+    number: 27,
+    feature: 'random arrivals, or a load that follows timestamps',
+    isUsedBy: (command) =>
+      command.kind === 'changeLoad' &&
+      [command.terms, ...(command.otherTerms ?? [])].some(({ curve }) => curve?.model === 'timestamps'),
+  },
 ];
 
 /** With more than 10,000 workers, older nodes would give several iterations the same number. */

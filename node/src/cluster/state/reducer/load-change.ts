@@ -1,6 +1,6 @@
 import { withRowCounts } from '../../../load/plan/found-rows.ts';
 import type { Plan, Scenario } from '../../../load/plan/plan.ts';
-import { countsByLoad } from '../../../load/plan/schedules.ts';
+import { countsByLoad, followsTimestamps, schedulesOf } from '../../../load/plan/schedules.ts';
 import { describeChange, maxLoadChanges } from '../../../load/schedule/requested-change.ts';
 import { latestTerms, planWithChanges, termFields, totalConcurrency } from '../../../load/schedule/schedule-tables.ts';
 import type { LoadTerms } from '../../../load/schedule/types.ts';
@@ -78,16 +78,27 @@ export function currentTerms({ plan, tables }: Run): readonly LoadTerms[] {
   return latestTerms(plan, tables);
 }
 
-/** Returns whether the plans differ at most in rates, numbers of users and the duration of the run. */
+/**
+ * Returns whether the plans differ at most in rates, numbers of users and the duration of the run. A run that
+ * follows timestamps takes no other load, so these must then be equal too.
+ */
 export function differInLoadAlone(one: Plan, other: Plan): boolean {
-  return rest(withRowCounts(one)) === rest(withRowCounts(other));
+  const isFixed = [one, other].flatMap(schedulesOf).some(followsTimestamps);
+  if (rest(withRowCounts(one)) !== rest(withRowCounts(other))) return false;
+  return !isFixed || describeChange(one, latestTerms(one, []), latestTerms(other, [])) === null;
 }
 
 function rest(plan: Plan): string {
   const withoutAmount = (owner: Plan | Scenario): object => ({
     ...owner,
     workers: null,
-    load: owner.load && { ...withoutChainedStart(owner.load), ratePerSecond: null, curve: null, changes: null },
+    load: owner.load && {
+      ...withoutChainedStart(owner.load),
+      ratePerSecond: null,
+      curve: null,
+      changes: null,
+      random: 'random' in owner.load,
+    },
   });
   const scenarios = plan.scenarios.map(withoutAmount);
   const ignored = { durationMs: null, fileName: null, shownTarget: null, warnings: null, baselineThresholds: null };

@@ -1,4 +1,4 @@
-import type { LoadCurve } from '../../plan/plan.ts';
+import type { LineCurve } from '../../plan/plan.ts';
 import type { TimeSpan } from '../../result/rates.ts';
 import type { StageReport } from '../../result/schema/report.ts';
 import { valueAt } from '../../schedule/curve.ts';
@@ -38,7 +38,7 @@ function* stagesUnder(
   { curve, ratePerSecond, workers }: LoadTerms,
   time: TimeSpan,
 ): Generator<PlannedStage, undefined, undefined> {
-  if (time.toMs <= time.fromMs) return;
+  if (time.toMs <= time.fromMs || curve?.model === 'timestamps') return;
   const unit = ratePerSecond === null ? 'users' : 'perSecond';
   const amount = ratePerSecond ?? workers!;
   if (curve === undefined) return yield { ...time, planned: { unit, from: amount, to: amount } };
@@ -59,7 +59,7 @@ function* stagesUnder(
 type Line = TimeSpan & { readonly number?: number; readonly target: number };
 
 /** Begins with the cycle that contains `sinceMs`. A curve that does not repeat keeps its last value for ever. */
-function* linesOf({ points, repeats, afterMs = 0 }: LoadCurve, sinceMs: number): Generator<Line, undefined, undefined> {
+function* linesOf({ points, repeats, afterMs = 0 }: LineCurve, sinceMs: number): Generator<Line, undefined, undefined> {
   const last = points.at(-1)!;
   for (let cycle = repeats ? Math.floor((sinceMs - afterMs) / last.atMs) : 0; ; cycle++) {
     const startMs = afterMs + cycle * last.atMs;

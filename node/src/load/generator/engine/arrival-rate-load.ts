@@ -1,6 +1,6 @@
 import type { Load, Plan } from '../../plan/plan.ts';
 import { planOf, type Schedule } from '../../plan/schedules.ts';
-import { arrivalsBefore, arrivalTimeMs } from '../../schedule/arrivals.ts';
+import { arrivalsBefore, arrivalTimeMs, evenly } from '../../schedule/arrivals.ts';
 import { inFlightLimit } from '../in-flight.ts';
 import { concurrencyByTable, concurrencyOf, loadWithChanges, termsAt } from '../../schedule/load-changes.ts';
 import { inFlightShare, OwnArrivals } from '../../schedule/stripes.ts';
@@ -28,6 +28,8 @@ export class ArrivalRateLoad implements LoadModel {
   #tables: readonly ScheduleTable[] = [];
   /** The load with the changes from the tables. */
   #load: Load;
+  /** A second that is busier by chance is no rise, and needs no further connections. */
+  #evenLoad: Load;
   #own: OwnArrivals;
   /** All arrivals below this index are decided or belong to other generators. */
   #index = 0;
@@ -46,6 +48,7 @@ export class ArrivalRateLoad implements LoadModel {
     this.#starter = starter;
     this.#recorder = recorder;
     this.#load = schedule.load;
+    this.#evenLoad = evenly(this.#load);
     this.#own = this.#ownArrivals();
     this.#missedUntilMs = joinedMs;
   }
@@ -55,6 +58,7 @@ export class ArrivalRateLoad implements LoadModel {
     this.#index = Math.max(this.#index, arrivalsBefore(this.#load, this.#decidedMs));
     this.#tables = tables;
     this.#load = loadWithChanges(this.#schedule.load, tables);
+    this.#evenLoad = evenly(this.#load);
     this.#own = this.#ownArrivals();
     this.#maxInFlightUntilMs = -Infinity;
   }
@@ -98,7 +102,7 @@ export class ArrivalRateLoad implements LoadModel {
   }
 
   outlook(runMs: number, seconds: number, { endMs }: TimeLimits): Outlook {
-    const before = (second: number): number => arrivalsBefore(this.#load, Math.min(endMs, runMs + second * 1000));
+    const before = (second: number): number => arrivalsBefore(this.#evenLoad, Math.min(endMs, runMs + second * 1000));
     const startsIn = (second: number): number => this.#own.count(before(second), before(second + 1));
     const peak = Math.max(0, ...Array.from({ length: seconds }, (_, second) => startsIn(second)));
     // A load that begins later has no table yet.

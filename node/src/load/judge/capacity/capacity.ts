@@ -65,6 +65,8 @@ export interface Capacity extends Conclusion, SearchLimits {
   readonly planName: string | null;
   readonly target: string;
   readonly profile?: string;
+  /** How the arrivals of the raised load were spaced. */
+  readonly arrivals: 'even' | 'random';
   /** Present if the plan has several loads. All rates and times of the result are those of the raised load. */
   readonly loads?: {
     readonly raised: string;

@@ -1,5 +1,5 @@
 import { planLimits } from '../limits.ts';
-import type { CurvePoint, LoadCurve, Plan, Scenario } from '../plan.ts';
+import type { CurvePoint, LineCurve, LoadCurve, Plan, Scenario } from '../plan.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import { buildThinkTime } from './build-step.ts';
 import type { Absent } from '../draft/draft.ts';
@@ -8,7 +8,7 @@ import { earliestStartMs, latestEndMs, lengthMsOf } from './load-times.ts';
 export type LoadInput = NonNullable<PlanInput['load']>;
 type InputOf<Model extends LoadInput['model']> = Extract<LoadInput, { model: Model }>;
 
-type Iterations = Pick<Plan['load'], 'iterations' | 'countedTable'>;
+export type Iterations = Pick<Plan['load'], 'iterations' | 'countedTable'>;
 type Built = Pick<Plan, 'workers' | 'load'>;
 
 /** The Rust tool has the same default. */
@@ -18,15 +18,17 @@ const defaultStart = { rps: 0, concurrent: 1 };
 
 /**
  * Builds the parts of a plan, and of each of its scenarios, that say how much load there is, and when. `rowsOf` returns
- * the number that `iterations: rows` stands for in a scenario.
+ * the number that `iterations: rows` stands for in a scenario. `counts` has the rows in each second of any `times`.
  */
 export function buildLoads(
   { config, load, scenarios }: PlanInput,
   rowsOf: (scenario: number) => Iterations,
+  counts: ReadonlyMap<string, readonly number[]>,
 ): Built & { readonly durationMs: number; readonly ofScenarios: readonly Pick<Scenario, 'workers' | 'load'>[] } {
   const timed = { config, load, scenarios };
   const endOf = (input: LoadInput): number => latestEndMs(input, timed) ?? planLimits.durationMs;
-  const durationMs = Math.max(...[load, ...scenarios.map((each) => each.load)].map((each) => (each ? endOf(each) : 0)));
+  const inputs = [load, ...scenarios.map((each) => each.load)].filter((each) => each !== undefined);
+  const durationMs = Math.max(...inputs.map(endOf));
   const build = (input: LoadInput, scenario: number): Built => {
     const startMs = earliestStartMs(input, timed);
     const endMs = startMs + (lengthMsOf(input, timed) ?? Infinity);
@@ -37,6 +39,12 @@ export function buildLoads(
       startMs,
       untilMs: hasOwnEnd ? endMs : undefined,
       rows: () => rowsOf(scenario),
+      curve:
+        input.model === 'timestamps'
+          ? { model: input.model, counts: counts.get(input.times)!, speed: input.speed }
+          : curveOf(input),
+      // Loads with the same seed would have their bursts at the same times.
+      random: { seed: inputs.indexOf(input), lengthMs: (hasOwnEnd ? endMs : durationMs) - startMs },
     });
   };
   const sharing = Math.max(
@@ -63,10 +71,11 @@ interface LoadContext {
   readonly startMs: number;
   readonly untilMs: number | undefined;
   readonly rows: () => Iterations;
+  readonly curve: LoadCurve | null;
+  readonly random: { readonly seed: number; readonly lengthMs: number };
 }
 
-function buildLoad(input: LoadInput, { workers, startMs, untilMs, rows }: LoadContext): Built {
-  const curve = curveOf(input);
+function buildLoad(input: LoadInput, { workers, startMs, untilMs, rows, curve, random }: LoadContext): Built {
   const { afterScenario: scenario, after: delayMs = 0 } = input;
   const after = startMs > 0 && { afterMs: startMs };
   const iterations = 'iterations' in input ? input.iterations : undefined;
@@ -80,7 +89,11 @@ function buildLoad(input: LoadInput, { workers, startMs, untilMs, rows }: LoadCo
   };
   if (input.model !== 'concurrent') {
     const ratePerSecond = curve === null ? (input as InputOf<'rps'>).target! : highestOf(curve);
-    return { workers: input.maxInFlight ?? workers ?? null, load: { model: 'rps', ratePerSecond, ...common } };
+    const spacing = input.arrivals === 'random' && { random };
+    return {
+      workers: input.maxInFlight ?? workers ?? null,
+      load: { model: 'rps', ratePerSecond, ...common, ...spacing },
+    };
   }
   const { iterationsPerUser } = input;
   const users = usersOf(input, workers);
@@ -89,9 +102,11 @@ function buildLoad(input: LoadInput, { workers, startMs, untilMs, rows }: LoadCo
   return { workers: users, load: { model: 'concurrent', ...common, ...perUser, ...(pacing && { pacing }) } };
 }
 
-/** Returns the rate or the number of users over time, or null if it is constant. */
-export function curveOf(load: LoadInput): LoadCurve | null {
+/** Returns the rate or the number of users over time, or null if it is constant or comes from data. */
+export function curveOf(load: LoadInput): LineCurve | null {
   switch (load.model) {
+    case 'timestamps':
+      return null;
     case 'ramp':
       return rampCurve(load);
     case 'dailytraffic':
@@ -102,14 +117,14 @@ export function curveOf(load: LoadInput): LoadCurve | null {
   }
 }
 
-function rampCurve({ min, max, rampDuration }: InputOf<'ramp'>): LoadCurve {
+function rampCurve({ min, max, rampDuration }: InputOf<'ramp'>): LineCurve {
   const points = [{ atMs: 0, value: min, total: 0 }];
   const thirds = [max, max, min];
   for (const [index, value] of thirds.entries()) addLine(points, ((index + 1) / thirds.length) * rampDuration, value);
   return { model: 'ramp', points };
 }
 
-function dailyCurve(load: InputOf<'dailytraffic'>): LoadCurve {
+function dailyCurve(load: InputOf<'dailytraffic'>): LineCurve {
   const { min, mid, max, cycleDuration } = load;
   const points = [{ atMs: 0, value: min, total: 0 }];
   const phases = [
@@ -125,7 +140,7 @@ function dailyCurve(load: InputOf<'dailytraffic'>): LoadCurve {
   return { model: 'dailytraffic', points, repeats: true };
 }
 
-function stagesCurve(stages: NonNullable<InputOf<'rps'>['stages']>, start: number): LoadCurve {
+function stagesCurve(stages: NonNullable<InputOf<'rps'>['stages']>, start: number): LineCurve {
   const points = [{ atMs: 0, value: start, total: 0 }];
   for (const { target, duration } of stages) addLine(points, points.at(-1)!.atMs + duration, target);
   return { model: 'stages', points };
@@ -138,6 +153,10 @@ function addLine(points: CurvePoint[], untilMs: number, value: number): void {
   points.push({ atMs, value, total: last.total + ((last.value + value) * (atMs - last.atMs)) / 2000 });
 }
 
-export function highestOf({ points }: LoadCurve): number {
-  return points.reduce((highest, { value }) => Math.max(highest, value), 0);
+export function highestOf(curve: LoadCurve): number {
+  const values =
+    curve.model === 'timestamps'
+      ? curve.counts.map((count) => count * curve.speed)
+      : curve.points.map(({ value }) => value);
+  return values.reduce((highest, value) => Math.max(highest, value), 0);
 }

@@ -11,13 +11,14 @@ import { withLiteralText } from '../template/literal-text.ts';
 import { variablesIn, variablesReadBy } from '../template/used-variables.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { buildScenarioSteps, buildSteps } from './build-flow.ts';
-import { buildLoads } from './build-load.ts';
+import { buildLoads, type Iterations } from './build-load.ts';
 import { formFields, pairs, textOf, variableValue } from './values.ts';
 import { metricTypeIn } from '../rules/metric-rules.ts';
 import { buildMetrics } from '../schema/metrics.ts';
 import type { UsedSets } from '../rules/plan-variables.ts';
 import { assumedRowCount } from '../found-rows.ts';
 import { allSteps } from '../draft/steps.ts';
+import type { PlanTimestamps } from '../files/read-timestamps.ts';
 
 type ScenarioInput = PlanInput['scenarios'][number];
 
@@ -25,7 +26,12 @@ type ScenarioInput = PlanInput['scenarios'][number];
  * Builds the plan from the schema's output. Unquoted numbers and booleans that are used as text keep their spelling in
  * the document.
  */
-export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanData, usedSets: UsedSets): Plan {
+export function buildPlan(
+  input: PlanInput,
+  document: PlanDocument,
+  data: PlanData & Pick<PlanTimestamps, 'counts'>,
+  usedSets: UsedSets,
+): Plan {
   const { bodies, tables, largeFiles, protos } = data;
   const { config, metadata, standby, setup, teardown, thresholds = [] } = input;
   const httpVersion = String(config.httpVersion);
@@ -40,11 +46,12 @@ export function buildPlan(input: PlanInput, document: PlanDocument, data: PlanDa
       ...(withNextRow.has(name) && { hasFurtherRows: true }),
     };
   });
-  const { durationMs, workers, load, ofScenarios } = buildLoads(input, (scenario) => {
+  const rowsOf = (scenario: number): Iterations => {
     const { table } = iterationSources(input, tables, scenario, usedSets[scenario]!)[0]!;
     const { from, rowCount } = tables.tables[table]!;
     return from === undefined ? { iterations: rowCount } : { iterations: assumedRowCount, countedTable: table };
-  });
+  };
+  const { durationMs, workers, load, ofScenarios } = buildLoads(input, rowsOf, data.counts);
   return {
     version: '1.0',
     metadata: {

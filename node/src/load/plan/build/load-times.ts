@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/sum.ts';
-import type { LoadDraft, PlanDraft } from '../draft/draft.ts';
+import type { Absent, LoadDraft, PlanDraft } from '../draft/draft.ts';
 
 /** The parts of a plan that say when its loads begin and end. */
 export interface TimedPlan extends Pick<PlanDraft, 'config' | 'load'> {
@@ -52,4 +52,10 @@ export function leastLengthMs(load: LoadDraft, plan: TimedPlan): number {
 export function earliestStartMs(load: LoadDraft, plan: TimedPlan): number {
   const running = loadsBefore(load, plan).filter(isOn);
   return (load.after ?? 0) + sumBy(running, (each) => (each.after ?? 0) + leastLengthMs(each, plan));
+}
+
+/** Splits the `times` of a load into a set and its column. Returns null if it has none, or names no column. */
+export function timeColumnOf(load: LoadDraft | Absent): { readonly set: string; readonly column: string } | null {
+  const [, set, column] = /^([^.]+)\.(.+)$/.exec(load?.times?.trim().replace(/^\$\{(.*)\}$/, '$1') ?? '') ?? [];
+  return set === undefined ? null : { set, column: column! };
 }

@@ -7,6 +7,7 @@ import { type NamedFile, noFiles, normalized, type PlanFiles } from './plan-file
 import { namedFiles } from './read-bodies.ts';
 import { formatOf } from './read-tables.ts';
 import { moduleGraphOf } from '../code/read-code.ts';
+import { timeColumnsIn } from './read-timestamps.ts';
 
 /** A quick test that saves parsing most plans. False means that the plan certainly names no file. */
 export const mayNameFiles = (planText: string): boolean =>
@@ -33,13 +34,15 @@ export function filesNamedBy(document: ResolvedDocument, modules: Iterable<strin
     formats: [],
     isPartOfPlan: true,
   }));
+  const { draft } = document;
   const sources = [
-    ...(document.draft.scenarios ?? []).map((scenario) => scenario.dataFile),
-    ...Object.values(document.draft.data ?? {}),
+    ...(draft.scenarios ?? []).map(({ dataFile }) => ({ data: dataFile, timeColumns: [] })),
+    ...Object.entries(draft.data ?? {}).map(([set, data]) => ({ data, timeColumns: timeColumnsIn(draft, set) })),
   ];
-  const tables = sources.flatMap((data) => {
-    const path = data?.path;
-    return typeof path === 'string' && path.trim() !== '' ? [{ path, format: formatOf(data) }] : [];
+  const tables = sources.flatMap(({ data, timeColumns: [timeColumn] }) => {
+    const [path, format] = [data?.path, formatOf(data)];
+    if (typeof path !== 'string' || path.trim() === '') return [];
+    return [{ path, format: format === null || timeColumn === undefined ? format : { ...format, timeColumn } }];
   });
   const sent = namedFiles(document.draft);
   const messages = sent.filter(({ isMessage }) => isMessage).map(({ file }) => file);

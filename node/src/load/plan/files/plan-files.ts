@@ -13,16 +13,27 @@ export type PlanFiles = Readonly<Record<string, string | FileSummary>>;
 /** All that checking a plan needs to know about a large file. */
 export interface FileSummary extends Pick<LargeFile, 'bytes' | 'sha256'> {
   /** The columns and the number of rows, for each data format in which the plan reads the file. */
-  readonly tables: readonly (DataFormat & {
+  readonly tables: readonly (TableReading & {
     readonly read: ParseResult<{ readonly columns: readonly string[]; readonly rowCount: number }>;
+    /** The rows in each second of the `timeColumn`. */
+    readonly counts?: ParseResult<readonly number[]>;
   })[];
 }
+
+/** One way in which a plan reads a data file. */
+export interface TableReading extends DataFormat {
+  /** Present if a load follows the times in this column. */
+  readonly timeColumn?: string;
+}
+
+export const isSameFormat = (one: DataFormat, other: DataFormat): boolean =>
+  one.format === other.format && one.encoding === other.encoding && one.columns?.join() === other.columns?.join();
 
 /** A file that a plan names. */
 export interface NamedFile {
   readonly path: string;
   /** The data formats in which the plan reads the file. Empty if the file is not test data. */
-  readonly formats: readonly DataFormat[];
+  readonly formats: readonly TableReading[];
   /** Present for an included file, a template or code, whose text becomes part of the plan. */
   readonly isPartOfPlan?: true;
   /** Present only for a .proto file. The files that it imports belong to the plan as well. */

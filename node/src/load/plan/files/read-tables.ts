@@ -7,7 +7,7 @@ import { at } from '../raw-values.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { columnsOf, packTable, type Cell, type ReadTable } from './table.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';
-import { type FileSummary, type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
+import { type FileSummary, type GivenFiles, isSameFormat, missingFileAt, normalized } from './plan-files.ts';
 import { readCsv } from './index-table.ts';
 import { readJson } from './read-json.ts';
 import { type PlanDraft, type ScenarioDraft, type DraftedDocument, notAMapping, keysIn } from '../draft/draft.ts';
@@ -167,10 +167,7 @@ function largeTable(
   { tables, position }: FileSummary & { readonly position: number },
   wanted: DataFormat,
 ): ParseResult<DataTable> {
-  const { format, encoding, columns } = wanted;
-  const read = tables.find(
-    (each) => each.format === format && each.encoding === encoding && each.columns?.join() === columns?.join(),
-  )?.read;
+  const read = tables.find((each) => isSameFormat(each, wanted))?.read;
   if (read === undefined) return refused('was not read in this format; run the command again');
   if (!read.ok) return read;
   return { ok: true, value: { name, ...read.value, rows: '', large: { file: position, ...wanted } } };

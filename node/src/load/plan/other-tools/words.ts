@@ -58,6 +58,8 @@ export const ourKeysFor = byWord<readonly string[]>({
 export const ourChoicesFor = byWord<readonly string[]>({
   'constant-vus ramping-vus per-vu-iterations shared-iterations users vus closed': ['concurrent'],
   'constant-arrival-rate ramping-arrival-rate rate open': ['rps'],
+  'replay log trace': ['timestamps'],
+  'uniform constant': ['even'],
   status: ['statusCode'],
   'json hasProperty': ['jsonPath'],
   'contains body': ['bodyContains'],
@@ -67,7 +69,7 @@ export const ourChoicesFor = byWord<readonly string[]>({
   selector: ['css'],
   'circular sequence': ['sequential'],
   queue: ['unique'],
-  shuffle: ['random'],
+  'shuffle poisson exponential': ['random'],
 });
 
 /** The advice for a key that cannot simply be renamed, and the field of a plan that takes its place. */

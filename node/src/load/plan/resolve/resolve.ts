@@ -3,7 +3,7 @@ import type { Plan } from '../plan.ts';
 import { fieldOf, type Finding, type Path } from '../problems.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { Expander } from './expand.ts';
-import { isContainer, isMapping } from './fields.ts';
+import { type Container, isContainer, isMapping } from './fields.ts';
 import { FigureFiller } from './figures.ts';
 import { fieldSeenFrom, type Origin, Origins, placedAt } from './origins.ts';
 import { withoutLocalNames, withWrittenNames } from './parameters.ts';
@@ -12,6 +12,7 @@ import { TextFiles } from './text-files.ts';
 import type { PlanDraft, DraftedDocument } from '../draft/draft.ts';
 import { draftOf } from '../draft/read-draft.ts';
 import { distinctWarnings } from '../warning.ts';
+import { valueAt } from '../raw-values.ts';
 
 /**
  * A plan as if its author had written everything out: with the values of its profile, the steps and bodies of other
@@ -57,6 +58,12 @@ export class ResolvedDocument implements DraftedDocument {
     this.#figures = new FigureFiller(this, this.#expander.early, this.#expander.arguments, columns);
     this.#figures.fill();
     this.draft = draftOf(this.value);
+  }
+
+  /** Sets keys whose values follow from the plan's data. The mappings that get them must exist. */
+  fillIn(keys: readonly { readonly path: Path; readonly value: string }[]): void {
+    for (const { path, value } of keys) (valueAt(this.value, path.slice(0, -1)) as Container)[path.at(-1)!] = value;
+    if (keys.length > 0) this.draft = draftOf(this.value);
   }
 
   /** Adds the findings of profiles and figures to those of the resolved plan, and places all where they were written. */

@@ -34,8 +34,8 @@ function orderProblem(name: string, load: LoadDraft, plan: PlanDraft): string | 
     const names = quoted([load, ...before].map((each) => each.afterScenario!));
     return `the loads wait for each other (${names.join(' after ')}); remove afterScenario from the load that should begin`;
   }
-  // A duration that is not valid has its own message.
-  if (nearest.duration === null || leastLengthMs(nearest, plan) < Infinity) return null;
+  // A duration or times that are not valid have their own message.
+  if (nearest.duration === null || nearest.times !== undefined || leastLengthMs(nearest, plan) < Infinity) return null;
   return `the load of "${clip(name)}" lasts until the end of the run, so this load would never begin; give that load a duration`;
 }
 

@@ -2,14 +2,15 @@ import { clipWord, clip } from '../../../lib/text/clip.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { planLimits } from '../limits.ts';
 import { type Finding, atKey, didYouMean } from '../problems.ts';
-import { scenarioSteps, withInnerSteps, stepsAt } from '../draft/steps.ts';
+import { allSteps, scenarioSteps, withInnerSteps, stepsAt } from '../draft/steps.ts';
 import { isIdentifier } from '../template/expression-text.ts';
 import type { PlanVariables, UsedSets } from './plan-variables.ts';
 import type { PlanDraft, ScenarioDraft } from '../draft/draft.ts';
 import { loadsIn } from './load-rules.ts';
 import { settersIn } from './step-variables.ts';
+import { timeColumnOf } from '../build/load-times.ts';
 
-/** Checks the names of the data sets, their `from`, and `iterations: rows`. */
+/** Checks the names of the data sets, their `from`, and the loads that take each row once. */
 export function dataFindings(
   plan: PlanDraft,
   data: PlanTables,
@@ -22,7 +23,12 @@ export function dataFindings(
     const problem = setNameProblem(name, names);
     return problem === null ? [] : [atKey(['data', name], `"${clipWord(name)}" ${problem}`)];
   });
-  return [...ofNames, ...fromFindings(plan, data), ...rowFindings(plan, data, setsOfScenario)];
+  return [
+    ...ofNames,
+    ...fromFindings(plan, data),
+    ...rowFindings(plan, data, setsOfScenario),
+    ...timestampFindings(plan, data, setsOfScenario),
+  ];
 }
 
 function fromFindings(plan: PlanDraft, { sets, tables }: PlanTables): readonly Finding[] {
@@ -81,6 +87,30 @@ function rowFindings(plan: PlanDraft, data: PlanTables, setsOfScenario: UsedSets
     return !source.isSet && steps.some(({ step }) => step.cache !== undefined)
       ? refuse('cannot use each row once, because a user with a cached step keeps its row; remove "cache"')
       : [];
+  });
+}
+
+/** Checks that each iteration of a load with `times` gets the row whose time has started it. */
+function timestampFindings(plan: PlanDraft, { sets }: PlanTables, setsOfScenario: UsedSets): readonly Finding[] {
+  return loadsIn(plan).flatMap(({ load, owner }): readonly Finding[] => {
+    const position = sets.findIndex(({ name }) => name === timeColumnOf(load)?.set);
+    if (position < 0) return [];
+    const { name, isPerUser, written } = sets[position]!;
+    const isShared = plan.scenarios?.some(
+      (each, at) => (each.load ?? plan.load) !== load && setsOfScenario[at]!.includes(position),
+    );
+    const obstacles = [
+      isPerUser && 'the set has "per: user"; remove that key',
+      written?.strategy === 'random' && 'the set has "strategy: random"; remove that key',
+      allSteps(plan).some(({ step }) => step.nextRow === name) && '"nextRow" takes further rows; remove that step',
+      isShared === true && 'another load takes rows of the same set; give each load its own set',
+    ];
+    return obstacles
+      .filter((obstacle) => obstacle !== false)
+      .map((obstacle) => ({
+        path: [...owner, 'load', 'times'],
+        message: `cannot send each row at its time, because ${obstacle}`,
+      }));
   });
 }
 

@@ -66,7 +66,7 @@ function sharingFindings(plan: PlanDraft): readonly Finding[] {
   return [...unused.map((path) => atKey(path, message)), ...weights];
 }
 
-const lengthKeys = ['duration', 'stages', 'iterations', 'iterationsPerUser'] as const;
+const lengthKeys = ['duration', 'stages', 'times', 'iterations', 'iterationsPerUser'] as const;
 
 function endlessFindings(config: PlanDraft['config'], loads: readonly PlacedLoad[]): readonly Finding[] {
   const allEnd = loads.length > 0 && loads.every(({ load }) => lengthKeys.some((key) => load[key] !== undefined));

@@ -10,6 +10,7 @@ import { TemplateChecker } from './step-templates.ts';
 import { checkSteps, settersIn, type Setter } from './step-variables.ts';
 import { metricTypeIn } from './metric-rules.ts';
 import type { PlanDraft, ScenarioDraft } from '../draft/draft.ts';
+import { timeColumnOf } from '../build/load-times.ts';
 
 /** The positions of the sets that each scenario uses, also through general headers, `auth` and `pacing`. */
 export type UsedSets = readonly (readonly number[])[];
@@ -71,8 +72,10 @@ export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariable
   };
   const ofHeaders = checkGeneral(customHeaderTemplates(plan.config));
   const ofAuth = checkGeneral(textsIn(plan.config?.auth, ['config', 'auth']));
-  const setsOfScenario = scenarios.map(({ sets, hasAuth }) => {
-    const used = new Set([...sets, ...ofHeaders, ...(hasAuth ? [] : ofAuth)]);
+  const setsOfScenario = scenarios.map(({ sets, hasAuth }, index) => {
+    // Each iteration takes the row whose time has started it, even if it reads no column.
+    const followed = timeColumnOf(plan.scenarios![index]!.load ?? plan.load)?.set;
+    const used = new Set([followed, ...sets, ...ofHeaders, ...(hasAuth ? [] : ofAuth)]);
     return data.sets.flatMap(({ name }, position) => (used.has(name) ? [position] : []));
   });
   return {

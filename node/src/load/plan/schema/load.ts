@@ -64,6 +64,14 @@ const anyLoad = {
 const workers = { min: 1, max: planLimits.workers };
 
 const anyRate = {
+  arrivals: z
+    .enum(['even', 'random'])
+    .meta({
+      title: 'one of even, random',
+      description:
+        'How iterations are spaced. `even` (the default): at equal distances. `random`: independently, like real users, and with the same pattern in every run.',
+    })
+    .optional(),
   maxInFlight: wholeNumber(
     'Maximum iterations in flight, across the cluster (default: five times the peak rate, at least 100, plus room for the pauses).',
     workers,
@@ -157,6 +165,25 @@ export const loadSchema = z
         ...anyRate,
       })
       .meta({ description: 'Like `rps`, with a rate that follows the hours of a day.' }),
+    z
+      .strictObject({
+        model: z.literal('timestamps'),
+        times: z.string().meta({
+          title: 'a set and its column, such as log.time',
+          description: 'The time of each row, in ascending order: seconds, a Unix time, or ISO 8601.',
+        }),
+        speed: z
+          .number()
+          .min(planLimits.speedMin)
+          .max(planLimits.speed)
+          .meta({
+            title: `a number from ${planLimits.speedMin} to ${planLimits.speed}`,
+            description: 'With 3, the rows come at three times their rate, in a third of their time.',
+          })
+          .default(1),
+        ...anyRate,
+      })
+      .meta({ description: 'Starts one iteration for each row of a data set, in the second of its timestamp.' }),
   ])
   .meta({ title: 'a mapping with a model', description: 'How iterations are started.', mask: 'prose' });
 

@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { optionalSince } from './log-format.ts';
+import { optionalSince, since } from './log-format.ts';
 
 /**
  * A rate or a number of users that changes with the run time. It follows straight lines from point to point, and keeps
  * the value of the last point after it.
  */
-export const loadCurve = z.strictObject({
+const lineCurve = z.strictObject({
   /** The model as the plan names it. */
   model: z.enum(['ramp', 'dailytraffic', 'stages']),
   /**
@@ -18,6 +18,18 @@ export const loadCurve = z.strictObject({
   /** The run time from which the times of the points count. */
   afterMs: optionalSince(24, z.number()),
 });
+
+/** A rate that is constant within each second of a data set, and 0 after the last. Iteration n belongs to row n. */
+const timestampCurve = z.strictObject({
+  model: z.literal('timestamps'),
+  /** The rows in each second of the data. */
+  counts: z.array(z.number()).min(1),
+  /** The seconds of the data that pass in one second of the run. */
+  speed: z.number().positive(),
+  afterMs: lineCurve.shape.afterMs,
+});
+
+export const loadCurve = z.discriminatedUnion('model', [lineCurve, since(27, timestampCurve)]);
 
 /**
  * A time that is uniformly distributed in [minMs, maxMs]. If an `expression` in CEL computes it instead, the two
@@ -56,5 +68,14 @@ export const load = z.discriminatedUnion('model', [
     /** The time from the start of a user's iteration to the start of its next one. */
     pacing: optionalSince(24, pause),
   }),
-  z.strictObject({ model: z.literal('rps'), ratePerSecond: z.number().positive(), ...anyLoad }),
+  z.strictObject({
+    model: z.literal('rps'),
+    ratePerSecond: z.number().positive(),
+    ...anyLoad,
+    /**
+     * Absent for even arrivals. After `lengthMs`, as many have come as with even arrivals. It is the length in the
+     * plan, and stays when the duration changes in mid-run, because the arrivals so far depend on it.
+     */
+    random: optionalSince(27, z.strictObject({ seed: z.number(), lengthMs: z.number() })),
+  }),
 ]);

@@ -34,6 +34,8 @@ const run = object({
   plannedIterations: optional(amount),
   /** The load of the plan in words, such as "ramp from 10 to 200 iterations/s". */
   load: optional(text),
+  /** How the arrivals of its rates were spaced. Omitted if all loads have users, and up to 0.7.0, where they were even. */
+  arrivals: optional(openEnum<'even' | 'random' | 'mixed'>()),
   /** The base URL of the plan, without credentials. */
   target: optional(text),
   /** `config.traceUrl` of the plan. */

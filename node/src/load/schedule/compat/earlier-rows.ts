@@ -1,7 +1,8 @@
 import { sumBy } from '../../../lib/sum.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
-import { drawScenario, hash, isOpenEnded } from '../choose-scenario.ts';
+import { drawScenario, isOpenEnded } from '../choose-scenario.ts';
+import { hash } from '../hash.ts';
 import { concurrencyOf, termsAt } from '../load-changes.ts';
 import { keepsRows } from '../row-sources.ts';
 import type { StripeTable } from '../types.ts';

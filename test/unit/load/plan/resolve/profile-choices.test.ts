@@ -7,6 +7,7 @@ import { parsePlan } from '../../../../../node/src/load/plan/parse.ts';
 import { maskPlan } from '../../../../../node/src/load/secrets/mask-plan.ts';
 import { runAgainst } from '../../generator/simulated-site.ts';
 import { planOf, problemsOf } from '../a-plan.ts';
+import type { LineCurve } from '../../../../../node/src/load/plan/plan.ts';
 
 const head = "version: '1.0'\nconfig: { baseUrl: 'http://shop.example', duration: 1m }\n";
 const steps = 'steps: [{ request: { method: GET, path: / } }]';
@@ -20,7 +21,7 @@ profiles:
 load: { model: rps, stages: '\${ramp}' }
 scenarios: [{ name: a, steps: [{ request: { method: GET, path: '/\${site.zip}' }, thinkTime: '\${site.pause}' }] }]
 `;
-  const ratesOf = (each: string) => planOf(each).load.curve!.points.map(({ value }) => value);
+  const ratesOf = (each: string) => (planOf(each).load.curve as LineCurve).points.map(({ value }) => value);
   const withRamp = (value: string) => applyOverrides(text, { var: [['ramp', value]] }).text;
 
   test('let a profile or an option choose the stages', () => {

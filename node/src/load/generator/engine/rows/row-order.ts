@@ -1,6 +1,7 @@
 import { hasLastingUsers } from '../../../plan/flow.ts';
 import type { Schedule } from '../../../plan/schedules.ts';
-import { hash, isOpenEnded, type ScenarioDealer } from '../../../schedule/choose-scenario.ts';
+import { isOpenEnded, type ScenarioDealer } from '../../../schedule/choose-scenario.ts';
+import { hash } from '../../../schedule/hash.ts';
 import type { IterationOfUser } from '../../../schedule/compat/earlier-rows.ts';
 import { concurrencyOf, termsAt } from '../../../schedule/load-changes.ts';
 import { RowCursor, type UserShare } from '../../../schedule/row-cursor.ts';

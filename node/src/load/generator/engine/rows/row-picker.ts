@@ -1,6 +1,7 @@
 import type { Plan } from '../../../plan/plan.ts';
 import type { Schedule } from '../../../plan/schedules.ts';
-import { hash, type ScenarioDealer } from '../../../schedule/choose-scenario.ts';
+import { type ScenarioDealer } from '../../../schedule/choose-scenario.ts';
+import { hash } from '../../../schedule/hash.ts';
 import { type IterationOfUser, type RowChooser, rowChoosers } from '../../../schedule/compat/earlier-rows.ts';
 import { reservedRows, type RowSource } from '../../../schedule/row-sources.ts';
 import type { ScheduleTable } from '../../../schedule/types.ts';

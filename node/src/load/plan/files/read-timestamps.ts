@@ -1,0 +1,90 @@
+import { clip } from '../../../lib/text/clip.ts';
+import { formatDurationMs, type ParseResult, refused } from '../../../lib/text/units.ts';
+import { timeColumnOf } from '../build/load-times.ts';
+import type { LoadDraft, PlanDraft } from '../draft/draft.ts';
+import { planLimits } from '../limits.ts';
+import { didYouMean, type Finding, type Path } from '../problems.ts';
+import { loadsIn } from '../rules/load-rules.ts';
+import { fileAt, type FileSummary, isSameFormat, type PlanFiles } from './plan-files.ts';
+import type { PlanTables } from './read-tables.ts';
+import { countBySecond } from './row-times.ts';
+import { TableRows, variableName } from './table.ts';
+
+/** What the loads with `model: timestamps` take from their data. */
+export interface PlanTimestamps {
+  /** The rows in each second, by the `times` of the load. */
+  readonly counts: ReadonlyMap<string, readonly number[]>;
+  /** The `duration` of each load that ends with its data. */
+  readonly durations: readonly { readonly path: Path; readonly value: string }[];
+  readonly findings: readonly Finding[];
+}
+
+/** Lists the columns of a set whose times any load follows. */
+export const timeColumnsIn = (plan: PlanDraft, set: string): readonly string[] =>
+  loadsIn(plan).flatMap(({ load }) => {
+    const named = timeColumnOf(load);
+    return named?.set === set ? [variableName(named.column)] : [];
+  });
+
+/** Reads the times that the loads of a plan follow. The plan must have its figures. Never throws. */
+export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFiles): PlanTimestamps {
+  const counts = new Map<string, readonly number[]>();
+  const durations: PlanTimestamps['durations'][number][] = [];
+  const findings: Finding[] = [];
+  for (const { load, owner } of loadsIn(plan)) {
+    if (load.model !== 'timestamps' || load.times == null) continue;
+    const at = (key: string): Path => [...owner, 'load', key];
+    const read = countsOf(load, data, files);
+    if (read?.ok === false) findings.push({ path: at('times'), message: read.message });
+    const { speed = 1, duration = Infinity } = load;
+    // The schema reports a wrong speed or duration.
+    if (!read?.ok || speed === null || !(speed >= planLimits.speedMin) || duration === null) continue;
+    counts.set(load.times, read.value);
+    const lengthMs = Math.ceil((read.value.length * 1_000) / speed);
+    const message = speedProblem(read.value, speed, Math.min(duration, lengthMs));
+    if (message !== null) findings.push({ path: at('speed'), message });
+    else if (lengthMs < duration) durations.push({ path: at('duration'), value: `${lengthMs}ms` });
+  }
+  return { counts, durations, findings };
+}
+
+/** Returns null if the set cannot be read, which has its own finding. */
+function countsOf(
+  load: LoadDraft,
+  { sets, tables }: PlanTables,
+  files: PlanFiles,
+): ParseResult<readonly number[]> | null {
+  const named = timeColumnOf(load);
+  if (named === null) return refused('expected a set under "data" and its column of times, such as log.time');
+  const set = sets.find(({ name }) => name === named.set);
+  if (set === undefined) {
+    const names = sets.map(({ name }) => name);
+    return refused(`there is no set "${clip(named.set)}"; ${didYouMean(named.set, names) ?? 'add it under "data"'}`);
+  }
+  if (set.table === null) return null;
+  const table = tables[set.table]!;
+  const column = variableName(named.column);
+  if (table.from !== undefined)
+    return refused('cannot follow a set with "from", because the times must be known before the run; use a file');
+  if (!table.columns.includes(column))
+    return refused(
+      `${table.name} has no column "${clip(named.column)}"; ${didYouMean(column, table.columns) ?? 'check its first row'}`,
+    );
+  const { large, columns, rowCount, name } = table;
+  let read: ParseResult<readonly number[]> | undefined;
+  if (large === undefined) {
+    const rows = new TableRows(table);
+    read = countBySecond({ columns, rowCount, row: (index) => rows.row(index) }, column);
+  } else {
+    const summaries = (fileAt(files, name) as FileSummary).tables;
+    read = summaries.find((each) => each.timeColumn === column && isSameFormat(each, large))?.counts;
+  }
+  return read?.ok ? read : refused(`in ${name}, ${read?.message ?? 'the times were not read; run the command again'}`);
+}
+
+function speedProblem(counts: readonly number[], speed: number, lengthMs: number): string | null {
+  const { ratePerSecond, durationMs } = planLimits;
+  if (counts.some((count) => count * speed > ratePerSecond))
+    return `would start more than ${ratePerSecond} iterations a second; lower it`;
+  return lengthMs > durationMs ? `would make the load longer than ${formatDurationMs(durationMs)}; raise it` : null;
+}

@@ -1,0 +1,47 @@
+import { type ParseResult, refused } from '../../../lib/text/units.ts';
+import { planLimits } from '../limits.ts';
+import type { IndexedTable } from './table.ts';
+
+const timeSyntax = 'seconds such as 12.5, a Unix time, or a time such as 2026-03-01T09:30:15Z or 09:30:15';
+
+/**
+ * Counts the rows in each second of a column of times, from the second of the first row to that of the last. The table
+ * must have the column. A refusal names the row but not its value, since any may be a password.
+ */
+export function countBySecond(table: IndexedTable, column: string): ParseResult<readonly number[]> {
+  const position = table.columns.indexOf(column);
+  const counts: number[] = [];
+  let first: number | undefined;
+  for (let row = 0; row < table.rowCount; row++) {
+    const second = secondOf(table.row(row)[position]!.text.trim());
+    if (second === null) return refused(`row ${row + 1} below any header has no valid time; write ${timeSyntax}`);
+    const at = second - (first ??= second);
+    if (at < counts.length - 1)
+      return refused(`row ${row + 1} is earlier than the row before it; sort the rows by time, oldest first`);
+    if (at >= planLimits.timestampSeconds)
+      return refused(
+        `row ${row + 1} is ${planLimits.timestampSeconds / 3_600} hours or more after the first; take a shorter part of the data, and check that numbers are seconds`,
+      );
+    while (counts.length <= at) counts.push(0);
+    counts[at]!++;
+  }
+  return { ok: true, value: counts };
+}
+
+/** Unix times have ten digits, or three, six or nine more in finer units. Spreadsheets may write a decimal comma. */
+const numeric = /^(?:(\d{1,10})|(\d{10})(?:\d{3}){1,3})(?:[.,]\d+)?$/;
+const dateAndTime =
+  /^(?:(\d{4})[-/](\d\d)[-/](\d\d)[T ])?([01]?\d|2[0-3]):([0-5]\d):([0-5]\d)(?:[.,]\d+)? ?(?:Z|UTC|GMT)?(?:([+-])(\d\d):?(\d\d)?)?$/i;
+
+/** Only the distances between times matter, so a time without a zone counts as UTC. */
+function secondOf(text: string): number | null {
+  const number = numeric.exec(text);
+  if (number !== null) return Number(number[1] ?? number[2]);
+  const [whole, year = 1970, month = 1, day = 1, hour, minute, second, sign, zoneHours = 0, zoneMinutes = 0] =
+    dateAndTime.exec(text) ?? [];
+  if (whole === undefined) return null;
+  const date = new Date(Date.UTC(+year, +month - 1, +day, +hour!, +minute!, +second!));
+  // JavaScript would turn 30 February into a day in March.
+  if (date.getUTCMonth() !== +month - 1) return null;
+  return date.getTime() / 1_000 - (sign === '-' ? -60 : 60) * (+zoneHours * 60 + +zoneMinutes);
+}
