@@ -11,7 +11,7 @@ export function describeAssertion(assertion: Assertion): string {
 function describeCheck(assertion: Assertion): string {
   switch (assertion.type) {
     case 'statusCode':
-      return `the status is ${describeStatus(assertion.expected)}`;
+      return `the status is ${describeStatus(assertion.expected)}${assertion.logged === undefined ? '' : ', or the logged 3xx or 4xx'}`;
     case 'responseTime':
       return `the response takes at most ${formatDurationMs(assertion.maxMs)}`;
     case 'jsonPath':

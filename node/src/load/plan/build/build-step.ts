@@ -82,6 +82,10 @@ function buildAssertion(
   document: PlanDocument,
 ): Assertion {
   if (input.type === 'responseTime') return { type: 'responseTime', maxMs: input.max };
+  if (input.type === 'statusCode') {
+    const { logged, ...rest } = input;
+    return logged === undefined ? rest : { ...rest, logged };
+  }
   if (input.type !== 'jsonPath' && input.type !== 'xpath' && input.type !== 'headerExists') return input;
   const { expected } = input;
   const isAny = expected === undefined || expected === '*';

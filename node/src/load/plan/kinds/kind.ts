@@ -21,7 +21,7 @@ export type BodySpec = Pick<StoredStep, 'body' | 'bodyBytes' | 'content'>;
 export type TargetSpec = Pick<StoredStep, 'path' | 'queryParams' | 'headers' | 'withoutHeaders'>;
 /** A message. `binary` is present if it is a file, or the bytes that `body` has in base64. */
 export type MessageSpec = BodySpec & Pick<StoredStep, 'binary'>;
-export type RequestSpec = Pick<StoredStep, 'method'> & TargetSpec & BodySpec;
+export type RequestSpec = Pick<StoredStep, 'method' | 'rawPath'> & TargetSpec & BodySpec;
 
 export const noBody: BodySpec = { body: null, bodyBytes: null };
 

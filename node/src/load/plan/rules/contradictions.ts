@@ -29,6 +29,7 @@ function remedyFor(one: AssertionDraft, other: AssertionDraft): string | null {
   if (one.type === 'jsonPath' || one.type === 'xpath')
     return pathOf(one) === pathOf(other) && !canBothEqual(one.expected, other.expected) ? 'remove one' : null;
   if (one.type !== 'statusCode' || other.type !== 'statusCode') return null;
+  if ((one.logged ?? other.logged) !== undefined) return null;
   if (one.expected == null || other.expected == null || canBothAccept(one.expected, other.expected)) return null;
   const accepted = `${describeStatus(one.expected)}, ${describeStatus(other.expected)}`;
   return `to accept either status, write a single assertion with expected: [${accepted}]`;

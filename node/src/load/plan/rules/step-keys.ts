@@ -115,7 +115,9 @@ function controlFindings({ step, path }: PlacedStep): readonly Finding[] {
 /** Finds expected statuses that the protocol of the step does not have. */
 function statusFindings({ step, path }: PlacedStep): readonly Finding[] {
   const [kind = 'request'] = kindsIn(step);
-  return (step.assertions ?? []).flatMap(({ type, expected }, index): readonly Finding[] => {
+  return (step.assertions ?? []).flatMap(({ type, expected, logged }, index): readonly Finding[] => {
+    if (logged !== undefined && kind !== 'request')
+      return [atKey([...path, 'assertions', index, 'logged'], 'works only in a step with "request"; remove it')];
     const message = type === 'statusCode' && expected != null ? syntaxes[kind].statusProblem(expected) : null;
     return message === null ? [] : [{ path: [...path, 'assertions', index, 'expected'], message }];
   });

@@ -203,7 +203,7 @@ function templatesOf({ step, path }: PlacedStep): readonly PlacedTemplate[] {
       ),
       ...marked(textsAt(value, place, ['regex']), { isRegex: true, lenient: 'regex' }),
       ...marked(textsAt(value, place, ['text']), { lenient: 'text' }),
-      ...textsAt(value, place, ['expected']),
+      ...textsAt(value, place, ['expected', 'logged']),
     ]),
   ];
 }

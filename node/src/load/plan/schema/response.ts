@@ -133,6 +133,10 @@ export const assertionSchema = z
             'The expected status, or several: `2xx`, `200-299`, `*` for any, or a list of these. For `grpc`, names such as `NOT_FOUND`.',
           mask: 'expected',
         }),
+      logged: plainText(
+        'text such as "${log.status}"',
+        'The status that this request had in an access log. If it is from 300 to 499, it passes too. Template.',
+      ).optional(),
       ...negatable,
     }),
     z.strictObject({

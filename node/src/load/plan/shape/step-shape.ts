@@ -26,7 +26,12 @@ const onPath = {
 
 /** Texts other than the names of headers are templates (for `regex`, see `scanRegexTemplate`). */
 const assertion = z.discriminatedUnion('type', [
-  z.strictObject({ type: z.literal('statusCode'), expected: expectedStatus, ...negatable }),
+  z.strictObject({
+    type: z.literal('statusCode'),
+    expected: expectedStatus,
+    logged: optionalSince(27, z.string()),
+    ...negatable,
+  }),
   z.strictObject({ type: z.literal('responseTime'), maxMs: z.number(), ...negatable }),
   // Without `expected`, the path or the header only has to exist.
   z.strictObject({ type: z.literal('jsonPath'), ...onPath, ...negatable }),
@@ -104,6 +109,7 @@ export const step = z.strictObject({
   method: z.string(),
   /** A template. Either relative to baseUrl or a complete http(s) URL. */
   path: z.string(),
+  rawPath: optionalSince(27, z.literal(true)),
   /** Values are templates, percent-encoded after substitution. */
   queryParams: fields,
   /** Values are templates. */

@@ -214,6 +214,7 @@ function assertionTemplates(assertion: Assertion): readonly Template[] {
     case 'headerExists':
       return [partsOf(assertion.expected ?? '')];
     case 'statusCode':
+      return assertion.logged === undefined ? [] : [partsOf(assertion.logged)];
     case 'responseTime':
     case 'expression':
       return [];

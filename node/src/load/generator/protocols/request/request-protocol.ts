@@ -72,7 +72,9 @@ export class RequestProtocol implements Protocol {
       ]),
     };
     const template = new RequestTemplate(this.#plan, step, parseOptions, (url, dynamic) => client.origin(url, dynamic));
-    const isAboutRedirect = extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
+    const isLogged = step.assertions.some((each) => 'logged' in each);
+    const isAboutRedirect =
+      isLogged || extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
     const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
     const resendsAfter417 = !checker.expects(417);
     const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects, resendsAfter417 });

@@ -1,5 +1,6 @@
 import { convertInPieces, spend } from '../../../plan/expression/budget.ts';
 import { parseTemplate } from '../../../plan/template/template.ts';
+import { isSendablePath, rawPathBytes } from '../../../plan/values/raw-path.ts';
 import type { Origin, OriginOf } from '../../http/origin.ts';
 import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { checkLength, isStatic, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
@@ -16,8 +17,8 @@ export interface Target {
 }
 
 /**
- * Compiles the path of a step: either joined to baseUrl by exactly one slash, or a complete URL. The query parameters
- * follow, percent-encoded.
+ * Compiles the path of a step: either joined to baseUrl by exactly one slash, or a complete URL. A raw path is
+ * always appended to baseUrl. The query parameters follow, percent-encoded.
  */
 export function compileTarget(baseUrl: string, step: RequestSpec, originOf: OriginOf): Target {
   const path = parseTemplate(step.path);
@@ -35,6 +36,11 @@ export function compileTarget(baseUrl: string, step: RequestSpec, originOf: Orig
       const text = renderWith(variables, path);
       const queryText = text === null ? null : renderQuery(variables, query, text.includes('?'));
       if (text === null || queryText === null) return null;
+      if (step.rawPath) {
+        const bytes = rawPathBytes(text);
+        if (isSendablePath(bytes)) return { origin: baseOrigin, path: basePath + bytes + queryText };
+        return variables && variables.refuse(path, 'does not begin with "/", or has a space or a control character');
+      }
       if (!isWholeUrl(text)) {
         return { origin: baseOrigin, path: encodePath(`${basePath}/${text.replace(/^\/+/, '')}${queryText}`) };
       }

@@ -43,7 +43,8 @@ export class ResponseJudge {
     const { checker, reading } = this.#step;
     const { keptBytes = 0, status } = response;
     const { background } = this.#host;
-    if (reading === null || background === null || checker.failureOf(status, 0) !== null) return false;
+    if (reading === null || background === null) return false;
+    if (checker.failureOf(status, 0, this.#context.variables) !== null) return false;
     if (reading.cost.wouldBlock(keptBytes)) return background.prepare(reading.cost.expectedUs(keptBytes));
     return reading.cost.isUncertain(keptBytes) && background.isAvailable;
   }
@@ -69,7 +70,7 @@ export class ResponseJudge {
     const { cache, checker, extractor, records, repeat, resources, timings } = this.#step;
     const { variables } = this.#context;
     timings?.record(this.#context, response);
-    const byStatus = checker.failureOf(response.status, 0);
+    const byStatus = checker.failureOf(response.status, 0, variables);
     if (byStatus !== null) this.#noteFailure(response);
     if (checker.isEmpty && extractor.isEmpty && (cache ?? repeat ?? records ?? resources) === null) return byStatus;
     const view = new ResponseView(response, responseMs, variables, chain);

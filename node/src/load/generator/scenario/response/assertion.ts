@@ -15,7 +15,7 @@ import { compileJsonSearch } from './json-search.ts';
 import { compileRegexTemplate } from './regex.ts';
 import type { ResponseView } from './response-view.ts';
 import { compileXPath } from './xpath.ts';
-import { isStatic } from '../values/variables.ts';
+import { isStatic, type Variables } from '../values/variables.ts';
 import { hasMatch } from '../../../../lib/text/regex-search.ts';
 import { wantedSeparator } from '../../../plan/describe-assertion.ts';
 
@@ -58,13 +58,27 @@ export function compileAssertion(assertion: Assertion, binding: Binding = 'respo
   };
 }
 
+/** Without the variables of an iteration, it accepts only the statuses that pass in every iteration. */
+export type StatusTest = (status: number, variables?: Variables) => boolean;
+
+export function compileStatusTest({ expected, logged }: Extract<Assertion, { type: 'statusCode' }>): StatusTest {
+  if (logged === undefined) return (status) => acceptsStatus(expected, status);
+  const template = parseTemplate(logged);
+  // A server error is a failure even if production had it too.
+  return (status, variables) =>
+    acceptsStatus(expected, status) ||
+    (status >= 300 && status < 500 && Number(variables?.render(template)) === status);
+}
+
 function compileCheck(assertion: Assertion, binding: Binding): Check {
   switch (assertion.type) {
-    case 'statusCode':
+    case 'statusCode': {
+      const accepts = compileStatusTest(assertion);
       return {
-        holds: ({ response }) => acceptsStatus(assertion.expected, response.status),
+        holds: ({ response, variables }) => accepts(response.status, variables),
         found: ({ response }) => `status ${describeStatus(response.status)}`,
       };
+    }
     case 'responseTime':
       return {
         holds: ({ responseMs }) => responseMs <= assertion.maxMs,

@@ -1,14 +1,14 @@
 import { withWorkLimit } from '../../../../lib/work-limit.ts';
 import type { Step } from '../../../plan/plan.ts';
-import { acceptsStatus, type ExpectedStatus } from '../../../plan/values/statuses.ts';
 import type { ErrorCategory, StepMeasurements } from '../../../measure/measurements.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
-import { compileAssertion, type CompiledAssertion } from './assertion.ts';
+import { compileAssertion, type CompiledAssertion, compileStatusTest, type StatusTest } from './assertion.ts';
 import type { ResponseView } from './response-view.ts';
 import { kindOf, bindingOf } from '../../../plan/kinds/kinds.ts';
 import type { StatusCodes } from '../../../plan/error-categories.ts';
 import { readerKeys } from '../../../measure/readers.ts';
 import type { Stopwatch } from '../reading/reading-cost.ts';
+import type { Variables } from '../values/variables.ts';
 
 const none: readonly number[] = [];
 
@@ -18,7 +18,7 @@ export class ResponseChecker {
   /** The names of the headers that the assertions look at. */
   readonly neededHeaders: readonly string[];
   readonly #assertions: readonly CompiledAssertion[];
-  readonly #expectedStatuses: readonly ExpectedStatus[];
+  readonly #expectedStatuses: readonly StatusTest[];
   readonly #statuses: StatusCodes | null;
   /** The latest example of each assertion that has failed. */
   readonly #examples: string[] = [];
@@ -29,7 +29,7 @@ export class ResponseChecker {
     this.needsBody = this.#assertions.some(({ needsBody }) => needsBody);
     this.neededHeaders = this.#assertions.flatMap(({ neededHeaders = [] }) => neededHeaders);
     this.#expectedStatuses = step.assertions.flatMap((each) =>
-      each.type === 'statusCode' && !each.not ? [each.expected] : [],
+      each.type === 'statusCode' && !each.not ? [compileStatusTest(each)] : [],
     );
   }
 
@@ -38,8 +38,8 @@ export class ResponseChecker {
   }
 
   /** Returns whether a statusCode assertion accepts the status. */
-  expects(status: number): boolean {
-    return this.#expectedStatuses.some((expected) => acceptsStatus(expected, status));
+  expects(status: number, variables?: Variables): boolean {
+    return this.#expectedStatuses.some((accepts) => accepts(status, variables));
   }
 
   /** Returns the positions of the assertions that the response fails. Throws if one reaches a limit. */
@@ -83,9 +83,9 @@ export class ResponseChecker {
    * unless a statusCode assertion expects it; the Rust tool cannot expect a 404. A failure status takes precedence over
    * failed assertions.
    */
-  failureOf(status: number, failedAssertions: number): ErrorCategory | null {
+  failureOf(status: number, failedAssertions: number, variables?: Variables): ErrorCategory | null {
     const failure = this.#statuses?.failureOf(status) ?? null;
-    if (failure !== null && !this.expects(status)) return failure;
+    if (failure !== null && !this.expects(status, variables)) return failure;
     return failedAssertions > 0 ? 'assertion_failed' : null;
   }
 }

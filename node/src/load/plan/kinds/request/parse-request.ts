@@ -28,6 +28,7 @@ export const request: StepSyntax<RequestStep> = {
       kind: 'request',
       method: input!.method,
       ...buildTarget(input!, path, place.document),
+      ...(input!.rawPath === true && { rawPath: true }),
       ...buildBody(input!, path, place),
       ...(!followRedirects && { followRedirects }),
       ...(resources && { resources: resources === true ? { hosts: [] } : resources }),

@@ -19,6 +19,8 @@ export function requestFindings(
     findings.push(
       missing([...path, 'method'], 'a request with a body needs one, so add "method: POST" or another method'),
     );
+  if (request?.rawPath === true && !/^(?:\/|\$\{)/.test(request.path ?? '/'))
+    findings.push({ path: [...path, 'path'], message: 'must begin with "/", because rawPath appends it to baseUrl' });
   (request?.multipart ?? []).forEach((part, index) => {
     const sources = keysIn(part, ['value', 'each', 'file']).map((key) => (key === 'each' ? '"each"' : `a ${key}`));
     if (sources.length === 1) return;

@@ -91,6 +91,14 @@ export const requestSchema = z
       },
       pathProblem,
     ),
+    rawPath: z
+      .boolean()
+      .meta({
+        title: 'true or false',
+        description:
+          'Appends `path` to `baseUrl` byte for byte, as an access log has it: it begins with `/`, and `\\xHH` is one byte.',
+      })
+      .optional(),
     queryParams: fieldsSchema('Appended to the path, percent-encoded. The values are templates.').optional(),
     headers: z
       .record(z.string(), scalarText('The value.').nullable().meta({ title: 'text, a number, true, false or null' }))
