@@ -54,6 +54,8 @@ const formatOfOption = {
   path: 'OpenAPI',
   deletes: 'OpenAPI',
   environment: 'Postman',
+  from: 'an access log',
+  to: 'an access log',
 } as const;
 
 /** Writes the plan of a file with what a replay has learned. Throws PLAN_INVALID if the file yields no step. */

@@ -31,6 +31,9 @@ export interface ImportOptions {
   readonly documentUrl?: string;
   /** For Postman, the parsed file of an environment. */
   readonly environment?: unknown;
+  /** For access logs, the times between which requests are taken, as the user wrote them. */
+  readonly from?: string;
+  readonly to?: string;
 }
 
 /** What a replay has learned so far. The next version of the plan is written with it. */

@@ -1,5 +1,6 @@
 import { isNestedDeeper } from '../lib/text/json-depth.ts';
 import { planLimits } from '../load/plan/limits.ts';
+import { otherLogRemedy } from './log/other-logs.ts';
 import { parseLenientJson, parseLenientYaml } from './pasted/documents.ts';
 import { isCurl, isDocument, isJson, withoutWrapping } from './pasted/wrapping.ts';
 import { refuse } from './reader.ts';
@@ -31,7 +32,9 @@ export function recognize(file: string): { readonly format: Format; readonly con
   const [before] = /^\s*[^\s{][^{]*\n(?=\s*\{\s*")/.exec(text.slice(0, 2000)) ?? [];
   if (before !== undefined)
     throw refuse(`it has other text before the JSON in line ${before.split('\n').length}; remove that text`);
-  throw refuse('it is not a HAR file, a curl command, an OpenAPI document or a Postman collection');
+  throw refuse(
+    `it is not a HAR file, a curl command, an OpenAPI document or a Postman collection. If it is a log: ${otherLogRemedy}`,
+  );
 }
 
 function parseDocument(text: string): unknown {

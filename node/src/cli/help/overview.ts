@@ -6,7 +6,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Write and run a test:': {
     run: 'run a load test of a URL or a plan on this machine',
     init: 'write a plan for a URL',
-    import: 'write a plan from curl, HAR, OpenAPI or Postman',
+    import: 'write a plan from curl, HAR, OpenAPI, Postman or a log',
     try: 'send the requests once, and show what fails',
     validate: 'check a plan without running it',
     capacity: 'find the highest rate that the target sustains',

@@ -1,4 +1,4 @@
-import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { type ImportOptions, noLessons, refuse } from '../../import/reader.ts';
@@ -7,7 +7,8 @@ import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { baseUrlProblem } from '../../load/plan/values/addresses.ts';
 import { printNote } from '../output.ts';
-import { fileSource, type Source, sourceOf } from './source.ts';
+import { checkReplaceable, writing } from './out-file.ts';
+import { fileSource, naming, type Source, sourceOf } from './source.ts';
 import { summaryOf } from './summary.ts';
 
 interface Options extends ImportOptions {
@@ -25,17 +26,21 @@ Examples:
   tutti import shop.har --out plan.yaml --replay
   tutti import 'curl http://localhost:8000/orders -d item=7' --out plan.yaml
   tutti import http://localhost:8000/openapi.json --out plan.yaml
+  tutti import access.log access.log.1.gz --base-url http://localhost:8000 --out plan.yaml
 `;
 
-/** Adds `import`, which writes a plan from a recording or the description of an API. */
+/** Adds `import`, which writes a plan from a recording, an access log or the description of an API. */
 export function addImportCommand(program: Command): void {
   program
-    .command('import <source>')
+    .command('import <source> [logs...]')
     .description(
-      'Write a plan from a HAR file, curl commands, an OpenAPI document or a Postman collection. The source is a file, - for standard input, a curl command in quotes, or the URL of an OpenAPI document. The requests of the plan are sent only with --replay.',
+      'Write a plan from a HAR file, curl commands, an OpenAPI document, a Postman collection, or access logs of nginx, Apache or Cloud Logging. The source is a file, - for standard input, a curl command in quotes, or the URL of an OpenAPI document. Logs may be several files, and need --base-url and --out. The requests of the plan are sent only with --replay.',
     )
-    .option('--out <file>', 'write the plan to this file instead of standard output')
-    .option('--force', 'overwrite the --out file if it exists')
+    .option(
+      '--out <file>',
+      'write the plan to this file instead of standard output; the requests of a log go into a .csv file beside it',
+    )
+    .option('--force', 'overwrite the --out file, and the .csv file of a log, if they exist')
     .option('--base-url <url>', 'send the requests to this URL instead of the one in the file', (url) => {
       const problem = baseUrlProblem(url);
       if (problem !== null) throw new InvalidArgumentError(problem);
@@ -43,8 +48,17 @@ export function addImportCommand(program: Command): void {
     })
     .option('--replay', 'run the plan up to 8 times and correct it; this logs in and creates data on the site')
     .option('--yes', 'with --replay: do not ask for confirmation')
-    .option('--host <name>', 'HAR: also import the requests to this other site; may be repeated', repeated)
-    .option('--static', 'HAR: also import images, scripts, styles and fonts')
+    .option(
+      '--host <name>',
+      'HAR: also import the requests to this other site; may be repeated. Log: take only this host',
+      repeated,
+    )
+    .option('--static', 'HAR, log: also import images, scripts, styles and fonts')
+    .option(
+      '--from <time>',
+      'log: begin at this time, such as 2026-03-14T18:00, instead of taking the busiest 15 minutes',
+    )
+    .option('--to <time>', "log: end before this time; a time without Z or an offset is in the log's time zone")
     .option('--tag <name>', 'OpenAPI: import only the operations with this tag; may be repeated', repeated)
     .option('--path <path>', 'OpenAPI: import only the operations at and below this path; may be repeated', repeated)
     .option('--deletes', 'OpenAPI: also import DELETE operations')
@@ -55,19 +69,31 @@ export function addImportCommand(program: Command): void {
 
 async function importSource(
   argument: string,
-  { out = '-', force, environment, replay, yes, ...options }: Options,
+  logs: readonly string[],
+  flags: Options,
+  command: Command,
 ): Promise<void> {
+  const { out = '-', force, environment, replay, yes, ...options } = flags;
+  // This is most likely a curl command without quotes, for which the message gets a hint.
+  if (logs.length > 0 && /^curl(?:\.exe)?$/i.test(argument))
+    command.error(`error: too many arguments for 'import'. Expected 1 argument but got ${logs.length + 1}.`, {
+      code: 'commander.excessArguments',
+    });
   if (yes && !replay)
     throw new TuttiError('SETTINGS_INVALID', '--yes works only with --replay; add --replay, or remove --yes');
   const { importLimits, openImport } = await import('../../import/import-plan.ts');
-  const isInTheWay = out !== '-' && force !== true && statSync(out, { throwIfNoEntry: false })?.isFile() === true;
-  if (isInTheWay) throw new TuttiError('SETTINGS_INVALID', `${visibleText(out)} exists; add --force to replace it`);
+  if (out !== '-') checkReplaceable(out, force);
   // A replay changes the site, so check first that its plan can be written.
   if (replay && out !== '-') writing(out, () => accessSync(dirname(out), constants.W_OK));
   const given = environment !== undefined && {
     environment: await readEnvironment(fileSource(environment), importLimits.fileBytes),
   };
   const source = sourceOf(argument);
+  const { isLog } = await import('./log/log-text.ts');
+  if (logs.length > 0 || (await naming(source, () => isLog(source)))) {
+    const { importLogs } = await import('./log/import-logs.ts');
+    return importLogs(source, [argument, ...logs], flags);
+  }
   const { text, ...origin } = await naming(source, () => source.read(importLimits.fileBytes));
   const importer = await naming(source, () => openImport(text, { ...options, ...given, ...origin }));
   const first = await naming(source, () => importer({ ...noLessons, isReplay: replay === true }));
@@ -86,14 +112,6 @@ async function importSource(
   if (replayed?.works === false) process.exitCode = exitCodes.unexpected;
 }
 
-function writing(out: string, write: () => unknown): void {
-  try {
-    write();
-  } catch (error) {
-    throw new TuttiError('OUTPUT_FAILED', `cannot write ${visibleText(out)}: ${(error as Error).message}`);
-  }
-}
-
 const readEnvironment = (source: Source, maxBytes: number): Promise<unknown> =>
   naming(source, async () => parseEnvironment((await source.read(maxBytes)).text));
 
@@ -103,15 +121,5 @@ async function parseEnvironment(text: string): Promise<unknown> {
     return parseLenientJson(text.replace(/^\ufeff/, ''));
   } catch {
     throw refuse('it is not valid JSON; export the environment from Postman again');
-  }
-}
-
-/** Adds the name of the source to a problem with it. */
-async function naming<Result>({ name }: Source, read: () => Result | Promise<Result>): Promise<Result> {
-  try {
-    return await read();
-  } catch (error) {
-    if (!(error instanceof TuttiError) || error.code !== 'PLAN_INVALID') throw error;
-    throw refuse(`${name}: ${error.message}`);
   }
 }

@@ -1,16 +1,19 @@
 import { existsSync, statSync } from 'node:fs';
 import { isCurl } from '../../import/pasted/wrapping.ts';
 import { refuse } from '../../import/reader.ts';
-import { messageOf } from '../../lib/errors.ts';
+import { messageOf, TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
-import { readBinaryFile, readBytes } from '../../lib/text/read-text.ts';
+import { readUpTo } from '../../lib/read-up-to.ts';
 import { download, shownUrl } from './download.ts';
+import { type Input, openInput } from './input.ts';
 
 /** The input of an import. */
 export interface Source {
   /** Its name in messages, which never has the credentials of a command or a URL. */
   readonly name: string;
+  /** For a file or standard input, shows its start without using it up. Rejects with PLAN_INVALID. */
+  open?(): Promise<Input>;
   /** Rejects with PLAN_INVALID if the input cannot be read, is too large, or is not text. */
   read(maxBytes: number): Promise<{ readonly text: string; readonly documentUrl?: string }>;
 }
@@ -23,17 +26,31 @@ export function sourceOf(argument: string): Source {
 }
 
 /** Returns a file, or standard input for `-`. */
-export const fileSource = (path: string): Source => ({
-  name: path === '-' ? 'standard input' : visibleText(path),
-  async read(maxBytes) {
-    if (path !== '-' && existsSync(path)) checkSize(statSync(path).size, maxBytes);
-    const reading = path === '-' ? readBytes(process.stdin, maxBytes, null) : readBinaryFile(path, maxBytes);
-    const bytes = await reading.catch((error: unknown) => {
-      throw refuse(messageOf(error));
-    });
-    return { text: textOf(bytes, maxBytes) };
-  },
-});
+export function fileSource(path: string): Source {
+  let input: Promise<Input> | undefined;
+  const open = (): Promise<Input> => (input ??= openInput(path));
+  return {
+    name: path === '-' ? 'standard input' : visibleText(path),
+    open,
+    async read(maxBytes) {
+      if (path !== '-' && existsSync(path)) checkSize(statSync(path).size, maxBytes);
+      return { text: textOf(await readUpTo((await open()).chunks, maxBytes), maxBytes) };
+    },
+  };
+}
+
+/** Adds the name of the source to a problem with it. */
+export async function naming<Result>(
+  { name }: Pick<Source, 'name'>,
+  read: () => Result | Promise<Result>,
+): Promise<Result> {
+  try {
+    return await read();
+  } catch (error) {
+    if (!(error instanceof TuttiError) || error.code !== 'PLAN_INVALID') throw error;
+    throw refuse(`${name}: ${error.message}`);
+  }
+}
 
 function urlSource(address: string): Source {
   const url = URL.parse(address);

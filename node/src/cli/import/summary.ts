@@ -35,7 +35,7 @@ export function summaryOf(imported: Imported, plan: string, works?: boolean): re
 }
 
 /** Quotes a path for the shell, if it needs that. */
-function asArgument(path: string): string {
+export function asArgument(path: string): string {
   if (process.platform === 'win32') return /^[\p{L}\d_./:\\-]+$/u.test(path) ? path : `"${path}"`;
   return /^[\p{L}\d_./:-]+$/u.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 }

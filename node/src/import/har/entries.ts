@@ -1,3 +1,4 @@
+import { staticFiles, staticPath } from '../http/static-files.ts';
 import { getPublicSuffix } from 'tough-cookie';
 import { mostFrequent } from '../../lib/collections.ts';
 import { parseBody, parseUrl } from '../http/parse-body.ts';
@@ -47,7 +48,6 @@ export interface Entry {
   readonly closedBy: 'client' | 'server' | null;
 }
 
-const staticPath = /\.(?:css|m?js|map|png|jpe?g|gif|svg|ico|webp|avif|bmp|woff2?|[ot]tf|eot|mp[34]|webm)$/i;
 const staticType = /^(?:image|font|audio|video)\/|^text\/css|(?:java|ecma)script|font-/i;
 
 /** Returns the entries that can be read, in the order in which they began. */
@@ -70,7 +70,7 @@ export function chooseEntries(all: readonly Entry[], { options, omissions, lesso
   const reasonAgainst = (entry: Entry): string | null => {
     const { request, response } = entry;
     const { url, status } = response;
-    if (options.static !== true && isStatic(entry)) return 'images, scripts, styles and fonts (--static includes them)';
+    if (options.static !== true && isStatic(entry)) return staticFiles;
     if (isElsewhere(url)) return 'to other sites (--host NAME includes a site)';
     if (request.method === 'OPTIONS' && headerOf(request.headers, 'access-control-request-method') !== undefined)
       return 'preflight requests of the browser';

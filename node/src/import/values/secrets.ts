@@ -30,7 +30,7 @@ const aboutSecret = /(?:type|url|uri|method|mode|name|hint|expires|length)$/i;
 /** In a path, a token follows a segment such as these. */
 const beforeToken = /token|reset|verif|confirm|invit|^keys?$/i;
 
-const jsonWebToken = /eyJ[\w-]+\.[\w-]+\.[\w-]*/g;
+export const jsonWebToken = /eyJ[\w-]+\.[\w-]+\.[\w-]*/g;
 /** Match a name and its value in a text. The value is in a lookahead, because it may contain further pairs. */
 const namedValues = [
   // <wsse:Password Type="text">value</wsse:Password>
@@ -52,6 +52,9 @@ export const isCredentialHeader = (name: string): boolean => credentialHeader.te
 export const isCredentialName = (name: string): boolean =>
   !aboutSecret.test(name) &&
   (passwordName.test(spaced(name)) || tokenName.test(spaced(name)) || credentialField.test(name));
+
+/** Returns whether `isSecret` can hold for this name, apart from a JSON Web Token, which is a secret under any name. */
+export const mayNameSecret = (name: string): boolean => ambiguousName.test(spaced(name)) || isCredentialName(name);
 
 /** Returns whether the value of a field is a password or a token. */
 export function isSecret(name: string, value: string): boolean {

@@ -59,7 +59,7 @@ const isUtf32 = (bytes: Uint8Array): boolean =>
  * Detects UTF-16 by its byte-order mark, or by the zero byte in the first character, which is ASCII in every plan (YAML
  * 1.2, section 5.2).
  */
-function utf16Of([first, second]: Uint8Array): string | null {
+export function utf16Of([first, second]: Uint8Array): string | null {
   if (first === undefined || second === undefined) return null;
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? 'utf-16be' : null;

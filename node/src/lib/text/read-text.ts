@@ -27,7 +27,8 @@ export async function readBinaryFile(
   return readBytes(await openFile(path), maxBytes, signal);
 }
 
-async function openFile(path: string): Promise<Readable> {
+/** Opens a file or a pipe. Rejects with a readable reason for anything else. */
+export async function openFile(path: string): Promise<Readable> {
   // Opening a device may have an effect, so this is checked first.
   const found = await stat(path).catch((error: unknown) => {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';

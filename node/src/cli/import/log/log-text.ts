@@ -1,0 +1,64 @@
+import { Readable } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
+import { createGunzip } from 'node:zlib';
+import type { AccessLog } from '../../../import/log/access-log.ts';
+import { detectLayout } from '../../../import/log/layout.ts';
+import { otherLogRemedy } from '../../../import/log/other-logs.ts';
+import { refuse } from '../../../import/reader.ts';
+import { messageOf, TuttiError } from '../../../lib/errors.ts';
+import { utf16Of } from '../../../lib/text/decode-unicode.ts';
+import { headBytes, type Input, peek } from '../input.ts';
+import type { Source } from '../source.ts';
+
+/** Each chunk is a trip to another thread, and zlib's default is a quarter of this. */
+const unzippedChunkBytes = 64 * 1024;
+
+const isGzip = ({ head }: Input): boolean => head[0] === 0x1f && head[1] === 0x8b;
+const headText = ({ head }: Input): string => new TextDecoder(utf16Of(head) ?? 'utf-8').decode(head);
+
+/** Returns whether a source is an access log, or gzipped, as only a log may be. Rejects with PLAN_INVALID. */
+export async function isLog(source: Source): Promise<boolean> {
+  const input = await source.open?.();
+  return input !== undefined && (isGzip(input) || detectLayout(headText(input)) !== null);
+}
+
+/** Adds a file to the log. Rejects with PLAN_INVALID if it is no access log, or is damaged. */
+export async function readLogFile(source: Source, log: AccessLog): Promise<void> {
+  if (source.open === undefined) throw refuse('only the files of an access log can be imported together');
+  const raw = await source.open();
+  const input = isGzip(raw) ? await peek(unzipped(raw)) : raw;
+  const head = headText(input);
+  // A log that was just rotated is empty, and so is the export of a quiet hour.
+  if (input.head.length < headBytes && ['', '[]'].includes(head.trim())) return;
+  const layout = detectLayout(head);
+  if (layout === null)
+    throw refuse(`it is not a known access log, and only logs can be gzipped or imported together; ${otherLogRemedy}`);
+  const splitter = log.addFile(source.name, layout);
+  const decoder = new StringDecoder(layout.encoding);
+  for await (const chunk of withoutUtf16(input)) splitter.push(decoder.write(chunk));
+  splitter.push(decoder.end());
+  splitter.end();
+}
+
+async function* unzipped({ chunks }: Input): AsyncGenerator<Buffer> {
+  const gunzip = createGunzip({ chunkSize: unzippedChunkBytes });
+  try {
+    yield* Readable.from(chunks)
+      .on('error', (error) => gunzip.destroy(error))
+      .pipe(gunzip);
+  } catch (error) {
+    if (error instanceof TuttiError) throw error;
+    throw refuse(`its gzip data is cut off or damaged (${messageOf(error)}); copy the file again`);
+  }
+}
+
+/** Converts UTF-16 to UTF-8, and drops a byte-order mark. */
+async function* withoutUtf16({ head, chunks }: Input): AsyncGenerator<Buffer> {
+  const utf16 = utf16Of(head);
+  const decoder = utf16 === null ? null : new TextDecoder(utf16);
+  let markBytes = head.toString('utf8', 0, 3) === '\ufeff' ? 3 : 0;
+  for await (const chunk of chunks) {
+    yield decoder === null ? chunk.subarray(markBytes) : Buffer.from(decoder.decode(chunk, { stream: true }));
+    markBytes = Math.max(0, markBytes - chunk.length);
+  }
+}

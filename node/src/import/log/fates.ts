@@ -1,0 +1,77 @@
+import { detach } from '../../lib/text/detach.ts';
+import { formatCount } from '../../lib/text/format-number.ts';
+import { planLimits } from '../../load/plan/limits.ts';
+import { isSendablePath } from '../../load/plan/values/raw-path.ts';
+import { staticFiles, staticPath } from '../http/static-files.ts';
+import { isSecret, jsonWebToken, mayNameSecret } from '../values/secrets.ts';
+import type { LogEntry } from './entry.ts';
+
+/** Why requests are left out, in words that follow their number. */
+export const reasons = {
+  method: 'with another method than GET and HEAD',
+  static: staticFiles,
+  credential: 'with a credential in the query',
+  cached: 'answered by Cloud CDN, so they never reached the service',
+  socket: 'that opened a WebSocket (status 101)',
+  closed: 'that nginx closed without a response (status 444)',
+  invalid: 'without a valid request line',
+  long: `with a path of more than ${formatCount(planLimits.pathLength)} bytes`,
+  host: 'to other hosts (--host NAME chooses the host)',
+} as const;
+
+export type Reason = keyof typeof reasons;
+export type Method = 'GET' | 'HEAD';
+/** What becomes of a request: the method with which the plan sends it, or why it is left out. */
+export type Fate = Method | Reason;
+
+export const fates: readonly Fate[] = ['GET', 'HEAD', ...(Object.keys(reasons) as Reason[])];
+
+export const isTaken = (fate: string): fate is Method => fate === 'GET' || fate === 'HEAD';
+
+/** A request whose client gave up (status 0 or 499) is taken, because it was load too. */
+export function fateOf({ method, path, status, isCacheHit }: LogEntry, takesStatic: boolean): Fate {
+  if (method === '' || !isSendablePath(path)) return 'invalid';
+  if (!isTaken(method)) return 'method';
+  if (path.length > planLimits.pathLength) return 'long';
+  if (status === 101) return 'socket';
+  if (status === 444) return 'closed';
+  if (isCacheHit) return 'cached';
+  if (!takesStatic && staticPath.test(withoutQuery(path))) return 'static';
+  return holdsCredential(path) ? 'credential' : method;
+}
+
+export function withoutQuery(path: string): string {
+  const end = path.search(/[?#;]/);
+  return end === -1 ? path : path.slice(0, end);
+}
+
+/** Java servers put the session after a semicolon in the path. */
+const parameter = /[?&;#]([^?&;#=]+)=(?=([^&]*))/g;
+const loginInUrl = /:\/\/[^/?#&@:]*:[^/?#&@]+@/;
+/** A parameter may hold an encoded URL, which may hold another. */
+const maxDecodings = 2;
+
+function holdsCredential(path: string, decodings = 0): boolean {
+  if (path.search(jsonWebToken) !== -1) return true;
+  if (!path.includes('=')) return false;
+  if (loginInUrl.test(path)) return true;
+  parameter.lastIndex = 0;
+  for (let match = parameter.exec(path); match !== null; match = parameter.exec(path))
+    if (isSuspect(match[1]!) && isSecret(match[1]!, match[2]!)) return true;
+  return decodings < maxDecodings && path.includes('%') && holdsCredential(decoded(path), decodings + 1);
+}
+
+/** Unlike decodeURIComponent, it does not give up at a stray percent sign. Only ASCII can change the verdict. */
+const decoded = (path: string): string => path.replace(/(?:%[0-7][\dA-Fa-f])+/g, decodeURIComponent);
+
+/** Judging a name costs more than reading its line, and a site has few names. */
+const judgedNames = new Map<string, boolean>();
+const maxJudgedNames = 5_000;
+
+function isSuspect(name: string): boolean {
+  let verdict = judgedNames.get(name);
+  if (verdict !== undefined) return verdict;
+  if (judgedNames.size === maxJudgedNames) judgedNames.clear();
+  judgedNames.set(detach(name), (verdict = mayNameSecret(name)));
+  return verdict;
+}

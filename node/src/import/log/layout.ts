@@ -1,0 +1,73 @@
+import { orNull } from '../../lib/or-null.ts';
+import { isCurl, isJson } from '../pasted/wrapping.ts';
+import { refuse } from '../reader.ts';
+import { isCloudEntry, readCloudEntry } from './cloud-entry.ts';
+import type { Reading } from './entry.ts';
+import { describeOtherLog, otherLogRemedy } from './other-logs.ts';
+import { commonFields, readServerLine } from './server-line.ts';
+import { jsonIn, lineSplitter, objectSplitter, type Splitter } from './splitters.ts';
+
+/** How a file of a log is read. */
+export interface Layout {
+  /** Latin-1 keeps the bytes of a path, whatever their encoding. */
+  readonly encoding: 'latin1' | 'utf8';
+  /** What the numbers of its readings count. */
+  readonly unit: 'line' | 'entry';
+  splitter(take: (reading: Reading, number: number) => void, filtersHost: boolean): Splitter;
+}
+
+const serverLines: Layout = {
+  encoding: 'latin1',
+  unit: 'line',
+  splitter: (take, filtersHost) => lineSplitter((line, number) => take(readServerLine(line, filtersHost), number)),
+};
+
+const cloudLines: Layout = {
+  encoding: 'utf8',
+  unit: 'line',
+  splitter: (take) => lineSplitter((line, number) => take(readCloudEntry(objectIn(line.trim())), number)),
+};
+
+const cloudObjects: Layout = {
+  encoding: 'utf8',
+  unit: 'entry',
+  splitter: (take) => objectSplitter((value, number) => take(readCloudEntry(value), number)),
+};
+
+const objectIn = (line: string): unknown => (line.startsWith('{') ? jsonIn(line) : null);
+
+const isCloudLine = (line: string): boolean => isCloudEntry(objectIn(line));
+
+/** An indented line or a comment belongs to a document. */
+const isServerLine = (line: string): boolean => /^[^\s#]/.test(line) && commonFields.test(line);
+
+/**
+ * Detects an access log by the start of its text. Returns null if it is none, and throws PLAN_INVALID for a well-known
+ * log that the import cannot read.
+ */
+export function detectLayout(head: string): Layout | null {
+  const lines = head.trimStart().split(/[\r\n]+/);
+  if (isCloudLine(lines[0]!)) return cloudLines;
+  if (isJson(head) && beginsWithCloudEntry(head)) return cloudObjects;
+  // A command or a document may quote a log, and a logged request may quote a command.
+  const otherText = lines
+    .filter((line) => !isCloudLine(line))
+    .map((line) => line.split(commonFields, 1)[0]!)
+    .join('\n');
+  if (isCurl(otherText) || documentKey.test(otherText)) return null;
+  if (lines.some(isCloudLine)) return cloudLines;
+  if (lines.some(isServerLine)) return serverLines;
+  const other = describeOtherLog(head);
+  if (other !== undefined) throw refuse(`it is ${other}; ${otherLogRemedy}`);
+  return null;
+}
+
+/** Every HAR file, OpenAPI document and Postman collection has one of these keys near its start. */
+const documentKey = /(?:^|["'“‘])(?:openapi|swagger|components|definitions|paths|entries|item)["'”’]? *:/m;
+
+function beginsWithCloudEntry(head: string): boolean {
+  let isFound = false;
+  // Damage is reported when the file is read.
+  orNull(() => objectSplitter((value) => (isFound ||= isCloudEntry(value))).push(head));
+  return isFound;
+}

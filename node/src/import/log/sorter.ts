@@ -1,0 +1,165 @@
+import { type Fate, fates } from './fates.ts';
+
+/** Space outside the memory, such as a temporary file. */
+export interface Scratch {
+  append(bytes: Buffer): void;
+  /** Fills all of `bytes`. */
+  read(bytes: Buffer, position: number): void;
+}
+
+/** What the import keeps of a request. */
+export interface LoggedRequest {
+  readonly timeMs: number;
+  /** A hash of the entry's id, or 0. */
+  readonly id: number;
+  /** The number of its host and layer. */
+  readonly site: number;
+  readonly status: number;
+  readonly fate: Fate;
+  /** Empty if the request is left out, so no credential reaches the disk. */
+  readonly path: string;
+}
+
+/** Where each field of a stored request begins. */
+const offsets = { timeMs: 0, id: 8, site: 16, status: 18, size: 20, fate: 22, path: 23 } as const;
+/** Sorting a run takes about three times this much memory. */
+const defaultRunBytes = 16 * 1024 * 1024;
+/** Holds several of the longest requests. */
+const blockBytes = 32 * 1024;
+
+const viewOf = (bytes: Buffer): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/** Sorts any number of requests by time, in an external merge sort. Requests of the same time keep their order. */
+export class RequestSorter {
+  readonly #scratch: Scratch;
+  readonly #pending: Buffer;
+  readonly #view: DataView;
+  readonly #sorted: Buffer;
+  /** Where each pending request begins. */
+  readonly #starts: Uint32Array;
+  /** Where each sorted run ends in the scratch space. */
+  readonly #runEnds: number[] = [];
+  #count = 0;
+  #bytes = 0;
+
+  constructor(scratch: Scratch, runBytes = defaultRunBytes) {
+    this.#scratch = scratch;
+    this.#pending = Buffer.alloc(runBytes);
+    this.#view = viewOf(this.#pending);
+    this.#sorted = Buffer.alloc(runBytes);
+    this.#starts = new Uint32Array(Math.ceil(runBytes / offsets.path));
+  }
+
+  add({ timeMs, id, site, status, fate, path }: LoggedRequest): void {
+    const size = offsets.path + path.length;
+    if (this.#bytes + size > this.#pending.length) this.#writeRun();
+    const at = this.#bytes;
+    this.#view.setFloat64(at + offsets.timeMs, timeMs);
+    this.#view.setFloat64(at + offsets.id, id);
+    this.#view.setUint16(at + offsets.site, site);
+    this.#view.setUint16(at + offsets.status, status);
+    this.#view.setUint16(at + offsets.size, size);
+    this.#view.setUint8(at + offsets.fate, fates.indexOf(fate));
+    this.#pending.write(path, at + offsets.path, 'latin1');
+    this.#starts[this.#count++] = at;
+    this.#bytes += size;
+  }
+
+  /** Yields the requests in order. Each is valid only until the next. */
+  *inOrder(): Generator<LoggedRequest> {
+    this.#writeRun();
+    const queue = this.#runEnds
+      .map((end, at) => new RunReader(this.#scratch, this.#runEnds[at - 1] ?? 0, end))
+      .filter((reader) => reader.advance())
+      .sort(byTime);
+    // A sorted list is a binary heap.
+    while (queue.length > 0) {
+      const first = queue[0]!;
+      yield first;
+      const next = first.advance() ? first : queue.pop()!;
+      if (queue.length > 0) replaceFirst(queue, next);
+    }
+  }
+
+  #writeRun(): void {
+    if (this.#count === 0) return;
+    const view = this.#view;
+    const starts = this.#starts
+      .subarray(0, this.#count)
+      .sort((a, b) => view.getFloat64(a + offsets.timeMs) - view.getFloat64(b + offsets.timeMs));
+    let length = 0;
+    for (const at of starts)
+      length += this.#pending.copy(this.#sorted, length, at, at + view.getUint16(at + offsets.size));
+    this.#scratch.append(this.#sorted.subarray(0, length));
+    this.#runEnds.push((this.#runEnds.at(-1) ?? 0) + length);
+    this.#count = this.#bytes = 0;
+  }
+}
+
+const byTime = (a: RunReader, b: RunReader): number => a.timeMs - b.timeMs || a.end - b.end;
+
+function replaceFirst(heap: RunReader[], reader: RunReader): void {
+  let at = 0;
+  for (let child = 1; child < heap.length; child = 2 * at + 1) {
+    if (child + 1 < heap.length && byTime(heap[child + 1]!, heap[child]!) < 0) child++;
+    if (byTime(reader, heap[child]!) < 0) break;
+    heap[at] = heap[child]!;
+    at = child;
+  }
+  heap[at] = reader;
+}
+
+/** Goes through one sorted run, and stands for its current request. */
+class RunReader implements LoggedRequest {
+  timeMs = 0;
+  readonly end: number;
+  readonly #scratch: Scratch;
+  readonly #block = Buffer.alloc(blockBytes);
+  readonly #view = viewOf(this.#block);
+  /** Where the next request begins in the scratch space. */
+  #position: number;
+  /** The place of the current request in the block. */
+  #at = blockBytes;
+  #size = 0;
+
+  constructor(scratch: Scratch, start: number, end: number) {
+    this.#scratch = scratch;
+    this.#position = start;
+    this.end = end;
+  }
+
+  get id(): number {
+    return this.#view.getFloat64(this.#at + offsets.id);
+  }
+
+  get site(): number {
+    return this.#view.getUint16(this.#at + offsets.site);
+  }
+
+  get status(): number {
+    return this.#view.getUint16(this.#at + offsets.status);
+  }
+
+  get fate(): Fate {
+    return fates[this.#view.getUint8(this.#at + offsets.fate)]!;
+  }
+
+  get path(): string {
+    return this.#block.toString('latin1', this.#at + offsets.path, this.#at + this.#size);
+  }
+
+  /** Returns false at the end of the run. */
+  advance(): boolean {
+    if (this.#position === this.end) return false;
+    this.#at += this.#size;
+    const left = blockBytes - this.#at;
+    if (left < offsets.path || left < this.#view.getUint16(this.#at + offsets.size)) {
+      this.#scratch.read(this.#block.subarray(0, this.end - this.#position), this.#position);
+      this.#at = 0;
+    }
+    this.#size = this.#view.getUint16(this.#at + offsets.size);
+    this.timeMs = this.#view.getFloat64(this.#at + offsets.timeMs);
+    this.#position += this.#size;
+    return true;
+  }
+}

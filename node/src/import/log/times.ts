@@ -1,0 +1,43 @@
+/** A time as a log or a user writes it. */
+export interface WrittenTime {
+  /** The Unix time that the date and the clock would be in UTC. */
+  readonly clockMs: number;
+  /** The offset from UTC. Null if the text has none. */
+  readonly zoneMinutes: number | null;
+}
+
+const months = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
+const timeForm =
+  /^(\d{4}-\d\d-\d\d|\d\d\/[a-z]{3}\/\d{4})(?:[T :]([01]?\d|2[0-3]):([0-5]\d)(?::((?:[0-5]\d|60)(?:\.\d+)?))?)? ?(Z|UTC|([+-])([01]\d)(?::?([0-5]\d))?)?$/i;
+
+/** Parses `2026-03-14T18:00:05.25+01:00`, a shorter form of it, or `14/Mar/2026:18:00:05 +0100`. Returns null for others. */
+export function parseTime(text: string): WrittenTime | null {
+  const match = timeForm.exec(text);
+  if (match === null) return null;
+  const [, date, hours = 0, minutes = 0, seconds = 0, zone, sign, offsetHours = 0, offsetMinutes = 0] = match;
+  const clockMs = midnightMs(date!) + (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds)) * 1_000;
+  const offset = (Number(offsetHours) * 60 + Number(offsetMinutes)) * (sign === '-' ? -1 : 1);
+  return Number.isNaN(clockMs) ? null : { clockMs, zoneMinutes: zone === undefined ? null : offset };
+}
+
+/** Most lines have the date of the line before. */
+let latest = { date: '', ms: NaN };
+
+/** Returns NaN for a date that does not exist. */
+function midnightMs(date: string): number {
+  if (date === latest.date) return latest.ms;
+  const [year, month, day] = date.includes('/') ? date.split('/').reverse() : date.split('-');
+  const monthIndex = month!.length === 2 ? Number(month) - 1 : months.indexOf(month!.toLowerCase());
+  const ms = Date.UTC(Number(year), monthIndex, Number(day));
+  latest = { date, ms: new Date(ms).getUTCMonth() === monthIndex ? ms : NaN };
+  return latest.ms;
+}
+
+export const secondOf = (timeMs: number): number => Math.floor(timeMs / 1_000);
+
+/** Formats a Unix second as `--from` and `--to` take it. */
+export function formatTime(second: number, zoneMinutes: number): string {
+  const clock = new Date((second + zoneMinutes * 60) * 1_000).toISOString().slice(0, 19);
+  const offset = new Date(Math.abs(zoneMinutes) * 60_000).toISOString().slice(11, 16);
+  return zoneMinutes === 0 ? `${clock}Z` : `${clock}${zoneMinutes < 0 ? '-' : '+'}${offset}`;
+}
