@@ -118,8 +118,8 @@ function headsIn(tosses: number, seed: number): number {
 }
 
 /**
- * A block has exactly its planned items, which damps bursts that last a good part of it. With this many, a queue at 95 %
- * use notices no difference, and finding the first item of a block still takes only a tenth of a millisecond.
+ * A block has exactly its planned items, which damps bursts that last a good part of it. With this many, a queue at 90 %
+ * use notices no difference, and finding the first item of a block still takes well under a millisecond.
  */
 const blockSize = 2 ** 16;
 

@@ -32,9 +32,17 @@ const loads = fc
   });
 
 describe('random arrivals', () => {
-  it.each([0.5, 0.8, 0.9])('wait as the M/D/1 formula says, at a use of %f', (use) => {
-    const times = timesOf(planWith('target: 1000, duration: 10m').load, 600_000);
-    expect(Math.abs(meanWait(times, () => use) / use / (use / 2 / (1 - use)) - 1)).toBeLessThan(0.05);
+  const missOfFormula = (times: readonly number[], use: number) =>
+    Math.abs(meanWait(times, () => use) / use / (use / 2 / (1 - use)) - 1);
+
+  it.each([1, 2])('wait as the M/D/1 formula says, with the arbitrary seed %i', (seed) => {
+    const times = timesOf({ model: 'rps', ratePerSecond: 1_000, random: { seed, lengthMs: 600_000 } }, 600_000);
+    for (const use of [0.5, 0.8, 0.9]) expect(missOfFormula(times, use)).toBeLessThan(0.05);
+  });
+
+  it.each([1_000, 2_000, 3_000, 6_000, 12_000, 60_000])('of a plan are typical in a run of only %i', (count) => {
+    const times = timesOf(planWith(`target: 1000, iterations: ${count}`).load, count);
+    for (const use of [0.5, 0.8]) expect(missOfFormula(times, use)).toBeLessThan(0.1);
   });
 
   it('have exponential gaps, and counts whose variance is their mean', () => {
@@ -131,6 +139,6 @@ describe('the scenarios of random arrivals', () => {
       return [order.slice(0, 40).join(''), times[0], times[40_000], times[69_999]].join(' ');
     });
     expect(one).toBe(other);
-    expect(one).toMatchInlineSnapshot(`"1100012211101001010012010011100001000010 0.07621288299327963 39969.770811291666 69999.23542226748"`);
+    expect(one).toMatchInlineSnapshot(`"0011000000110000001000012010020000000011 0.1261591911277417 39703.91736958454 69999.99871335599"`);
   });
 });

@@ -17,6 +17,15 @@ const defaultVirtualUsers = 10;
 const defaultStart = { rps: 0, concurrent: 1 };
 
 /**
+ * A test meets the same random arrivals in every run, so an unusually calm pattern would flatter its target for good. A
+ * search chose these seeds, because their queues are close to the average in short and long runs (ADR 160).
+ */
+const typicalSeeds = [377_777, 131_478, 75_379, 286_234, 114_042, 229_771];
+
+/** Loads with the same seed would have their bursts at the same times. */
+const seedOf = (load: number): number => typicalSeeds[load] ?? load;
+
+/**
  * Builds the parts of a plan, and of each of its scenarios, that say how much load there is, and when. `rowsOf` returns
  * the number that `iterations: rows` stands for in a scenario. `counts` has the rows in each second of any `times`.
  */
@@ -43,8 +52,7 @@ export function buildLoads(
         input.model === 'timestamps'
           ? { model: input.model, counts: counts.get(input.times)!, speed: input.speed }
           : curveOf(input),
-      // Loads with the same seed would have their bursts at the same times.
-      random: { seed: inputs.indexOf(input), lengthMs: (hasOwnEnd ? endMs : durationMs) - startMs },
+      random: { seed: seedOf(inputs.indexOf(input)), lengthMs: (hasOwnEnd ? endMs : durationMs) - startMs },
     });
   };
   const sharing = Math.max(
