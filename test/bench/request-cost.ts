@@ -1,7 +1,8 @@
 // Compares the processor time that a request costs in this clone and in a commit, in about ten minutes:
-//   scripts/with-node test/bench/request-cost.ts COMMIT [fixed|rows|journey|text|expression]... [--seconds 8] [--rounds 3]
+//   scripts/with-node test/bench/request-cost.ts COMMIT [fixed|rows|journey|text|expression|even|random]... [--seconds 8] [--rounds 3]
 // Both versions run at the same time on one core, so that a machine whose speed drifts affects them alike. Their sites
 // share another core, and count the requests. Needs Linux, Go and openssl.
+// For `random`, the commit sends even arrivals.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -30,8 +31,12 @@ const maxWarmUpSeconds = 300;
 const [logIn, listOrders] = journey.steps!;
 const checking = (assertion: object) => ({ steps: [logIn!, { ...listOrders, assertions: [assertion] }] });
 
+const atRate = { steps: [{ request: { method: 'GET', path: '/' } }], load: { model: 'rps', target: 4_000 } };
+
 /** With fewer than 100 rows and users, tutti never stops comparing the requests, which is the costliest case. */
-const plans: Readonly<Record<string, { readonly steps: readonly object[]; readonly data?: object }>> = {
+const plans: Readonly<
+  Record<string, { readonly steps: readonly object[]; readonly data?: object; readonly load?: object }>
+> = {
   fixed: { steps: [{ request: { method: 'GET', path: '/' } }] },
   rows: {
     data: { item: { rows: Array.from({ length: 90 }, (_, at) => ({ name: `product-${at}` })) } },
@@ -40,16 +45,15 @@ const plans: Readonly<Record<string, { readonly steps: readonly object[]; readon
   journey: { steps: journey.steps! },
   text: checking({ type: 'bodyContains', text: 'shipped' }),
   expression: checking({ type: 'expression', expect: 'response.json.items[0].status == "shipped"' }),
+  even: atRate,
+  random: { ...atRate, load: { ...atRate.load, arrivals: 'random' } },
 };
 
 async function start(program: string, name: string, site: Awaited<ReturnType<typeof startSite>>) {
-  const { steps, data } = plans[name]!;
+  const { steps, data, load = { model: 'concurrent' } } = plans[name]!;
   const file = join(directory, `plan-${site.pid}.json`);
   const config = { baseUrl: site.url, duration: maxWarmUpSeconds + seconds + 60, workers: 50, skipTlsVerify: true };
-  writeFileSync(
-    file,
-    JSON.stringify({ version: '1.0', config, load: { model: 'concurrent' }, data, scenarios: [{ name, steps }] }),
-  );
+  writeFileSync(file, JSON.stringify({ version: '1.0', config, load, data, scenarios: [{ name, steps }] }));
   const command = [program, 'run', file, '--quiet', '--no-history', '--metrics-addr', 'none'];
   const child = endWithUs(
     spawn('taskset', ['--cpu-list', '1', ...command], { stdio: ['ignore', 'ignore', 'inherit'] }),
@@ -71,7 +75,8 @@ async function start(program: string, name: string, site: Awaited<ReturnType<typ
 async function costsOf(programs: readonly string[], name: string): Promise<readonly number[]> {
   const load = { seconds, isSecure: true };
   const sites = [await startSite(load), await startSite(load)];
-  const runs = await Promise.all(programs.map((program, at) => start(program, name, sites[at]!)));
+  const planNames = [name === 'random' ? 'even' : name, name];
+  const runs = await Promise.all(programs.map((program, at) => start(program, planNames[at]!, sites[at]!)));
   const sampleAfter = (wait: number) => sleep(wait * 1_000).then(() => Promise.all(runs.map((run) => run.sample())));
   const from = await waitFor('the warm-up', maxWarmUpSeconds * 1_000, async () => {
     const samples = await sampleAfter(1);
@@ -96,6 +101,10 @@ for (const name of names.length > 0 ? names : Object.keys(plans)) {
     process.stderr.write(`${name}: ${before.toFixed(2)} µs before, ${now.toFixed(2)} µs now\n`);
     percents.push((now / before - 1) * 100);
   }
-  targets.push({ what: `${name}: more time per request, in %`, is: Number(median(percents).toFixed(1)), atMost: 3 });
+  targets.push({
+    what: `${name}: more time per request, in %`,
+    is: Number(median(percents).toFixed(1)),
+    atMost: name === 'random' ? 10 : 3,
+  });
 }
 process.stdout.write(`${JSON.stringify({ commit, targets, missed: missedTargets(targets) }, null, 2)}\n`);

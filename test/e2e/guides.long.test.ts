@@ -38,6 +38,7 @@ const followed = [
   ],
   ['reading-a-result.md', /client_error[^]*NOT (JUDGED|COMPARABLE)/, 'after.json'],
   ['ci.md', /baseline/, 'comparison.md'],
+  ['real-traffic.md', /iterations +6, 0 failed[^]*iterations +3, 0 failed[^]*random arrivals/, 'report.html'],
   ['many-machines.md', /(planned|iterations) +90\b/, 'report.html'],
 ] as const;
 

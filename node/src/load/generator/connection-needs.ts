@@ -95,7 +95,8 @@ function firstOrigins(client: HttpClient, { baseUrl, scenarios }: Plan): Readonl
   for (const { step, weight } of firsts) {
     if (step.kind === 'call') continue;
     const [{ connection }, { path }] = [kindOf(step), requestOf(step)!];
-    const text = /^https?:\/\/[^/?#]*/i.exec(path)?.[0] ?? (path.startsWith('${') ? null : baseUrl);
+    const named = /^https?:\/\/[^/?#]*/i.exec(path)?.[0] ?? (path.startsWith('${') ? null : baseUrl);
+    const text = 'rawPath' in step ? baseUrl : named;
     const url = text === null || text.includes('${') ? null : URL.parse(text);
     if (url === null || weight === 0 || connection === 'own') continue;
     const origin = client.origin(url, false, connection === 'http2' ? 'http2' : null);

@@ -32,7 +32,7 @@ export function describeIntensity({ isClosed, load, workers }: Schedule, isRando
   if (!isClosed) {
     const rate = `${amount} iterations/s`;
     if (!isRandom) return rate;
-    return followsTimestamps({ load }) ? `${rate}, random within each second` : `${rate} at random times`;
+    return followsTimestamps({ load }) ? `${rate} (random within each second)` : `${rate} at random times`;
   }
   const users = `${amount} concurrent ${amount === '1' ? 'user' : 'users'}`;
   if (!('pacing' in load)) return users;

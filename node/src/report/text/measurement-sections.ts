@@ -29,9 +29,13 @@ function mainFacts(report: RunReport): readonly Fact[] {
   const unfinished = cutShort > 0 ? `; ${formatCount(cutShort)} more cut short by the end of the run` : '';
   const [load, other] = report.loads ?? [];
   const reached = load?.overruns === undefined || other ? '' : ` (${shortRate(load.iterationsPerSecond)} per second)`;
+  const spacing = report.run.arrivals === undefined ? '' : `, ${report.run.arrivals} arrivals`;
   const why = 'because the target had closed the connection or refused the first attempt';
   return [
-    ['iterations', `${formatCount(iterations)}${reached}, ${failedText(failedIterations, iterations)}${unfinished}`],
+    [
+      'iterations',
+      `${formatCount(iterations)}${reached}, ${failedText(failedIterations, iterations)}${spacing}${unfinished}`,
+    ],
     ...(resent > 0 ? [['resent', `${formatCounted(resent, 'request')}, ${why}`] as const] : []),
     ...kindFacts(report),
   ];

@@ -139,6 +139,8 @@ describe('the scenarios of random arrivals', () => {
       return [order.slice(0, 40).join(''), times[0], times[40_000], times[69_999]].join(' ');
     });
     expect(one).toBe(other);
-    expect(one).toMatchInlineSnapshot(`"0011000000110000001000012010020000000011 0.1261591911277417 39703.91736958454 69999.99871335599"`);
+    expect(one).toMatchInlineSnapshot(
+      `"0011000000110000001000012010020000000011 0.1261591911277417 39703.91736958454 69999.99871335599"`,
+    );
   });
 });

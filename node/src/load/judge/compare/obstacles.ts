@@ -30,8 +30,8 @@ export function hadNoMoreLoad(slower: RunReport, other: RunReport): boolean {
   if (!describesTarget(slower) || !describesTarget(other)) return false;
   const isSamePlan = loadDifference({ before: other, after: slower }) === null;
   if (isSamePlan && other.verdict.kind === 'valid') return true;
-  // Bursts can slow a target at a lower rate too.
-  if (!isSamePlan && slower.run.arrivals === 'random' && other.run.arrivals !== 'random') return false;
+  // A rate with bursts is neither more nor less load than another without.
+  if ((slower.run.arrivals ?? 'even') !== (other.run.arrivals ?? 'even')) return false;
   // One of several loads may have grown while their sum fell.
   if (!isSamePlan && [slower, other].some(({ loads = [] }) => loads.length > 1)) return false;
   const isNoMore = (of: (report: RunReport) => number): boolean => of(slower) <= of(other) * (1 + loadTolerance);

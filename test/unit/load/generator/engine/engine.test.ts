@@ -172,3 +172,35 @@ it('an engine that is behind at a stop drops its overdue arrivals, and later req
   expect([runner.started.length, sum(intervals, 'dropped')]).toEqual([10, 10]);
   expect(engine.segmentOf(3_000, 3_000)).toBeNull();
 });
+
+describe('random arrivals', () => {
+  const random = { seed: 1, lengthMs: 9_000 };
+  const plan = aPlan({ load: { model: 'rps', ratePerSecond: 600, random }, durationMs: 9_000 });
+  function started(slots: string[], share = { node: 'a', index: 0, of: 1 }) {
+    const running = anEngine(plan, share);
+    running.engine.setTables([{ fromMs: 0, slots }]);
+    running.engine.extendHorizon(9_000);
+    running.engine.start(0);
+    return running;
+  }
+
+  it('start at the same times on one generator and on six', () => {
+    const timesOf = ({ clock, runner }: ReturnType<typeof started>) => {
+      clock.advanceTo(10_000);
+      return runner.started.map(({ plannedMs }) => plannedMs);
+    };
+    const nodes = ['a', 'b', 'c'];
+    const ofSix = nodes.flatMap((node) => [0, 1].flatMap((index) => timesOf(started(nodes, { node, index, of: 2 }))));
+    expect(ofSix).toHaveLength(5_400);
+    expect(ofSix.toSorted((one, other) => one - other)).toEqual(timesOf(started(['a'])));
+  });
+
+  it('announce no rise for which connections would open', () => {
+    const { clock, engine, intervals } = started(['a']);
+    for (let ms = 1_500; ms < 9_000; ms += 500) {
+      clock.advanceTo(ms);
+      expect(engine.outlooks(3)[0]!.rise).toBeLessThanOrEqual(1);
+    }
+    expect(Math.max(...intervals.map(({ books }) => books.fired))).toBeGreaterThan(615);
+  });
+});

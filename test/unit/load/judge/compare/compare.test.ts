@@ -78,6 +78,14 @@ describe('a comparison', () => {
       () => ({ ...usual, books: { ...usual.books, planned: 2_400 } }),
       'on average 100 iterations/s, then 150',
     ],
+    [
+      'random arrivals, although it was slower at the same rate',
+      (): RunReport => {
+        const slower = run(2, { home: { factor: 3 } });
+        return { ...slower, run: { ...slower.run, arrivals: 'random', load: '100 iterations/s at random times' } };
+      },
+      'then 100 iterations/s at random times',
+    ],
     ['a lost node', reports.degraded, 'the second run is not valid (degraded)'],
     ['a run in progress', reports.running, 'the second run had not ended'],
     ['a run that never began', reports.aborted, 'the second run is not valid (aborted)'],
