@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shortageWarning } from '../../../../node/src/load/generator/connection-needs.ts';
+import { forecastOf, shortageWarning } from '../../../../node/src/load/generator/connection-needs.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { aPlan, aStep } from './fixtures.ts';
 
@@ -35,4 +35,14 @@ it.each<[Partial<Plan>, RegExp]>([
   [{ ...page, connections: 'perUser', httpVersion: '2' }, /^$/],
 ])('warns of the limits that the share of this machine exceeds, and of no others (%#)', (plan, warning) => {
   expect(shortageWarning(aPlan(plan), limits) ?? '').toMatch(warning);
+});
+
+it('connections open ahead of a variable path only if it cannot name another host', () => {
+  const client = { origin: (url: URL) => url.origin } as never;
+  const risesOf = (step: ReturnType<typeof aStep>) => {
+    const plan = aPlan({ baseUrl: 'https://shop.example', scenarios: [{ name: 'log', weight: 1, steps: [step] }] });
+    return [...forecastOf(client, plan, () => [{ rise: 40, maxInFlight: 100 }])(3).rises];
+  };
+  expect(risesOf(aStep({ path: '${log.path}' }))).toEqual([]);
+  expect(risesOf(aStep({ path: '${log.path}', rawPath: true }))).toEqual([['https://shop.example', 40]]);
 });
