@@ -89,10 +89,11 @@ async function importSource(
     environment: await readEnvironment(fileSource(environment), importLimits.fileBytes),
   };
   const source = sourceOf(argument);
-  const { isLog } = await import('./log/log-text.ts');
-  if (logs.length > 0 || (await naming(source, () => isLog(source)))) {
+  const { openLogFile } = await import('./log/log-text.ts');
+  const log = await naming(source, () => openLogFile(source, logs.length > 0));
+  if (log !== null) {
     const { importLogs } = await import('./log/import-logs.ts');
-    return importLogs(source, [argument, ...logs], flags);
+    return importLogs(log, [argument, ...logs], flags);
   }
   const { text, ...origin } = await naming(source, () => source.read(importLimits.fileBytes));
   const importer = await naming(source, () => openImport(text, { ...options, ...given, ...origin }));

@@ -3,7 +3,7 @@ import { planLimits } from '../../load/plan/limits.ts';
 import { refuse } from '../reader.ts';
 import type { AccessLog } from './access-log.ts';
 import { isTaken } from './fates.ts';
-import { findRoutes, type Route, segmentsOf } from './routes.ts';
+import { findRoutes, type Route } from './routes.ts';
 import { countUp, type Selection } from './selection.ts';
 import { secondOf } from './times.ts';
 
@@ -53,7 +53,7 @@ export async function writeDataFile(
     const { fate } = request;
     if (request.site !== site || !isTaken(fate)) continue;
     const { timeMs, status, path } = request;
-    const route = routeOf({ method: fate, segments: segmentsOf(path) });
+    const route = routeOf(fate, path);
     countUp(counts, route);
     first ??= secondOf(timeMs);
     piece += `${secondOf(timeMs) - first},${route.number},${status},${cellOf(path)}\n`;

@@ -31,8 +31,6 @@ export const logLimits = {
   hosts: 60_000,
   /** Copies are found by keeping the ids of one instant in memory. */
   idsPerInstant: 1_000_000,
-  /** The longest load that can follow the times of its data. */
-  windowSeconds: 86_400,
 } as const;
 
 /** Splits a whole URL, and drops its user and its port. `URL` would resolve `..` and encode quotes. */

@@ -46,19 +46,23 @@ export function withoutQuery(path: string): string {
 }
 
 /** Java servers put the session after a semicolon in the path. */
-const parameter = /[?&;#]([^?&;#=]+)=(?=([^&]*))/g;
+const parameterStart = /[?&;#][^?&;#=]+=/g;
 const loginInUrl = /:\/\/[^/?#&@:]*:[^/?#&@]+@/;
+/** An escape in a name, or an encoded `=`, `@` or `%`. No other escape can hide a credential. */
+const hidingEscape = /%(?:3d|40|25)|[?&;][^?&;=]*%/i;
 /** A parameter may hold an encoded URL, which may hold another. */
 const maxDecodings = 2;
 
 function holdsCredential(path: string, decodings = 0): boolean {
-  if (path.search(jsonWebToken) !== -1) return true;
-  if (!path.includes('=')) return false;
-  if (loginInUrl.test(path)) return true;
-  parameter.lastIndex = 0;
-  for (let match = parameter.exec(path); match !== null; match = parameter.exec(path))
-    if (isSuspect(match[1]!) && isSecret(match[1]!, match[2]!)) return true;
-  return decodings < maxDecodings && path.includes('%') && holdsCredential(decoded(path), decodings + 1);
+  if (path.search(jsonWebToken) !== -1 || loginInUrl.test(path)) return true;
+  let at = 0;
+  for (const start of path.match(parameterStart) ?? []) {
+    if (!isSuspect(start)) continue;
+    at = path.indexOf(start, at) + start.length;
+    const [value = ''] = path.slice(at).split('&', 1);
+    if (isSecret(start.slice(1, -1), value)) return true;
+  }
+  return decodings < maxDecodings && hidingEscape.test(path) && holdsCredential(decoded(path), decodings + 1);
 }
 
 /** Unlike decodeURIComponent, it does not give up at a stray percent sign. Only ASCII can change the verdict. */
@@ -68,10 +72,10 @@ const decoded = (path: string): string => path.replace(/(?:%[0-7][\dA-Fa-f])+/g,
 const judgedNames = new Map<string, boolean>();
 const maxJudgedNames = 5_000;
 
-function isSuspect(name: string): boolean {
-  let verdict = judgedNames.get(name);
+function isSuspect(start: string): boolean {
+  let verdict = judgedNames.get(start);
   if (verdict !== undefined) return verdict;
   if (judgedNames.size === maxJudgedNames) judgedNames.clear();
-  judgedNames.set(detach(name), (verdict = mayNameSecret(name)));
+  judgedNames.set(detach(start), (verdict = mayNameSecret(start.slice(1, -1))));
   return verdict;
 }

@@ -18,12 +18,16 @@ export interface RoutedRequest {
   readonly segments: readonly string[];
 }
 
-export function segmentsOf(path: string): readonly string[] {
+function splitPath(path: string): readonly string[] {
   const segments = withoutQuery(path)
     .slice(1)
     .split('/', maxSegments + 1);
-  return segments.map((each, at) => (at === maxSegments ? '**' : id.test(each) || !word.test(each) ? '*' : each));
+  if (segments.length > maxSegments) segments[maxSegments] = '**';
+  return segments;
 }
+
+export const segmentsOf = (path: string): readonly string[] =>
+  splitPath(path).map((each, at) => (at === maxSegments || (!id.test(each) && word.test(each)) ? each : '*'));
 
 /** A row of the report. */
 export interface Route {
@@ -39,7 +43,7 @@ interface Branch {
 }
 
 /** Finds the main routes in a sample of requests. Returns a function that gives any request its route. */
-export function findRoutes(sample: readonly RoutedRequest[]): (request: RoutedRequest) => Route {
+export function findRoutes(sample: readonly RoutedRequest[]): (method: Method, path: string) => Route {
   const found: { branch: Branch; method: Method; pattern: string; count: number }[] = [];
   function grow(requests: readonly RoutedRequest[], pattern: string, depth: number): Branch {
     const branch: Branch = { below: new Map() };
@@ -62,9 +66,9 @@ export function findRoutes(sample: readonly RoutedRequest[]): (request: RoutedRe
     GET: { name: 'GET other paths', method: 'GET', number: main.length + 1 },
     HEAD: { name: 'HEAD other paths', method: 'HEAD', number: main.length + 2 },
   };
-  return ({ method, segments }) => {
+  return (method, path) => {
     let branch = roots.get(method);
-    for (const segment of segments) branch = branch?.below.get(segment) ?? branch?.below.get('*');
+    for (const segment of splitPath(path)) branch = branch?.below.get(segment) ?? branch?.below.get('*');
     return branch?.route ?? rest[method];
   };
 }

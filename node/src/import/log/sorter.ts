@@ -32,11 +32,12 @@ const viewOf = (bytes: Buffer): DataView => new DataView(bytes.buffer, bytes.byt
 /** Sorts any number of requests by time, in an external merge sort. Requests of the same time keep their order. */
 export class RequestSorter {
   readonly #scratch: Scratch;
+  /** The requests of the next run, with room for their sorted copy. */
   readonly #pending: Buffer;
   readonly #view: DataView;
-  readonly #sorted: Buffer;
   /** Where each pending request begins. */
   readonly #starts: Uint32Array;
+  readonly #times: Float64Array;
   /** Where each sorted run ends in the scratch space. */
   readonly #runEnds: number[] = [];
   #count = 0;
@@ -44,15 +45,15 @@ export class RequestSorter {
 
   constructor(scratch: Scratch, runBytes = defaultRunBytes) {
     this.#scratch = scratch;
-    this.#pending = Buffer.alloc(runBytes);
+    this.#pending = Buffer.alloc(2 * runBytes);
     this.#view = viewOf(this.#pending);
-    this.#sorted = Buffer.alloc(runBytes);
     this.#starts = new Uint32Array(Math.ceil(runBytes / offsets.path));
+    this.#times = new Float64Array(this.#starts.length);
   }
 
   add({ timeMs, id, site, status, fate, path }: LoggedRequest): void {
     const size = offsets.path + path.length;
-    if (this.#bytes + size > this.#pending.length) this.#writeRun();
+    if (this.#bytes + size > this.#pending.length / 2) this.#writeRun();
     const at = this.#bytes;
     this.#view.setFloat64(at + offsets.timeMs, timeMs);
     this.#view.setFloat64(at + offsets.id, id);
@@ -61,6 +62,7 @@ export class RequestSorter {
     this.#view.setUint16(at + offsets.size, size);
     this.#view.setUint8(at + offsets.fate, fates.indexOf(fate));
     this.#pending.write(path, at + offsets.path, 'latin1');
+    this.#times[this.#count] = timeMs;
     this.#starts[this.#count++] = at;
     this.#bytes += size;
   }
@@ -83,17 +85,34 @@ export class RequestSorter {
 
   #writeRun(): void {
     if (this.#count === 0) return;
-    const view = this.#view;
-    const starts = this.#starts
-      .subarray(0, this.#count)
-      .sort((a, b) => view.getFloat64(a + offsets.timeMs) - view.getFloat64(b + offsets.timeMs));
-    let length = 0;
-    for (const at of starts)
-      length += this.#pending.copy(this.#sorted, length, at, at + view.getUint16(at + offsets.size));
-    this.#scratch.append(this.#sorted.subarray(0, length));
+    const length = this.#bytes;
+    let end = length;
+    for (const index of ascendingOrder(this.#times.subarray(0, this.#count))) {
+      const at = this.#starts[index]!;
+      const size = this.#view.getUint16(at + offsets.size);
+      this.#pending.copyWithin(end, at, at + size);
+      end += size;
+    }
+    this.#scratch.append(this.#pending.subarray(length, end));
     this.#runEnds.push((this.#runEnds.at(-1) ?? 0) + length);
     this.#count = this.#bytes = 0;
   }
+}
+
+/** Returns the indexes of the values in a stable order. A sort with a comparator takes several times as long. */
+function ascendingOrder(values: Float64Array): Uint32Array {
+  const sorted = values.toSorted();
+  const [order, equals] = [new Uint32Array(values.length), new Uint32Array(values.length)];
+  values.forEach((value, index) => {
+    let low = 0;
+    for (let high = sorted.length; low < high;) {
+      const middle = (low + high) >>> 1;
+      if (sorted[middle]! < value) low = middle + 1;
+      else high = middle;
+    }
+    order[low + equals[low]!++] = index;
+  });
+  return order;
 }
 
 const byTime = (a: RunReader, b: RunReader): number => a.timeMs - b.timeMs || a.end - b.end;

@@ -7,17 +7,27 @@ export interface WrittenTime {
 }
 
 const months = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
+/** Captures the date, hours, minutes, seconds, their fraction, and the zone with its sign, hours and minutes. */
 const timeForm =
-  /^(\d{4}-\d\d-\d\d|\d\d\/[a-z]{3}\/\d{4})(?:[T :]([01]?\d|2[0-3]):([0-5]\d)(?::((?:[0-5]\d|60)(?:\.\d+)?))?)? ?(Z|UTC|([+-])([01]\d)(?::?([0-5]\d))?)?$/i;
+  /^(\d{4}-\d\d-\d\d|\d\d\/[a-z]{3}\/\d{4})(?:[T :]([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d|60)(?:\.(\d{1,6})\d*)?)?)? ?(Z|UTC|([+-])([01]\d)(?::?([0-5]\d))?)?$/i;
 
 /** Parses `2026-03-14T18:00:05.25+01:00`, a shorter form of it, or `14/Mar/2026:18:00:05 +0100`. Returns null for others. */
 export function parseTime(text: string): WrittenTime | null {
   const match = timeForm.exec(text);
   if (match === null) return null;
-  const [, date, hours = 0, minutes = 0, seconds = 0, zone, sign, offsetHours = 0, offsetMinutes = 0] = match;
-  const clockMs = midnightMs(date!) + (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds)) * 1_000;
-  const offset = (Number(offsetHours) * 60 + Number(offsetMinutes)) * (sign === '-' ? -1 : 1);
-  return Number.isNaN(clockMs) ? null : { clockMs, zoneMinutes: zone === undefined ? null : offset };
+  const minutes = wholeNumber(match[2]) * 60 + wholeNumber(match[3]);
+  const fraction = match[5] ?? '';
+  const seconds = minutes * 60 + wholeNumber(match[4]) + wholeNumber(fraction) / 10 ** fraction.length;
+  const clockMs = midnightMs(match[1]!) + seconds * 1_000;
+  const offset = (wholeNumber(match[8]) * 60 + wholeNumber(match[9])) * (match[7] === '-' ? -1 : 1);
+  return Number.isNaN(clockMs) ? null : { clockMs, zoneMinutes: match[6] === undefined ? null : offset };
+}
+
+/** Several times as fast as `Number` for digits with a leading zero. */
+function wholeNumber(digits = ''): number {
+  let value = 0;
+  for (let at = 0; at < digits.length; at++) value = value * 10 + digits.charCodeAt(at) - '0'.charCodeAt(0);
+  return value;
 }
 
 /** Most lines have the date of the line before. */

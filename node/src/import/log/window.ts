@@ -1,9 +1,9 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
+import { planLimits } from '../../load/plan/limits.ts';
 import type { ImportOptions } from '../reader.ts';
 import type { AccessLog, Window } from './access-log.ts';
-import { logLimits } from './entry.ts';
 import { formatTime, parseTime, secondOf, type WrittenTime } from './times.ts';
 
 const wrongOption = (message: string): Error => new TuttiError('SETTINGS_INVALID', message);
@@ -31,9 +31,9 @@ export function givenWindow(log: AccessLog, options: ImportOptions): Window | nu
   const window = { from: Math.max(from, span.from), to: Math.min(to, span.to) };
   if (window.from >= window.to)
     throw wrongOption(`the log goes ${describeWindow(span, zoneMinutes)}; choose --from and --to within that time`);
-  if (window.to - window.from > logLimits.windowSeconds)
+  if (window.to - window.from > planLimits.timestampSeconds)
     throw wrongOption(
-      `the time ${describeWindow(window, zoneMinutes)} is longer than ${formatCount(logLimits.windowSeconds)} seconds; choose at most one day with --from and --to`,
+      `the time ${describeWindow(window, zoneMinutes)} is longer than ${formatCount(planLimits.timestampSeconds)} seconds; choose at most one day with --from and --to`,
     );
   return window;
 }

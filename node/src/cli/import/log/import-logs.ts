@@ -12,9 +12,9 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { endBySignal, onStopRequest } from '../../../lib/process/stop-requests.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { printNote } from '../../output.ts';
-import { naming, type Source, sourceOf } from '../source.ts';
+import { naming, sourceOf } from '../source.ts';
 import { checkFiles, openScratch, StagedFile } from './files.ts';
-import { readLogFile } from './log-text.ts';
+import { type LogFile, openLogFile, readLogFile } from './log-text.ts';
 import { leftOutLines, logSummary, skippedLines } from './log-summary.ts';
 
 interface Options extends ImportOptions {
@@ -38,19 +38,17 @@ const refusedOptions = {
   environment: 'is for Postman, but this file is an access log',
 } as const;
 
-/** Writes a plan and its data file from the files of a log, of which `first` may be open. Writes nothing if it rejects. */
-export async function importLogs(first: Source, paths: readonly string[], options: Options): Promise<void> {
-  const { baseUrl, out } = checkOptions(
-    options,
-    paths.length > 1 ? 'several files are read as an access log, which' : 'an access log',
-  );
+/** Writes a plan and its data file from the files of a log, of which `first` is open. Writes nothing if it rejects. */
+export async function importLogs(first: LogFile, paths: readonly string[], options: Options): Promise<void> {
+  const { baseUrl, out } = checkOptions(options);
   const outputs = { baseUrl, out, data: checkFiles(paths, out, options.force) };
   const scratch = openScratch();
   try {
     const log = new AccessLog(new RequestSorter(scratch), options, progressNotes());
-    for (const [at, path] of paths.entries()) {
-      const source = at === 0 ? first : sourceOf(path);
-      await naming(source, () => readLogFile(source, log));
+    await naming(first, () => readLogFile(first, log));
+    for (const path of paths.slice(1)) {
+      const source = sourceOf(path);
+      await naming(source, async () => readLogFile((await openLogFile(source, true))!, log));
     }
     await naming(paths.length === 1 ? first : { name: `the log in ${paths.length} files` }, async () => {
       if (log.sites.length === 0) throw nothingToImport('', skippedLines(log));
@@ -71,18 +69,18 @@ export async function importLogs(first: Source, paths: readonly string[], option
 const nothingToImport = (when: string, causes: readonly string[]): Error =>
   refuse([`it has no request to import${when}`, ...causes].join('\n  '));
 
-function checkOptions(options: Options, subject: string): Omit<Outputs, 'data'> {
+function checkOptions(options: Options): Omit<Outputs, 'data'> {
   const { baseUrl, out = '-', host = [] } = options;
   const wrong = (message: string): Error => new TuttiError('SETTINGS_INVALID', message);
   for (const [option, why] of Object.entries(refusedOptions))
     if (option in options) throw wrong(`--${option} ${why}; remove the option`);
   if (baseUrl === undefined)
     throw wrong(
-      `${subject} needs --base-url, the only address that gets the load; add, for example, --base-url http://localhost:8000`,
+      'an access log needs --base-url, the only address that gets the load; add, for example, --base-url http://localhost:8000',
     );
   if (out === '-' || out === '')
     throw wrong(
-      `${subject} needs --out, because its requests go into a data file beside the plan; add --out plan.yaml`,
+      'an access log needs --out, because its requests go into a data file beside the plan; add --out plan.yaml',
     );
   if (host.length > 1) throw wrong('a plan takes one host of a log; give --host once, and import each host by itself');
   for (const option of ['from', 'to'] as const) if (options[option] !== undefined) parseBound(option, options[option]);

@@ -142,7 +142,7 @@ function cautions(log: AccessLog, selection: Selection, { data }: Paths): readon
   ].filter((line) => line !== false);
 }
 
-function travelAdvice(bytes: number, { out, data }: Paths): readonly string[] {
+function travelAdvice(bytes: number, { data }: Paths): readonly string[] {
   if (bytes <= consulValueBytes) return [];
   const isLarge = bytes > planLimits.filesBytes;
   const limit = isLarge
@@ -151,7 +151,8 @@ function travelAdvice(bytes: number, { out, data }: Paths): readonly string[] {
   return section(`${data} has ${formatBytes(bytes)}, which is too large ${limit}. These ways work:`, [
     'tutti run, tutti cloud run and pulumi up need nothing more.',
     `Bucket: upload ${basename(data)} into the plan's folder first, and then the plan.`,
-    `Compose: start it with PLAN_DIR set to the plan's folder, and run: docker compose exec tutti tutti submit ${asArgument(`/plans/${basename(out)}`)}`,
-    `Other clusters: ${isLarge ? `copy ${basename(data)} into CLUSTER_FILES_DIR on each node, and ` : ''}use tutti submit.`,
+    "Compose: set PLAN_DIR to the plan's folder before docker compose up, and put only the plan into Consul.",
+    `Other clusters: copy ${basename(data)} into CLUSTER_FILES_DIR on each node.`,
+    `Remove any older ${basename(data)} from Consul, because the nodes would prefer it.`,
   ]);
 }

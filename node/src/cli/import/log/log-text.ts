@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { createGunzip } from 'node:zlib';
 import type { AccessLog } from '../../../import/log/access-log.ts';
-import { detectLayout } from '../../../import/log/layout.ts';
+import { detectLayout, type Layout } from '../../../import/log/layout.ts';
 import { otherLogRemedy } from '../../../import/log/other-logs.ts';
 import { refuse } from '../../../import/reader.ts';
 import { messageOf, TuttiError } from '../../../lib/errors.ts';
@@ -16,24 +16,40 @@ const unzippedChunkBytes = 64 * 1024;
 const isGzip = ({ head }: Input): boolean => head[0] === 0x1f && head[1] === 0x8b;
 const headText = ({ head }: Input): string => new TextDecoder(utf16Of(head) ?? 'utf-8').decode(head);
 
-/** Returns whether a source is an access log, or gzipped, as only a log may be. Rejects with PLAN_INVALID. */
-export async function isLog(source: Source): Promise<boolean> {
-  const input = await source.open?.();
-  return input !== undefined && (isGzip(input) || detectLayout(headText(input)) !== null);
+/** An open file of a log. */
+export interface LogFile {
+  readonly name: string;
+  readonly input: Input;
+  /** Null if it is empty, as a log is after its rotation, or the export of a quiet hour. */
+  readonly layout: Layout | null;
 }
 
-/** Adds a file to the log. Rejects with PLAN_INVALID if it is no access log, or is damaged. */
-export async function readLogFile(source: Source, log: AccessLog): Promise<void> {
-  if (source.open === undefined) throw refuse('only the files of an access log can be imported together');
-  const raw = await source.open();
+/**
+ * Opens a source as an access log. Returns null if it may have another format, and can still be read as such. Rejects
+ * with PLAN_INVALID if it can be neither.
+ */
+export async function openLogFile(source: Source, isOneOfSeveral: boolean): Promise<LogFile | null> {
+  const { name } = source;
+  const raw = await source.open?.();
+  if (raw === undefined) {
+    if (isOneOfSeveral) throw refuse('only the files of an access log can be imported together');
+    return null;
+  }
   const input = isGzip(raw) ? await peek(unzipped(raw)) : raw;
   const head = headText(input);
-  // A log that was just rotated is empty, and so is the export of a quiet hour.
-  if (input.head.length < headBytes && ['', '[]'].includes(head.trim())) return;
+  const mustBeLog = isOneOfSeveral || input !== raw;
+  if (mustBeLog && input.head.length < headBytes && ['', '[]'].includes(head.trim()))
+    return { name, input, layout: null };
   const layout = detectLayout(head);
-  if (layout === null)
+  if (layout === null && mustBeLog)
     throw refuse(`it is not a known access log, and only logs can be gzipped or imported together; ${otherLogRemedy}`);
-  const splitter = log.addFile(source.name, layout);
+  return layout && { name, input, layout };
+}
+
+/** Adds a file to the log. Rejects with PLAN_INVALID if it is damaged. */
+export async function readLogFile({ name, input, layout }: LogFile, log: AccessLog): Promise<void> {
+  if (layout === null) return;
+  const splitter = log.addFile(name, layout);
   const decoder = new StringDecoder(layout.encoding);
   for await (const chunk of withoutUtf16(input)) splitter.push(decoder.write(chunk));
   splitter.push(decoder.end());

@@ -156,7 +156,7 @@ export const laterFormats: readonly LogFormat[] = [
   },
   {
     number: 27,
-    feature: 'random arrivals, or a load that follows timestamps',
+    feature: 'random arrivals, a load that follows timestamps, rawPath, or a logged status',
     isUsedBy: (command) =>
       command.kind === 'changeLoad' &&
       [command.terms, ...(command.otherTerms ?? [])].some(({ curve }) => curve?.model === 'timestamps'),

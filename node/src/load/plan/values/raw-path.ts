@@ -2,7 +2,7 @@
 
 /** Returns the bytes of a text in UTF-8. */
 export const utf8Bytes = (text: string): string =>
-  text.replace(/\P{ASCII}+/gu, (found) =>
+  text.replace(/[\x80-\uffff]+/g, (found) =>
     Array.from(new TextEncoder().encode(found), (byte) => String.fromCharCode(byte)).join(''),
   );
 

@@ -1,0 +1,97 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { detectLayout } from '../../../node/src/import/log/layout.ts';
+import { entry, importLog, line } from './logs.ts';
+
+const two = line(0, '/a') + line(1, '/b');
+
+it.each([
+  ['the common format', two.replaceAll(' "-" "curl/8"', '')],
+  ['CRLF', two.replaceAll('\n', '\r\n')],
+  ['CR', two.replaceAll('\n', '\r')],
+  ['no last line break', two.trim()],
+  ['added fields', two.replaceAll('\n', ' "192.0.2.7" rt=0.003\n')],
+  ['vhost_combined', `shop.example:80 ${line(0, '/a')}Shop.example:443 ${line(1, '/b')}`],
+  ['IPv6', two.replace('192.0.2.7', '2001:db8::7')],
+  ['forwarded addresses', `192.0.2.8, ${line(0, '/a')}192.0.2.9 ${line(1, '/b')}`],
+  ['the name of a client', two.replace('192.0.2.7', 'account7.example')],
+  ['the prefix of Compose', two.replaceAll('192', 'web-1  | 192')],
+  ['a command as the user agent', two.replace('curl/8', '() { :; }; curl x')],
+  ['two time zones', line(1, '/b') + line(3_600, '/a').replace('+0100', '+0200')],
+])('reads a log with %s', async (_, text) => {
+  const { paths, summary } = await importLog(text, {}, { pieceLength: 1 });
+  expect(paths).toEqual(['/a', '/b']);
+  expect(summary).not.toMatch(/Not counted|Left out|192\.0|db8|account7/);
+});
+
+it('counts the lines that it cannot read, and names the first', async () => {
+  const text = `${two}\nnoise\n${line(2, '/c').replace('14/Mar', '31/Apr')}${line(3, '/d').slice(0, 60)}`;
+  const { summary } = await importLog(text.replaceAll('\n', '\r\n'), {}, { pieceLength: 1 });
+  expect(summary).toContain('3 of 5 lines cannot be read; the first is line 4 of a.log');
+  for (const whole of [line(0, '/a'), `${JSON.stringify(entry(0, '/a'))}\n`])
+    for (const cut of [25, 40, 50])
+      expect((await importLog(whole.slice(cut) + whole)).summary).toContain(
+        '1 of 2 lines cannot be read; the first is line 1',
+      );
+});
+
+it('reads the same entries from every layout of JSON, however it arrives', async () => {
+  const noise = fc.oneof(fc.jsonValue(), fc.string({ unit: fc.constantFrom('{', '}', '"', '\\', '\n  }', ']') }));
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(noise, { minLength: 2 }),
+      fc.nat(4),
+      fc.integer({ min: 1, max: 900 }),
+      async (payloads, indent, pieceLength) => {
+        const entries = payloads
+          .map((jsonPayload, n) => ({ ...entry(n / 10, `https://a.test/${n}`), jsonPayload }))
+          .reverse();
+        const json = (value: unknown): string => `${JSON.stringify(value, null, indent)}\n`;
+        for (const text of [json(entries), entries.map(json).join(''), json(entries.slice(1)) + json([entries[0]])])
+          expect((await importLog(text, {}, { pieceLength })).paths).toEqual(payloads.map((_, n) => `/${n}`));
+      },
+    ),
+  );
+});
+
+it('refuses an array that is cut off anywhere, and counts a damaged entry', async () => {
+  const text = JSON.stringify([entry(0, '/a'), entry(1, '/b'), entry(2, '/c')], null, 2);
+  for (let end = text.indexOf('\n  },') + 4; end < text.length; end++)
+    await expect(importLog(text.slice(0, end))).rejects.toThrow('is cut off');
+  const { paths, summary } = await importLog(text.replace('"/b"', '"/b'));
+  expect([paths, summary]).toEqual([['/a', '/c'], expect.stringContaining('the first is entry 2')]);
+});
+
+it.each([
+  `curl http://a.test/ -d '\n${two}'`,
+  `curl http://a.test/ -d '${line(0, '/a').trim()}'`,
+  `${two}curl http://a.test/`,
+  `curl http://a.test/ -d '\n${JSON.stringify(entry(0, '/a'))}\n'`,
+  `openapi: 3.0.0\ninfo:\n  description: |\n    ${line(0, '/a')}`,
+  JSON.stringify({ log: { entries: [entry(0, '/a'), two] } }, null, 2),
+])('a file that only quotes a log is none: %#', (text) => {
+  expect(detectLayout(text)).toBeNull();
+});
+
+it.each([
+  ['AWS', 'https 2026-03-14T00:00:00.186641Z app/shop/50dc 192.0.2.7:2817 10.0.0.1:80 0.000 0.001 0.000 200 200 34'],
+  ['Caddy', '{"level":"info","ts":1773446400.5,"logger":"http.log.access.log0","request":{"uri":"/"}}'],
+  ['IIS', '#Software: Microsoft Internet Information Services 10.0\r\n#Fields: date time\r\n'],
+  ['error log', '2026/03/14 00:00:00 [error] 7#7: *1 open() failed'],
+  ['error log', '[Sat Mar 14 00:00:00.123456 2026] [core:error] [pid 7] AH00126'],
+  ['--format=json', '---\nhttpRequest:\n  status: 200\n'],
+  ['--freshness', '[]\n'],
+])('names the cause for another log: %s', (cause, text) => {
+  expect(() => detectLayout(text)).toThrow(new RegExp(`${cause}.*make a CSV file`));
+});
+
+it.each([
+  [{ lines: 1 }, two, 'more than 1 lines; import only'],
+  [{ rows: 1 }, two, 'would have 2 requests'],
+  [{ csvBytes: 30 }, two, 'GiB; choose a shorter time'],
+  [{ hosts: 1 }, `a.test ${line(0, '/')}b.test ${line(0, '/')}`, 'hosts; choose one with --host'],
+  [{ idsPerInstant: 1 }, JSON.stringify([entry(0, '/'), entry(0, '/')]), 'have the same timestamp'],
+  [{}, two + 'x'.repeat(2 ** 20 + 1), 'line 3 is longer than 1 MiB'],
+])('refuses a log beyond the limit %j', async (limits, text, message) => {
+  await expect(importLog(text, {}, { limits })).rejects.toThrow(message);
+});
