@@ -89,6 +89,14 @@ describe('random arrivals', () => {
     );
   });
 
+  it('go on without a gap at a change: twice the rate halves the time to each later arrival', () => {
+    const { load } = planWith('target: 100, duration: 1m');
+    for (let fromMs = 1_000; fromMs < 60_000; fromMs += 1_000) {
+      const waitMs = (each: Load) => arrivalTimeMs(each, arrivalsBefore(load, fromMs)) - fromMs;
+      expect(waitMs(withRate(load, fromMs, 200))).toBeCloseTo(waitMs(load) / 2, 6);
+    }
+  });
+
   it('are in order, and the same for a node that computes only some of them', () => {
     const { load } = planWith('stages: [{ target: 3000, duration: 50s }, { target: 0, duration: 50s }]');
     const times = timesOf(load, 150_000);
