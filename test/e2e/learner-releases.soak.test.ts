@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { releaseOrSkip } from '../support/releases.ts';
+import { releaseNames, releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';
 import { expectFiredOnce } from './support/fired-once.ts';
 import { startRecorder } from './support/recorder.ts';
@@ -12,7 +12,7 @@ it.for(['current', 'first'] as const)(
   { timeout: 600_000 },
   async (leader, context) => {
     const programs = [leader === 'current' ? current : await releaseOrSkip(context, leader), current, current];
-    for (const release of ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'] as const)
+    for (const release of releaseNames)
       programs.push(await releaseOrSkip(context, release));
     const [cluster, recorder] = await Promise.all([TestCluster.prepare(programs.length), startRecorder()]);
     context.onTestFinished(() => cluster.stop().then(() => recorder.stop()));

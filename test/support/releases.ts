@@ -17,9 +17,10 @@ export const releases = {
   fourth: 'dd4bc20c96ee1b0486bfb8a83e898ffe46f27bf7',
   fifth: '60c2faad0463666bb15dc7febfa3b0011445cc07',
   sixth: '1c6d23d360292c04ee3ec81ac114f501b954deef',
-  seventh: '94a769bdb8678d68bb4a0ceaaa7de8c1ba2b578c',
+  seventh: '36f64d77afef6389e21ee2962aafa17f306b4e32',
 } as const;
 export type Release = keyof typeof releases;
+export const releaseNames = Object.keys(releases) as readonly Release[];
 const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto', 'scripts'];
 const installTimeoutMs = 600_000;
 

@@ -10,7 +10,7 @@ import { goTool } from './go-tool.ts';
 import { findGrpcurl } from './grpcurl.ts';
 import { findHelm, findKubernetes } from './kubernetes/tools.ts';
 import { findPulumi } from './pulumi/find.ts';
-import { findRelease } from './releases.ts';
+import { findRelease, releaseNames } from './releases.ts';
 import { findSocketSite } from './socket-site.ts';
 import { Unavailable } from './unavailable.ts';
 
@@ -37,7 +37,7 @@ const downloaded = {
   helm: findHelm,
   kubernetes: findKubernetes,
   releases: async () => {
-    for (const name of ['first', 'second', 'third', 'fourth', 'fifth', 'sixth'] as const) await findRelease(name);
+    for (const name of releaseNames) await findRelease(name);
   },
 } satisfies Record<string, Finder>;
 

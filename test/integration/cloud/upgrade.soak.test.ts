@@ -20,6 +20,7 @@ it.for([
   { release: 'fourth', replication: Array<string>(5).fill('userManaged') },
   { release: 'fifth', replication: Array<string>(5).fill('userManaged') },
   { release: 'sixth', replication: Array<string>(5).fill('userManaged') },
+  { release: 'seventh', replication: Array<string>(5).fill('userManaged') },
 ] as const)(
   '`pulumi up` on a stack of the $release release deletes only its bundle, and that last, whatever zones are chosen',
   { timeout },
@@ -51,7 +52,7 @@ it.for([
     expect(events.at(-1)).toMatch(/^deleted/);
     const changed = events.filter((event) => event.startsWith('changed') && !event.includes('plan.yaml.profile'));
     expect(changed.map((event) => event.split('/').at(-2))).toEqual([
-      ...Array<string>(release === 'sixth' ? 0 : 3).fill('firewalls'),
+      ...Array<string>(['sixth', 'seventh'].includes(release) ? 0 : 3).fill('firewalls'),
       ...regions.map(() => 'instances'),
     ]);
   },
@@ -64,6 +65,8 @@ it.for([
   ['fifth', 'cloudrun'],
   ['sixth', 'gce'],
   ['sixth', 'cloudrun'],
+  ['seventh', 'gce'],
+  ['seventh', 'cloudrun'],
 ] as const)(
   "Google's own provider replaces no machine, disk, secret or plan of a stack of the %s release on %s",
   { timeout },

@@ -38,7 +38,7 @@ describe('a saved result', () => {
   });
 
   // `tutti run --json` of these releases wrote the files.
-  it.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'])(
+  it.each(['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'])(
     'of release %s is shown in every format, and compared',
     async (release) => {
       const saved = readFileSync(new URL(`result-${release}.txt`, import.meta.url));
