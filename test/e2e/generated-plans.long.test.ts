@@ -13,7 +13,7 @@ import { clusterForTest } from './support/for-test.ts';
 import { tutti } from './support/tutti.ts';
 
 /** On a busy machine, these would change what is sent. */
-const dependOnTime = ['rates', 'durations', 'silent', 'expiry', 'stops'];
+const dependOnTime = ['rates', 'timestamps', 'durations', 'silent', 'expiry', 'stops'];
 const needSettings = ['secrets', 'regions'];
 
 async function listen(target: Target): Promise<string> {

@@ -14,6 +14,7 @@ const notGenerated: Record<string, string> = {
   'the model lacks them': `auth.audience auth.clientId auth.clientSecret auth.form auth.scope auth.tokenUrl config.workers
     data.encoding load.cycleDuration load.eveningDeclineRatio load.mid load.midDeclineRatio load.midSustainRatio
     load.morningRampRatio load.peakSustainRatio step.assertions.max step.assertions.xpath step.request.resources.hosts`,
+  'the tests of imported logs check them': 'step.assertions.logged step.request.rawPath',
   'they choose what a threshold judges': `thresholds.each thresholds.error thresholds.from thresholds.only thresholds.outcome
     thresholds.region thresholds.status thresholds.step thresholds.to`,
 };

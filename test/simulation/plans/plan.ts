@@ -81,7 +81,11 @@ export interface DataSet {
 }
 
 export interface Load {
-  model: 'concurrent' | 'rps' | 'ramp';
+  model: 'concurrent' | 'rps' | 'ramp' | 'timestamps';
+  arrivals?: 'even' | 'random';
+  /** The column `time` of a named set. */
+  times?: string;
+  speed?: number;
   users?: number;
   target?: number;
   start?: number;

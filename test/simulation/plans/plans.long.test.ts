@@ -17,7 +17,8 @@ async function expectNoDifference(context: TestContext, from: number, seeds: num
   for (const release of Object.values(comparedReleases)) await releaseOrSkip(context, release);
   const { code, stdout, stderr } = await simulate('--from', String(from), '--seeds', String(seeds));
   expect(code, stdout + stderr).toBe(0);
-  for (const note of ['cluster: ran', '0.5.0: sends the same', '0.6.0: sends the same', 'warnings: true'])
+  const notes = ['cluster: ran with timestamps', 'cluster: has the same random arrivals', 'warnings: true'];
+  for (const note of [...notes, ...Object.keys(comparedReleases).map((version) => `${version}: sends the same`)])
     expect(stdout).toContain(note);
 }
 

@@ -4,8 +4,9 @@ import { comparedReleases, corrections, differenceOf, type Version } from './che
 import { checkRun, type Outcome } from './checks/report.ts';
 import { checkWarnings } from './checks/warnings.ts';
 import { check, Difference } from './difference.ts';
+import { checkSamePattern } from './model/loads.ts';
 import { hasLastingUsers, renumbersUsers } from './model/rows.ts';
-import { loadOf, runningScenarios, type Plan } from './plan.ts';
+import { loadOf, mentions, runningScenarios, type Plan } from './plan.ts';
 import { accept, loadBuild, runAlone, runOnCluster, type Accepted, type Build } from './run/simulated.ts';
 import { Target } from './target.ts';
 import { write } from './write.ts';
@@ -58,7 +59,8 @@ async function alone(runs: Runs): Promise<string[]> {
 
 /** Returns whether chance or timing may decide which user runs an iteration, or with which row. */
 function leavesChoices(plan: Plan): boolean {
-  if (/random|unique|nextRow|700ms|stopsAtRequest|thresholds|"parallel":2/.test(JSON.stringify(plan))) return true;
+  if (/(?<!"arrivals":")random|unique|nextRow|700ms|stopsAtRequest|thresholds|"parallel":2/.test(JSON.stringify(plan)))
+    return true;
   return runningScenarios(plan).some((each) => {
     const { model, users, iterations, iterationsPerUser } = loadOf(plan, each);
     if (model !== 'concurrent') return hasLastingUsers(plan, each) || renumbersUsers(plan, each);
@@ -70,11 +72,16 @@ const spread =
   (generators: number | 'cluster'): Trial =>
   async (runs) => {
     const outcome = await runs.on(generators);
-    checkRun(runs.plan, outcome, Infinity, toleranceMs);
-    if (leavesChoices(runs.plan)) return ['ran'];
+    const run = checkRun(runs.plan, outcome, Infinity, toleranceMs);
+    const notes = mentions(runs.plan, '"timestamps"') ? ['ran', 'ran with timestamps'] : ['ran'];
+    if (mentions(runs.plan, '"arrivals"') && (runs.plan.stopsAtRequest ?? runs.plan.thresholds) === undefined) {
+      const single = checkRun(runs.plan, await runs.on(1), 1, toleranceMs);
+      if (checkSamePattern(single, run) > 0) notes.push('has the same random arrivals');
+    }
+    if (leavesChoices(runs.plan)) return notes;
     const difference = differenceOf((await runs.on(1)).exchanges, outcome.exchanges);
     check(difference === null, 'any number of generators sends the same', difference!);
-    return ['ran', 'sends exactly what one generator sends'];
+    return [...notes, 'sends exactly what one generator sends'];
   };
 
 /** Marks make all requests differ, which hides warnings. So this runs the plan as a user would write it. */
@@ -105,7 +112,7 @@ function release(version: Version): Trial {
     let { plan } = runs;
     let difference = await compare(runs);
     if (typeof difference !== 'string') return [difference === null ? 'sends the same' : 'refuses the plan'];
-    for (const { reason, avoid } of corrections.filter(({ of }) => of === version || of === 'both')) {
+    for (const { reason, avoid } of corrections.filter(({ of }) => of.includes(version))) {
       if (isDeepStrictEqual(avoid(plan), plan)) continue;
       plan = avoid(plan);
       difference = await compare(new Runs(plan, runs.seed));
@@ -120,6 +127,7 @@ export const trials: Readonly<Record<string, Trial>> = {
   several: (runs) => spread(2 + (runs.seed % 2))(runs),
   cluster: spread('cluster'),
   warnings: unmarked,
+  '0.7.0': release('0.7.0'),
   '0.6.0': release('0.6.0'),
   '0.5.0': release('0.5.0'),
 };

@@ -22,6 +22,7 @@ const numericKeys = new Set([
   'target',
   'iterationsPerUser',
   'weight',
+  'speed',
   'times',
   'duration',
   'ttl',
@@ -82,7 +83,9 @@ export function write(plan: Plan, baseUrl: string, isMarked: boolean): WrittenPl
     });
 
   function withVariables(part: unknown, key = ''): unknown {
-    if (part !== undefined && numericKeys.has(key)) {
+    // The `times` of a loop are a number, but those of a load name a column.
+    const isColumn = key === 'times' && typeof part === 'string';
+    if (part !== undefined && numericKeys.has(key) && !isColumn) {
       const name = `number${Object.keys(numbers).length}`;
       numbers[name] = part;
       return `\${${name}}`;

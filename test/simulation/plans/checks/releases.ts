@@ -3,12 +3,12 @@ import { fromYaml, jsonOf } from '../model/values.ts';
 import { loadOf, mapValues, mentions, Plain, type Load, type Plan, type Step } from '../plan.ts';
 import { describe, type Exchange } from '../target.ts';
 
-export const comparedReleases = { '0.5.0': 'fifth', '0.6.0': 'sixth' } as const;
+export const comparedReleases = { '0.5.0': 'fifth', '0.6.0': 'sixth', '0.7.0': 'seventh' } as const;
 export type Version = keyof typeof comparedReleases;
 
 interface Correction {
-  /** The release that sends something else. */
-  readonly of: Version | 'both';
+  /** The releases that send something else. */
+  readonly of: readonly Version[];
   readonly reason: string;
   /** Removes what the correction concerns. The rest of the plan must still send the same. */
   readonly avoid: (plan: Plan) => Plan;
@@ -17,7 +17,7 @@ interface Correction {
 /** The only reasons for which this build may send something else than a release. */
 export const corrections: readonly Correction[] = [
   {
-    of: 'both',
+    of: ['0.5.0', '0.6.0'],
     reason: '--var made a number of a variable such as 007, which is text',
     avoid: (plan) =>
       plan.overrides
@@ -27,39 +27,39 @@ export const corrections: readonly Correction[] = [
         : plan,
   },
   {
-    of: '0.6.0',
+    of: ['0.6.0'],
     reason: 'every request failed if customHeaders named a list inside a variable',
     avoid: (plan) => replace(plan, (part, key) => (key === 'X-Team' ? String(part).replace('.tags}', '}') : part)),
   },
   {
-    of: '0.6.0',
+    of: ['0.6.0'],
     reason: 'a failed threshold with abortOnFail keeps the next load from starting',
     avoid: ({ thresholds: _thresholds, ...plan }) => plan,
   },
   {
-    of: '0.5.0',
+    of: ['0.5.0'],
     reason: 'a think time beyond the graceful stop is cut short, so that users log out',
     avoid: (plan) => replace(plan, (part, key) => (key === 'thinkTime' && part === '60m' ? '100ms' : part)),
   },
   {
-    of: '0.6.0',
+    of: ['0.6.0'],
     reason: 'users skip a row that is in use, so that they do not share an account',
     avoid: (plan) => withRandomRows(plan, isTimed),
   },
   {
-    of: '0.6.0',
+    of: ['0.6.0'],
     reason: 'an expression that passes True or .5 on keeps its spelling, as in 0.5.0',
     avoid: (plan) =>
       [' ? ', 'vars.', 'urlEncode('].some((each) => mentions(plan, each)) ? withJsonVariables(plan) : plan,
   },
   {
-    of: '0.5.0',
+    of: ['0.5.0'],
     reason: 'sequential data gives the next row, so that no account stays unused',
     avoid: (plan) => withRandomRows(plan, ({ iterations }) => iterations !== 'rows'),
   },
-  { of: '0.5.0', reason: 'variables such as True and .5 have their types, as in YAML', avoid: withJsonVariables },
+  { of: ['0.5.0'], reason: 'variables such as True and .5 have their types, as in YAML', avoid: withJsonVariables },
   {
-    of: '0.5.0',
+    of: ['0.5.0'],
     reason: '--var with a number such as 1e3 gives a number, as in YAML',
     avoid: (plan) =>
       replace(plan, (part, key) =>
@@ -67,17 +67,17 @@ export const corrections: readonly Correction[] = [
       ),
   },
   {
-    of: '0.5.0',
+    of: ['0.5.0'],
     reason: 'inline rows with True, 007 or .5 gave invalid JSON',
     avoid: (plan) => replace(plan, (part, key) => (key === 'rows' ? replace(part, respell(/^[TF.+0]/)) : part)),
   },
   {
-    of: '0.5.0',
+    of: ['0.5.0'],
     reason: 'JSONPath read a && b && c as a && (b || c)',
     avoid: (plan) => replace(plan, (part, key) => (key === 'jsonPath' ? String(part).replace(/&&.*&&/, '&&') : part)),
   },
   {
-    of: '0.5.0',
+    of: ['0.5.0'],
     reason: 'scenarios that prepare a session differently no longer share it',
     avoid: (plan) =>
       replace(plan, (part) => {

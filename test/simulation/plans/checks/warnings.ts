@@ -48,7 +48,8 @@ const claims: Readonly<Record<string, (evidence: Evidence) => boolean | null>> =
           step.request && !step.request.headers && (detail || name).toLowerCase() in chain[0]!.message.headers,
       ),
     ),
-  unused_set: ({ run, name }) => !usesOf(run.plan).some(({ prefix }) => prefix === `${name}.`),
+  unused_set: ({ run, name }) =>
+    !usesOf(run.plan).some(({ prefix }) => prefix === `${name}.`) && !mentions(run.plan, `${name}.time`),
   few_rows_used: ({ rows, figures }) => (rows ? new Set(rows).size <= Number(figures['usedRows']) : null),
   // Whether every user starts or keeps its pace, and how often `nextRow` runs, depends on the target.
   too_few_unique_rows: ({ run, name, failedIterations, rows, figures }) =>

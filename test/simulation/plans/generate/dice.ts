@@ -13,6 +13,8 @@ const newerFeatures = [
   'scenarioIteration',
   'namedSessions',
   'resources',
+  'arrivals',
+  'timestamps',
 ];
 
 /** Without these, every iteration ends within the few seconds that a stop leaves it. */

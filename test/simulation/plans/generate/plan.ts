@@ -10,6 +10,7 @@ import {
   type Scenario,
   type Step,
 } from '../plan.ts';
+import { addArrivals } from './arrivals.ts';
 import { Dice } from './dice.ts';
 import { addEnding, addLoads } from './loads.ts';
 import { cachedStep, probe, setStep, steps, type Scope } from './steps.ts';
@@ -52,6 +53,7 @@ export function generatePlan(seed: number, excluded: readonly string[] = []): Pl
     config.auth ??= { type: 'bearer', token: '${ticket}' };
   addLoads(dice, plan);
   addEnding(dice, plan);
+  addArrivals(dice, plan);
   // The model must recognize each user, by its number or else by its cookies.
   for (const each of plan.scenarios)
     if (

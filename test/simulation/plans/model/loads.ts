@@ -12,6 +12,7 @@ import {
   type Scenario,
 } from '../plan.ts';
 import type { Exchange } from '../target.ts';
+import { checkArrivals, timedSetOf } from './arrivals.ts';
 import type { Iteration, Replay } from './iteration.ts';
 import { hasLastingUsers, usesOf } from './rows.ts';
 
@@ -24,6 +25,7 @@ const lengthOf = (plan: Plan, { duration, stages, after }: Load): number =>
 /** Returns null if the number depends on the target. */
 function plannedIterations(plan: Plan, load: Load, scenarios: readonly Scenario[]): number | null {
   const { iterations, iterationsPerUser, stages, start = 0 } = load;
+  if (load.model === 'timestamps') return timedSetOf(plan, load).rows.length;
   if (iterations === 'rows')
     return usesOf(plan).find(({ readers }) => readers.includes(scenarios[0]!))!.set.rows.length;
   if (iterations !== undefined) return iterations;
@@ -85,9 +87,31 @@ export function checkLoads(run: Replay, unseen: ReadonlyMap<Scenario, number>, i
         iterations.filter((each) => each.scenario === scenario),
         planned !== null,
       );
-    // An iteration may wait for the leader to hand out its row or its number.
-    if (!mentions(plan, 'unique') && !mentions(scenarios, 'scenarioIteration')) checkTimes(run, load, users, name);
+    if (mayWait(plan, scenarios)) continue;
+    checkTimes(run, load, users, name);
+    if (load.model !== 'concurrent') checkArrivals(plan, load, iterations.map(startOf), run.toleranceMs);
   }
+}
+
+/** An iteration may wait for the leader to hand out its row or its number. */
+const mayWait = (plan: Plan, scenarios: readonly Scenario[]): boolean =>
+  mentions(plan, 'unique') || mentions(scenarios, 'scenarioIteration');
+
+/** Checks that two complete runs of a plan had the same random arrivals. Returns how many loads it has compared. */
+export function checkSamePattern(one: Replay, other: Replay): number {
+  const { plan, toleranceMs } = one;
+  const loads = [...Map.groupBy(runningScenarios(plan), (each) => loadOf(plan, each))].filter(
+    ([load, scenarios]) => load.arrivals === 'random' && !mayWait(plan, scenarios),
+  );
+  const promise = 'random arrivals are the same in every run';
+  for (const [, scenarios] of loads) {
+    const ofLoad = ({ iterations }: Replay) => iterations.filter(({ scenario }) => scenarios.includes(scenario));
+    const namesOf = (run: Replay) => ofLoad(run).map(({ scenario }) => scenario.name);
+    checkEqual(namesOf(other), namesOf(one), promise, 'the scenarios');
+    const shifts = ofLoad(one).map((each, at) => Math.round(startOf(ofLoad(other)[at]!) - startOf(each)));
+    check(Math.max(...shifts) - Math.min(...shifts) <= toleranceMs, promise, `they moved by ${shifts.join()} ms`);
+  }
+  return loads.length;
 }
 
 /** docs/reference/data.md: a user may wait for a unique row until its load ends. */
@@ -153,17 +177,11 @@ function checkTimes({ plan, toleranceMs }: Replay, load: Load, users: readonly I
   const startsOf = (iterations: readonly Iteration[]) => iterations.map(startOf).sort((one, other) => one - other);
   const gapsOf = (starts: readonly number[]) => starts.slice(1).map((ms, at) => Math.round(ms - starts[at]!));
   const starts = startsOf(users.flat());
-  if ((load.iterations ?? load.iterationsPerUser) === undefined)
+  if ((load.iterations ?? load.iterationsPerUser ?? load.times) === undefined)
     check(
       starts.every((ms) => ms - starts[0]! <= lengthOf(plan, load) + toleranceMs),
       'no iteration starts after its load',
       name,
-    );
-  if (load.target !== undefined)
-    check(
-      gapsOf(starts).every((ms) => Math.abs(ms - 1_000 / load.target!) <= toleranceMs),
-      'a rate is even',
-      `${name} had the gaps ${gapsOf(starts).join()}`,
     );
   const pacingMs = millisecondsOf(typeof load.pacing === 'object' ? load.pacing.min : load.pacing);
   for (const gaps of users.map((each) => gapsOf(startsOf(each))))

@@ -133,7 +133,20 @@ export function checkRows(
     );
   if (hasUnseen) return;
   for (const use of uses)
-    if (use.set.strategy !== 'unique' && use.set.strategy !== 'random') checkOrder(plan, use, all, generators);
+    if (loadOf(plan, use.readers[0]!).times?.startsWith(use.prefix)) checkTimedRows(plan, use, all);
+    else if (use.set.strategy !== 'unique' && use.set.strategy !== 'random') checkOrder(plan, use, all, generators);
+}
+
+/** A row belongs to the iteration that its time starts, even if the scenario of that iteration reads no row. */
+function checkTimedRows(plan: Plan, { set, prefix, readers }: Use, all: readonly Iteration[]): void {
+  const rows = all
+    .filter(({ scenario }) => loadOf(plan, scenario) === loadOf(plan, readers[0]!))
+    .map((each) => rowsOf([each], set)[0] ?? null);
+  check(
+    rows.every((row, at) => row === null || row === at),
+    'each row is sent at its own time',
+    `${prefix} gave ${rows.join()}`,
+  );
 }
 
 /** The table "The next row". */

@@ -1,0 +1,46 @@
+// docs/reference/load.md: when the arrivals of a constant rate, or of the times in a data set, are due.
+import { check } from '../difference.ts';
+import { Plain, type DataSet, type Load, type Plan } from '../plan.ts';
+
+/** With fewer arrivals, chance alone could space them evenly. */
+const enoughForChance = 8;
+
+export const timedSetOf = (plan: Plan, { times }: Load): DataSet => plan.data![times!.split('.')[0]!]!;
+
+function secondOf(cell: string | Plain): number {
+  const text = cell instanceof Plain ? cell.text : cell;
+  return Math.floor(text.includes('T') ? Date.parse(text) / 1_000 : Number(text));
+}
+
+/** `startsMs` has the start of each iteration of a load, in the order of their numbers. */
+export function checkArrivals(plan: Plan, load: Load, startsMs: readonly number[], toleranceMs: number): void {
+  const expect = (isKept: boolean, promise: string): void =>
+    check(isKept, promise, `${JSON.stringify(load)} started at ${startsMs.map(Math.round).join()}`);
+  /** The target does not see when the load begins, so this compares the delays with each other. */
+  const follows = (dueMs: readonly number[], leewayMs = 0): boolean => {
+    const delays = startsMs.map((ms, at) => ms - dueMs[at]!);
+    return Math.max(...delays) - Math.min(...delays) <= leewayMs + toleranceMs;
+  };
+  expect(
+    startsMs.every((ms, at) => at === 0 || ms >= startsMs[at - 1]! - toleranceMs),
+    'arrivals come in the order of their numbers',
+  );
+  let evenMs: readonly number[];
+  if (load.model === 'timestamps') {
+    const secondMs = 1_000 / (load.speed ?? 1);
+    const seconds = timedSetOf(plan, load).rows.map(({ time }) => secondOf(time!));
+    const earliestMs = seconds.map((second) => (second - seconds[0]!) * secondMs);
+    expect(follows(earliestMs, secondMs), 'a row is sent within its own second');
+    evenMs = seconds.map((second, at) => {
+      const [first, last] = [seconds.indexOf(second), seconds.lastIndexOf(second)];
+      return earliestMs[at]! + (secondMs * (at - first)) / (last - first + 1);
+    });
+  } else if (load.target === undefined) return;
+  else {
+    const gapMs = 1_000 / load.target;
+    evenMs = startsMs.map((_ms, at) => at * gapMs);
+    expect(startsMs.at(-1)! - startsMs[0]! <= startsMs.length * gapMs + toleranceMs, 'a load keeps its rate');
+  }
+  if (load.arrivals !== 'random') expect(follows(evenMs), 'arrivals are even');
+  else if (startsMs.length >= enoughForChance) expect(!follows(evenMs), 'random arrivals are not even');
+}
