@@ -12,8 +12,7 @@ it.for(['current', 'first'] as const)(
   { timeout: 600_000 },
   async (leader, context) => {
     const programs = [leader === 'current' ? current : await releaseOrSkip(context, leader), current, current];
-    for (const release of releaseNames)
-      programs.push(await releaseOrSkip(context, release));
+    for (const release of releaseNames) programs.push(await releaseOrSkip(context, release));
     const [cluster, recorder] = await Promise.all([TestCluster.prepare(programs.length), startRecorder()]);
     context.onTestFinished(() => cluster.stop().then(() => recorder.stop()));
     const nodes = cluster.members.map(({ id, raft }, index) => `${id}=${raft}${index === 0 ? '' : '/learner'}`).join();
