@@ -20,7 +20,7 @@ export const untilStoppedSecs = 900;
 export interface ReadmeOptions {
   readonly world: SimulatedCloud;
   readonly machine: UserMachine;
-  /** Returns a plan with one request, whose path begins with the plan's name. */
+  /** Returns a plan with one request in each iteration, whose path begins with the plan's name. */
   readonly planOf: (name: string, durationSecs: number) => string;
   readonly say: (line: string) => void;
   readonly signal: AbortSignal;
@@ -79,6 +79,11 @@ export class ReadmeUser {
     assert.match(records.at(-1)!.message, new RegExp(`:${line}:\\d+.*traget.*target`));
     assert.equal(await this.#received('typo'), 0);
     this.#options.say('gcloud storage: a plan with a typo was refused, with its line and the remedy');
+  }
+
+  /** Copies a file beside the plan in the bucket. */
+  async uploadFile(file: string): Promise<void> {
+    await UserMachine.outputOf(this.#type(`gcloud storage cp '${file}' "$(dirname "$(pulumi stack output plan)")/"`));
   }
 
   /** Uploads a plan, and waits until the target receives its load. */

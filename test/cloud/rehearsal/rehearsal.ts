@@ -1,7 +1,9 @@
 import { strict as assert } from 'node:assert';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { depth } from '../../support/depth.ts';
+import { assertReplayed, type ImportedLog, importLog } from '../../support/imported-log.ts';
 import { assertLosses } from '../../support/rehearsed-run.ts';
 import type { Stack, Step } from '../engine/stack.ts';
 import { objectOf, type StackOutputs } from '../../../infra/src/outputs.ts';
@@ -39,7 +41,7 @@ metadata: { name: ${name} }
 config:
   baseUrl: ${targetUrl}
   duration: ${durationSecs}s
-load: { model: rps, target: 30 }
+load: { model: rps, target: 30, arrivals: random }
 scenarios:
   - name: visit
     steps:
@@ -54,14 +56,19 @@ export async function rehearse(setup: Setup, say: Report, signal: AbortSignal): 
   const world = await SimulatedCloud.open(setup);
   const machine = await UserMachine.open(world, setup.gcloud);
   try {
-    const user = new ReadmeUser({ world, machine, planOf: plan, say, signal });
+    const place = { folder: world.sandbox.directory, baseUrl: targetUrl };
+    const first = await importLog({ ...place, name: 'first', seconds: 3 });
+    const second = await importLog({ ...place, name: 'second', seconds: failureRunSecs });
+    const planOf: typeof plan = (name, durationSecs) => ({ first, second })[name]?.text ?? plan(name, durationSecs);
+    const user = new ReadmeUser({ world, machine, planOf, say, signal });
     const outputs = await user.launch();
     checkState(world, say);
     const nodes = new ClusterClient(world.machines, signal);
     const rehearsal = { world, user, stack: user.stack, outputs, nodes, say };
+    await checkReplay(rehearsal, first, await user.result('first', 'completed'));
     await checkNetwork(rehearsal);
     await user.uploadTypo();
-    await failLeader(rehearsal);
+    await failLeader(rehearsal, second);
     if (isWhole) {
       await keepUpload(rehearsal);
       await addAndRemoveRegion(rehearsal);
@@ -105,8 +112,18 @@ async function checkNetwork({ world, nodes, say }: Rehearsal): Promise<void> {
   say(`target: received requests from ${seen.length} external addresses`);
 }
 
-/** Uploads a second plan, and cuts the power of the leader's machine during its run. */
-async function failLeader({ world, user, nodes, say }: Rehearsal): Promise<void> {
+async function checkReplay({ world, say }: Rehearsal, { paths }: ImportedLog, report: RunReport): Promise<void> {
+  const received = Object.entries(await world.seenByPath())
+    .filter(([path]) => path.startsWith(`/${report.run.planName!}`))
+    .flatMap(([path, count]) => Array<string>(count).fill(path));
+  assertReplayed(paths, received, report);
+  say(`imported log: the target received ${received.length} of ${paths.length} rows, each once`);
+}
+
+/** Uploads a second plan with its data file, and cuts the power of the leader's machine during its run. */
+async function failLeader(rehearsal: Rehearsal, log: ImportedLog): Promise<void> {
+  const { world, user, nodes, say } = rehearsal;
+  await user.uploadFile(log.dataFile);
   await user.start('second', failureRunSecs);
   const run = await nodes.running('second', loadBeforeFailureMs, runTimeoutMs);
   if ('over' in run) throw new Error(`the second run ended too early: ${run.over}`);
@@ -118,7 +135,9 @@ async function failLeader({ world, user, nodes, say }: Rehearsal): Promise<void>
   await world.machines.get(machine).start();
   await nodes.formed(regions.length, formingTimeoutMs);
   say(`run: ${next} took over as leader, and ${health.node_id} rejoined with the log on its disk`);
-  assertLosses(await user.result('second', 'completed'), [{ node: health.node_id, isCertain }]);
+  const report = await user.result('second', 'completed');
+  assertLosses(report, [{ node: health.node_id, isCertain }]);
+  await checkReplay(rehearsal, log, report);
 }
 
 async function keepUpload({ world, stack, outputs, nodes, say }: Rehearsal): Promise<void> {

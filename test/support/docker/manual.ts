@@ -10,6 +10,7 @@ import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { waitFor } from '../../../scripts/lib/wait-for.ts';
 import type { ComposeProject } from './compose-project.ts';
 import { type Engine, hostAddress } from './engine.ts';
+import { replayThroughConsul } from './replay.ts';
 
 type Say = (line: string) => void;
 
@@ -39,12 +40,13 @@ async function receivedByShop(project: ComposeProject, ...routes: readonly strin
   return routes.reduce((sum, route) => sum + (counts[route] ?? 0), 0);
 }
 
-/** Runs the README's lines for Docker Compose. Rejects unless their result agrees with the shop's counts. */
-export async function followReadme(project: ComposeProject, say: Say): Promise<void> {
+/** Runs the README's lines for Docker Compose, and an imported log. Rejects unless the targets confirm the results. */
+export async function followReadme(project: ComposeProject, say: Say, engine: Engine): Promise<void> {
   const lines = commandsUnder('README.md', 'On your laptop, with Docker Compose').trimEnd().split('\n');
   // The last line removes the shop with its counts.
   const requests = requestsIn(await project.shell(lines.slice(0, -1).join('\n')));
   assert.equal(await receivedByShop(project, 'GET /products', 'GET /products/:id'), requests);
+  say(`imported log: this machine received ${await replayThroughConsul(project, engine)} rows, each once`);
   await project.shell(lines.at(-1)!);
   assert.deepEqual(await project.containers(), []);
   say(`README: the result and the shop agree on ${requests} requests`);
