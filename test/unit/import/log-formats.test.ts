@@ -24,6 +24,18 @@ it.each([
   expect(summary).not.toMatch(/Not counted|Left out|192\.0|db8|account7/);
 });
 
+it.each([
+  [' rt=0.002 msec=1773442803.100', ' rt=2.700 msec=1773442803.600', '0 /b, 3 /a', false],
+  [' rt=0.002 urt="9.000"', ' request_time="1.700"', '0 /b, 2 /a', true],
+  [' rt=0.002', ' rt=0.400', '0 /a, 0 /b', true],
+  [' rt=2', ' rt=2700', '0 /a, 0 /b', true],
+  ['', ' "agent rt=2.700 msec=1773442803.600 x"', '0 /a, 0 /b', true],
+])('takes the starts of requests that ended with "%s" and "%s"', async (first, second, expected, warns) => {
+  const { rows, summary } = await importLog(`${line(3, '/a').trim()}${first}\n${line(3, '/b').trim()}${second}\n`);
+  expect(rows.map(({ time, path }) => `${time} ${path}`).join(', ')).toBe(expected);
+  expect(summary.includes('too gently')).toBe(warns);
+});
+
 it('counts the lines that it cannot read, and names the first', async () => {
   const text = `${two}\nnoise\n${line(2, '/c').replace('14/Mar', '31/Apr')}${line(3, '/d').slice(0, 60)}`;
   const { summary } = await importLog(text.replaceAll('\n', '\r\n'), {}, { pieceLength: 1 });

@@ -36,6 +36,7 @@ export class AccessLog {
   readonly span = { from: Infinity, to: -Infinity };
   readonly counts = { lines: 0, unreadable: 0, unrelated: 0 };
   firstUnreadable = '';
+  mayHaveEnds = false;
   readonly #sorter: RequestSorter;
   readonly #takesStatic: boolean;
   readonly #onProgress: OnProgress;
@@ -109,6 +110,7 @@ export class AccessLog {
     const site = this.#siteOf(entry.layer, entry.host.slice(0, maxHostLength));
     const id = entry.id === '' ? 0 : hashOfId(entry.id, site);
     this.#sorter.add({ timeMs, id, site, status, fate, path: isTaken(fate) ? entry.path : '' });
+    this.mayHaveEnds ||= entry.mayBeEnd;
     this.zones.add(entry.zoneMinutes);
     this.span.from = Math.min(this.span.from, secondOf(timeMs));
     this.span.to = Math.max(this.span.to, secondOf(timeMs) + 1);

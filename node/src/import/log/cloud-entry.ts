@@ -31,6 +31,7 @@ export function readCloudEntry(value: unknown): Reading {
   const { host, path } = splitTarget(textOf(request.requestUrl));
   return {
     timeMs: time.clockMs - time.zoneMinutes * 60_000,
+    mayBeEnd: false,
     zoneMinutes: time.zoneMinutes,
     layer,
     host,

@@ -2,6 +2,8 @@
 export interface LogEntry {
   /** Unix time, with a fraction if the log has one. */
   readonly timeMs: number;
+  /** Whether that time may be nearer to the end of the request than to its start. */
+  readonly mayBeEnd: boolean;
   /** The offset from UTC with which the log writes that time. */
   readonly zoneMinutes: number;
   /** What wrote the entry, such as "Cloud Run". A request that passes several layers is in the log of each. */

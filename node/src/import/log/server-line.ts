@@ -1,4 +1,4 @@
-import { type Reading, splitTarget } from './entry.ts';
+import { type LogEntry, type Reading, splitTarget } from './entry.ts';
 import { parseTime } from './times.ts';
 
 export const webServer = 'the web server';
@@ -21,8 +21,13 @@ export function readServerLine(line: string, usesUrlHost: boolean): Reading {
   if (fields === null || time?.zoneMinutes == null) return 'unreadable';
   const [, method = '', target = ''] = requestLine.exec(fields[2]!) ?? [];
   const { host, path } = splitTarget(target.includes('\\') ? unescaped(target) : target);
+  const { timeMs, mayBeEnd } = startOf(
+    time.clockMs - time.zoneMinutes * 60_000,
+    line.slice(fields.index + fields[0].length),
+  );
   return {
-    timeMs: time.clockMs - time.zoneMinutes * 60_000,
+    timeMs,
+    mayBeEnd,
     zoneMinutes: time.zoneMinutes,
     layer: webServer,
     host: virtualHost.exec(line.slice(0, maxHostAndClient))?.[1]!.toLowerCase() ?? (usesUrlHost ? host : ''),
@@ -33,6 +38,23 @@ export function readServerLine(line: string, usesUrlHost: boolean): Reading {
     isCacheHit: false,
   };
 }
+
+/** nginx writes both with three decimals. Apache's durations have none, and its time is the start already. */
+const durationField = /\s(?:rt|request_time)="?(\d{1,6})\.(\d{3})\b/;
+const endField = /\smsec="?(\d{10})\.(\d{3})\b/;
+/** A client chooses what stands in these fields. */
+const quotedHeader = /\s"[^"\\]*(?:\\.[^"\\]*)*"/g;
+
+/** nginx logs when a request ended, which hides the bursts that queued. The fields after the status may tell its start. */
+function startOf(loggedMs: number, rest: string): Pick<LogEntry, 'timeMs' | 'mayBeEnd'> {
+  const own = durationField.test(rest) ? rest.replace(quotedHeader, '') : '';
+  const [durationMs, endMs] = [msOf(durationField.exec(own)), msOf(endField.exec(own))];
+  if (durationMs !== null && endMs !== null) return { timeMs: endMs - durationMs, mayBeEnd: false };
+  // With fractions, all slow requests of a second would come before its quick ones.
+  return { timeMs: loggedMs - Math.round((durationMs ?? 0) / 1_000) * 1_000, mayBeEnd: true };
+}
+
+const msOf = (field: RegExpExecArray | null): number | null => field && Number(field[1]! + field[2]!);
 
 /** Two names of the greatest length that DNS allows, and a port. */
 const maxHostAndClient = 520;

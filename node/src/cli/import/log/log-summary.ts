@@ -133,6 +133,8 @@ function cautions(log: AccessLog, selection: Selection, { data }: Paths): readon
   );
   return [
     hosts !== '' && `The log also has requests to ${hosts}.`,
+    log.mayHaveEnds &&
+      'nginx logs when requests end, so a burst that queued is sent too gently. Add rt=$request_time msec=$msec to its log_format.',
     'A log has no bodies or logins. For that part of the load, add a recorded journey at its own rate.',
     'A sampled log is too light. If it has a tenth of the requests, speed=10 gives the real rate.',
     unserved > 0 &&
