@@ -39,6 +39,10 @@ const entry = {
     userAgent: agent,
   },
   insertId: '§',
+  jsonPayload: {
+    '@type': 'type.googleapis.com/google.cloud.loadbalancing.type.LoadBalancerLogEntry',
+    statusDetails: 'response_sent_by_backend',
+  },
   logName: 'projects/shop/logs/requests',
   resource: {
     labels: { backend_service_name: 'shop', project_id: 'shop', zone: 'global' },

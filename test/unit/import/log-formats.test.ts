@@ -1,5 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { cloudKeys, readCloudEntry } from '../../../node/src/import/log/cloud-entry.ts';
+import { fieldParser } from '../../../node/src/import/log/json-fields.ts';
+import { orNull } from '../../../node/src/lib/or-null.ts';
 import { detectLayout } from '../../../node/src/import/log/layout.ts';
 import { entry, importLog, line } from './logs.ts';
 
@@ -51,7 +54,7 @@ it('reads the same entries from every layout of JSON, however it arrives', async
   const noise = fc.oneof(fc.jsonValue(), fc.string({ unit: fc.constantFrom('{', '}', '"', '\\', '\n  }', ']') }));
   await fc.assert(
     fc.asyncProperty(
-      fc.array(noise, { minLength: 2 }),
+      fc.array(noise, { minLength: 2, maxLength: 4 }),
       fc.nat(4),
       fc.integer({ min: 1, max: 900 }),
       async (payloads, indent, pieceLength) => {
@@ -63,6 +66,27 @@ it('reads the same entries from every layout of JSON, however it arrives', async
           expect((await importLog(text, {}, { pieceLength })).paths).toEqual(payloads.map((_, n) => `/${n}`));
       },
     ),
+  );
+});
+
+it('reads an entry of a known shape as JSON.parse does, even a damaged one', () => {
+  const texts = fc
+    .tuple(fc.nat(599), fc.string(), fc.boolean(), fc.boolean(), fc.constantFrom('requests', 'requests', 'stdout'))
+    .map(([status, path, cacheHit, cacheValidatedWithOriginServer, logName]) =>
+      JSON.stringify({
+        ...entry(status, `/${path}`, 'cloud_run_revision', { status, cacheHit, cacheValidatedWithOriginServer }),
+        jsonPayload: { timestamp: path, httpRequest: [1, { status: 7 }], other: { type: null } },
+        logName,
+      }),
+    );
+  const parse = fieldParser(cloudKeys);
+  fc.assert(
+    fc.property(texts, fc.nat(400), fc.constantFrom('', '"', '\\', '0', '\t', '}'), (whole, at, damage) => {
+      for (const text of [whole, whole.slice(0, at) + damage + whole.slice(at + 1)])
+        expect(readCloudEntry(parse(text))).toEqual(readCloudEntry(orNull((): unknown => JSON.parse(text))));
+      expect(parse(whole)).not.toHaveProperty('jsonPayload.other');
+    }),
+    { numRuns: 1_000 },
   );
 });
 

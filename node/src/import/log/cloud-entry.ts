@@ -12,6 +12,10 @@ export const cloudLayers: ReadonlyMap<string, string> = new Map([
   ['', 'Cloud Logging'],
 ]);
 
+/** Every key that this file reads, at any depth. */
+export const cloudKeys = `timestamp insertId logName textPayload jsonPayload resource type
+  httpRequest requestMethod requestUrl status cacheHit cacheValidatedWithOriginServer`.split(/\s+/);
+
 /** Returns whether parsed JSON is an entry of Cloud Logging, about a request or anything else. */
 export function isCloudEntry(value: unknown): boolean {
   const { httpRequest, insertId, logName, textPayload, jsonPayload } = recordOf(value);

@@ -1,8 +1,9 @@
 import { orNull } from '../../lib/or-null.ts';
 import { isCurl, isJson } from '../pasted/wrapping.ts';
 import { refuse } from '../reader.ts';
-import { isCloudEntry, readCloudEntry } from './cloud-entry.ts';
+import { cloudKeys, isCloudEntry, readCloudEntry } from './cloud-entry.ts';
 import type { Reading } from './entry.ts';
+import { fieldParser } from './json-fields.ts';
 import { describeOtherLog, otherLogRemedy } from './other-logs.ts';
 import { commonFields, readServerLine } from './server-line.ts';
 import { jsonIn, lineSplitter, objectSplitter, type Splitter } from './splitters.ts';
@@ -25,16 +26,19 @@ const serverLines: Layout = {
 const cloudLines: Layout = {
   encoding: 'utf8',
   unit: 'line',
-  splitter: (take) => lineSplitter((line, number) => take(readCloudEntry(objectIn(line.trim())), number)),
+  splitter(take) {
+    const parse = fieldParser(cloudKeys);
+    return lineSplitter((line, number) => take(readCloudEntry(objectIn(line.trim(), parse)), number));
+  },
 };
 
 const cloudObjects: Layout = {
   encoding: 'utf8',
   unit: 'entry',
-  splitter: (take) => objectSplitter((value, number) => take(readCloudEntry(value), number)),
+  splitter: (take) => objectSplitter((value, number) => take(readCloudEntry(value), number), fieldParser(cloudKeys)),
 };
 
-const objectIn = (line: string): unknown => (line.startsWith('{') ? jsonIn(line) : null);
+const objectIn = (line: string, parse = jsonIn): unknown => (line.startsWith('{') ? parse(line) : null);
 
 const isCloudLine = (line: string): boolean => isCloudEntry(objectIn(line));
 

@@ -35,7 +35,7 @@ export function lineSplitter(onLine: (line: string, number: number) => void): Sp
 }
 
 /** Passes on the objects of JSON arrays, or objects that simply follow each other. An invalid object is passed as null. */
-export function objectSplitter(onObject: (value: unknown, number: number) => void): Splitter {
+export function objectSplitter(onObject: (value: unknown, number: number) => void, parse = jsonIn): Splitter {
   let [rest, number, isInArray] = ['', 0, false];
   /** The last line of an indented object. Searching for it is many times faster than counting braces. */
   let closing: string | undefined;
@@ -44,11 +44,11 @@ export function objectSplitter(onObject: (value: unknown, number: number) => voi
   function takeObject(text: string, start: number): number {
     const guess = closing === undefined ? -1 : text.indexOf(closing, start);
     let end = guess + (closing?.length ?? 0);
-    let value = guess === -1 ? null : jsonIn(text.slice(start, end));
+    let value = guess === -1 ? null : parse(text.slice(start, end));
     if (value === null) {
       end = endOfObject(text, start);
       if (end === -1) return end;
-      value = jsonIn(text.slice(start, end));
+      value = parse(text.slice(start, end));
       closing = /\n[ \t]*\}$/.exec(text.slice(Math.max(start, end - maxIndent), end))?.[0];
     }
     checkLength(end - start, 'entry', ++number);
