@@ -1,7 +1,7 @@
 import { parse } from 'csv-parse/sync';
 import { logSummary } from '../../../node/src/cli/import/log/log-summary.ts';
 import { AccessLog } from '../../../node/src/import/log/access-log.ts';
-import { writeDataFile } from '../../../node/src/import/log/data-file.ts';
+import { type DataFile, writeDataFile } from '../../../node/src/import/log/data-file.ts';
 import { logLimits } from '../../../node/src/import/log/entry.ts';
 import { detectLayout } from '../../../node/src/import/log/layout.ts';
 import { select } from '../../../node/src/import/log/selection.ts';
@@ -39,7 +39,12 @@ export async function importLog(
   text: string,
   options: ImportOptions = {},
   { pieceLength = 65_536, runBytes = 100_000, limits }: Conditions = {},
-) {
+): Promise<{
+  rows: readonly { time: string; path: string }[];
+  paths: readonly string[];
+  summary: string;
+  routes: DataFile['routes'];
+}> {
   let stored = Buffer.alloc(0);
   const scratch = {
     append: (bytes: Buffer) => void (stored = Buffer.concat([stored, bytes])),

@@ -64,21 +64,21 @@ export function addImportCommand(program: Command): void {
     .option('--deletes', 'OpenAPI: also import DELETE operations')
     .option('--environment <file>', 'Postman: read variables from this exported environment')
     .addHelpText('after', examples)
+    .hook('preAction', refuseUnquotedCurl)
     .action(importSource);
 }
 
-async function importSource(
-  argument: string,
-  logs: readonly string[],
-  flags: Options,
-  command: Command,
-): Promise<void> {
-  const { out = '-', force, environment, replay, yes, ...options } = flags;
-  // This is most likely a curl command without quotes, for which the message gets a hint.
-  if (logs.length > 0 && /^curl(?:\.exe)?$/i.test(argument))
-    command.error(`error: too many arguments for 'import'. Expected 1 argument but got ${logs.length + 1}.`, {
+/** The words of such a command are not the files of a log. help/flag-hints.ts adds the remedy to this message. */
+function refuseUnquotedCurl(command: Command): void {
+  const { args } = command;
+  if (args.length > 1 && /^curl(?:\.exe)?$/i.test(args[0]!))
+    command.error(`error: too many arguments for 'import'. Expected 1 argument but got ${args.length}.`, {
       code: 'commander.excessArguments',
     });
+}
+
+async function importSource(argument: string, logs: readonly string[], flags: Options): Promise<void> {
+  const { out = '-', force, environment, replay, yes, ...options } = flags;
   if (yes && !replay)
     throw new TuttiError('SETTINGS_INVALID', '--yes works only with --replay; add --replay, or remove --yes');
   const { importLimits, openImport } = await import('../../import/import-plan.ts');

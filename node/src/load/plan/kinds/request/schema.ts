@@ -97,6 +97,7 @@ export const requestSchema = z
         title: 'true or false',
         description:
           'Appends `path` to `baseUrl` byte for byte, as an access log has it: it begins with `/`, and `\\xHH` is one byte.',
+        mask: 'prose',
       })
       .optional(),
     queryParams: fieldsSchema('Appended to the path, percent-encoded. The values are templates.').optional(),
