@@ -15,6 +15,8 @@ import { copyWithPackages } from './install.ts';
 
 export interface Shop {
   readonly sandbox: Sandbox;
+  /** The address of nginx. Its authority is ca.pem in the sandbox. */
+  readonly url: string;
   /** Runs statements in a session of its own, which keeps its locks until the test ends. */
   sql(statements: string): Promise<void>;
   killDatabase(): Promise<void>;
@@ -43,6 +45,7 @@ export async function startShop(context: TestContext, sharesPool = false): Promi
   await availableOrSkip(context, () => copyWithPackages('row-locks', sandbox.path('app')));
   const shop: Shop = {
     sandbox,
+    url: `https://127.0.0.1:${securePort}`,
     killDatabase: () => database.kill(),
     startDatabase: () => database.run('max_connections=100', 'fsync=off'),
     async sql(statements) {
@@ -52,7 +55,7 @@ export async function startShop(context: TestContext, sharesPool = false): Promi
     },
     async load(command, load, seconds, weights) {
       const steps = ['product', 'list', 'search', 'checkout'].map((name) => ({ name, request: { path: `/${name}` } }));
-      const config = { baseUrl: `https://127.0.0.1:${securePort}`, duration: `${seconds}s`, timeout: '25s' };
+      const config = { baseUrl: shop.url, duration: `${seconds}s`, timeout: '25s' };
       const plan = planFile(
         sandbox.folder,
         JSON.stringify({
@@ -111,7 +114,10 @@ export async function startShop(context: TestContext, sharesPool = false): Promi
     sandbox.path('nginx.conf'),
     `daemon off; master_process off; pid nginx.pid; events { worker_connections 4000; }
     http {
-      log_format brief '$msec $request_time $status $uri'; access_log access.log brief;
+      log_format brief '$msec $request_time $status $uri $request_uri'; access_log access.log brief;
+      log_format timed '$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent '
+        '"$http_referer" "$http_user_agent" rt=$request_time msec=$msec';
+      access_log combined.log combined; access_log timed.log timed;
       server {
         listen 127.0.0.1:${securePort} ssl; ssl_certificate cert.pem; ssl_certificate_key key.pem;
         location / { proxy_pass ${sandbox.url}; }
