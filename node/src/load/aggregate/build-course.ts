@@ -1,6 +1,7 @@
 import { sumBy } from '../../lib/sum.ts';
 import { courseOf } from '../judge/course/course.ts';
-import { overlap, secondsOf, sharedSeconds, widened } from '../judge/course/division.ts';
+import { overlap } from '../result/rates.ts';
+import { secondsOf, sharedSeconds, widened } from '../judge/course/division.ts';
 import {
   type Course,
   type Episode,

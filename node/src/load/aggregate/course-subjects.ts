@@ -8,14 +8,18 @@ import { type LoadSpan, mergeSpans, type Series, type Span } from '../measure/ti
 import { isFailedKind } from '../measure/answer-times.ts';
 import { summaryOf } from './report-summary.ts';
 import { isMeasured } from '../plan/metrics.ts';
+import type { TimeSpan } from '../result/rates.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { loadOf, type ReportInput } from './report-input.ts';
+import { isLeftToChance, surplusOf } from './expected-arrivals.ts';
 
 /** A load, and how many requests of a subject each of its iterations asks for. */
 interface Source {
   readonly series: readonly LoadSpan[];
   readonly isClosed: boolean;
   readonly requests: number;
+  /** Takes a time, and the iterations that were due in it. */
+  readonly surplusIn: (time: TimeSpan, due: number) => number;
 }
 
 interface Row {
@@ -47,6 +51,7 @@ export function* subjectsOf(
       series: ofLoads[at] ?? [],
       isClosed: (loads[at] ?? input).users !== null,
       requests: sumBy(own, ({ load, requests }) => (load === at ? requests : 0)),
+      surplusIn: (time: TimeSpan, due: number) => surplusOf(input, at, time, due),
     }));
     const first = series.findIndex(({ requests, waiting }) => requests + waiting > 0);
     const spans = first < 0 ? [] : series.slice(first).filter(({ from }) => from < until);
@@ -60,6 +65,7 @@ export function* subjectsOf(
       endMs,
       loads: positions,
       isClosed: sources.every(({ isClosed }) => isClosed),
+      isRandom: positions.some((at) => isLeftToChance(input, at)),
       requestsPerIteration: sumBy(sources, ({ requests }) => requests),
       points: points.filter(({ fromMs }) => fromMs < endMs),
       afterLoad: points.filter(({ fromMs }) => fromMs >= endMs),
@@ -158,13 +164,14 @@ function pointsOf(
   // The live view makes thousands of points every second, so this is one plain loop.
   return workOf(counts, steps.some(mayIdle)).map((work, at): Point => {
     const span = spans[at]!;
-    let [offered, dropped, users] = [hasRate ? 0 : work.arrived, 0, 0];
+    let [offered, dropped, users, surplus] = [hasRate ? 0 : work.arrived, 0, 0, 0];
     for (let position = 0; position < sources.length; position++) {
-      const { requests, isClosed } = sources[position]!;
+      const { requests, isClosed, surplusIn } = sources[position]!;
       const load = resampled[position]![at]!;
       const own = span.waiting > load.inFlight * minWaitingShare ? load.dropped : 0;
       dropped += own * Math.min(1, requests);
       offered += (own + (hasRate ? load.started : 0)) * requests;
+      surplus += surplusIn(work, load.started + load.dropped) * Math.min(1, requests);
       if (isClosed) users += load.users;
     }
     const isPartial = work.toMs > endMs || losses.some(({ from, to }) => from < span.to && span.from < to);
@@ -174,7 +181,7 @@ function pointsOf(
     // oxfmt-ignore
     return {
       fromMs, toMs, arrived, jobs, jobVariance, open, lagSeconds, queued, laggedSeconds,
-      succeeded, failed, timeouts, times, timed, unanswered, isDelayed, span, offered, dropped, users, isPartial,
+      succeeded, failed, timeouts, times, timed, unanswered, isDelayed, span, offered, dropped, users, surplus, isPartial,
     };
   });
 }

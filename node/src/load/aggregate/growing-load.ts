@@ -1,3 +1,4 @@
+import { sum } from '../../lib/sum.ts';
 import { rateOf } from '../plan/estimates.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { TimeSpan } from '../result/rates.ts';
@@ -5,10 +6,14 @@ import { periodOf } from './periods.ts';
 import type { ReportedLoad, ReportInput } from './report-input.ts';
 import type { Period, RunReport } from '../result/schema/report.ts';
 import type { Timelines } from '../judge/capacity/rule.ts';
+import { during, rateOf as rateIn, secondsOf } from '../judge/course/division.ts';
+import { surplusOf } from './expected-arrivals.ts';
 
 export interface Activity extends TimeSpan {
   readonly started: number;
   readonly users: number;
+  /** How many of the started iterations were due to chance. */
+  readonly surplus: number;
 }
 
 /** The part of a run whose rate is judged: the one load that grew, or else the whole run. */
@@ -31,7 +36,14 @@ export function growingLoadOf(input: ReportInput, { timeline = [] }: Timelines):
   if (growing.length === 1) return partOf(input, growing[0]!, timeline);
   const hasGrown = loads.length > 0 ? growing.length > 0 : load !== undefined && grows({ load, workers }, loadChanges);
   if (!hasGrown) return null;
-  const activity = timeline.map(({ fromMs, toMs, started, inFlight }) => ({ fromMs, toMs, started, users: inFlight }));
+  const parts = loads.map((each) => partOf(input, each, timeline));
+  const activity = timeline.map(({ fromMs, toMs, started, dropped, inFlight }) => {
+    const time = { fromMs, toMs };
+    // The periods of several loads may be wider than those of the run.
+    const ofLoads = parts.map((part) => (rateIn(during(part.activity, time), 'surplus') || 0) * secondsOf(time));
+    const surplus = parts.length > 0 ? sum(ofLoads) : surplusOf(input, 0, time, started + dropped);
+    return { ...time, started, users: inFlight, surplus };
+  });
   return {
     fromMs: 0,
     toMs: run.durationMs,
@@ -52,17 +64,15 @@ function grows(planned: Pick<Plan, 'load' | 'workers'>, changes: readonly Change
   return values.some((value, at) => at > 0 && value > values[at - 1]!);
 }
 
-function partOf(
-  { timeline }: ReportInput,
-  { schedule, fromMs, toMs }: ReportedLoad,
-  ofRun: readonly Period[],
-): GrowingLoad {
+function partOf(input: ReportInput, { schedule, fromMs, toMs }: ReportedLoad, ofRun: readonly Period[]): GrowingLoad {
+  const { timeline } = input;
   const { index, isClosed, name } = schedule;
-  const activity = (timeline.loads?.[index] ?? []).map(({ from, to, started, users }) => ({
+  const activity = (timeline.loads?.[index] ?? []).map(({ from, to, started, dropped, users }) => ({
     fromMs: from * 1_000,
     toMs: to * 1_000,
     started,
     users: users / (to - from),
+    surplus: surplusOf(input, index, { fromMs: from * 1_000, toMs: to * 1_000 }, started + dropped),
   }));
   const { scenarios } = timeline;
   const requests = scenarios ? schedule.scenarios.flatMap((at) => scenarios[at]!.map(periodOf)) : ofRun;

@@ -1,5 +1,5 @@
 import { describeThreshold, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
-import type { TimeSpan } from '../result/rates.ts';
+import { overlap, type TimeSpan } from '../result/rates.ts';
 import type { HeldLoad, Overload, Period, RunReport } from '../result/schema/report.ts';
 import type { ReportInput } from './report-input.ts';
 import { loadPeriodOf, periodOf } from './periods.ts';
@@ -15,14 +15,26 @@ import {
   type Timelines,
 } from '../judge/capacity/rule.ts';
 import { rateProver } from '../judge/capacity/proven-rate.ts';
-import { during, medianOf, overlap, rateOf, secondsOf, timeOf, total, within } from '../judge/course/division.ts';
-import { type Course, idOf, minSeconds } from '../judge/course/episode.ts';
+import {
+  during,
+  medianOf,
+  rateOf,
+  secondsIn,
+  secondsOf,
+  stretchesOf,
+  timeOf,
+  total,
+  widened,
+  within,
+} from '../judge/course/division.ts';
+import { type Course, idOf, minSeconds, type Subject } from '../judge/course/episode.ts';
 import { scheduleWords } from '../judge/figures/names.ts';
 import { subjectWords } from '../judge/findings/course-words.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { choosesStep } from '../plan/step-classes.ts';
 import { choosesScenario, isMeasured } from '../plan/metrics.ts';
 import type { Schedule } from '../plan/schedules.ts';
+import { growthIn } from '../judge/course/open-work.ts';
 
 /** A shorter window has too few requests for a rate. */
 const minWindowSeconds = 5;
@@ -31,7 +43,8 @@ const windowsPerRun = 20;
 const maxWindows = 60;
 
 /** Trouble before the rate that held is a limit only if its load was higher by more than chance. */
-const minEarlierExcess = 1.2; /** Windows whose load differs by less than this factor have the same load, as far as counting can tell. */
+const minEarlierExcess = 1.2;
+/** Windows whose load differs by less than this factor have the same load, as far as counting can tell. */
 const sameLoad = 1.03;
 /** No table has the shares of a single window, so a sentence does not quote them. */
 const tooMany = 'too many';
@@ -39,6 +52,8 @@ const tooMany = 'too many';
 interface Judged extends TimeSpan {
   readonly periods: readonly Activity[];
   readonly ratePerSecond: number;
+  /** The iterations a second that would have started without the bursts and lulls of random arrivals. */
+  readonly evenPerSecond: number;
   /** A window may lack the evidence both for holding and for an overload. */
   readonly hasHeld: boolean;
   readonly overload: Overload | null;
@@ -71,7 +86,7 @@ const isShort = (window: Judged): boolean => secondsOf(window) < minWindowSecond
 
 /** Returns whether the target later broke down under the same load, and never held it again. */
 function givesWay(window: Judged, later: readonly Judged[], load: GrowingLoad, { episodes }: Course): boolean {
-  const sentIn = (each: Judged): number => (load.isClosed ? usersOf(each) : rateOf(each.periods, 'started'));
+  const sentIn = (each: Judged): number => (load.isClosed ? usersOf(each) : each.evenPerSecond);
   const last = later.findLastIndex((each) => each.hasHeld && sentIn(each) * sameLoad >= sentIn(window));
   const broken = later
     .slice(last + 1)
@@ -112,10 +127,32 @@ function judgeWindows(input: ReportInput, timelines: Timelines, course: Course, 
       // The mean of the rates before and after a jump was never sent.
       const spansJump = jumpsMs.some((ms) => time.fromMs < ms && ms < time.toMs);
       const hasHeld = overload === null && perSecond !== null && isAnswered && !spansJump;
-      return [
-        { ...time, periods, ratePerSecond: Number((hasHeld ? perSecond : started).toPrecision(6)), overload, hasHeld },
-      ];
+      const evenPerSecond = evenRateOf(periods);
+      const rate = hasHeld ? withoutLuck(perSecond, periods, load, whole) : evenPerSecond;
+      return [{ ...time, periods, ratePerSecond: Number(rate.toPrecision(6)), evenPerSecond, overload, hasHeld }];
     });
+}
+
+/** Luck evens out over this many windows on each side. Further away, the target may have changed. */
+const neighbourWindows = 3;
+
+const evenRateOf = (periods: readonly Activity[]): number => rateOf(periods, 'started') - rateOf(periods, 'surplus');
+
+/**
+ * The best of many windows has had luck, with quick responses to its users or with a burst of random arrivals. This
+ * lowers the rate that it proved to what the same load achieved around it.
+ */
+function withoutLuck(perSecond: number, periods: readonly Activity[], load: GrowingLoad, whole: Subject): number {
+  if (!load.isClosed && !whole.isRandom) return perSecond;
+  const levelOf = load.isClosed ? (some: readonly Activity[]): number => usersOf({ periods: some }) : evenRateOf;
+  const [time, level] = [timeOf(periods), levelOf(periods)];
+  const alike = stretchesOf(
+    within(load.activity, widened(time, neighbourWindows * (time.toMs - time.fromMs))),
+    (each) => overlap(each, time) || Math.abs(levelOf([each]) / level - 1) < sameLoad - 1,
+  ).find((stretch) => stretch.includes(periods[0]!))!;
+  if (load.isClosed) return perSecond * Math.min(1, rateOf(alike, 'started') / rateOf(periods, 'started'));
+  const unserved = Math.max(0, growthIn(during(whole.points, timeOf(alike))) || 0);
+  return Math.min(perSecond, level, Math.max(0, total(alike, 'started') - unserved) / secondsIn(alike));
 }
 
 function windowsOf({ fromMs, toMs }: TimeSpan): readonly TimeSpan[] {
@@ -130,7 +167,8 @@ function windowsOf({ fromMs, toMs }: TimeSpan): readonly TimeSpan[] {
   });
 }
 
-const usersOf = ({ periods }: Judged): number => Math.round(medianOf(periods.map(({ users }) => users)));
+const usersOf = ({ periods }: Pick<Judged, 'periods'>): number =>
+  Math.round(medianOf(periods.map(({ users }) => users)));
 const amountOf = (window: Judged, { isClosed }: GrowingLoad): number =>
   isClosed ? usersOf(window) : window.ratePerSecond;
 

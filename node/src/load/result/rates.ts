@@ -15,6 +15,9 @@ export interface TimeSpan {
   readonly toMs: number;
 }
 
+export const overlap = (one: TimeSpan, other: TimeSpan): boolean =>
+  Math.max(one.fromMs, other.fromMs) < Math.min(one.toMs, other.toMs);
+
 /** Returns for how long at least one of these loads was on within a window, by default the whole run. */
 export function activeMs(loads: readonly TimeSpan[], window: Partial<TimeSpan> = {}): number {
   let [sum, countedToMs] = [0, window.fromMs ?? 0];

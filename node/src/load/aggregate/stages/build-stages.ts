@@ -37,7 +37,7 @@ export function stagesOf(input: ReportInput, until: number, course: Course): Pic
     const planned = plannedStages(history, time, Math.ceil(maxStages / termsOfLoads.length));
     if (planned.length === 0) return [];
     const isOwn = ({ loads: [first, ...others] }: Subject): boolean => first === load && others.length === 0;
-    const backlogs = backlogsIn(course).filter(({ subject }) => isOwn(subject));
+    const backlogs = backlogsIn(course).filter(({ subject, mayBeChance }) => isOwn(subject) && !mayBeChance);
     const leaves = planned.map((stage) =>
       backlogs.some(
         (each) =>

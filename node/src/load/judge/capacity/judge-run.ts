@@ -8,7 +8,7 @@ import { describeActual } from '../findings/thresholds.ts';
 import { worstFailures } from '../figures/undiluted.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
 import { chanceIn, growthIn, judgeGrowth } from '../course/open-work.ts';
-import { within } from '../course/division.ts';
+import { isMost, within } from '../course/division.ts';
 import { loadWords } from '../figures/names.ts';
 import { measuredSteps } from '../figures/steps.ts';
 import { keepingUp, workIn } from './keeping-up.ts';
@@ -32,6 +32,8 @@ const warmUpShare = 0.2;
 /** A run is stopped early if this many seconds in a row show an overload. */
 const evidentSeconds = 3;
 const evidentFailedShare = 0.1;
+/** A few seconds may exceed the share of failures that a plan allows for the whole run, but not by this factor. */
+const evidentTimesAllowed = 2;
 /** The backlog must grow by this share of the load in each of these seconds. */
 const evidentShortfall = 0.05;
 /** The question is asked again every second, so the answer needs more evidence than at the end of a run. */
@@ -70,7 +72,7 @@ export function evidentOverload(report: RunReport, { raised, thresholds, usual }
   const periods = periodsOf(report, raised);
   const starts = [...new Set(periods.map(({ fromMs }) => fromMs))].slice(-evidentSeconds);
   const latest = starts.map((ms) => periods.filter(({ fromMs }) => fromMs === ms));
-  const share = Math.max(evidentFailedShare, 2 * allowedFailedShare(thresholds));
+  const share = Math.max(evidentFailedShare, evidentTimesAllowed * allowedFailedShare(thresholds));
   if (latest.length === evidentSeconds && latest.every((second) => failuresIn(second, share) !== null))
     return failuresIn(latest.flat(), share);
   // Also require that the target is slower than usual, because the backlog of a slow target grows at the start of any
@@ -125,7 +127,7 @@ function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
   ];
   const [share] = parts.flatMap(([part, notBuilt = 0]) => {
     const attempts = Math.max(notBuilt, worstFailures(part).attempts);
-    const isMainFault = notBuilt > part.failedRequests / 2 && notBuilt > attempts * allowedFailedShare();
+    const isMainFault = isMost(notBuilt, part.failedRequests) && notBuilt > attempts * allowedFailedShare();
     return isMainFault ? formatShare(notBuilt, attempts) : [];
   });
   if (share === undefined) return null;

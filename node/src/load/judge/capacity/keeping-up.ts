@@ -10,7 +10,7 @@ import {
   type Work,
   workOf,
 } from '../course/open-work.ts';
-import { partsOf, total, within } from '../course/division.ts';
+import { halvesOf, total, within } from '../course/division.ts';
 import { stepWords } from '../figures/names.ts';
 import { measuredSteps, type NamedStep } from '../figures/steps.ts';
 import { growthOf } from './rule.ts';
@@ -55,7 +55,7 @@ export function keepingUp(report: RunReport, warmUpMs: number, allowedShare: num
   const judge = (periods: readonly Period[], own: readonly NamedStep[]): { work: readonly Work[]; growth: Growth } => {
     const work = workIn(report, periods, own).filter(({ fromMs }) => fromMs >= warmUpMs);
     // A step whose first response comes this late has not shown what it can serve.
-    const [early = []] = partsOf(work, 2);
+    const [early = []] = halvesOf(work);
     const isWaiting =
       (early.at(-1)?.open ?? 0) > 1 &&
       periods.every(({ requests, toMs }) => requests === 0 || toMs > early.at(-1)!.toMs);

@@ -1,6 +1,6 @@
-import type { TimeSpan } from '../../result/rates.ts';
+import { overlap, type TimeSpan } from '../../result/rates.ts';
 import { type Backlog, backlogsIn } from '../course/backlogs.ts';
-import { during, medianOf, overlap, partsOf, rateOf, secondsIn, total } from '../course/division.ts';
+import { during, following, medianOf, partsOf, rateOf, secondsIn, total } from '../course/division.ts';
 import {
   type Course,
   type Episode,
@@ -74,10 +74,7 @@ export function rateProver(course: Course, whole: Subject): (time: TimeSpan, sta
     // reached.
     const ahead = queues.filter(
       ({ fromMs, perSecond, subject }) =>
-        isStillShort(subject, time) &&
-        started <= perSecond &&
-        fromMs > time.fromMs &&
-        fromMs < 2 * time.toMs - time.fromMs,
+        isStillShort(subject, time) && started <= perSecond && fromMs > time.fromMs && fromMs < following(time).toMs,
     );
     const isCovered = ({ steps }: Subject): boolean =>
       ahead.some(({ subject }) => subject.steps.length === steps.length && subject.steps[0] === steps[0]);
@@ -87,7 +84,7 @@ export function rateProver(course: Course, whole: Subject): (time: TimeSpan, sta
         !(each.fromMs > time.fromMs && (isCovered(each.subject) || (ahead.length > 0 && each.subject.kind !== 'step'))),
     );
     if (met.length > 0 || hanging.some((each) => overlap(each, time)))
-      return { perSecond: null, behind: met.find(({ isCertain }) => isCertain)?.subject };
+      return { perSecond: null, behind: met.find(({ isCertain, mayBeChance }) => isCertain && !mayBeChance)?.subject };
     // Slow responses can arrive in a wave, so they are counted for at least as long as they take.
     const fromMs = Math.min(time.fromMs, time.toMs - (percentileMs(during(whole.points, time), 95) || 0));
     const served = Math.min(
@@ -123,17 +120,19 @@ const burstWindows = 2;
  * Stray failures with the status of a refusal are no limit, so they must exceed those at the lowest load by this share.
  */
 const strayShare = 0.005;
+/** The first of this many parts of a growing load is low, and still has enough requests to show stray failures. */
+const strayParts = 4;
 
 function isFollowedByRefusals({ points, steps }: Subject, time: TimeSpan): boolean {
   const own = during(points, time);
   const next = during(points, { ...time, toMs: time.toMs + burstWindows * (time.toMs - time.fromMs) });
   // After a jump, the refusals are those of the higher load.
   const hasJumped =
-    rateOf(next.slice(own.length, 2 * own.length), 'offered') > maxUnnoticedExcess * rateOf(own, 'offered');
+    rateOf(next.slice(own.length).slice(0, own.length), 'offered') > maxUnnoticedExcess * rateOf(own, 'offered');
   return (
     !hasJumped &&
     total(next, 'failed') > 1 &&
-    failedShareOf(next) > strayShare + (failedShareOf(partsOf(points, 4)[0]!) || 0) &&
+    failedShareOf(next) > strayShare + (failedShareOf(partsOf(points, strayParts)[0]!) || 0) &&
     isRefusal(failureIn(next, steps).status)
   );
 }

@@ -83,5 +83,8 @@ export const growthOf = (part?: string | null): Overload => ({
   text: `requests piled up${part ? ` in ${part}` : ''}`,
 });
 
-/** Returns whether a time is clearly above the usual time. The extra 10 ms allow for noise with a fast target. */
-export const isSlowerThan = (ms: number, usualMs: number): boolean => ms > usualMs * 1.5 + 10;
+/** The times of two sound runs differ by less than this factor, plus the noise of a fast target. */
+const sameTime = { factor: 1.5, plusMs: 10 };
+
+/** Returns whether a time is clearly above the usual time. */
+export const isSlowerThan = (ms: number, usualMs: number): boolean => ms > usualMs * sameTime.factor + sameTime.plusMs;

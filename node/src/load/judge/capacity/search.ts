@@ -13,6 +13,10 @@ const heldBeforeRetry = 3;
 
 /** A run that is too short to tell is doubled, up to this many times `--duration`. */
 const maxLengthFactor = 8;
+/** With this factor, all shorter runs at a rate together take less time than the last. */
+const lengthFactor = 2;
+/** Reaches any rate in a few runs, and sends at most twice what the target has held. */
+const rateFactor = 2;
 
 /** Returns the length of the longest run that a search may make. */
 export const longestMsOf = ({ durationMs }: SearchLimits): number => durationMs * maxLengthFactor;
@@ -51,17 +55,17 @@ export function nextOf(limits: SearchLimits, runs: readonly SearchRun[]): Planne
     return {
       ...search(lastLoad.ratePerSecond),
       purpose: lastLoad.purpose,
-      durationMs: lastLoad.durationMs * (isUnclear ? 2 : 1),
+      durationMs: lastLoad.durationMs * (isUnclear ? lengthFactor : 1),
     };
   const rate = held.ratePerSecond;
-  if (limit === null && rate < maxPerSecond) return search(Math.min(maxPerSecond, rounded(rate * 2)));
+  if (limit === null && rate < maxPerSecond) return search(Math.min(maxPerSecond, rounded(rate * rateFactor)));
   if (limit !== null) {
     if (limit.ratePerSecond > rate * precision) return search(rounded(Math.sqrt(rate * limit.ratePerSecond)));
     const since = judged.slice(judged.indexOf(limit) + 1);
     if (isFirstAt(limit) && since.length >= heldBeforeRetry) return search(limit.ratePerSecond);
   }
   if (held.purpose !== 'confirm')
-    return { ...search(rate), purpose: 'confirm', durationMs: Math.max(held.durationMs, durationMs * 2) };
+    return { ...search(rate), purpose: 'confirm', durationMs: Math.max(held.durationMs, durationMs * lengthFactor) };
   return concluded(runs, limit === null ? 'max' : outcomeAt(limit, 'found'));
 }
 

@@ -1,14 +1,13 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { during, overlap, secondsOf, sharedSeconds, timeOf, total, widened, within } from './division.ts';
+import { overlap } from '../../result/rates.ts';
+import { during, edgePoints, isMost, secondsOf, sharedSeconds, timeOf, total, widened, within } from './division.ts';
 import { minBad, sumOfShares, valueOf } from './shares.ts';
 import {
   type Episode,
   hasThroughput,
-  isBrief,
   isFailure,
   isStall,
   minSeconds,
-  ordinaryFactor,
   periodMsOf,
   reachOf,
   slowdownOf,
@@ -16,19 +15,19 @@ import {
   type Subject,
   victimsOf,
 } from './episode.ts';
-import { failedShareOf, meanMs, percentileMs, type Points, quickMs } from './points.ts';
+import { percentileMs, type Points, quickMs, slowestMs, upperQuartileMs } from './points.ts';
 
 // Compares the timelines of a run's parts, to find out where a trouble belongs.
 
 /** Trouble in more steps than this is told of the run, and further steps with the same trouble are not named. */
 export const maxStepsNamed = 2;
 /** Trouble of this many times the size is another trouble. */
-const clearFactor = 3;
+export const clearFactor = 3;
 /** Any part has a few bad requests. It was spared if their share rose by less than this part of the sufferers' rise. */
 const maxSparedShare = 1 / 9;
 
 /** The other parts have some open requests too, so a queue is that of one part from this share on. */
-const minOwnedShare = 0.75;
+export const minOwnedShare = 0.75;
 /** The edges of the same trouble differ from one timeline to the next. */
 const minCoveredShare = 0.6;
 
@@ -46,40 +45,14 @@ export function addsTo(episode: Episode, other: Episode): boolean {
   if (isFailure(episode))
     return !hasThroughput(other) && episode.figures.failedShare! > clearFactor * other.figures.failedShare!;
   if (hasThroughput(episode) && !hasThroughput(other)) return !other.isSilent;
-  return slowMsOf(episode) > clearFactor * slowMsOf(other) && slowdownOf(episode) > clearFactor * slowdownOf(other);
-}
-
-/** A shorter lead may come from the widths of the periods alone. */
-export const leadMsOf = (episode: Episode): number => Math.max(1_000 * minSeconds, 2 * periodMsOf(episode));
-
-/** Returns whether a step was in trouble while the others were still well, so that it may be the cause of theirs. */
-export function brokeFirst(episode: Episode, found: readonly Episode[], steps: readonly Subject[]): boolean {
-  const { subject, fromMs, usual } = episode;
-  if (subject.kind !== 'step') return false;
-  const followers = found.filter(
-    (each) => each.subject.kind === 'step' && each.subject !== subject && isAlike(each, episode),
-  );
-  const time = { fromMs, toMs: Math.min(episode.toMs, ...followers.map((each) => each.fromMs)) };
-  if (time.toMs - fromMs < leadMsOf(episode)) return false;
-  const others = steps.filter((each) => each !== subject);
-  const theirs = others.flatMap(({ points }) => during(points, time));
-  // The edges may lie outside the trouble.
-  const core = widened(time, -Math.min(periodMsOf(episode), leadMsOf(episode) / 3));
+  // The longest wait of a stall cannot be compared with a median.
   if (
-    total(
-      theirs.filter((point) => overlap(point, core)),
-      'succeeded',
-    ) < minBad
+    isStall(episode) &&
+    other.code === 'target_slow' &&
+    slowMsOf(episode) < clearFactor * upperQuartileMs(other.worst)
   )
     return false;
-  // A queue that all steps share shows first in the quickest of them, but it adds the same time to each.
-  const levelOf = isFailure(episode) ? failedShareOf : meanMs;
-  const riseOf = (then: Points, before: Points): number => levelOf(then) - (levelOf(before) || 0);
-  const own = during(subject.points, time);
-  // If the trouble began with the run, only the quick responses show the usual time.
-  const rise = isBrief(usual) && !isFailure(episode) ? meanMs(own) - ordinaryFactor * quickMs(own) : 0;
-  const theirUsual = others.flatMap((each) => pointsAt(each, usual));
-  return Math.max(rise, riseOf(own, usual)) > clearFactor * Math.abs(riseOf(theirs, theirUsual));
+  return slowMsOf(episode) > clearFactor * slowMsOf(other) && slowdownOf(episode) > clearFactor * slowdownOf(other);
 }
 
 /** Returns whether a few parts show the trouble themselves, while the others got requests and were spared. */
@@ -87,6 +60,11 @@ export function isOfParts(episode: Episode, parts: readonly Subject[], found: re
   const own = found.filter((each) => parts.includes(each.subject) && isAlike(each, episode) && !addsTo(episode, each));
   const suffering = new Set(own.map(({ subject }) => subject));
   const kind = parts[0]?.kind;
+  // A region that is the last to send has all of any trouble, so it takes another region that went on and was spared.
+  const lastMs = Math.min(episode.toMs, episode.subject.endMs - 1_000 * minSeconds);
+  const isWitness = (part: Subject): boolean =>
+    !suffering.has(part) && part.points.some(({ toMs, arrived }) => toMs >= lastMs && arrived > 0);
+  if (kind === 'region' && !parts.some(isWitness)) return false;
   // The other parts may have troubles of their own, but the queue belongs to the part that has nearly all of it.
   const backlogIn = ({ subject }: Episode): number =>
     sumBy(during(subject.points, episode), ({ queued, timeouts }) => queued + timeouts);
@@ -107,7 +85,7 @@ export function isOfParts(episode: Episode, parts: readonly Subject[], found: re
   const victims = victimsOf(episode);
   const riseIn = (some: readonly Subject[]): number => {
     // The edges may lie outside the trouble.
-    const core = timeOf(episode.worst.length > 2 ? episode.worst.slice(1, -1) : episode.worst);
+    const core = timeOf(episode.worst.length > edgePoints ? episode.worst.slice(1, -1) : episode.worst);
     const worst = victims(some.flatMap(({ points }) => within(points, core)));
     const usual = victims(some.flatMap((part) => pointsAt(part, episode.usual)));
     return worst.count < minBad ? NaN : valueOf(worst) - (valueOf(usual) || 0);
@@ -117,12 +95,15 @@ export function isOfParts(episode: Episode, parts: readonly Subject[], found: re
   return Number.isNaN(ofOthers) ? kind === 'load' : ofOthers < maxSparedShare * (riseIn([...suffering]) || 1);
 }
 
-const pointsAt = ({ points }: Subject, time: Points): Points => (time.length === 0 ? [] : during(points, timeOf(time)));
+export const pointsAt = ({ points }: Subject, time: Points): Points =>
+  time.length === 0 ? [] : during(points, timeOf(time));
 
 /** Trouble is not told if another mix of requests explains this share of it. */
 const maxShareOfMix = 0.4;
 /** The quickest responses of a region show its distance best. */
 const roundTripPercentile = 10;
+/** A median can jump by the whole distance between two regions, while the mean moves by only this share of it. */
+const distanceShare = 0.5;
 
 /**
  * Returns whether the figures changed only because other steps or regions made the requests. For example, the times of a
@@ -145,15 +126,15 @@ export function isChangeOfMix(episode: Episode, parts: readonly Subject[]): bool
   });
   const [expected, before] = [0, 1].map((at) => valueOf(sumOfShares(mixes.map((each) => each[at]!))));
   const rise = isDistance
-    ? (figures.slowMs! - figures.usualMs!) / 2
+    ? distanceShare * (figures.slowMs! - figures.usualMs!)
     : valueOf(victims(worst)) - valueOf(victims(usual));
   return expected! - before! > maxShareOfMix * rise;
 }
 
 function waitedLong({ points }: Subject, stall: Episode): boolean {
   const then = during(points, widened(stall, periodMsOf(stall)));
-  const longestMs = percentileMs(then, 100);
+  const longestMs = slowestMs(then);
   return (
-    longestMs > slowMsOf(stall) / 2 && (total(then, 'unanswered') > 0 || longestMs > clearFactor * quickMs(points))
+    isMost(longestMs, slowMsOf(stall)) && (total(then, 'unanswered') > 0 || longestMs > clearFactor * quickMs(points))
   );
 }

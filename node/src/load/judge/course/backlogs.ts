@@ -1,14 +1,17 @@
 import { getOrAdd } from '../../../lib/collections.ts';
-import type { TimeSpan } from '../../result/rates.ts';
-import { during, overlap, partsOf, rateOf, timeOf, total } from './division.ts';
+import { overlap, type TimeSpan } from '../../result/rates.ts';
+import { during, halvesOf, rateOf, timeOf, total } from './division.ts';
 import { type Course, isBrief, isFailure, isStall, minResponses, reachOf, slowMsOf, type Subject } from './episode.ts';
 import { drainedAtMs, type Growth, growthIn, queuesIn } from './open-work.ts';
 import { meanMs, type Points, quickMs } from './points.ts';
 import { maxSpread, pointsBefore, usualMeanMs } from './throughput.ts';
+import { mayBeChance, passedByItself } from './chance.ts';
 
 /** A time in which open work grew, and when it was gone again. */
 interface Rise extends TimeSpan {
   readonly drainedMs: number;
+  /** Whether random arrivals can cause such a queue in a target that has room for their rate. */
+  readonly mayBeChance?: boolean;
 }
 
 /** Even a backlog that may be chance rules out good news, but only a certain one is told. */
@@ -76,6 +79,8 @@ export function backlogsIn({ episodes, subjects }: Course): readonly Backlog[] {
 const minWaitFactor = 1.3;
 /** With waits this long, a queue has begun whatever the rates say. */
 const longWaitFactor = 3;
+/** The mean of a sound step lies below the middle of the range of its times. */
+const maxMeanFactor = maxSpread / 2;
 
 type Found = Rise & { readonly growth: Growth; readonly longFromMs: number; readonly isLarge: boolean };
 
@@ -89,18 +94,20 @@ export const risesOf = (subject: Subject): readonly Found[] =>
       // In an unfair queue, the first requests wait longest, so only the quick ones show the usual time.
       const usualMs = Math.min(
         usualMeanMs(pointsBefore(points, whole)),
-        subject.steps.length > 1 ? Infinity : (maxSpread / 2) * quickMs(points),
+        subject.steps.length > 1 ? Infinity : maxMeanFactor * quickMs(points),
       );
       const isSlow = (some: Points): boolean => meanMs(some) > minWaitFactor * usualMs;
       const longFromMs = points.find((point) => meanMs([point]) > longWaitFactor * usualMs)?.fromMs ?? Infinity;
+      const drainedMs = drainedAtMs(points, [...whole, ...subject.afterLoad]);
       const rise = {
         ...timeOf(points),
         longFromMs,
+        mayBeChance: subject.isRandom && (mayBeChance(points) || passedByItself(points, drainedMs, subject)),
         isLarge: longFromMs < Infinity && growthIn(points) > minResponses,
-        drainedMs: drainedAtMs(points, [...whole, ...subject.afterLoad]),
+        drainedMs,
       };
       // The times do not confirm it, but they lack the requests that failed in the end.
-      if (!partsOf(points, 2).some(isSlow)) return growth === 'clear' ? [{ ...rise, growth: 'fading' as const }] : [];
+      if (!halvesOf(points).some(isSlow)) return growth === 'clear' ? [{ ...rise, growth: 'fading' as const }] : [];
       return [{ ...rise, fromMs: points.find((point) => isSlow([point]))!.fromMs, growth }];
     });
   });

@@ -1,16 +1,8 @@
 import { groupBy } from '../../../lib/collections.ts';
-import { type Episode, gravestFirst, hasThroughput, isStall, periodMsOf, type Subject } from './episode.ts';
+import { type Episode, gravestFirst, isStall, periodMsOf, type Subject } from './episode.ts';
 import { episodesOf } from './find-episodes.ts';
-import {
-  addsTo,
-  brokeFirst,
-  isAlike,
-  isChangeOfMix,
-  isCovered,
-  isOfParts,
-  leadMsOf,
-  maxStepsNamed,
-} from './attribution.ts';
+import { addsTo, isAlike, isChangeOfMix, isCovered, isOfParts, maxStepsNamed } from './attribution.ts';
+import { afterFirst, brokeFirst, isBlendWith } from './first-step.ts';
 
 // Joins what the timelines of the run, its loads, steps and regions show into one list of episodes
 // (docs/adr/0154-the-course-of-a-run.md).
@@ -40,31 +32,17 @@ export function courseOf(subjects: readonly Subject[]): readonly Episode[] {
     .filter((each, at) => at < maxCandidates || each.subject.kind === 'run')
     .filter((each) => !isChangeOfMix(each, partsOf(each, 'step')) && !isChangeOfMix(each, partsOf(each, 'region')))
     .map((each, _, all) => (brokeFirst(each, all, byKind.get('step') ?? []) ? { ...each, isFirst: true } : each));
-  const placed = found.filter(
-    (each) =>
-      !narrower[each.subject.kind].some((kind) => isOfParts(each, partsOf(each, kind), found)) &&
-      !found.some((other) => isBlendWith(each, other) || shareQueue(each, other)),
-  );
+  // An episode gives way only to one that has stayed, or else neither would be told.
+  const placed = found
+    .filter((each) => !narrower[each.subject.kind].some((kind) => isOfParts(each, partsOf(each, kind), found)))
+    .filter((each, _, all) => !all.some((other) => isBlendWith(each, other) || shareQueue(each, other)))
+    .map((each, _, all) => afterFirst(each, all));
   // The run shows the trouble of a step too, and may date it a period earlier.
   const startMsOf = (each: Episode): number => each.fromMs - (each.isFirst ? periodMsOf(each) : 0);
   return withoutRepeats(placed).toSorted(
     (one, other) => startMsOf(one) - startMsOf(other) || widthOf(other) - widthOf(one),
   );
 }
-
-/**
- * A sentence about the whole run would date the trouble of all its steps back to that of the first. It is needed only
- * if many steps suffered badly.
- */
-const isBlendWith = (episode: Episode, first: Episode): boolean =>
-  first.isFirst === true &&
-  episode.subject.steps.length > 1 &&
-  (episode.subject.steps.length <= maxStepsNamed || episode.code === 'target_slow_tail') &&
-  !hasThroughput(episode) &&
-  isAlike(first, episode) &&
-  episode.fromMs < first.fromMs + leadMsOf(first) &&
-  isCovered(episode, [first]) &&
-  first.toMs + leadMsOf(first) >= episode.toMs;
 
 /** Regions that wait in one queue each get a part of its throughput, which says nothing about them. */
 const shareQueue = (one: Episode, other: Episode): boolean =>

@@ -12,8 +12,11 @@ export const timeOf = (points: readonly TimeSpan[]): TimeSpan => ({
 });
 export const sharedSeconds = (one: TimeSpan, other: TimeSpan): number =>
   Math.max(0, Math.min(one.toMs, other.toMs) - Math.max(one.fromMs, other.fromMs)) / 1_000;
-export const overlap = (one: TimeSpan, other: TimeSpan): boolean => sharedSeconds(one, other) > 0;
 export const widened = ({ fromMs, toMs }: TimeSpan, ms: number): TimeSpan => ({ fromMs: fromMs - ms, toMs: toMs + ms });
+/** Returns the time of the same length that comes next. */
+export const following = ({ fromMs, toMs }: TimeSpan): TimeSpan => ({ fromMs: toMs, toMs: toMs + (toMs - fromMs) });
+
+export const isMost = (part: number, whole: number): boolean => part > whole / 2;
 
 export const total = <Amount extends string>(
   points: readonly Record<NoInfer<Amount>, number>[],
@@ -104,6 +107,16 @@ export function partsOf<Point extends TimeSpan>(
   return parts.filter(({ length }) => length > 0);
 }
 
+/** Two parts show a change. It takes three to tell a trend from a jump, or to outvote one odd part. */
+export const trendParts = 3;
+export const halvesOf = <Point extends TimeSpan>(points: readonly Point[]): readonly (readonly Point[])[] =>
+  partsOf(points, 2);
+export const thirdsOf = <Point extends TimeSpan>(points: readonly Point[]): readonly (readonly Point[])[] =>
+  partsOf(points, trendParts);
+
+/** Trouble seldom begins and ends exactly between two points, so its first and its last point are only edges. */
+export const edgePoints = 2;
+
 /** The positions of some points, without `to`. */
 export type Range = readonly [from: number, to: number];
 
@@ -140,6 +153,14 @@ export const unusualStretches = <Point>(
     points,
     unusualRanges([0, points.length], (at) => evidenceOf(points[at]!), cost),
   );
+
+/** Returns the position from which the rest of the points has the greatest sum of evidence. */
+export function onsetIn<Point>(points: readonly Point[], evidenceOf: (point: Point) => number): number {
+  let [first, lowest, evidence] = [0, 0, 0];
+  for (const [at, point] of points.entries())
+    if ((evidence += evidenceOf(point)) < lowest) [first, lowest] = [at + 1, evidence];
+  return first;
+}
 
 /** Fits a line to values at equal distances, and returns the sum of the squares of their distances from it. */
 export function scatterAroundLine(values: readonly number[]): number {

@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { during, partsOf, timeOf, total } from './division.ts';
+import { during, partsOf, thirdsOf, timeOf, total } from './division.ts';
 import { type Episode, minResponses, type Subject } from './episode.ts';
 import { medianMs, percentileMs, type Points } from './points.ts';
 import { middle } from './times.ts';
@@ -17,6 +17,8 @@ const startBonus = 1.3;
 const maxErrorOfJump = 0.9;
 /** From one third to the next, a line rises by a third of its height. A steady rise must make at least this share. */
 const minRiseInThird = 0.15;
+/** A steep line may begin below zero, so its start counts as at least this share of the lowest value. */
+const minStartShare = 0.5;
 
 interface Fit {
   readonly fromMs: number;
@@ -62,7 +64,7 @@ export function driftIn(points: Points, subject: Subject): Episode | null {
   const rising = parts.filter((part) => part[0]!.fromMs >= fromMs);
   const first = parts.find((part) => part.at(-1)!.toMs === fromMs) ?? rising[0]!;
   const figures = { usualMs: medianMs(first), slowMs: medianMs(rising.at(-1)!) };
-  const [early, mid, late] = partsOf(during(subject.points, { fromMs, toMs }), 3).map(medianMs);
+  const [early, mid, late] = thirdsOf(during(subject.points, { fromMs, toMs })).map(medianMs);
   const isSteady =
     Math.min(mid! - early!, late! - mid!) > minRiseInThird * Math.max(figures.slowMs - figures.usualMs, late! - early!);
   if (!isSteady || figures.slowMs < figures.usualMs * clearRises.at(-1)!.ratio) return null;
@@ -79,7 +81,6 @@ function fitLine(heights: readonly number[], valuesMs: readonly number[]): Omit<
     weighted((height, ms) => (height - meanHeight) * ms) / weighted((height) => (height - meanHeight) ** 2);
   const startMs = meanMs - riseMs * meanHeight;
   const squares = weighted((height, ms) => (startMs + riseMs * height - ms) ** 2);
-  // A steep line may begin below zero.
-  const usualMs = Math.max(startMs, Math.min(...valuesMs) / 2);
+  const usualMs = Math.max(startMs, minStartShare * Math.min(...valuesMs));
   return { usualMs, slowMs: startMs + riseMs, error: Math.sqrt(squares / (valuesMs.length - 2)) };
 }

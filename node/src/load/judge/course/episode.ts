@@ -14,6 +14,8 @@ export interface Subject {
   /** The positions of the loads that send its requests, and whether all of them have virtual users. */
   readonly loads: readonly number[];
   readonly isClosed: boolean;
+  /** Whether chance decides how many iterations start in a second. */
+  readonly isRandom: boolean;
   /** How many of its requests an iteration of these loads asks for. */
   readonly requestsPerIteration: number;
   /** The end of its load, or the present. */
@@ -61,6 +63,10 @@ export const minSeconds = 3;
 export const minResponses = 10;
 /** Up to this multiple of the usual time, a response is ordinary. */
 export const ordinaryFactor = 2;
+/** After a jump in its times, a target needs one response time to fill up, and another to show its new level. */
+export const settlingWaits = 2;
+/** Two brief troubles may be a coincidence. */
+export const minRecurrences = 3;
 
 export const isBrief = (points: Points): boolean => secondsIn(points) < minSeconds;
 export const idOf = ({ kind, name }: Subject): string => (kind === 'run' ? 'run' : `${kind}:${name}`);

@@ -1,10 +1,25 @@
 import { sum, sumBy } from '../../../lib/sum.ts';
 import type { NamedStep } from '../figures/steps.ts';
 import { categoryNames, type Cause, causesIn } from '../findings/causes.ts';
-import { cutAt, between, partsOf, slices, rateOf, secondsIn, secondsOf, timeOf, total } from './division.ts';
-import { lead, likelier, minBad, minStandardErrors, raisedRanges, type Share } from './shares.ts';
+import {
+  between,
+  cutAt,
+  during,
+  edgePoints,
+  halvesOf,
+  isMost,
+  onsetIn,
+  partsOf,
+  rateOf,
+  secondsIn,
+  secondsOf,
+  slices,
+  timeOf,
+  total,
+} from './division.ts';
+import { lead, likelier, minBad, minStandardErrors, raisedRanges, type Share, valueOf } from './shares.ts';
 import { beside, type Episode, isBrief, type Subject } from './episode.ts';
-import { failedIn, failedShareOf, type Point, type Points, targetErrors } from './points.ts';
+import { endedIn, failedIn, failedShareOf, type Point, type Points, targetErrors } from './points.ts';
 
 /** A lower share of failures is left to the totals. */
 const minShare = 0.03;
@@ -18,6 +33,8 @@ const levels = { partial: 0.5, outage: 0.98 };
 /** The statuses with which servers turn away requests above a limit. */
 const refusals = ['429', '503', 'RESOURCE_EXHAUSTED'];
 export const isRefusal = (status = ''): boolean => refusals.includes(status);
+/** The last point of a load may be nearly empty, so this many show how it ended. */
+const lastPoints = 2;
 
 const shareOf = ({ failed, succeeded }: Point): Share => ({ bad: failed, count: failed + succeeded });
 
@@ -25,10 +42,10 @@ const shareOf = ({ failed, succeeded }: Point): Share => ({ bad: failed, count: 
 export function failuresIn(subject: Subject): readonly Episode[] {
   const { points, afterLoad } = subject;
   // After the load, only the requests that hang are left to end. They speak for the target only if most requests hung.
-  const last = points.filter(({ timed }) => timed > 0).slice(-2);
-  const hasDied = total(last, 'unanswered') > total(last, 'timed') / 2;
+  const last = points.filter(({ timed }) => timed > 0).slice(-lastPoints);
+  const hasDied = isMost(total(last, 'unanswered'), total(last, 'timed'));
   const ended = [...points, ...(hasDied ? afterLoad : [])].filter(({ succeeded, failed }) => succeeded + failed > 0);
-  const stretches = slices(ended, raisedRanges(ended.map(shareOf)));
+  const stretches = wholeCaps(slices(ended, raisedRanges(ended.map(shareOf))), ended, subject);
   const episodeOf = (worst: Points, usual: Points): Episode => {
     const capped = capIn(worst, subject);
     const figures = capped ?? { failedShare: failedShareOf(coreOf(worst)) };
@@ -40,25 +57,57 @@ export function failuresIn(subject: Subject): readonly Episode[] {
   const ordinary = failedIn(calm.flat());
   return stretches.flatMap((stretch) =>
     byLevel(stretch)
-      .filter((piece) => total(piece, 'failed') >= minBad && failedShareOf(piece) >= minShare)
-      .filter((piece) => lead(failedIn(piece), ordinary) >= minStandardErrors)
+      .filter((piece) => {
+        // While slow responses are still to come, the usual quick failures are all that ends.
+        const share = { bad: total(piece, 'failed'), count: Math.max(endedIn(piece), total(piece, 'arrived')) };
+        return (
+          share.bad >= minBad &&
+          valueOf(share) >= minShare &&
+          (calm.length === 0 || lead(share, ordinary) >= minStandardErrors)
+        );
+      })
       .map((piece) => episodeOf(piece, beside(timeOf(stretch), calm))),
   );
+}
+
+/** The other nodes take over the load of a lost node within this time. Until then, the load may be below a limit. */
+const takeoverSeconds = 8;
+
+/**
+ * A limit refuses only a few requests while the load is just above it, which alone would not stand out. So this dates it
+ * back to the first failure since the load has exceeded it, and bridges the dip after the loss of a node.
+ */
+function wholeCaps(stretches: readonly Points[], points: Points, subject: Subject): readonly Points[] {
+  const whole: Points[] = [];
+  for (const stretch of stretches) {
+    const last = whole.at(-1) ?? [];
+    const gap = during(points, { fromMs: last.at(-1)?.toMs ?? 0, toMs: stretch[0]!.fromMs });
+    const isDip = secondsIn(gap) <= takeoverSeconds && [...last.slice(-1), ...gap].some(({ isPartial }) => isPartial);
+    if (isDip && capIn([...last, ...gap, ...stretch], subject)) {
+      whole.push([...(whole.pop() ?? []), ...gap, ...stretch]);
+      continue;
+    }
+    const limit = capIn(stretch, subject)?.servedPerSecond;
+    const above = limit ? gap.slice(onsetIn(gap, (point) => point.offered - limit * secondsOf(point))) : [];
+    const early = above.slice(onsetIn(above, ({ failed, succeeded }) => failed - minShare * succeeded));
+    whole.push(early.length > 0 && capIn([...early, ...stretch], subject) ? [...early, ...stretch] : stretch);
+  }
+  return whole;
 }
 
 /** Returns whether the target turned requests away, as it does above a limit. */
 export const refusesIn = (points: Points, { steps }: Subject): boolean =>
   failedShareOf(points) >= minShare && isRefusal(failureIn(points, steps).status);
 
-/** Leaves out the first and the last point, because trouble seldom begins and ends exactly between two points. */
-const coreOf = (stretch: Points): Points => (stretch.length > 3 ? stretch.slice(1, -1) : stretch);
+/** Leaves out the edges, if more than one point remains. */
+const coreOf = (stretch: Points): Points => (stretch.length > edgePoints + 1 ? stretch.slice(1, -1) : stretch);
 
 function byLevel(stretch: Points): readonly Points[] {
   const outages = slices(stretch, likelier(stretch.map(shareOf), levels.partial, levels.outage)).filter(
     (each) => !isBrief(each) && failedShareOf(coreOf(each)) >= nearlyAll,
   );
   // A point or two beside an outage are its edge.
-  const partial = cutAt(stretch, outages).filter((piece) => !outages.includes(piece) && piece.length > 2);
+  const partial = cutAt(stretch, outages).filter((piece) => !outages.includes(piece) && piece.length > edgePoints);
   return cutAt(stretch, partial);
 }
 
@@ -77,6 +126,14 @@ const cap = {
   minLoadRise: 0.1,
   standardErrors: 8,
   maxFollowed: 0.25,
+  /** A status that names a limit is evidence itself, so the successes may then follow further. */
+  maxFollowedIfRefused: 0.5,
+  /** The share of failures rises by less than the load does, so it needs only this part of the load's margin. */
+  marginOfFailures: 1 / 3,
+  /** The halves include the edges, so they may differ by twice `maxRise`. */
+  maxFactorOfHalves: 1.3,
+  /** Sorting single points by their load would sort their noise too, so the stretch is sorted in this many parts. */
+  loadParts: 6,
 };
 
 /** Returns figures if the successes kept to one rate, more evenly than random failures would leave them. */
@@ -85,12 +142,17 @@ function capIn(stretch: Points, { steps }: Subject): Episode['figures'] | null {
   const [succeeded, failedShare] = [total(inner, 'succeeded'), failedShareOf(stretch)];
   if (inner.length < cap.minPoints || succeeded < cap.minSuccesses || failedShare < minShare) return null;
   // A limit refuses at once and without a break. Timeouts come from a queue.
-  if (total(inner, 'timeouts') > total(inner, 'failed') / 2 || secondsIn(inner) < nearlyAll * secondsOf(timeOf(inner)))
+  if (
+    isMost(total(inner, 'timeouts'), total(inner, 'failed')) ||
+    secondsIn(inner) < nearlyAll * secondsOf(timeOf(inner))
+  )
     return null;
-  const overTime = partsOf(stretch, 2).map((half) => rateOf(half, 'succeeded'));
-  if (Math.max(...overTime) > (1 + 2 * cap.maxRise) * Math.min(...overTime)) return null;
-  const byLoad = partsOf(inner, 6).toSorted((one, other) => rateOf(one, 'offered') - rateOf(other, 'offered'));
-  const halves = partsOf(byLoad.flat(), 2);
+  const overTime = halvesOf(stretch).map((half) => rateOf(half, 'succeeded'));
+  if (Math.max(...overTime) > cap.maxFactorOfHalves * Math.min(...overTime)) return null;
+  const byLoad = partsOf(inner, cap.loadParts).toSorted(
+    (one, other) => rateOf(one, 'offered') - rateOf(other, 'offered'),
+  );
+  const halves = halvesOf(byLoad.flat());
   const riseOf = (amount: 'offered' | 'succeeded'): number =>
     rateOf(halves.at(-1)!, amount) / rateOf(halves[0]!, amount) - 1;
   const scatterOf = (amount: 'succeeded' | 'failed'): number => {
@@ -103,10 +165,10 @@ function capIn(stretch: Points, { steps }: Subject): Episode['figures'] | null {
   const isEven =
     total(inner, 'users') === 0 &&
     scatter < succeeded * failedShare * Math.min(cap.maxScatter, inner.length * cap.scatterPerPoint);
-  const isFlat = Math.abs(riseOf('succeeded')) < Math.max(cap.maxRise, riseOf('offered') / 2);
+  const isFlat = Math.abs(riseOf('succeeded')) < Math.max(cap.maxRise, riseOf('offered') * cap.maxFollowedIfRefused);
   const margin = cap.standardErrors * Math.sqrt(failedShare / succeeded);
   const ignoresLoad =
-    failedShareOf(halves.at(-1)!) - failedShareOf(halves[0]!) > margin / 3 &&
+    failedShareOf(halves.at(-1)!) - failedShareOf(halves[0]!) > margin * cap.marginOfFailures &&
     riseOf('offered') > Math.max(cap.minLoadRise, margin) &&
     Math.abs(riseOf('succeeded')) < riseOf('offered') * cap.maxFollowed;
   const { status = '' } = failureIn(stretch, steps);
@@ -130,6 +192,7 @@ export function failureIn(
   const [main] = causes.toSorted((one, other) => other.count - one.count);
   const others = sumBy(causes, (cause) => (cause.name === main!.name ? 0 : cause.count));
   const isOnly = (part: number): boolean => part >= nearlyAll * sum(counts);
-  if (main === undefined || others >= count / 2) return { name: categoryNames[category], isOnly: isOnly(count) };
+  if (main === undefined || !isMost(count - others, count))
+    return { name: categoryNames[category], isOnly: isOnly(count) };
   return { ...main, isOnly: isOnly(count - others) };
 }

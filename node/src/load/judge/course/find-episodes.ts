@@ -1,6 +1,7 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { mayIdle } from './open-work.ts';
-import { during, outside, overlap, secondsIn, secondsOf, sharedSeconds, timeOf, widened } from './division.ts';
+import { overlap } from '../../result/rates.ts';
+import { during, isMost, outside, secondsIn, secondsOf, sharedSeconds, timeOf, total, widened } from './division.ts';
 import { driftIn } from './drift.ts';
 import {
   type Episode,
@@ -14,11 +15,12 @@ import {
   type Passes,
   periodMsOf,
   reachOf,
+  settlingWaits,
   slowMsOf,
   type Subject,
 } from './episode.ts';
 import { failuresIn, refusesIn } from './failures.ts';
-import { percentileMs, type Points } from './points.ts';
+import { medianMs, percentileMs, type Points, slowestMs, upperQuartileMs } from './points.ts';
 import { slowIfMoving, stallsIn } from './stalls.ts';
 import { saturationIn } from './saturation.ts';
 import { overloadsIn } from './throughput.ts';
@@ -87,7 +89,7 @@ function* findEpisodes(subject: Subject): Passes<readonly Episode[]> {
   return [
     ...causes,
     ...failures.map((each) =>
-      limits.some((limit) => sharedSeconds(limit, each) > secondsOf(each) / 2) ? withoutRates(each) : each,
+      limits.some((limit) => isMost(sharedSeconds(limit, each), secondsOf(each))) ? withoutRates(each) : each,
     ),
     ...spells,
   ];
@@ -115,23 +117,30 @@ function isPartOf(stall: Episode, slow: Episode): boolean {
       !stall.isSilent &&
       slowMsOf(stall) < minStallFactor.partial * Math.max(slowMsOf(slow), percentileMs(slow.worst, 99))
     );
+  // A cold target is silent until its first responses, and then just as slow for the next requests.
+  if (slow.code === 'target_slow_start' && total(stall.worst, 'unanswered') === 0) {
+    const next = slow.worst.filter(({ fromMs }) => fromMs >= stall.toMs);
+    if (medianMs(stall.worst) < minStallFactor.silent * medianMs(next)) return true;
+  }
   const rest = outside(slow.worst, [widened(stall, periodMsOf(stall))]);
   if (!stall.isSilent)
-    return secondsIn(rest) > secondsOf(stall) / 2 && slowMsOf(stall) < minStallFactor.partial * percentileMs(rest, 99);
+    return (
+      isMost(secondsIn(rest), secondsOf(stall)) && slowMsOf(stall) < minStallFactor.partial * percentileMs(rest, 99)
+    );
   // A target that has just become slow is silent until its first slow response, and so are users that wait in step.
   // After a real stall, each request waits less than the one before it, so only the later ones can tell the difference.
-  const later = during(slow.worst, { fromMs: around.toMs, toMs: around.toMs + 2 * slowMsOf(stall) });
+  const later = during(slow.worst, { fromMs: around.toMs, toMs: around.toMs + settlingWaits * slowMsOf(stall) });
   const hasResumed = during(slow.subject.points, { fromMs: stall.toMs, toMs: around.toMs + slowMsOf(stall) }).some(
-    (point) => percentileMs([point], 100) < ordinaryFactor * slow.figures.usualMs!,
+    (point) => slowestMs([point]) < ordinaryFactor * slow.figures.usualMs!,
   );
-  return !hasResumed && slowMsOf(stall) < minStallFactor.silent * percentileMs(later, 75);
+  return !hasResumed && slowMsOf(stall) < minStallFactor.silent * upperQuartileMs(later);
 }
 
 /** Returns the points whose times describe the target. */
 function timedPoints({ points, afterLoad, steps }: Subject): Points {
   const last = afterLoad.at(-1) ?? points.at(-1)!;
   // A stream that is still open has no time yet, so the latest points would show only the shortest streams.
-  const endMs = steps.some(mayIdle) && last.span.waiting > 0 ? last.toMs - percentileMs(points, 100) : Infinity;
+  const endMs = steps.some(mayIdle) && last.span.waiting > 0 ? last.toMs - slowestMs(points) : Infinity;
   return points.filter((each) => each.timed > 0 && !each.isDelayed && each.toMs <= endMs);
 }
 

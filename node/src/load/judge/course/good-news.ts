@@ -1,10 +1,21 @@
-import type { TimeSpan } from '../../result/rates.ts';
-import { during, outside, overlap, partsOf, secondsIn, timeOf, total, within } from './division.ts';
+import { overlap, type TimeSpan } from '../../result/rates.ts';
+import {
+  during,
+  edgePoints,
+  isMost,
+  outside,
+  partsOf,
+  secondsIn,
+  thirdsOf,
+  timeOf,
+  total,
+  within,
+} from './division.ts';
 import { type Share, sumOfShares, valueOf } from './shares.ts';
-import { type Episode, minResponses, minSeconds, reachOf, type Subject, victimsOf } from './episode.ts';
+import { type Episode, minRecurrences, minResponses, minSeconds, reachOf, type Subject, victimsOf } from './episode.ts';
 import { risesOf } from './backlogs.ts';
 import { episodesOf } from './find-episodes.ts';
-import { failedIn, medianMs, percentileMs, type Points, slowerThan, quickMs } from './points.ts';
+import { failedIn, medianMs, percentileMs, type Points, quickMs, slowerThan, upperQuartileMs } from './points.ts';
 
 // "Only" and "recovered" are claims. That no trouble was found does not prove them, because finding trouble takes much
 // evidence. Here a slight sign of trouble is enough to withhold the claim.
@@ -22,7 +33,6 @@ const slackMs = 10;
  * its usual upper quartile, or of the lower one if the run began in trouble.
  */
 const maxTailFactor = 6;
-const upperQuartile = 75;
 /** A healthy share of failures is the usual one, within these bounds. */
 const failedShare = { min: 0.002, max: 0.03 };
 /** Failures and the tail have few requests, so they may exceed their share by this many standard errors. */
@@ -55,7 +65,7 @@ function healthTest(subject: Subject, sinceMs: number): (points: Points) => bool
   const mostMs =
     subject.steps.length > 1
       ? Infinity
-      : maxTailFactor * ((isKnown ? percentileMs(usual, upperQuartile) : quickMs(usual)) + slackMs);
+      : maxTailFactor * ((isKnown ? upperQuartileMs(usual) : quickMs(usual)) + slackMs);
   const [middleMs, ...tailMs] = healthy.map(({ percentile, ratio }) =>
     Math.min(mostMs, percentileMs(usual, percentile) * ratio + slackMs),
   );
@@ -64,7 +74,7 @@ function healthTest(subject: Subject, sinceMs: number): (points: Points) => bool
     return (
       !exceeds(failedIn(points), allowed) &&
       total(points, 'unanswered') <= allowed * slow.count &&
-      slow.bad <= slow.count / 2 + 1 &&
+      !isMost(slow.bad - 1, slow.count) &&
       tailMs.every((ms, at) => !exceeds(slowerThan(points, ms), 1 - healthy[at + 1]!.percentile / 100))
     );
   };
@@ -85,12 +95,17 @@ function isWell(subject: Subject, time: TimeSpan): boolean | null {
   if (episodesOf(subject).some((each) => overlap(each, time)) || !healthTest(subject, time.fromMs)(points))
     return false;
   // The edges may lie outside the trouble.
-  const inner = points.length > 2 ? points.slice(1, -1) : within(points, time);
+  const inner = points.length > edgePoints ? points.slice(1, -1) : within(points, time);
   return total(inner, 'succeeded') >= minSuccesses ? true : null;
 }
 
 /** Another region is spared if it has less than this part of the share of bad requests. */
 const maxRegionShare = 0.15;
+/**
+ * Brief pauses throughout a run become part of its usual tail. Few sound steps have this share of their requests above
+ * this multiple of their median.
+ */
+const longTail = { share: 0.05, factor: 3 };
 
 /** Returns whether all other steps, loads or regions were seen to be well during an episode, and during `time`. */
 export function sufferedAlone(episode: Episode, time: TimeSpan, subjects: readonly Subject[]): boolean {
@@ -110,6 +125,10 @@ export function sufferedAlone(episode: Episode, time: TimeSpan, subjects: readon
     return { ...slow, bad: slow.bad + failedIn(then).bad - expected };
   });
   if (exceeds(sumOfShares(outliers), failedShare.min)) return false;
+  const tails = others.map(({ points }) =>
+    slowerThan(during(points, episode), longTail.factor * medianMs(points) + slackMs),
+  );
+  if (subject.kind === 'step' && valueOf(sumOfShares(tails)) > longTail.share) return false;
   return others.length > 0 && others.every((each) => isWell(each, episode) === true && isWell(each, time) === true);
 }
 
@@ -134,7 +153,7 @@ export function recoveryMs(episodes: readonly Episode[], untilMs: number, subjec
   const longestGapMs = Math.max(0, ...episodes.slice(1).map(({ fromMs }, at) => fromMs - episodes[at]!.toMs));
   const neededSeconds = Math.max(
     minSeconds,
-    ((episodes.length > 2 ? calmGaps.regular : calmGaps.twice) * longestGapMs) / 1_000,
+    ((episodes.length >= minRecurrences ? calmGaps.regular : calmGaps.twice) * longestGapMs) / 1_000,
   );
   if (secondsIn(calm) < neededSeconds || total(calm, 'succeeded') < minResponses) return null;
   const time = { fromMs: timeOf(calm).fromMs, toMs: untilMs };
@@ -147,7 +166,7 @@ export function recoveryMs(episodes: readonly Episode[], untilMs: number, subjec
       return false;
     // A relapse in the last seconds would vanish among all the requests before it.
     const end = points.filter(({ toMs }) => toMs >= timeOf(calm).toMs - 1_000);
-    return [points, ...(each === subject || each.kind === 'run' ? [end, ...partsOf(points, 3)] : [])].every(test);
+    return [points, ...(each === subject || each.kind === 'run' ? [end, ...thirdsOf(points)] : [])].every(test);
   };
   return subjects.every(staysWell) ? time.fromMs : null;
 }

@@ -3,12 +3,13 @@ import type { TimeSpan } from '../../result/rates.ts';
 import type { StepReport } from '../../result/schema/report.ts';
 import {
   medianOf,
-  partsOf,
   rateOf,
   scatterAroundLine,
   secondsIn,
   secondsOf,
+  thirdsOf,
   total,
+  trendParts,
   unusualStretches,
 } from './division.ts';
 
@@ -62,6 +63,8 @@ const roundingVariance = 1 / 3;
  * arrivals.
  */
 const maxBurst = 5;
+/** One of three counts is part of their mean, so its squared distance from it is only two thirds of its variance. */
+const varianceOfThree = 3 / 2;
 /**
  * After a jump in its times, a target falls behind less and less. An overloaded one keeps at least this share of its
  * pace.
@@ -117,7 +120,7 @@ function burstinessOf(jobs: readonly number[], times: readonly TimeSpan[]): numb
   for (let at = 2; at < jobs.length; at++) {
     if (secondsOf(times[at]!) !== secondsOf(times[at - 2]!)) continue;
     const mean = (jobs[at]! + jobs[at - 1]! + jobs[at - 2]!) / 3;
-    scatter += Math.min(maxBurst * mean, 1.5 * (jobs[at - 1]! - mean) ** 2);
+    scatter += Math.min(maxBurst * mean, varianceOfThree * (jobs[at - 1]! - mean) ** 2);
     count += mean;
   }
   return count === 0 ? 0 : scatter / count;
@@ -158,7 +161,7 @@ export function judgeGrowth<Each extends Work>(work: readonly Each[], shedOf: Sh
   const [shortfall, before] = [shortfallIn(work), work[0]!.open - work[0]!.queued];
   const noise = Math.max(minRequests + Math.sqrt(before), minRise * before);
   if (shortfall <= Math.max(noise, minShortfall * total(work, 'jobs'))) return 'none';
-  const parts = partsOf(work, 3);
+  const parts = thirdsOf(work);
   const [early, ...later] = parts.map((part) => shortfallIn(part) / Math.max(1, total(part, 'jobs')));
   const loadKept = Math.min(1, rateOf(parts.at(-1)!, 'jobs') / rateOf(parts[0]!, 'jobs') || 0);
   if (later.length === 0 || Math.max(...later) < minPaceKept * (early! - (1 - loadKept))) return 'fading';
@@ -173,7 +176,9 @@ export interface Queue<Each> {
 }
 
 /** A backlog grows unevenly. A short dip that takes away less than this share of its growth does not end a queue. */
-const maxDip = 0.5;
+export const maxDip = 0.5;
+/** A stretch gains the usual jitter of the backlog at each of its two ends, just by where it is cut. */
+const jitterFactor = 2;
 
 /** Finds the stretches in which the backlog grew. */
 export function queuesIn<Each extends Work>(
@@ -185,7 +190,7 @@ export function queuesIn<Each extends Work>(
     const jitter = medianOf(some.map((each) => Math.abs(riseOf(each) - usualRise)));
     const gainOf = (each: Each): number => riseOf(each) + shedOf(each) - minShortfall * each.jobs;
     const joined: (readonly Each[])[] = [];
-    for (let next of unusualStretches(some, gainOf, minRequests + 2 * jitter)) {
+    for (let next of unusualStretches(some, gainOf, minRequests + jitterFactor * jitter)) {
       for (let last = joined.at(-1); last !== undefined; last = joined.at(-1)) {
         const gap = some.slice(some.indexOf(last.at(-1)!) + 1, some.indexOf(next[0]!));
         const dip = -sumBy(gap, gainOf);
@@ -198,9 +203,9 @@ export function queuesIn<Each extends Work>(
   };
   const judged = (points: readonly Each[]): readonly Queue<Each>[] => {
     const growth = judgeGrowth(points, shedOf);
-    if (growth !== 'fading' || points.length < 3) return growth === 'none' ? [] : [{ points, growth }];
+    if (growth !== 'fading' || points.length < trendParts) return growth === 'none' ? [] : [{ points, growth }];
     // An overload may follow the jump.
-    const [early, ...later] = partsOf(points, 3);
+    const [early, ...later] = thirdsOf(points);
     return [{ points: early!, growth }, ...judged(later.flat())];
   };
   return rising(work, ({ queued }) => queued).flatMap((some) => {

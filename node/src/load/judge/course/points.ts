@@ -39,6 +39,8 @@ export interface Point extends Work, Responses {
   readonly offered: number;
   /** The jobs that were dropped because so many requests waited. */
   readonly dropped: number;
+  /** The jobs that random arrivals added to the planned rate. It is negative in a lull. */
+  readonly surplus: number;
   /** The virtual users, summed over the seconds. */
   readonly users: number;
   /**
@@ -67,6 +69,8 @@ const ownShare = { harmless: 0.05, max: 0.2 };
 const neighbours = 5;
 /** Hardly any proxy gives up sooner. */
 export const minProxyTimeoutUs = 1e6;
+/** Errors that all take the same time can still fall on both sides of the edge of a bucket. */
+const timeoutBuckets = 2;
 
 type Ended = Pick<Responses, 'succeeded' | 'failed' | 'timeouts'> & {
   readonly us: LogHistogram;
@@ -118,7 +122,8 @@ function endedOf(
   const succeeded = Math.max(0, requests + notBuilt - errorsOf(errorCategories));
   // Errors are often quick, so as many of the quickest responses are left out as have failed.
   // The exception is the timeout of a proxy, whose errors all take the same long time.
-  const longest = failsSlowly && responseUs.max >= minProxyTimeoutUs ? sum(responseUs.counts.slice(-2)) : 0;
+  const longest =
+    failsSlowly && responseUs.max >= minProxyTimeoutUs ? sum(responseUs.counts.slice(-timeoutBuckets)) : 0;
   const givenUp = Math.max(0, Math.min(longest, countOf(responseUs) - succeeded));
   const kept = succeeded + givenUp;
   const us = kept >= countOf(responseUs) ? responseUs : slowest(responseUs, kept);
@@ -127,7 +132,7 @@ function endedOf(
     failed: errorsOf(targetErrors) - excusedTimeouts,
     timeouts: givenUp + (errors.timeout_error ?? 0) - excusedTimeouts,
     us,
-    medianUs: 1_000 * percentileMs([{ times: timesOf(us), timed: countOf(us) }], 50),
+    medianUs: 1_000 * medianMs([{ times: timesOf(us), timed: countOf(us) }]),
   };
 }
 
@@ -188,6 +193,9 @@ export const meanMs = (points: Timed): number =>
 const quickPercentile = 25;
 export const quickMs = (points: Timed): number => percentileMs(points, quickPercentile);
 export const medianMs = (points: Timed): number => percentileMs(points, 50);
+/** Stands for the slower requests where there are too few for a tail. */
+export const upperQuartileMs = (points: Timed): number => percentileMs(points, 75);
+export const slowestMs = (points: Timed): number => percentileMs(points, 100);
 
 const bucketOf = (ms: number): number => Math.round(bucketsPerOctave * Math.log2(ms * 1_000));
 

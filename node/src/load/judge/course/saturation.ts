@@ -1,5 +1,5 @@
-import { rateOf, secondsIn, secondsOf, timeOf, total } from './division.ts';
-import { type Episode, minResponses, ordinaryFactor, type Subject } from './episode.ts';
+import { rateOf, secondsIn, secondsOf, thirdsOf, timeOf, total } from './division.ts';
+import { type Episode, minResponses, type Subject } from './episode.ts';
 import { medianMs, type Point, type Points } from './points.ts';
 import { minLevelSeconds, servedIn } from './throughput.ts';
 
@@ -14,6 +14,10 @@ const knee = {
   maxShare: 0.8,
   /** Both halves of the level need a rate and a median. */
   minResponses: 40,
+  /** Beyond the knee, times grow with the users, so half as many users again make them at least this much longer. */
+  minSlowdown: 1.5,
+  /** More users raise either the throughput or the times. A figure has followed them if it made this share of their rise. */
+  followed: 0.5,
 };
 
 /** Returns an episode if the throughput rose with the users up to some number, and then only the times did. */
@@ -45,10 +49,12 @@ export function saturationIn(points: Points, subject: Subject): Episode | null {
   )
     return null;
   const riseOf = (amount: 'users' | 'succeeded'): number => Math.log(rateOf(more, amount) / rateOf(fewer, amount));
-  const isLevel = Math.abs(riseOf('succeeded')) < riseOf('users') / 2;
+  const isLevel = Math.abs(riseOf('succeeded')) < riseOf('users') * knee.followed;
   const isSlower =
-    Math.log(medianMs(more) / medianMs(fewer)) > riseOf('users') / 2 &&
-    medianMs(worst) > ordinaryFactor * medianMs(usual);
+    Math.log(medianMs(more) / medianMs(fewer)) > riseOf('users') * knee.followed &&
+    medianMs(worst) > knee.minSlowdown * medianMs(usual) &&
+    // A slow spell that passes under the same users is no limit.
+    thirdsOf(worst).every((part) => medianMs(part) > Math.sqrt(knee.minSlowdown) * medianMs(usual));
   const isUnbroken = secondsIn(beyond) + minLevelSeconds > secondsOf(timeOf(beyond));
   if (!isLevel || !isSlower || !isUnbroken) return null;
   const times = { usualMs: medianMs(usual), slowMs: medianMs(worst) };

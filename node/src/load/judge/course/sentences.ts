@@ -2,11 +2,12 @@ import { clockTime, formatCount, formatCounted, formatMs, formatShare } from '..
 import type { Finding, ReportedEpisode, RunReport } from '../../result/schema/report.ts';
 import { attemptNoun } from '../figures/steps.ts';
 import { roundRate, subjectWords } from '../findings/course-words.ts';
-import { partsOf, rateOf, total } from './division.ts';
+import { rateOf, thirdsOf, total } from './division.ts';
 import { type Episode, hasThroughput, idOf, isFailure, lastsToEnd } from './episode.ts';
 import { failureIn } from './failures.ts';
 import type { Points } from './points.ts';
 import type { Incident } from './told.ts';
+import { beganWithBurst } from './chance.ts';
 
 /** Returns an episode as the result lists it. */
 export function reportedEpisode(episode: Episode): ReportedEpisode {
@@ -61,7 +62,7 @@ function what(incident: Incident, noun: string): string {
       return `p50 was ${slow}, and later ${usual}`;
     case 'target_slow':
     case 'target_slow_tail':
-      return `p${percentile} was ${slow} instead of ${usual}${load(incident) ?? ''}`;
+      return `p${percentile} was ${slow} instead of ${usual}${beganWithBurst(incident) ? ', beginning with a burst of random arrivals' : (load(incident) ?? '')}`;
   }
 }
 
@@ -75,7 +76,7 @@ function hasChanged(one: Points, other: Points, amount: 'users' | 'offered'): bo
 }
 
 function offer({ worst, figures }: Incident): string {
-  const [first, ...later] = partsOf(worst, 3);
+  const [first, ...later] = thirdsOf(worst);
   const isMean = later.some((part) => hasChanged(first!, part, 'offered'));
   return `of the ${roundRate(figures.offeredPerSecond!)} offered${isMean ? ' on average' : ''}`;
 }

@@ -2,10 +2,12 @@ import { joinStalls, minStuckShare, type SpanStall, stallIn } from '../../measur
 import type { TimeSpan } from '../../result/rates.ts';
 import { drainedAtMs } from './open-work.ts';
 import {
-  during,
   between,
+  during,
+  following,
+  halvesOf,
+  isMost,
   outside,
-  partsOf,
   rateOf,
   secondsIn,
   secondsOf,
@@ -26,7 +28,8 @@ import {
   slowMsOf,
   type Subject,
 } from './episode.ts';
-import { medianMs, percentileMs, type Points, quickMs, slowerThan } from './points.ts';
+import { medianMs, percentileMs, type Points, quickMs, slowerThan, slowestMs, upperQuartileMs } from './points.ts';
+import { maxSpread } from './throughput.ts';
 
 /** Wait times are sampled once a second, so shorter stalls and shorter gaps between stalls cannot be detected. */
 const resolutionMs = 1_000;
@@ -44,19 +47,26 @@ const maxSilentShare = 0.1;
 const maxGapMs = 3_000;
 /** A target may have become slow in the meantime, so a stall is also compared with this many points before it. */
 const recentPoints = 10;
+/** Up to this many requests arrive while a busy worker serves one of its slowest. */
+const maxChanceQueue = 15;
+/** The requests of a stall's last second never become overdue, and end in the second after it. */
+const aftermathMs = 2 * resolutionMs;
+/** A stall begins once its requests have waited for half of the time that makes it one. */
+const onsetTimesUsual = minTimesUsual / 2;
+/** A wait is known only to the width of its bucket, so it may seem to begin this long before its stall. */
+const waitErrorMs = resolutionMs / 2;
 
 /** Finds the times in which requests hung. Each span has kept its own evidence, which is more exact than its width. */
 export function stallsIn(subject: Subject): readonly Episode[] {
   const { points, afterLoad } = subject;
   if (!points.some(({ span }) => span.stall ?? span.longWaitsUs ?? span.unansweredUs)) return [];
   const all = [...points, ...afterLoad];
-  const answered = points.filter(({ unanswered, timed }) => unanswered < timed / 2);
+  const answered = points.filter(({ unanswered, timed }) => isMost(timed - unanswered, timed));
   const usualMs = quickMs(answered) || 0;
   const candidates = candidatesIn(points, all, usualMs);
-  // The requests of a stall's last second never become overdue, and end in the second after it.
   const troubled = candidates.map(({ fromMs, toMs }) => ({
     fromMs: fromMs - resolutionMs,
-    toMs: toMs + 2 * resolutionMs,
+    toMs: toMs + aftermathMs,
   }));
   const calm = between(points, troubled);
   const ordinary = outside(points, troubled);
@@ -76,7 +86,7 @@ export function stallsIn(subject: Subject): readonly Episode[] {
     };
     if (!isRealStall(found, ordinary, usualMs)) return [];
     // A queue that takes longer to drain than to form is told as an episode of its own.
-    const drainedMs = Math.max(time.toMs, Math.min(drainedAtMs(worst, all), 2 * time.toMs - fromMs));
+    const drainedMs = Math.max(time.toMs, Math.min(drainedAtMs(worst, all), following(time).toMs));
     return [total(worst, 'unanswered') >= minAbandoned ? found : { ...found, drainedMs }];
   });
 }
@@ -109,10 +119,10 @@ export function slowIfMoving(stall: Episode): Episode {
  * not fair, some requests still hang after its release.
  */
 function isSilentIn(points: Points): boolean {
-  const later = partsOf(points, 2).at(-1);
+  const later = halvesOf(points).at(-1);
   if (later && total(later, 'succeeded') <= maxSilentShare * total(later, 'arrived')) return true;
   return stretchesOf(points, ({ succeeded }) => succeeded === 0).some(
-    (each) => !isBrief(each) && secondsIn(each) > secondsIn(points) / 2,
+    (each) => !isBrief(each) && isMost(secondsIn(each), secondsIn(points)),
   );
 }
 
@@ -127,14 +137,23 @@ function isRealStall(stall: Episode, ordinary: Points, usualMs: number): boolean
     slowerThan(around, Math.max(resolutionMs, ordinaryFactor * usualMs)).bad,
   );
   // A single slow request is a stall only if the whole run waits for it.
-  if (subject.kind !== 'run' && overdue < minAbandoned) return false;
+  const unusual = Math.max(
+    total(around, 'unanswered'),
+    slowerThan(around, ordinaryFactor * percentileMs(ordinary, 95) || resolutionMs).bad,
+  );
+  if (subject.kind !== 'run' && Math.min(overdue, unusual) < minAbandoned) return false;
   if (!isSilent && overdue > 0 && overdue < minStuckShare * sentIn(stall)) return false;
   if (total(around, 'unanswered') >= minAbandoned) return true;
   // Requests that end long before the time is over were slow, or met several stalls that a wide span has joined.
-  if (!isSilent && waitMs + resolutionMs < lengthMs / 2) return false;
-  if (Math.min(waitMs, lengthMs) > minTimesSlowest * (percentileMs(ordinary, 100) || 0)) return true;
+  if (!isSilent && !isMost(waitMs + resolutionMs, lengthMs)) return false;
+  // If the times always lie far apart, most of the run looks stalled, and what is left shows only the quick ones.
+  const isHabit = isMost(secondsIn(subject.points) - secondsIn(ordinary), secondsIn(subject.points));
+  if (!isSilent && isHabit && percentileMs(worst, 100 * (1 - minStuckShare)) < maxSpread * usualMs) return false;
+  if (Math.min(waitMs, lengthMs) > minTimesSlowest * (slowestMs(ordinary) || 0)) return true;
+  // A few requests may just have queued behind a slow one.
+  if (sentIn(stall) < maxChanceQueue && lengthMs < minTimesUsual * percentileMs(ordinary, 95)) return false;
   const before = ordinary.filter(({ toMs }) => toMs <= stall.fromMs).slice(-recentPoints);
-  const tailMs = isSilent ? 0 : Math.max(percentileMs(ordinary, 95), percentileMs(before, 75) || 0);
+  const tailMs = isSilent ? 0 : Math.max(percentileMs(ordinary, 95), upperQuartileMs(before) || 0);
   const hungMs = Math.max(resolutionMs, usualMs * minTimesUsual, tailMs, waitMs / minTimesUsual);
   const { bad } = slowerThan(around, hungMs);
   if (bad < minResponses || waitMs < minTimesUsual * tailMs || worst.every(({ isDelayed }) => isDelayed)) return false;
@@ -153,12 +172,12 @@ function candidatesIn(points: Points, all: Points, usualMs: number): readonly Sp
     const [stall, last] = [stallIn(span), stalls.at(-1)];
     // The errors of a proxy that gives up are responses, but they do not end a stall.
     const isGivenUp =
-      last !== undefined && succeeded === 0 && open > 0 && span.responseUs.min / 1_000 > last.longestWaitMs / 2;
+      last !== undefined && succeeded === 0 && open > 0 && isMost(span.responseUs.min / 1_000, last.longestWaitMs);
     if (isGivenUp && fromMs <= last.toMs + resolutionMs) add({ ...last, toMs });
     // Silence is no stall if the target has since responded to a later request. The other users may just be thinking.
     const isOver = (stall?.lastSentMs ?? Infinity) + resolutionMs < answeredMs;
     // Skip normal wait times, so that they do not count as the start of a stall that follows them.
-    if (stall !== undefined && !isOver && stall.longestWaitMs > (usualMs * minTimesUsual) / 2) add(stall);
+    if (stall !== undefined && !isOver && stall.longestWaitMs > usualMs * onsetTimesUsual) add(stall);
     if (span.responseUs.counts.length > 0) answeredMs = fromMs - span.responseUs.min / 1_000;
   }
   const whole: SpanStall[] = [];
@@ -175,13 +194,10 @@ function candidatesIn(points: Points, all: Points, usualMs: number): readonly Sp
 
 /** The requests of a stall may go on waiting long after it. */
 function longestWaitOf({ fromMs, toMs, longestWaitMs }: SpanStall, points: Points): number {
-  return during(points, { fromMs, toMs: toMs + percentileMs(points, 100) + 2 * resolutionMs || toMs }).reduce(
-    (longest, point) => {
-      const waitMs = Math.max(point.span.longWaitsUs?.max ?? 0, point.span.unansweredUs?.max ?? 0) / 1_000;
-      return waitMs > longest && point.fromMs - waitMs <= toMs && point.toMs - waitMs + resolutionMs / 2 >= fromMs
-        ? waitMs
-        : longest;
-    },
-    longestWaitMs,
-  );
+  return during(points, { fromMs, toMs: toMs + slowestMs(points) + aftermathMs || toMs }).reduce((longest, point) => {
+    const waitMs = Math.max(point.span.longWaitsUs?.max ?? 0, point.span.unansweredUs?.max ?? 0) / 1_000;
+    return waitMs > longest && point.fromMs - waitMs <= toMs && point.toMs - waitMs + waitErrorMs >= fromMs
+      ? waitMs
+      : longest;
+  }, longestWaitMs);
 }

@@ -1,21 +1,37 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { countOf } from '../../measure/histogram/log-histogram.ts';
 import { shownPercentiles } from '../../measure/timeline/stalls.ts';
-import { drainedAtMs, judgeGrowth, queuesIn } from './open-work.ts';
+import { drainedAtMs, judgeGrowth, maxDip, queuesIn } from './open-work.ts';
 import {
   during,
+  halvesOf,
+  isMost,
   medianOf,
+  onsetIn,
+  outside,
   partsOf,
   rateOf,
   secondsIn,
   secondsOf,
+  thirdsOf,
   timeOf,
   total,
+  trendParts,
   unusualStretches,
 } from './division.ts';
 import { minBad } from './shares.ts';
-import { type Episode, isBrief, minResponses, minSeconds, type Subject } from './episode.ts';
-import { meanMs, medianMs, percentileMs, type Point, type Points, quickMs } from './points.ts';
+import { type Episode, isBrief, minResponses, minSeconds, settlingWaits, type Subject } from './episode.ts';
+import {
+  failedShareOf,
+  meanMs,
+  medianMs,
+  percentileMs,
+  type Point,
+  type Points,
+  quickMs,
+  slowestMs,
+} from './points.ts';
+import { mayBeChance } from './chance.ts';
 
 /** A smaller gap between the load and the throughput does not show in the chart, and is told by its times. */
 const minExcess = 1.05;
@@ -30,28 +46,60 @@ const minServing = 0.25;
 export const minLevelSeconds = 5;
 /** The throughput of a busy target varies, so this share of it still counts as full speed. */
 const minDrainSpeed = 0.85;
+/** A real backlog visibly grows or drains within this share of the time that it took to form. */
+const aftermathShare = 0.5;
 
 type ShedOf = (point: Point) => number;
 
 /** The median ignores the dips that a lost node or a short outage leaves. */
-export const servedIn = (points: Points): number =>
-  medianOf(partsOf(points, 3).map((part) => rateOf(part, 'succeeded')));
+export const servedIn = (points: Points): number => medianOf(thirdsOf(points).map((part) => rateOf(part, 'succeeded')));
 
 /**
  * Finds the stretches in which the target kept responding, but fell further and further behind. If it `sheds`, its
  * failures count as the overflow of a full queue.
  */
 export function overloadsIn(subject: Subject, sheds: boolean): readonly Episode[] {
-  const shedOf: ShedOf = ({ dropped, timeouts, failed }) => dropped + (sheds ? failed : timeouts);
+  const shedOf: ShedOf = ({ dropped, timeouts, failed, open }) =>
+    dropped + (sheds && open >= minBad ? failed : timeouts);
   // Users wait for their responses, so they offer no more than the target serves.
   const points = subject.isClosed ? [] : subject.points.filter(({ isPartial }) => !isPartial);
-  return queuesIn(points, shedOf).flatMap((queue) => {
+  const found: Episode[] = [];
+  for (const queue of queuesIn(points, shedOf)) {
     const usual = pointsBefore(queue.points, points);
-    return whileServing(queue.points)
-      .map((serving) => fromOnset(serving, usual))
-      .filter((worst) => isOverload(worst, usual, shedOf))
-      .flatMap((worst) => overloadOf(worst, usual, points, subject) ?? []);
-  });
+    for (const serving of whileServing(queue.points)) {
+      const fresh = outside(serving, found);
+      const worst = fresh.length === 0 ? [] : fromOnset(fresh, usual);
+      if (!isOverload(worst, usual, shedOf)) continue;
+      const whole = prolonged(worst, points, shedOf);
+      if (subject.isRandom && !sheds && mayBeChance(whole)) continue;
+      const overload = overloadOf(whole, usual, points, subject);
+      if (overload) found.push(overload);
+    }
+  }
+  return found;
+}
+
+/** Throughputs within this factor of each other are those of the same limit. */
+const sameLevel = 1.25;
+
+/**
+ * The waits in a queue can stop growing for a while, because it is full or a node was lost. This adds the later points
+ * in which the backlog stayed, and the target went on falling behind at the same throughput.
+ */
+function prolonged(worst: Points, points: Points, shedOf: ShedOf): Points {
+  const later = points.slice(points.indexOf(worst.at(-1)!) + 1);
+  const leastQueued = -maxDip * total(worst, 'queued');
+  let [count, highest, shortfall, queued] = [0, 0, 0, 0];
+  for (const [at, point] of later.entries()) {
+    if ((queued += point.queued) < leastQueued) break;
+    shortfall += point.queued + shedOf(point) - (minExcess - 1) * point.jobs;
+    if (shortfall > highest) [count, highest] = [at + 1, shortfall];
+  }
+  const added = later.slice(0, count);
+  const isLevel = partsOf(added, Math.min(trendParts, secondsIn(added) / minLevelSeconds)).every(
+    (part) => Math.abs(Math.log(rateOf(part, 'succeeded') / servedIn(worst))) < Math.log(sameLevel),
+  );
+  return isLevel ? [...worst, ...added] : worst;
 }
 
 /** Returns the points with times before a queue. If it begins with the run, the earliest times stand for them. */
@@ -63,10 +111,12 @@ export const pointsBefore = (queue: Points, points: Points): Points =>
 function isOverload(points: Points, usual: Points, shedOf: ShedOf): boolean {
   if (usual.length === 0 || secondsIn(points) < minLevelSeconds || total(points, 'succeeded') < minResponses)
     return false;
-  if (judgeGrowth(points, shedOf) !== 'clear' || total(points, 'offered') < total(points, 'succeeded') * minExcess)
-    return false;
+  // Stray failures widen the gap between the load and the throughput, but no queue has caused them.
+  const strayShare = Math.min(failedShareOf(usual), failedShareOf(points)) || 0;
+  const excess = (total(points, 'offered') * (1 - strayShare)) / total(points, 'succeeded');
+  if (judgeGrowth(points, shedOf) !== 'clear' || excess < minExcess) return false;
   if (points.every(({ open }) => open < minBad)) return false;
-  const thirds = partsOf(points, 3);
+  const thirds = thirdsOf(points);
   const rates = thirds.map((third) => rateOf(third, 'succeeded'));
   // A queue that serves the newest first is at its worst from the start, but then its times lie far apart.
   const isSlower =
@@ -88,11 +138,14 @@ function overloadOf(worst: Points, usual: Points, points: Points, subject: Subje
   // A backlog shows only once responses have arrived, so a few seconds before it are part of it if their load was as
   // high.
   const early = points.slice(0, points.indexOf(worst[0]!));
-  const isFromStart = secondsIn(early) < minSeconds && rateOf(early, 'offered') > servedPerSecond;
+  const isFromStart =
+    (isBrief(early) ||
+      (secondsIn(early) < minLevelSeconds && rateOf(early, 'succeeded') <= servedPerSecond * minExcess)) &&
+    rateOf(early, 'offered') > servedPerSecond;
   const { fromMs } = (isFromStart ? early : worst)[0]!;
   const toMs = points[points.indexOf(worst.at(-1)!) + 1]?.fromMs ?? timeOf(subject.points).toMs;
   const emptyMs = Math.max(toMs, drainedAtMs(worst, all));
-  const answeredMs = Math.min(emptyMs, toMs + percentileMs(worst.slice(-1), 100) || Infinity);
+  const answeredMs = Math.min(emptyMs, toMs + slowestMs(worst.slice(-1)) || Infinity);
   // A backlog that the target works off at full speed is part of the overload. One that lingers is trouble of its own.
   const isWorkedOff =
     rateOf(during(all, { fromMs: toMs, toMs: emptyMs }), 'succeeded') > minDrainSpeed * servedPerSecond;
@@ -109,7 +162,10 @@ function overloadOf(worst: Points, usual: Points, points: Points, subject: Subje
   )
     return null;
   // A target that then serves the same load in full, with the same backlog, has only become slower.
-  const next = during(points, { fromMs: toMs, toMs: toMs + Math.max(1_000 * minLevelSeconds, (toMs - fromMs) / 2) });
+  const next = during(points, {
+    fromMs: toMs,
+    toMs: toMs + Math.max(1_000 * minLevelSeconds, aftermathShare * (toMs - fromMs)),
+  });
   const isAbsorbed = !isBrief(next) && Math.abs(total(next, 'queued')) < minServing * total(worst, 'queued');
   if (
     isAbsorbed &&
@@ -129,10 +185,10 @@ export const maxSpread = 10;
  * longer than the first.
  */
 function isJump(points: Points): boolean {
-  const [early = [], , late = []] = partsOf(points.slice(1), 3);
+  const [early = [], , late = []] = thirdsOf(points.slice(1));
   const [lowMs, slowMs] = [quickMs(points.slice(1)), percentileMs(points, 95)];
   return (
-    secondsIn(points) < (2 * slowMs) / 1_000 + minSeconds &&
+    secondsIn(points) < (settlingWaits * slowMs) / 1_000 + minSeconds &&
     slowMs < maxSpread * lowMs &&
     medianMs(late) < Math.sqrt(minSlowdown) * medianMs(early)
   );
@@ -153,24 +209,27 @@ function whileServing(points: Points): readonly Points[] {
 
 /** A queue has begun once requests take this many times longer. */
 const onsetSlowdown = 1.15;
+/** A target serves all of the excess before it loses capacity, and none afterwards. This share divides the two. */
+const minUnservedShare = 0.5;
+/** If more of a backlog grew before some time, it began earlier, whatever a lull in the load suggests. */
+const maxPreludeShare = 1 / 3;
 
 /**
  * Leaves out the first points if the load was still below the later throughput, the throughput still above it, or the
  * times as usual.
  */
 function fromOnset(points: Points, usual: Points): Points {
-  const served = servedIn(partsOf(points, 2).at(-1)!);
-  const onsetBy = (evidenceOf: (point: Point) => number): number => {
-    let [first, lowest, sum] = [0, 0, 0];
-    for (const [at, point] of points.entries())
-      if ((sum += evidenceOf(point)) < lowest) [first, lowest] = [at + 1, sum];
-    return first;
-  };
-  const byRates = onsetBy((point) => {
+  const served = servedIn(halvesOf(points).at(-1)!);
+  const byRates = onsetIn(points, (point) => {
     const excess = point.offered - served * secondsOf(point);
-    return Math.min(excess, point.offered - point.succeeded - excess / 2);
+    return Math.min(excess, point.offered - point.succeeded - minUnservedShare * excess);
   });
   const limitMs = isBrief(usual) ? 0 : onsetSlowdown * Math.min(meanMs(usual), minSlowdown * usualMeanMs(usual));
-  const byTimes = onsetBy((point) => Math.sign(meanMs([point]) - limitMs) || 0);
-  return points.slice(Math.max(byRates < points.length / 2 ? byRates : 0, byTimes));
+  const byTimes = onsetIn(points, (point) => Math.sign(meanMs([point]) - limitMs) || 0);
+  const isPrelude =
+    isMost(points.length - byRates, points.length) &&
+    (['queued', 'laggedSeconds'] as const).every(
+      (growth) => total(points.slice(0, byRates), growth) <= maxPreludeShare * total(points, growth),
+    );
+  return points.slice(Math.max(isPrelude ? byRates : 0, byTimes));
 }

@@ -1,22 +1,28 @@
 import { sumBy } from '../../../lib/sum.ts';
-import type { TimeSpan } from '../../result/rates.ts';
+import { overlap, type TimeSpan } from '../../result/rates.ts';
 import type { CourseFigures } from './codes.ts';
-import {
-  between,
-  cutAt,
-  outside,
-  overlap,
-  partsOf,
-  slices,
-  rateOf,
-  secondsIn,
-  stretchesOf,
-  timeOf,
-  total,
-} from './division.ts';
+import { between, cutAt, outside, partsOf, slices, rateOf, secondsIn, stretchesOf, timeOf, total } from './division.ts';
 import { lead, minBad, minStandardErrors, raisedRanges, type Share, sumOfShares } from './shares.ts';
-import { beside, type Episode, isBrief, minResponses, minSeconds, type Passes, type Subject } from './episode.ts';
-import { medianMs, percentileMs, type Point, type Points, sharesSlowerThan, slowerThan, timedIn } from './points.ts';
+import {
+  beside,
+  type Episode,
+  isBrief,
+  minRecurrences,
+  minResponses,
+  minSeconds,
+  type Passes,
+  type Subject,
+} from './episode.ts';
+import {
+  medianMs,
+  percentileMs,
+  type Point,
+  type Points,
+  sharesSlowerThan,
+  slowerThan,
+  slowestMs,
+  timedIn,
+} from './points.ts';
 
 /** A percentile is slow if it exceeds the usual one by both `ratio` and `riseMs`. */
 interface Limit {
@@ -34,10 +40,12 @@ const tail: Limit = { percentile: 95, ratio: 3, riseMs: 100 };
 const limits: readonly Limit[] = [middle, tail, { ...tail, percentile: 99 }];
 /** A brief spike must be one that people feel. Its tail says more about it than its median. */
 const briefLimits = [tail, middle].map((limit) => ({ ...limit, ratio: 2, riseMs: 300 }));
-/** Worse trouble within a slow stretch, must stand out further. */
+/** Worse trouble within a slow stretch must stand out further. */
 const strictLimits = limits.map(({ percentile }) => ({ percentile, ratio: 5, riseMs: 200 }));
-/** Two brief spikes may be a coincidence. */
-const minRecurrences = 3;
+/** The usual times need a tail as well as a median. */
+const minUsualResponses = 3 * minResponses;
+/** Each limit is this many times the last. That exceeds no `ratio`, so one falls between usual and slow times. */
+const limitFactor = 2;
 /** The quickest of this many parts of a run gives the first estimate of its usual median. */
 const maxParts = 16;
 
@@ -83,17 +91,25 @@ function* slowStretches(points: Points, asked: readonly Limit[]): Passes<readonl
   const quietMs = Math.min(...partsOf(points, Math.floor(count)).map(medianMs));
   const slow = new Set<Point>();
   const { ratio, riseMs } = asked[0]!;
-  for (let ms = quietMs * Math.sqrt(ratio) + riseMs / 2; slowerThan(points, ms).bad >= minBad; ms *= 2) {
+  const halfwayMs = quietMs * Math.sqrt(ratio) + riseMs / 2;
+  for (let ms = halfwayMs; slowerThan(points, ms).bad >= minBad; ms *= limitFactor) {
     const shares = sharesSlowerThan(points, ms);
     const stretches = [...slices(points, raisedRanges(shares)), ...(asked === limits ? spikesIn(points, shares) : [])];
     if (stretches.length > 0) yield;
     const fresh = stretches.filter((stretch) => stretch.some((point) => !slow.has(point)));
     const rest = fresh.length === 0 ? [] : outside(points, stretches.map(timeOf)).filter((point) => !slow.has(point));
     for (const stretch of fresh)
-      if (contrastOf(stretch, rest, isBrief(stretch) ? briefLimits : asked))
-        for (const point of stretch) slow.add(point);
+      for (const point of slowCore(stretch, contrastOf(stretch, rest, isBrief(stretch) ? briefLimits : asked)))
+        slow.add(point);
   }
   return stretchesOf(points, (point) => slow.has(point));
+}
+
+/** A low limit also takes in ordinary points beside the trouble. This leaves out the ends that have no slow request. */
+function slowCore(stretch: Points, figures: CourseFigures | null): Points {
+  if (figures === null) return [];
+  const isSlow = sharesSlowerThan(stretch, Math.sqrt(middle.ratio) * figures.usualMs!).map(({ bad }) => bad > 0);
+  return stretch.slice(isSlow.indexOf(true), isSlow.lastIndexOf(true) + 1);
 }
 
 /** A step that gets no requests for a while, because an earlier step fails, is not slow in that time. */
@@ -102,7 +118,7 @@ function cutAtPauses(stretch: Points): readonly Points[] {
   const maxPauseMs = 1_000 * Math.max(minSeconds, minResponses / rateOf(stretch, 'timed'));
   for (const [at, point] of stretch.entries()) {
     const before = stretch[at - 1];
-    if (before && point.fromMs - before.toMs < maxPauseMs + percentileMs([before], 100)) pieces.at(-1)!.push(point);
+    if (before && point.fromMs - before.toMs < maxPauseMs + slowestMs([before])) pieces.at(-1)!.push(point);
     else pieces.push([point]);
   }
   return pieces;
@@ -122,7 +138,7 @@ export function* slowSpells(
   const quick = points.filter((point) => !slow.has(point));
   // Failures distort the times, so they are part of the usual ones only if little else is left.
   const sound = outside(quick, failures);
-  const ordinary = total(sound, 'timed') >= 3 * minResponses && secondsIn(sound) >= minSeconds ? sound : quick;
+  const ordinary = total(sound, 'timed') >= minUsualResponses && secondsIn(sound) >= minSeconds ? sound : quick;
   if (slow.size === 0 || secondsIn(ordinary) < minSeconds) return [];
   const stretches = stretchesOf(timed, (point) => slow.has(point)).flatMap(cutAtPauses);
   const calm = between(timed, [...explained, ...stretches.map(timeOf)]);

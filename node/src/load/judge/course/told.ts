@@ -1,8 +1,8 @@
 import { groupBy } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
-import type { TimeSpan } from '../../result/rates.ts';
+import { overlap, type TimeSpan } from '../../result/rates.ts';
 import type { FindingCode } from './codes.ts';
-import { overlap, timeOf, widened } from './division.ts';
+import { timeOf, widened } from './division.ts';
 import {
   type Episode,
   gravestFirst,

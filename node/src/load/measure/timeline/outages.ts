@@ -1,4 +1,5 @@
 import { sum, sumBy } from '../../../lib/sum.ts';
+import { overlap } from '../../result/rates.ts';
 import type { Outage } from '../../result/schema/report.ts';
 import { countOf } from '../histogram/log-histogram.ts';
 import type { Series, Span } from './timeline.ts';
@@ -53,8 +54,6 @@ function failedShareOf(spans: Series): number {
   const failed = sumBy(spans, failedIn) + hungAfter(spans.at(-1));
   return failed / Math.max(1, failed + sumBy(spans, succeededIn));
 }
-
-const overlap = (one: Time, other: Time): boolean => one.fromMs < other.toMs && other.fromMs < one.toMs;
 
 /**
  * Finds the times up to `endMs` in which a region failed while the target served others. `stalls` are those of all
