@@ -29,9 +29,15 @@ it('says only what the log shows, and tells the worst trouble', () => {
 });
 
 it('has no false good news on seeds that once had some', () => {
-  const known = [132, 168, 591, 771, 2_091, 2_162, 3_714, 700_108, 700_238, 700_319, 700_469, 700_900, 800_940];
+  const known = [132, 168, 591, 2_162, 3_714, 7_847, 700_108, 700_238, 700_469, 700_900, 800_940];
   const marks = known.map(simulateSeed).flatMap((each) => score(reportOf(each), each.log, each.run));
   expect(faultsOf(marks.filter(({ kind }) => kind === 'goodNews'))).toEqual([]);
+});
+
+it('tells the step that broke first before the trouble of the whole run', () => {
+  const known = [1_759, 6_367, 8_237, 900_415];
+  const marks = known.map(simulateSeed).flatMap((each) => score(reportOf(each), each.log, each.run));
+  expect(marks.filter(({ kind }) => kind === 'firstToldFirst')).toMatchObject(known.map(() => ({ fault: null })));
 });
 
 it('finds the capacity within a tenth', async () => {

@@ -1,7 +1,8 @@
 import type { ReportInput } from '../../../node/src/load/aggregate/report-input.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import type { Case } from './cases.ts';
-import { Clock, parsed, type Serve, Simulation } from './simulation.ts';
+import { Clock } from './clock.ts';
+import { parsed, type Serve, Simulation } from './simulation.ts';
 import { Target } from './target.ts';
 
 /** The share of the highest load at the start, and at the end of each third of a run. */

@@ -1,35 +1,19 @@
 import { sum, sumBy } from '../../../node/src/lib/sum.ts';
-import {
-  copySeries,
-  countInterval,
-  emptySeries,
-  extendSeries,
-  noIntervals,
-  type NodeCounts,
-} from '../../../node/src/load/aggregate/counting.ts';
-import { addToRegion, createRegion } from '../../../node/src/load/aggregate/regions.ts';
 import type { ReportInput } from '../../../node/src/load/aggregate/report-input.ts';
-import { reportInputOf } from '../../../node/src/load/aggregate/tally.ts';
-import { IntervalRecorder } from '../../../node/src/load/generator/engine/interval-recorder.ts';
-import { TimerHeap } from '../../../node/src/load/generator/timer-heap.ts';
-import type { MeasuredRegion } from '../../../node/src/load/judge/thresholds/windows.ts';
 import { createTimes } from '../../../node/src/load/measure/answer-times.ts';
 import { tally } from '../../../node/src/load/measure/during-load.ts';
-import { SparseHistogram } from '../../../node/src/load/measure/histogram/sparse-histogram.ts';
-import type { Interval, StepMeasurements } from '../../../node/src/load/measure/measurements.ts';
+import type { StepMeasurements } from '../../../node/src/load/measure/measurements.ts';
 import { recordAnswer } from '../../../node/src/load/measure/statuses.ts';
-import { noUsage } from '../../../node/src/load/measure/usage.ts';
 import { gracefulStopMsOf } from '../../../node/src/load/plan/graceful-stop.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import { schedulesOf } from '../../../node/src/load/plan/schedules.ts';
-import { newestRules } from '../../../node/src/load/result/compat/counting-rules.ts';
-import { arrivalsBefore, arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
+import { arrivalTimeMs } from '../../../node/src/load/schedule/arrivals.ts';
+import { ScenarioDealer } from '../../../node/src/load/schedule/choose-scenario.ts';
 import { Random } from '../world/random.ts';
 import type { Case } from './cases.ts';
-
-/** After this time, another node takes over the load of a lost node. */
-const horizonMs = 4_000;
+import type { Clock } from './clock.ts';
+import { horizonMs, Recording, type SimulatedNode } from './recording.ts';
 
 /** How the generators behave. */
 export interface Sending extends Pick<
@@ -38,8 +22,6 @@ export interface Sending extends Pick<
 > {
   /** The share of the users that are active at a run time. */
   readonly shareAt: (ms: number) => number;
-  /** Whether arrivals are independent of each other. Their total stays exact. */
-  readonly isBursty?: boolean;
 }
 
 /** Takes a request, and responds at most once. A null status means that the client's timeout has passed. */
@@ -48,18 +30,6 @@ export type Serve = (
   respond: (status: number | null) => void,
 ) => void;
 
-export class Clock extends TimerHeap<() => void> {
-  nowMs = 0;
-
-  after(ms: number, action: () => void): void {
-    this.add(this.nowMs + ms, action);
-  }
-
-  advanceTo(ms: number): void {
-    while ((this.nowMs = Math.min(this.earliestMs, ms)) < ms) this.takeDue(this.nowMs)!();
-  }
-}
-
 /** Returns the plan with these keys, and throws if it is invalid. */
 export function parsed(keys: object): Plan {
   const result = parsePlan(JSON.stringify(keys));
@@ -67,12 +37,10 @@ export function parsed(keys: object): Plan {
   return result.plan;
 }
 
-interface SimulatedNode {
-  readonly region: string;
-  readonly lostAtMs: number;
-  readonly recorder: IntervalRecorder;
-  readonly open: Set<{ readonly step: StepMeasurements; readonly plannedMs: number }>;
-  counts: NodeCounts;
+/** Random arrivals have the same pattern in every run. This gives them another, because the judges must cope with any. */
+export function withPattern(plan: Plan, seed: number): Plan {
+  const { load } = plan;
+  return 'random' in load ? { ...plan, load: { ...load, random: { ...load.random, seed } } } : plan;
 }
 
 /** Runs a plan in virtual time, from the clock's present, and records it with tutti's own code. */
@@ -83,12 +51,11 @@ export class Simulation {
   readonly #clock: Clock;
   readonly #startMs: number;
   readonly #random: Random;
-  readonly #nodes: readonly SimulatedNode[];
-  readonly #regions: readonly MeasuredRegion[];
+  readonly #recording: Recording;
+  readonly #dealer: ScenarioDealer | null;
   readonly #planned = [0, 0];
   /** How many iterations each scenario of the shared load has left in this round. */
   #cards: number[] = [];
-  #series = copySeries(emptySeries);
   #loadEndMs: number;
   #ended: 'completed' | 'stopped' = 'completed';
   #second = 0;
@@ -102,20 +69,9 @@ export class Simulation {
     this.#startMs = clock.nowMs;
     this.#loadEndMs = plan.durationMs;
     this.#random = new Random(run.seed, 'users');
-    this.#regions = [...new Set(run.regions)].sort().map((region) => createRegion(region, this.#plan));
-    this.#nodes = run.regions.map((region, at) => ({
-      region,
-      lostAtMs: at === 0 ? (run.lostAtMs ?? Infinity) : Infinity,
-      recorder: new IntervalRecorder(
-        this.#plan,
-        (interval) => this.#count(this.#nodes[at]!, interval),
-        null,
-        () => {},
-      ),
-      open: new Set(),
-      counts: noIntervals,
-    }));
-    for (const { index, isClosed } of schedulesOf(this.#plan)) if (!isClosed) this.#arrive(index, 0);
+    this.#recording = new Recording(run, plan, () => ({ nowMs: this.#nowMs, readDelayMs: this.#delayMs(true) }));
+    this.#dealer = 'random' in plan.load ? new ScenarioDealer(plan, schedulesOf(plan)[0]!, run.seed) : null;
+    for (const { index, isClosed } of schedulesOf(this.#plan)) if (!isClosed) this.#arrive(index);
     for (let user = 0; user < (run.users ?? 0); user++) this.#visit(user);
   }
 
@@ -124,14 +80,19 @@ export class Simulation {
     while (this.#second < lastSecond && !this.#isOver) {
       const nowMs = ++this.#second * 1_000;
       this.#clock.advanceTo(this.#startMs + nowMs);
-      const isIdle = this.#nodes.every(({ recorder }) => recorder.inFlight === 0);
+      const isIdle = this.#recording.nodes.every(({ recorder }) => recorder.inFlight === 0);
       this.#isOver = nowMs >= this.#loadEndMs + (isIdle ? 0 : gracefulStopMsOf(this.#plan, this.#ended));
-      for (const node of this.#nodes) {
+      for (const node of this.#recording.nodes) {
         if (this.#isOver) this.#giveUp(node);
         node.recorder.closeUntil(Math.min(node.lostAtMs, nowMs));
       }
     }
-    return this.#input(this.#second, this.#isOver);
+    return this.#recording.input({
+      reportedSeconds: this.#second,
+      endMs: Math.min(this.#second * 1_000, this.#loadEndMs),
+      ended: this.#isOver ? this.#ended : null,
+      planned: this.#planned,
+    });
   }
 
   /** Ends the load a second from now. */
@@ -163,27 +124,21 @@ export class Simulation {
   }
 
   #ownerOf(number: number): SimulatedNode | null {
-    const owners = this.#nodes.filter(({ lostAtMs }) => this.#nowMs < lostAtMs + horizonMs);
+    const owners = this.#recording.nodes.filter(({ lostAtMs }) => this.#nowMs < lostAtMs + horizonMs);
     const owner = owners[number % owners.length]!;
     return this.#nowMs < owner.lostAtMs ? owner : null;
   }
 
-  /** `position` counts the arrivals of an even load. Those of a bursty load lie in between. */
-  #arrive(load: number, position: number): void {
-    const timeOf = (index: number): number => arrivalTimeMs(schedulesOf(this.#plan)[load]!.load, index);
-    const [earlierMs, laterMs] = [timeOf(Math.floor(position)), timeOf(Math.ceil(position))];
-    if (laterMs === Infinity) return;
-    this.#at(earlierMs + (laterMs - earlierMs) * (position % 1), () => {
+  #arrive(load: number): void {
+    const atMs = arrivalTimeMs(schedulesOf(this.#plan)[load]!.load, this.#planned[load]!);
+    if (atMs === Infinity) return;
+    this.#at(atMs, () => {
       if (this.#nowMs >= this.#loadEndMs) return;
       const node = this.#ownerOf(this.#planned[load]!++);
-      const inFlight = sumBy(this.#nodes, ({ recorder }) => recorder.loads[0]!.inFlight);
+      const inFlight = sumBy(this.#recording.nodes, ({ recorder }) => recorder.loads[0]!.inFlight);
       if (load === 0 && inFlight >= this.#run.maxInFlight) node?.recorder.loads[0]!.dropped(1);
       else if (node) this.#iterate(node, load, () => {});
-      // The earliest of the arrivals that are left, if each comes at a random time.
-      const [total, left] = [this.#totalOf(load), this.#totalOf(load) - this.#planned[load]!];
-      if (!this.#run.isBursty) this.#arrive(load, position + 1);
-      else if (left > 0)
-        this.#arrive(load, position + (total - 1 - position) * (1 - this.#random.next() ** (1 / left)));
+      this.#arrive(load);
     });
   }
 
@@ -199,19 +154,12 @@ export class Simulation {
     });
   }
 
-  #totalOf(load: number): number {
-    return arrivalsBefore(schedulesOf(this.#plan)[load]!.load, this.#plan.durationMs);
-  }
-
-  /** Keeps the weights exact, as tutti does: in each round of an even load, and over the whole of a bursty one. */
+  /** Random arrivals have tutti's own order. Any other load keeps its weights exact in each round. */
   #pickScenario(load: number): number {
     const { scenarios } = schedulesOf(this.#plan)[load]!;
     if (scenarios.length === 1) return scenarios[0]!;
-    const weightOf = (at: number): number => this.#plan.scenarios[at]!.weight;
-    if (sum(this.#cards) === 0) {
-      const rounds = this.#run.isBursty ? Math.ceil(this.#totalOf(load) / sumBy(scenarios, weightOf)) : 1;
-      this.#cards = scenarios.map((at) => weightOf(at) * rounds);
-    }
+    if (this.#dealer) return this.#dealer.deal(this.#planned[load]! - 1, 0);
+    if (sum(this.#cards) === 0) this.#cards = scenarios.map((at) => this.#plan.scenarios[at]!.weight);
     let left = this.#random.between(0, sum(this.#cards));
     const picked = this.#cards.findIndex((count) => (left -= count) < 0);
     this.#cards[picked]!--;
@@ -272,81 +220,6 @@ export class Simulation {
         afterDelay(true, () => record(sentMs, status)),
       );
     });
-  }
-
-  #count(node: SimulatedNode, recorded: Interval): void {
-    for (const { step, plannedMs } of node.open)
-      if (this.#nowMs - plannedMs > 1_000)
-        (step.longWaitsUs ??= new SparseHistogram()).record((this.#nowMs - plannedMs) * 1_000);
-    const loopDelayUs = Math.round(this.#delayMs(true) * 1_000);
-    const usage = { ...noUsage, elapsedMs: 1_000, loopSamples: 1, loopDelayUs, maxLoopDelayUs: loopDelayUs };
-    const [{ region }, { measurements, number }, intervals] = [node, recorded, [{ ...recorded, usage }]];
-    node.counts = countInterval(node.counts, intervals[0]!);
-    this.#series = extendSeries(this.#series, this.#plan, intervals, [{ region, measurements, intervals }]);
-    addToRegion(
-      this.#regions.find((each) => each.region === region)!,
-      this.#plan,
-      number,
-      measurements,
-    );
-  }
-
-  #input(reportedSeconds: number, isOver: boolean): ReportInput {
-    const endMs = Math.min(reportedSeconds * 1_000, this.#loadEndMs);
-    const { timeline, firedPerSecond, endedPerSecond } = this.#series;
-    const nodes = this.#nodes.map(
-      ({ region, lostAtMs, counts: { loads, ...counts } }, at): ReportInput['nodes'][number] => {
-        const lost = lostAtMs < endMs ? { fromMs: lostAtMs, toMs: lostAtMs + horizonMs, arrivals: null } : null;
-        const state = lost ? 'lost' : isOver ? 'finished' : 'running';
-        const ofLoads = loads && { loads: loads.map((each) => ({ ...each, lost })) };
-        return {
-          ...counts,
-          ...ofLoads,
-          node: `n${at}`,
-          session: 's',
-          region,
-          state,
-          lost,
-          clockErrorMs: 0,
-          startedLateMs: 0,
-        };
-      },
-    );
-    return reportInputOf(
-      {
-        id: `run-${this.#run.seed}`,
-        planHash: 'hash',
-        submission: null,
-        state: isOver ? 'finished' : 'running',
-        ended: isOver ? this.#ended : null,
-        plan: this.#plan,
-        rules: newestRules,
-        startedAtUnixMs: 0,
-        tables: [{ fromMs: 0, slots: nodes.map(({ node }) => node) }],
-        hooks: {},
-        stoppedBy: undefined,
-        // Reports cache their figures by the identity of this list.
-        regions: [...this.#regions],
-        timeline,
-        reportedSeconds,
-      },
-      endMs,
-      {
-        neverBegan: false,
-        nodesFiring: null,
-        loads: schedulesOf(this.#plan).map(({ index, isClosed }) => ({
-          planned: isClosed ? null : this.#planned[index]!,
-          endMs,
-        })),
-        nodes,
-        missing: [],
-        withoutMajority: [],
-        stripeChanges: [],
-        firedPerSecond,
-        endedPerSecond,
-        events: [],
-      },
-    );
   }
 }
 

@@ -9,7 +9,8 @@ import type { LiveRun, RunProgress } from '../../../../node/src/load/result/prog
 import { defaultInFlightLimit } from '../../../../node/src/load/schedule/arrivals.ts';
 import { Random } from '../../world/random.ts';
 import { overloadShare } from '../checker/good-news.ts';
-import { Clock, parsed, Simulation } from '../simulation.ts';
+import { Clock } from '../clock.ts';
+import { parsed, Simulation, withPattern } from '../simulation.ts';
 import { capacityOf, type MechanismCase, never, planKeys, stepName, visitsOf } from './case.ts';
 import { poolFor, scaled } from './draw.ts';
 import { orders } from './pool.ts';
@@ -73,7 +74,7 @@ export async function searchCapacity(target: MechanismCase): Promise<Capacity> {
       maxInFlight: plan.workers ?? defaultInFlightLimit(plan.load),
       shareAt: () => 1,
     };
-    const simulation = new Simulation(sending, plan, clock, service.serve);
+    const simulation = new Simulation(sending, withPattern(plan, target.seed), clock, service.serve);
     // A report for every second of a long trial would take most of the time.
     for (let second = 1; second * 1_000 < plan.durationMs && !signal.aborted; second += Math.ceil(second / 10)) {
       const input = simulation.until(second);

@@ -59,6 +59,10 @@ export interface MechanismCase extends Omit<Sending, 'shareAt'> {
   readonly shape: keyof typeof shapes;
   /** The iterations in a second at the highest load. */
   readonly rate: number;
+  /** Whether the load has `arrivals: random`. */
+  readonly isBursty?: boolean;
+  /** The rows in each second of a load that follows timestamps. They replace the shape. */
+  readonly counts?: readonly number[];
   /** Each step has a mean time. `spread` is the standard deviation of the logarithms of the times. */
   readonly scenarios: readonly { readonly weight: number; readonly stepsMs: readonly number[] }[];
   readonly spread: number;
@@ -93,7 +97,8 @@ export const visitsOf = (run: Pick<MechanismCase, 'scenarios'>, step?: string): 
   sumBy(stepsOf(run), ({ name, visits }) => (name === (step ?? name) ? visits : 0));
 
 /** The share of the highest load at a run time. */
-export function shareAt({ shape, seconds }: MechanismCase, ms: number): number {
+export function shareAt({ shape, seconds, counts, rate }: MechanismCase, ms: number): number {
+  if (counts) return (counts[Math.floor(ms / 1_000)] ?? 0) / rate;
   const [corners, at] = [shapes[shape], Math.max(0, ms / seconds / 1_000)];
   const next = corners.findIndex(([time]) => time > at);
   if (next < 0) return 0;
@@ -124,13 +129,18 @@ export function planKeys(run: MechanismCase): object {
   const curve =
     run.shape === 'steady' ? { [run.users ? 'users' : 'target']: level(1) } : { start: level(corners[0][1]), stages };
   const thinking = run.thinkMs > 0 && { thinkTime: { min: `${run.thinkMs / 2}ms`, max: `${run.thinkMs * 1.5}ms` } };
+  const times = run.counts?.flatMap((count, second) => Array<number>(count).fill(second));
+  const rate = times ? { model: 'timestamps', times: 'log.time' } : { model: 'rps', ...curve };
   return {
+    ...(times && { data: { log: { content: ['time', ...times].join('\n') } } }),
     config: {
       baseUrl: 'http://127.0.0.1',
       duration: `${run.seconds}s`,
       timeout: `${run.timeoutStatus ? 60_000 : run.timeoutMs}ms`,
     },
-    load: { ...(run.users ? { model: 'concurrent' } : { model: 'rps', maxInFlight: run.maxInFlight }), ...curve },
+    load: run.users
+      ? { model: 'concurrent', ...curve }
+      : { ...rate, maxInFlight: run.maxInFlight, arrivals: run.isBursty ? 'random' : 'even' },
     scenarios: run.scenarios.map(({ weight, stepsMs }, at) => ({
       name: `s${at}`,
       weight,

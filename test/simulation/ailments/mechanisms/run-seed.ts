@@ -2,7 +2,8 @@ import { buildReport, type ReportInput } from '../../../../node/src/load/aggrega
 import { decodeRegion } from '../../../../node/src/load/aggregate/regions.ts';
 import { encodeMeasurements } from '../../../../node/src/load/measure/encoding/encoding.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
-import { Clock, parsed, Simulation } from '../simulation.ts';
+import { Clock } from '../clock.ts';
+import { parsed, Simulation, withPattern } from '../simulation.ts';
 import { type MechanismCase, planKeys, shareAt } from './case.ts';
 import { drawMechanisms } from './draw.ts';
 import { type Attributed, Service } from './service.ts';
@@ -18,7 +19,9 @@ export function simulateCase(run: MechanismCase): Simulated {
   const clock = new Clock();
   const service = new Service(run, clock);
   const sending = { ...run, shareAt: (ms: number) => shareAt(run, ms) };
-  const input = new Simulation(sending, parsed(planKeys(run)), clock, service.serve).until(Infinity);
+  const input = new Simulation(sending, withPattern(parsed(planKeys(run)), run.seed), clock, service.serve).until(
+    Infinity,
+  );
   const regions = input.regions.map(({ region, measurements }) => ({
     region,
     measurements: encodeMeasurements(measurements),

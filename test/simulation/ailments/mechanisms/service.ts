@@ -1,7 +1,8 @@
 import { Random } from '../../world/random.ts';
 import { farMs } from '../cases.ts';
 import type { Logged } from '../checker/log.ts';
-import type { Clock, Serve } from '../simulation.ts';
+import type { Clock } from '../clock.ts';
+import type { Serve } from '../simulation.ts';
 import { type MechanismCase, never, stepName, type Trouble } from './case.ts';
 import { Pool } from './pool.ts';
 
