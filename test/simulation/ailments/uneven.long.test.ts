@@ -46,6 +46,11 @@ describe('with random arrivals', () => {
     expect(claimsAbout([54, 56, 59, 62, 91, 107, 153, 179, 229, 248, 316, 398])).toEqual([]);
   });
 
+  it('the offered rate of a stage includes the time before its first arrival', () => {
+    const simulated = simulateCase(drawQueue(500_494, uses.sound));
+    expect(reportOf(simulated).stages![0]!.offeredPerSecond).toBeCloseTo(simulated.log.length / simulated.run.seconds);
+  });
+
   it('a slow time names the burst with which it began', () => {
     const { findings = [] } = reportOf(simulateCase(drawQueue(179, uses.sound)));
     expect(findings.map(({ text }) => text).join()).toContain('beginning with a burst of random arrivals');

@@ -5,7 +5,7 @@ import { rulesOf } from '../../result/compat/counting-rules.ts';
 import type { RunReport, StageReport } from '../../result/schema/report.ts';
 import type { ReportInput } from '../report-input.ts';
 import { backlogsIn } from '../../judge/course/backlogs.ts';
-import { rateOf, within } from '../../judge/course/division.ts';
+import { secondsIn, within } from '../../judge/course/division.ts';
 import type { Course, Subject } from '../../judge/course/episode.ts';
 import { seriesOfLoad, slowShareOfFailures } from '../course-subjects.ts';
 import { type PlannedStage, plannedStages } from './planned-stages.ts';
@@ -53,10 +53,7 @@ export function stagesOf(input: ReportInput, until: number, course: Course): Pic
       // overload.
       ...(leaves[at] &&
         !stage.isBlended && {
-          offeredPerSecond: Math.max(
-            stage.offeredPerSecond,
-            Number(rateOf(within(points, stage), 'offered').toFixed(3)) || 0,
-          ),
+          offeredPerSecond: Math.max(stage.offeredPerSecond, offeredIn(points, stage)),
         }),
       ...([all[at - 1], all[at + 1]].some(spillsOver) && { isBlended: true }),
       ...(leaves[at - 1] && { inheritsBacklog: true }),
@@ -64,6 +61,13 @@ export function stagesOf(input: ReportInput, until: number, course: Course): Pic
     }));
   });
   return stages.length === 0 ? {} : { stages };
+}
+
+/** The points begin with the first request, which may come well after the start of the stage. */
+function offeredIn(points: Subject['points'], stage: PlannedStage): number {
+  const own = within(points, stage);
+  const idleSeconds = Math.max(0, (points[0]?.fromMs ?? 0) - stage.fromMs) / 1_000;
+  return Number((sumBy(own, ({ offered }) => offered) / (idleSeconds + secondsIn(own))).toFixed(3)) || 0;
 }
 
 /** The slow requests of a short stage can land a whole period away, where they decide the p99 of a neighbour. */
