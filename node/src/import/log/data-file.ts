@@ -56,7 +56,9 @@ export async function writeDataFile(
     const route = routeOf(fate, path);
     countUp(counts, route);
     first ??= secondOf(timeMs);
-    piece += `${secondOf(timeMs) - first},${route.number},${status},${cellOf(path)}\n`;
+    // Among times with fractions, the lines without would all come at the start of their second.
+    const time = log.mayHaveEnds ? secondOf(timeMs) - first : Math.floor((timeMs - first * 1_000) / 100) / 10;
+    piece += `${time},${route.number},${status},${cellOf(path)}\n`;
     if (piece.length >= pieceLength) await flush();
   }
   await flush();

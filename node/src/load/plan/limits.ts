@@ -59,7 +59,7 @@ export const planLimits = {
   ratePerSecond: 10_000_000,
   /** One iteration in about 17 minutes. No load test needs a lower rate. */
   ratePerSecondMin: 0.001,
-  /** A plan stores a count for each second of the data whose times a load follows. */
+  /** A plan stores at most this many counts, so one for each second, of the data whose times a load follows. */
   timestampSeconds: 86_400,
   /** At these speeds, a second of such data lasts about 17 minutes, or a day lasts under a second. */
   speedMin: 0.001,

@@ -2,7 +2,7 @@ import { firstPassing } from '../../lib/collections.ts';
 import { invariant } from '../../lib/invariant.ts';
 import { planLimits } from '../plan/limits.ts';
 import type { Load, LoadCurve, RateChange } from '../plan/plan.ts';
-import { secondOfRow, timeOfTotal, totalAt, totalTolerance } from './curve.ts';
+import { slotOfRow, timeOfTotal, totalAt, totalTolerance } from './curve.ts';
 import { blockAround, Scatter } from './scatter.ts';
 
 /** What determines the times of arrivals: a constant rate, or a curve whose highest rate is `ratePerSecond`. */
@@ -85,9 +85,9 @@ function placeOf(load: Load, index: number): number {
 function scatterOf(load: Load, seed: number, lengthMs: number): Scatter {
   const total = plannedTotal(load, lengthMs);
   return new Scatter(seed, (index) => {
-    const second = load.curve?.model === 'timestamps' && index < total.count ? secondOfRow(load.curve, index) : null;
-    const [first, end] = second
-      ? [second.first, Math.min(total.count, second.first + second.count)]
+    const slot = load.curve?.model === 'timestamps' && index < total.count ? slotOfRow(load.curve, index) : null;
+    const [first, end] = slot
+      ? [slot.first, Math.min(total.count, slot.first + slot.count)]
       : blockAround(index, total.count);
     // The margin keeps rounding from moving the last arrival beyond the end.
     const width = Math.max(0, (end === total.count ? total.area : end) - first - 2 * totalTolerance);

@@ -12,7 +12,8 @@ export const totalTolerance = 1e-6;
 export function valueAt(curve: LoadCurve, runMs: number): number {
   const ms = runMs - (curve.afterMs ?? 0);
   if (ms < 0) return 0;
-  if (curve.model === 'timestamps') return (curve.counts[Math.floor((ms * curve.speed) / 1000)] ?? 0) * curve.speed;
+  if (curve.model === 'timestamps')
+    return (curve.counts[Math.floor((ms * slotRate(curve)) / 1000)] ?? 0) * slotRate(curve);
   const withinMs = ms - cyclesBefore(curve, ms) * lastOf(curve).atMs;
   const index = curve.points.findLastIndex(({ atMs }) => atMs <= withinMs);
   const point = curve.points[index]!;
@@ -24,7 +25,7 @@ export function totalAt(curve: LoadCurve, runMs: number): number {
   const ms = runMs - (curve.afterMs ?? 0);
   if (ms < 0) return 0;
   if (curve.model === 'timestamps') {
-    const passed = Math.min((ms * curve.speed) / 1000, curve.counts.length);
+    const passed = Math.min((ms * slotRate(curve)) / 1000, curve.counts.length);
     return rowsBefore(curve)[Math.floor(passed)]! + (passed % 1) * (curve.counts[Math.floor(passed)] ?? 0);
   }
   const cycles = cyclesBefore(curve, ms);
@@ -43,8 +44,8 @@ export function totalAt(curve: LoadCurve, runMs: number): number {
  */
 export function timeOfTotal(curve: LoadCurve, total: number): number {
   if (curve.model === 'timestamps') {
-    const { second, first, count } = secondOfRow(curve, total);
-    return count === 0 ? Infinity : (curve.afterMs ?? 0) + ((second + (total - first) / count) * 1000) / curve.speed;
+    const { slot, first, count } = slotOfRow(curve, total);
+    return count === 0 ? Infinity : (curve.afterMs ?? 0) + ((slot + (total - first) / count) * 1000) / slotRate(curve);
   }
   const last = lastOf(curve);
   const cycles = curve.repeats === true ? Math.floor((total + totalTolerance) / last.total) : 0;
@@ -60,20 +61,20 @@ export function timeOfTotal(curve: LoadCurve, total: number): number {
   return (curve.afterMs ?? 0) + cycles * last.atMs + Math.min(untilMs, point.atMs + seconds * 1000);
 }
 
-/** Returns the second of the data that has a row, with its first row and its count. After the data, the count is 0. */
-export function secondOfRow(
-  curve: TimestampCurve,
-  row: number,
-): Readonly<Record<'second' | 'first' | 'count', number>> {
+/** Returns the slot that has a row, with its first row and its count. After the data, the count is 0. */
+export function slotOfRow(curve: TimestampCurve, row: number): Readonly<Record<'slot' | 'first' | 'count', number>> {
   const before = rowsBefore(curve);
   const guess = Math.floor(Math.min(1, row / before.at(-1)!) * curve.counts.length);
-  const second = firstPassing((each) => row < (before[each + 1] ?? Infinity), 0, guess);
-  return { second, first: before[second]!, count: curve.counts[second] ?? 0 };
+  const slot = firstPassing((each) => row < (before[each + 1] ?? Infinity), 0, guess);
+  return { slot, first: before[slot]!, count: curve.counts[slot] ?? 0 };
 }
+
+/** The slots that pass in one second of the run. */
+const slotRate = ({ slotsPerSecond, speed }: TimestampCurve): number => slotsPerSecond * speed;
 
 const runningTotals = new WeakMap<readonly number[], readonly number[]>();
 
-/** Lists how many rows come before each second, followed by their total. */
+/** Lists how many rows come before each slot, followed by their total. */
 const rowsBefore = ({ counts }: TimestampCurve): readonly number[] =>
   getOrAdd(runningTotals, counts, () => {
     let total = 0;

@@ -47,7 +47,11 @@ export function isSameUsers(one: LoadTerms, other: LoadTerms): boolean {
 function isSameCurve(one: LoadCurve | undefined, other: LoadCurve | undefined): boolean {
   if (one === undefined || other === undefined) return one === other;
   if (one.model === 'timestamps' && other.model === 'timestamps')
-    return one.speed === other.speed && one.counts.join() === other.counts.join();
+    return (
+      one.speed === other.speed &&
+      one.slotsPerSecond === other.slotsPerSecond &&
+      one.counts.join() === other.counts.join()
+    );
   if (one.model === 'timestamps' || other.model === 'timestamps') return false;
   return (
     one.repeats === other.repeats &&

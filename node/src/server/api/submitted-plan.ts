@@ -82,7 +82,10 @@ const table = z.strictObject({
   columns: z.array(z.string()).min(1).max(planLimits.columns),
   rowCount: z.int().min(1).max(planLimits.rows),
 });
-const rowsBySecond = z.array(z.int().min(0)).max(planLimits.timestampSeconds);
+const rowCounts = z.strictObject({
+  counts: z.array(z.int().min(0)).max(planLimits.timestampSeconds),
+  slotsPerSecond: z.literal([1, 10]),
+});
 const summary = z.strictObject({
   bytes: z.int().min(0).max(planLimits.largeFileBytes),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
@@ -94,9 +97,9 @@ const summary = z.strictObject({
         columns: table.shape.columns.exactOptional(),
         timeColumn: z.string().exactOptional(),
         read: z.strictObject({ ok: z.literal(true), value: table }),
-        counts: z.strictObject({ ok: z.literal(true), value: rowsBySecond }).exactOptional(),
+        counts: z.strictObject({ ok: z.literal(true), value: rowCounts }).exactOptional(),
       })
-      .refine(({ read, counts }) => counts === undefined || sum(counts.value) === read.value.rowCount),
+      .refine(({ read, counts }) => counts === undefined || sum(counts.value.counts) === read.value.rowCount),
   ),
 }) satisfies z.ZodType<FileSummary>;
 

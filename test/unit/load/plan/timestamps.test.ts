@@ -23,15 +23,27 @@ describe('a load that follows timestamps', () => {
     const rows = fc.array(fc.oneof(fc.nat(2), fc.nat(50)), { minLength: 1, maxLength: 200, size: 'max' });
     const speeds = fc.constantFrom(1, 3, 0.7, 14.993, 5_000);
     fc.assert(
-      fc.property(rows, speeds, fc.constantFrom('even', 'random'), fc.nat(9), (seconds, speed, arrivals, after) => {
-        seconds.sort((one, other) => one - other);
-        const { load, durationMs } = planOf(textOf(seconds, `speed: ${speed}, arrivals: ${arrivals}, after: ${after}`));
-        const times = seconds.map((_, row) => arrivalTimeMs(load, row));
-        expect(times.map((ms) => seconds[0]! + Math.floor((ms / 1_000 - after) * speed + 1e-9))).toEqual(seconds);
-        expect(times.map((ms) => arrivalsBefore(load, ms))).toEqual([...seconds.keys()]);
-        expect([durationMs, 1e9].map((ms) => arrivalsBefore(load, ms))).toEqual([seconds.length, seconds.length]);
-        expect(durationMs).toBe(after * 1_000 + Math.ceil(((seconds.at(-1)! - seconds[0]! + 1) * 1_000) / speed));
-      }),
+      fc.property(
+        rows,
+        speeds,
+        fc.constantFrom('even', 'random'),
+        fc.nat(9),
+        fc.constantFrom(0, 0.9),
+        (seconds, speed, arrivals, after, fraction) => {
+          seconds.sort((one, other) => one - other);
+          const { load, durationMs } = planOf(
+            textOf(
+              seconds.map((each) => each + fraction),
+              `speed: ${speed}, arrivals: ${arrivals}, after: ${after}`,
+            ),
+          );
+          const times = seconds.map((_, row) => arrivalTimeMs(load, row));
+          expect(times.map((ms) => seconds[0]! + Math.floor((ms / 1_000 - after) * speed + 1e-9))).toEqual(seconds);
+          expect(times.map((ms) => arrivalsBefore(load, ms))).toEqual([...seconds.keys()]);
+          expect([durationMs, 1e9].map((ms) => arrivalsBefore(load, ms))).toEqual([seconds.length, seconds.length]);
+          expect(durationMs).toBe(after * 1_000 + Math.ceil(((seconds.at(-1)! - seconds[0]! + 1) * 1_000) / speed));
+        },
+      ),
     );
   });
 
@@ -40,6 +52,25 @@ describe('a load that follows timestamps', () => {
       [0, 1, 2].map((row) => arrivalTimeMs(planOf(textOf([5, 5, 7], keys)).load, row));
     expect(timesWith('speed: 2')).toEqual([0, 250, 1_000]);
     expect(timesWith('speed: 2, arrivals: random').filter(Number.isInteger)).toEqual([]);
+  });
+
+  it.each([
+    [
+      ['5.25', '5,29', '7.9'],
+      [200, 250, 2_900],
+    ],
+    [
+      ['1772357415250', '2026-03-01T09:30:15.29Z', '1772357417.9'],
+      [200, 250, 2_900],
+    ],
+    [
+      ['5.25', '5.29', '9005.9'],
+      [0, 500, 9_000_000],
+    ],
+  ])('keeps the tenths of %j if they fit into a plan', (times, expected) => {
+    const { load } = planOf(textOf(times));
+    expect([0, 1, 2].map((row) => arrivalTimeMs(load, row))).toEqual(expected);
+    expect(load).toHaveProperty('ratePerSecond', 2);
   });
 
   it('needs log format 27, and no warning if the steps read no column', () => {
@@ -57,8 +88,8 @@ describe('a load that follows timestamps', () => {
 
   it.each([
     ['0.9', '0,1', '2.0'],
-    ['1772357415', '1772357415999', '1772357417000000000'],
-    ['2026-03-01T00:00:00Z', '2026-02-28T18:30:00.5-05:30', '2026-03-01 01:00:02 +0100'],
+    ['1772357415', '1772357415099', '1772357417000000000'],
+    ['2026-03-01T00:00:00Z', '2026-02-28T18:30:00.05-05:30', '2026-03-01 01:00:02 +0100'],
     ['2026-12-31 23:59:59.9799600', '2026/12/31 23:59:59 UTC', '2027-01-01 00:00:01+00'],
     ['9:59:59', '09:59:59', '10:00:01'],
   ])('reads %s, %s and %s', (...times) => {

@@ -4,6 +4,8 @@ import type { PlanInput } from '../schema/schema.ts';
 import { buildThinkTime } from './build-step.ts';
 import type { Absent } from '../draft/draft.ts';
 import { earliestStartMs, latestEndMs, lengthMsOf } from './load-times.ts';
+import { sum } from '../../../lib/sum.ts';
+import type { RowCounts } from '../files/row-times.ts';
 
 export type LoadInput = NonNullable<PlanInput['load']>;
 type InputOf<Model extends LoadInput['model']> = Extract<LoadInput, { model: Model }>;
@@ -27,12 +29,12 @@ const seedOf = (load: number): number => typicalSeeds[load] ?? load;
 
 /**
  * Builds the parts of a plan, and of each of its scenarios, that say how much load there is, and when. `rowsOf` returns
- * the number that `iterations: rows` stands for in a scenario. `counts` has the rows in each second of any `times`.
+ * the number that `iterations: rows` stands for in a scenario. `counts` has the rows over time for any `times`.
  */
 export function buildLoads(
   { config, load, scenarios }: PlanInput,
   rowsOf: (scenario: number) => Iterations,
-  counts: ReadonlyMap<string, readonly number[]>,
+  counts: ReadonlyMap<string, RowCounts>,
 ): Built & { readonly durationMs: number; readonly ofScenarios: readonly Pick<Scenario, 'workers' | 'load'>[] } {
   const timed = { config, load, scenarios };
   const endOf = (input: LoadInput): number => latestEndMs(input, timed) ?? planLimits.durationMs;
@@ -50,7 +52,7 @@ export function buildLoads(
       rows: () => rowsOf(scenario),
       curve:
         input.model === 'timestamps'
-          ? { model: input.model, counts: counts.get(input.times)!, speed: input.speed }
+          ? { model: input.model, ...counts.get(input.times)!, speed: input.speed }
           : curveOf(input),
       random: { seed: seedOf(inputs.indexOf(input)), lengthMs: (hasOwnEnd ? endMs : durationMs) - startMs },
     });
@@ -161,10 +163,12 @@ function addLine(points: CurvePoint[], untilMs: number, value: number): void {
   points.push({ atMs, value, total: last.total + ((last.value + value) * (atMs - last.atMs)) / 2000 });
 }
 
+/** For timestamps, this is the rate in the busiest whole second of the data. */
 export function highestOf(curve: LoadCurve): number {
-  const values =
-    curve.model === 'timestamps'
-      ? curve.counts.map((count) => count * curve.speed)
-      : curve.points.map(({ value }) => value);
-  return values.reduce((highest, value) => Math.max(highest, value), 0);
+  if (curve.model !== 'timestamps') return curve.points.reduce((highest, { value }) => Math.max(highest, value), 0);
+  const { counts, slotsPerSecond, speed } = curve;
+  let most = 0;
+  for (let at = 0; at < counts.length; at += slotsPerSecond)
+    most = Math.max(most, sum(counts.slice(at, at + slotsPerSecond)));
+  return most * speed;
 }

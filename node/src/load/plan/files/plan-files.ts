@@ -3,6 +3,7 @@ import type { ParseResult } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import type { DataFormat, LargeFile } from '../plan.ts';
 import type { Finding, Path } from '../problems.ts';
+import type { RowCounts } from './row-times.ts';
 
 /**
  * The files of a plan, by the path that the plan or the client uses. A file that is sent with the plan has its content
@@ -15,8 +16,8 @@ export interface FileSummary extends Pick<LargeFile, 'bytes' | 'sha256'> {
   /** The columns and the number of rows, for each data format in which the plan reads the file. */
   readonly tables: readonly (TableReading & {
     readonly read: ParseResult<{ readonly columns: readonly string[]; readonly rowCount: number }>;
-    /** The rows in each second of the `timeColumn`. */
-    readonly counts?: ParseResult<readonly number[]>;
+    /** The rows over the times in the `timeColumn`. */
+    readonly counts?: ParseResult<RowCounts>;
   })[];
 }
 

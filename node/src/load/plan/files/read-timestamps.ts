@@ -7,13 +7,14 @@ import { didYouMean, type Finding, type Path } from '../problems.ts';
 import { loadsIn } from '../rules/load-rules.ts';
 import { fileAt, type FileSummary, isSameFormat, type PlanFiles } from './plan-files.ts';
 import type { PlanTables } from './read-tables.ts';
-import { countBySecond } from './row-times.ts';
+import { countRowsByTime, type RowCounts } from './row-times.ts';
 import { TableRows, variableName } from './table.ts';
+import { highestOf } from '../build/build-load.ts';
 
 /** What the loads with `model: timestamps` take from their data. */
 export interface PlanTimestamps {
-  /** The rows in each second, by the `times` of the load. */
-  readonly counts: ReadonlyMap<string, readonly number[]>;
+  /** The rows over time, by the `times` of the load. */
+  readonly counts: ReadonlyMap<string, RowCounts>;
   /** The `duration` of each load that ends with its data. */
   readonly durations: readonly { readonly path: Path; readonly value: string }[];
   readonly findings: readonly Finding[];
@@ -28,7 +29,7 @@ export const timeColumnsIn = (plan: PlanDraft, set: string): readonly string[] =
 
 /** Reads the times that the loads of a plan follow. The plan must have its figures. Never throws. */
 export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFiles): PlanTimestamps {
-  const counts = new Map<string, readonly number[]>();
+  const counts = new Map<string, RowCounts>();
   const durations: PlanTimestamps['durations'][number][] = [];
   const findings: Finding[] = [];
   for (const { load, owner } of loadsIn(plan)) {
@@ -40,7 +41,7 @@ export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFil
     // The schema reports a wrong speed or duration.
     if (!read?.ok || speed === null || !(speed >= planLimits.speedMin) || duration === null) continue;
     counts.set(load.times, read.value);
-    const lengthMs = Math.ceil((read.value.length * 1_000) / speed);
+    const lengthMs = Math.ceil(((read.value.counts.length / read.value.slotsPerSecond) * 1_000) / speed);
     const message = speedProblem(read.value, speed, Math.min(duration, lengthMs));
     if (message !== null) findings.push({ path: at('speed'), message });
     else if (lengthMs < duration) durations.push({ path: at('duration'), value: `${lengthMs}ms` });
@@ -49,11 +50,7 @@ export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFil
 }
 
 /** Returns null if the set cannot be read, which has its own finding. */
-function countsOf(
-  load: LoadDraft,
-  { sets, tables }: PlanTables,
-  files: PlanFiles,
-): ParseResult<readonly number[]> | null {
+function countsOf(load: LoadDraft, { sets, tables }: PlanTables, files: PlanFiles): ParseResult<RowCounts> | null {
   const named = timeColumnOf(load);
   if (named === null) return refused('expected a set under "data" and its column of times, such as log.time');
   const set = sets.find(({ name }) => name === named.set);
@@ -71,10 +68,10 @@ function countsOf(
       `${table.name} has no column "${clip(named.column)}"; ${didYouMean(column, table.columns) ?? 'check its first row'}`,
     );
   const { large, columns, rowCount, name } = table;
-  let read: ParseResult<readonly number[]> | undefined;
+  let read: ParseResult<RowCounts> | undefined;
   if (large === undefined) {
     const rows = new TableRows(table);
-    read = countBySecond({ columns, rowCount, row: (index) => rows.row(index) }, column);
+    read = countRowsByTime({ columns, rowCount, row: (index) => rows.row(index) }, column);
   } else {
     const summaries = (fileAt(files, name) as FileSummary).tables;
     read = summaries.find((each) => each.timeColumn === column && isSameFormat(each, large))?.counts;
@@ -82,9 +79,9 @@ function countsOf(
   return read?.ok ? read : refused(`in ${name}, ${read?.message ?? 'the times were not read; run the command again'}`);
 }
 
-function speedProblem(counts: readonly number[], speed: number, lengthMs: number): string | null {
+function speedProblem(counts: RowCounts, speed: number, lengthMs: number): string | null {
   const { ratePerSecond, durationMs } = planLimits;
-  if (counts.some((count) => count * speed > ratePerSecond))
+  if (highestOf({ model: 'timestamps', ...counts, speed }) > ratePerSecond)
     return `would start more than ${ratePerSecond} iterations a second; lower it`;
   return lengthMs > durationMs ? `would make the load longer than ${formatDurationMs(durationMs)}; raise it` : null;
 }

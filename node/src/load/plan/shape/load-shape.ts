@@ -19,11 +19,12 @@ const lineCurve = z.strictObject({
   afterMs: optionalSince(24, z.number()),
 });
 
-/** A rate that is constant within each second of a data set, and 0 after the last. Iteration n belongs to row n. */
+/** A rate that is constant within each slot of a data set's time, and 0 after the last. Iteration n belongs to row n. */
 const timestampCurve = z.strictObject({
   model: z.literal('timestamps'),
-  /** The rows in each second of the data. */
+  /** The rows in each slot, which is a second of the data or a tenth of one. */
   counts: z.array(z.number()).min(1),
+  slotsPerSecond: z.number().positive(),
   /** The seconds of the data that pass in one second of the run. */
   speed: z.number().positive(),
   afterMs: lineCurve.shape.afterMs,
