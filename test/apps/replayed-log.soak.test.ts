@@ -37,15 +37,6 @@ function atMeanRate({ sandbox }: Shop, imported: string, rows: number): string {
   return sandbox.path('mean.yaml');
 }
 
-/** Rewrites the times of the timed plan in tenths of a second, and returns the option that keeps its pace. */
-function countInTenths({ sandbox }: Shop, first: readonly Visit[]): string {
-  const tenths = new Map(first.map(({ path, startMs }) => [path, Math.floor((startMs - first[0]!.startMs) / 100)]));
-  const file = sandbox.path('timed.csv');
-  const retimed = (_row: string, rest: string, path: string): string => `${tenths.get(path)!}${rest}`;
-  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^\d+(,.*,(.*))$/gm, retimed));
-  return '--var=speed=10';
-}
-
 /** Expects the report to agree with the second log. Returns the p95 of that log as a share of the first one's. */
 function compare(
   shop: Shop,
@@ -84,14 +75,12 @@ function expectAgreement(share: number): void {
 const expectTooGentle = (share: number): void => expect.soft(share).toBeLessThan(1 - tolerance);
 
 describe('a replay of the log of nginx', { timeout: 900_000 }, () => {
-  it('repeats bursts that queued, but only from their starts in tenths of a second', async (context) => {
+  it('repeats bursts that queued, but only from their starts', async (context) => {
     const shop = await startShop(context);
     const first = await sendBursts(context, shop, burstRate);
     expect(p95Of(first), 'checkouts wait for ten others').toBeGreaterThan(400);
     const [plain, timed] = [await importPlan(shop, 'combined'), await importPlan(shop, 'timed')];
-    // A known shortfall: spreading the rows over their whole second blurs the edges of each burst.
-    expectTooGentle(await replay(shop, 'timed', first, timed));
-    expectAgreement(await replay(shop, 'tenths', first, timed, countInTenths(shop, first)));
+    expectAgreement(await replay(shop, 'timed', first, timed));
     expectTooGentle(await replay(shop, control, first, atMeanRate(shop, timed, first.length)));
     // nginx logs the end of a request, and requests leave a queue no faster than the shop can answer them.
     expectTooGentle(await replay(shop, 'combined', first, plain));
@@ -105,7 +94,7 @@ describe('a replay of the log of nginx', { timeout: 900_000 }, () => {
     for (const { id } of cluster.members) cluster.startNode(id, {}, trusting(shop));
     await cluster.formed();
     const nodes = cluster.members.map(({ api }) => api).join();
-    await outputOf(['node/bin/tutti', 'submit', plan, countInTenths(shop, first), '--node', nodes]);
+    await outputOf(['node/bin/tutti', 'submit', plan, '--node', nodes]);
     // This is within the third burst.
     await cluster.runReaches('running', 20_000);
     const leader = await cluster.leader();

@@ -119,3 +119,16 @@ it('finds the main routes of a large log, also those that begin late, and says h
   });
   expect(summary).toMatch(/too large for Consul[^]*PLAN_DIR/);
 });
+
+it('leaves out credentials in JSON and in signed links', async () => {
+  const json = (value: object) => `/graphql?variables=${encodeURIComponent(JSON.stringify(value))}`;
+  const harmless = [json({ id: 'lamp', page: 2 }), '/shops?zip_code=48291'];
+  const links = ['oobCode=Ab3d', 'hmac=ab12', '_wpnonce=ab12', 'verification_code=482913'].map((each) => `/a?${each}`);
+  const all = [...harmless, json({ accessToken: 'Ab3dEf' }), json({ user: { password: 'x' } }), ...links];
+  expect((await importLog(all.map((path) => line(0, path)).join(''))).paths).toEqual(harmless);
+});
+
+it('says what its chart lacks outside the chosen time', async () => {
+  const { summary } = await importLog(line(0, '/a') + line(7_200, '/b', 200, 'POST').repeat(3));
+  expect(summary).toMatch(/The chart lacks 75(\.0)? % of the whole log/);
+});

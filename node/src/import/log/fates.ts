@@ -48,13 +48,19 @@ export function withoutQuery(path: string): string {
 /** Java servers put the session after a semicolon in the path. */
 const parameterStart = /[?&;#][^?&;#=]+=/g;
 const loginInUrl = /:\/\/[^/?#&@:]*:[^/?#&@]+@/;
-/** An escape in a name, or an encoded `=`, `@` or `%`. No other escape can hide a credential. */
-const hidingEscape = /%(?:3d|40|25)|[?&;][^?&;=]*%/i;
+/** The parameters of links that reset a password or confirm an action. Their values may be short numbers. */
+const signedLink = /[?&;](?:hmac|\w*nonce|(?:oob|verification|confirmation|reset)[_-]?code)=[^&]/i;
+/** GraphQL sends its variables as JSON in the query. */
+const jsonKey = /"([\w.-]+)"[ +]*:[ +]*"?/g;
+/** An escape in a name, or an encoded `"`, `=`, `@` or `%`. No other escape can hide a credential. */
+const hidingEscape = /%(?:22|3d|40|25)|[?&;][^?&;=]*%/i;
 /** A parameter may hold an encoded URL, which may hold another. */
 const maxDecodings = 2;
 
 function holdsCredential(path: string, decodings = 0): boolean {
-  if (path.search(jsonWebToken) !== -1 || loginInUrl.test(path)) return true;
+  if (path.search(jsonWebToken) !== -1 || loginInUrl.test(path) || signedLink.test(path)) return true;
+  if (path.search(jsonKey) !== -1)
+    return holdsCredential(path.replace(jsonKey, '&$1=').replaceAll('"', '&'), decodings);
   let at = 0;
   for (const start of path.match(parameterStart) ?? []) {
     if (!isSuspect(start)) continue;

@@ -21,10 +21,8 @@ export function readServerLine(line: string, usesUrlHost: boolean): Reading {
   if (fields === null || time?.zoneMinutes == null) return 'unreadable';
   const [, method = '', target = ''] = requestLine.exec(fields[2]!) ?? [];
   const { host, path } = splitTarget(target.includes('\\') ? unescaped(target) : target);
-  const { timeMs, mayBeEnd } = startOf(
-    time.clockMs - time.zoneMinutes * 60_000,
-    line.slice(fields.index + fields[0].length),
-  );
+  const rest = line.slice(fields.index + fields[0].length);
+  const { timeMs, mayBeEnd } = startOf(time.clockMs - time.zoneMinutes * 60_000, rest);
   return {
     timeMs,
     mayBeEnd,

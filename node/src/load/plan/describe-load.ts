@@ -27,10 +27,11 @@ export function describeLoad(of: Schedule | Parameters<typeof schedulesOf>[0]): 
 }
 
 /** Describes the rate, or the users and their pacing, without saying when the load is on. */
-export function describeIntensity({ isClosed, load, workers }: Schedule, isRandom = 'random' in load): string {
+export function describeIntensity(schedule: Schedule, isRandom = 'random' in schedule.load): string {
+  const { isClosed, load, workers } = schedule;
   const amount = describeAmount({ ratePerSecond: null, ...load, workers });
   if (!isClosed) {
-    const rate = `${amount} iterations/s`;
+    const rate = `${describeCut(schedule)}${amount} iterations/s`;
     if (!isRandom) return rate;
     return followsTimestamps({ load }) ? `${rate} (random within each second)` : `${rate} at random times`;
   }
@@ -39,6 +40,14 @@ export function describeIntensity({ isClosed, load, workers }: Schedule, isRando
   const { minMs, maxMs, expression } = load.pacing;
   const times = [...new Set([minMs, maxMs])].map(formatDurationMs).join(' to ');
   return `${users} paced ${expression === undefined ? `at ${times}` : 'by an expression'}`;
+}
+
+/** A load that ends before its data may never reach the peak that its description names. */
+function describeCut({ load: { curve, untilMs }, startMs, durationMs }: Schedule): string {
+  if (curve?.model !== 'timestamps') return '';
+  const lengthMs = (untilMs ?? durationMs) - startMs;
+  const wholeMs = ((curve.counts.length / curve.slotsPerSecond) * 1_000) / curve.speed;
+  return lengthMs < wholeMs ? `only the first ${formatDurationMs(lengthMs)} of ` : '';
 }
 
 function describeTimes({ load: { follows, untilMs }, startMs, endMs, durationMs }: Schedule): string {

@@ -7,9 +7,9 @@ const enoughForChance = 8;
 
 export const timedSetOf = (plan: Plan, { times }: Load): DataSet => plan.data![times!.split('.')[0]!]!;
 
-function secondOf(cell: string | Plain): number {
+function tenthOf(cell: string | Plain): number {
   const text = cell instanceof Plain ? cell.text : cell;
-  return Math.floor(text.includes('T') ? Date.parse(text) / 1_000 : Number(text));
+  return Math.floor(text.includes('T') ? Date.parse(text) / 100 : Number(text) * 10);
 }
 
 /** `startsMs` has the start of each iteration of a load, in the order of their numbers. */
@@ -27,13 +27,15 @@ export function checkArrivals(plan: Plan, load: Load, startsMs: readonly number[
   );
   let evenMs: readonly number[];
   if (load.model === 'timestamps') {
-    const secondMs = 1_000 / (load.speed ?? 1);
-    const seconds = timedSetOf(plan, load).rows.map(({ time }) => secondOf(time!));
-    const earliestMs = seconds.map((second) => (second - seconds[0]!) * secondMs);
-    expect(follows(earliestMs, secondMs), 'a row is sent within its own second');
-    evenMs = seconds.map((second, at) => {
-      const [first, last] = [seconds.indexOf(second), seconds.lastIndexOf(second)];
-      return earliestMs[at]! + (secondMs * (at - first)) / (last - first + 1);
+    const tenths = timedSetOf(plan, load).rows.map(({ time }) => tenthOf(time!));
+    const tenthsPerSlot = tenths.some((tenth) => tenth % 10 !== 0) ? 1 : 10;
+    const slotMs = (100 * tenthsPerSlot) / (load.speed ?? 1);
+    const slots = tenths.map((tenth) => tenth / tenthsPerSlot);
+    const earliestMs = slots.map((slot) => (slot - slots[0]!) * slotMs);
+    expect(follows(earliestMs, slotMs), 'a row is sent within its own second, or its tenth if times have fractions');
+    evenMs = slots.map((slot, at) => {
+      const [first, last] = [slots.indexOf(slot), slots.lastIndexOf(slot)];
+      return earliestMs[at]! + (slotMs * (at - first)) / (last - first + 1);
     });
   } else if (load.target === undefined) return;
   else {

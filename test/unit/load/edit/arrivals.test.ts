@@ -25,6 +25,7 @@ test.each<[string, PlanOverrides, string[]]>([
   ['7 iterations/s at random times', { rate: 7, arrivals: 'random' }, [users]],
   ['3 concurrent users', { users: 3 }, [random]],
   ['3 timestamps at speed 1, up to 2 iterations/s (random within each second)', { arrivals: 'random' }, [log]],
+  ['only the first 2s of 3 timestamps at speed 1, up to 2 iterations/s', { duration: '2s' }, [log]],
   ['5 loads with 25 iterations/s in all, 1 of them at random times', {}, [even, even, even, even, random]],
 ])('the load is "%s" with %j', (expected, options, loads) => {
   expect(describeLoad(planWith(options, ...loads))).toBe(expected);

@@ -131,7 +131,14 @@ function cautions(log: AccessLog, selection: Selection, { data }: Paths): readon
   const hosts = listHosts(
     otherSites(log, selection).flatMap(({ host }) => (host === log.sites[site]!.host ? [] : host)),
   );
+  const { counts, span } = log;
+  const all = counts.lines - counts.unreadable - counts.unrelated;
+  const uncharted = all - sumBy(selection.traffic.periods, ({ requests }) => requests);
+  const isPart = selection.window.from > span.from || selection.window.to < span.to;
   return [
+    isPart &&
+      uncharted > 0 &&
+      `The chart lacks ${formatShare(uncharted, all)} of the whole log, such as other methods, hosts and copies. Their peak may be at another time.`,
     hosts !== '' && `The log also has requests to ${hosts}.`,
     log.mayHaveEnds &&
       'nginx logs when requests end, so a burst that queued is sent too gently. Add rt=$request_time msec=$msec to its log_format.',
