@@ -82,7 +82,7 @@ function checkOptions(options: Options): Omit<Outputs, 'data'> {
     throw wrong(
       'an access log needs --out, because its requests go into a data file beside the plan; add --out plan.yaml',
     );
-  if (host.length > 1) throw wrong('a plan takes one host of a log; give --host once, and import each host by itself');
+  if (host.length > 1) throw wrong('a plan can cover only one host; give --host once, and import each host separately');
   for (const option of ['from', 'to'] as const) if (options[option] !== undefined) parseBound(option, options[option]);
   return { baseUrl, out };
 }
