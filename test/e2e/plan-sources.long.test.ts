@@ -163,7 +163,8 @@ it(
     // Beside older members, a new leader answers without using the log.
     await upgrade('a');
     await cluster.makeLeader('a');
-    expect(await cluster.report()).toEqual({ ...first, findings: expect.any(Array) as unknown });
+    const run = { ...first.run, arrivals: 'even' };
+    expect(await cluster.report()).toEqual({ ...first, run, findings: expect.any(Array) as unknown });
     await store.put('plan.yaml', recorder.plan('2s'));
     expect((await next('started')).warnings?.[0]).toMatch(/profile staging does not apply/);
     expect((await next('ended')).reports?.map((url) => url.split('.')[1])).toEqual([

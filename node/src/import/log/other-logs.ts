@@ -11,7 +11,7 @@ const otherLogs: readonly (readonly [RegExp, string])[] = [
   [/^\d{4}\/\d\d\/\d\d [\d:]+ \[\w+\] |^\[\w{3} \w{3} [\d :.]+\] \[/, 'an error log, which lacks most requests'],
   [/^---\r?\n(?:httpRequest|insertId):/, 'YAML from gcloud, which writes JSON if you add --format=json'],
   [/^.*httpRequest\.requestUrl,/, 'CSV from the Logs Explorer, which can also download JSON'],
-  [/^\[\s*\]\s*$/, 'an empty list, as gcloud writes if its filter and --freshness match nothing'],
+  [/^\[\s*\]\s*$/, 'an empty list, which means that the filter and --freshness of the export matched nothing'],
   [/^\{.*\}\r?\n\{.*\}\r?(?:\n|$)/, 'a log in JSON lines, but not of Cloud Logging'],
 ];
 
