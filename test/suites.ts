@@ -77,7 +77,7 @@ const declared = {
     tools: ['consul', 'fakeGcs', 'otlpDecoder', 'socketSite'],
     soak: {
       packages: [
-        ['caddy', 'haproxy', 'nghttp2-server', 'postgresql'],
+        ['apache2-bin', 'caddy', 'haproxy', 'nghttp2-server', 'postgresql'],
         ['wordpress', 'wordpress-theme-twentytwentythree', 'mariadb-server-core', 'mariadb-client-core'],
         ['php-cli', 'php-mysql', 'php-mbstring', 'php-xml'],
         ['redmine-sqlite', 'redmine', 'puma'],

@@ -1,5 +1,5 @@
-// Finds the highest rate that one core holds, beside the last release and vegeta:
-//   scripts/with-node test/bench/held-rate.ts [row...] [--only tutti,0.6.0,vegeta] [--rates N,N] [--seconds 8] [--ramp 12] [--delay 50] [--source] [--write]
+// Finds the highest rate that one core holds, beside an earlier release and vegeta:
+//   scripts/with-node test/bench/held-rate.ts [row...] [--only tutti,0.6.0,0.7.0,vegeta] [--rates N,N] [--seconds 8] [--ramp 12] [--delay 50] [--source] [--write]
 // docs/performance.md has the method, and --write replaces the measured rows there. --rates runs each rate once, without
 // a search. Both versions of tutti are packed and installed, unless --source runs them from their source. Standard error
 // shows each run. Needs Linux, two cores and Go.
@@ -16,6 +16,8 @@ import { installPackage, installRelease, nodeFolder } from './site-runs/package.
 import { figure, percent, Tables } from './site-runs/tables.ts';
 
 const tools = ['tutti', '0.6.0', 'vegeta'];
+/** The manual has no column for 0.7.0, so it runs only if --only names it. */
+const allTools = [...tools, '0.7.0'];
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
   options: {
@@ -87,23 +89,23 @@ async function search(client: Client, shape: loads.Shape, guess: number) {
 
 async function clientOf(tool: string): Promise<Client> {
   if (tool === 'vegeta') return vegeta;
-  const source = (): string | Promise<string> => (tool === 'tutti' ? resolve('node/bin/tutti') : findRelease('sixth'));
-  const install = tool === 'tutti' ? installPackage : installRelease;
-  return tutti(tool, await (options.source ? source() : install()));
+  if (tool === 'tutti') return tutti(tool, options.source ? resolve('node/bin/tutti') : await installPackage());
+  const release = tool === '0.6.0' ? 'sixth' : 'seventh';
+  return tutti(tool, await (options.source ? findRelease(release) : installRelease(release)));
 }
 
 const names = positionals.length > 0 ? positionals : Object.keys(kinds);
 const [only, rates] = [options.only.split(','), options.rates?.split(',').map(Number)];
 if (
   !names.every((name) => name in kinds) ||
-  !only.every((tool) => tools.includes(tool)) ||
+  !only.every((tool) => allTools.includes(tool)) ||
   ![seconds, rampSeconds, delayMs, ...(rates ?? [])].every((value) => Number.isInteger(value) && value > 0)
 ) {
   throw new Error(
-    `usage: held-rate.ts [${Object.keys(kinds).join('|')}]... [--only ${tools.join()}] [--rates N,N] [--seconds N] [--ramp SECONDS] [--delay MS] [--source] [--write]`,
+    `usage: held-rate.ts [${Object.keys(kinds).join('|')}]... [--only ${allTools.join()}] [--rates N,N] [--seconds N] [--ramp SECONDS] [--delay MS] [--source] [--write]`,
   );
 }
-if (options.write && (rates !== undefined || only.length < tools.length))
+if (options.write && (rates !== undefined || options.only !== tools.join()))
   throw new Error('--write replaces whole rows, so it takes no --rates or --only');
 exitOnSignals();
 const clients: Client[] = [];
@@ -120,14 +122,17 @@ for (const name of names) {
   const [title, shape, ...guesses] = kinds[name]!;
   // vegeta extracts nothing, so rows with the same path share its search.
   const keyOf = (tool: string): string => `${tool} ${tool === 'vegeta' ? (shape.path ?? name) : name}`;
+  const guessOf = (tool: string): number | undefined => guesses[tools.indexOf(tool === '0.7.0' ? 'tutti' : tool)];
   for (const client of clients) {
-    const [key, guess] = [keyOf(client.name), guesses[tools.indexOf(client.name)]];
+    const [key, guess] = [keyOf(client.name), guessOf(client.name)];
     if (guess !== undefined && !found.has(key)) found.set(key, await search(client, shape, guess));
   }
   const ours = found.get(keyOf('tutti'))?.seen;
   tables.print({
     'kind of request': title,
-    ...Object.fromEntries(tools.map((tool, at) => [tool, (at < guesses.length && found.get(keyOf(tool))?.text) || ''])),
+    ...Object.fromEntries(
+      only.map((tool) => [tool, (guessOf(tool) !== undefined && found.get(keyOf(tool))?.text) || '']),
+    ),
     processor: ours === undefined ? '-' : percent(ours.clientBusy),
     MiB: figure(ours?.memoryMib),
   });

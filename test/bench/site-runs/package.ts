@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installOnce, outputOf } from '../../apps/support/install.ts';
 import { findNodeRelease } from '../../support/node-release.ts';
-import { releases } from '../../support/releases.ts';
+import { releases, type Release } from '../../support/releases.ts';
 
 /** Holds all files of the benchmark, until it ends. */
 export const directory = mkdtempSync(join(tmpdir(), 'tutti-bench-site-'));
@@ -21,11 +21,11 @@ export async function installPackage(folder = join(directory, 'project'), source
   return join(folder, command);
 }
 
-/** Returns the command of the package of release 0.6.0, which it builds once. @throws Unavailable */
-export async function installRelease(): Promise<string> {
-  const installed = await installOnce('package', releases.sixth, async (folder) => {
-    const [archive, source] = [join(directory, 'release.tar'), join(directory, 'release')];
-    await outputOf(['git', '-C', clone, 'archive', '--prefix=release/', '--output', archive, releases.sixth]);
+/** Returns the command of the package of a release, which it builds once. @throws Unavailable */
+export async function installRelease(release: Release): Promise<string> {
+  const installed = await installOnce('package', releases[release], async (folder) => {
+    const [archive, source] = [join(directory, 'release.tar'), join(directory, release)];
+    await outputOf(['git', '-C', clone, 'archive', `--prefix=${release}/`, '--output', archive, releases[release]]);
     await outputOf(['tar', '-xf', archive, '-C', directory]);
     await outputOf(['npm', 'ci', '--prefix', source, '--ignore-scripts']);
     await installPackage(folder, source);

@@ -1,3 +1,4 @@
+import type { ConnectWaits } from '../../load/measure/connect-waits.ts';
 import type { NodeCounts, TimeSeries } from '../../load/aggregate/counting.ts';
 import type { MeasuredRegion } from '../../load/judge/thresholds/windows.ts';
 import type { Plan } from '../../load/plan/plan.ts';
@@ -141,6 +142,8 @@ export interface Run extends TimeSeries, RunAnnotations {
   readonly elections: readonly { readonly term: number; readonly atMs: number }[];
   /** Present once an agent has reported its usage. Replicas of older versions keep neither the usage nor this field. */
   readonly connections?: OpenConnections;
+  /** Follows from the usage too. */
+  readonly connectWaits?: ConnectWaits;
   /** Each hook is present once it has begun or has been skipped. */
   readonly setup?: HookProgress;
   readonly teardown?: HookProgress;

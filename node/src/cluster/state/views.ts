@@ -46,6 +46,7 @@ export function reportInput(run: Run, isConnected: IsConnected = everyone): Repo
     ...possibleOverlaps(run),
     ...(braked !== null && braked.lateStops.length > 0 && { lateStops: braked.lateStops }),
     ...(run.connections && { mostConnections: run.connections.most }),
+    connectWaits: run.connectWaits,
     nodes: reportNodes(run),
     missing: missingAtStart(run),
     expectedRegions: regionsToCheck(run),

@@ -1,4 +1,4 @@
-import { forecastOf } from './connection-needs.ts';
+import { forecastOf } from './spare-needs.ts';
 import { LoadEngine, type LoadEngineOptions } from './engine/load-engine.ts';
 import { StallWatch } from './engine/stall-watch.ts';
 import { UsageMeter } from './engine/usage-meter.ts';
@@ -63,7 +63,7 @@ export function createEngine(
   const isClosedModel = schedulesOf(plan).every(({ isClosed }) => isClosed);
   // A stalled target forces new connections only if arrivals keep coming and requests share connections.
   const stalls = !isClosedModel && client.isShared ? new StallWatch(client) : null;
-  const counts = () => ({ ...client.counts(), roundTripMs: client.roundTripMs(plan.baseUrl) });
+  const counts = () => ({ ...client.counts(), ...client.takeHostCounts(plan.baseUrl) });
   const background = parts.background ? new ReadingPool(sources, nowMs, parts.background.warn) : null;
   // A generator stands for one core, whichever of its threads does the work.
   const usage = { nowMs, cpuMs: () => loop.cpuMs(), busyMs: () => loop.busyMs() + (background?.busyMs ?? 0) };

@@ -1,5 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
+import { connectWaitMs } from '../measure/connect-waits.ts';
 import { phases } from '../measure/phases.ts';
 import { shortageNames, shortages } from '../measure/shortages.ts';
 import { lateAboveMs } from '../measure/usage.ts';
@@ -87,8 +88,19 @@ export function generatorLimits(judged: VerdictInput, loads: readonly JudgedLoad
       ? briefCauses(judged, unpaused.length < nodes.length)
       : []),
     ...stallReasons,
+    ...connectNotes(judged),
     ...(processor.length === 0 ? throttlingNotes(nodes) : []),
   ].filter((each) => each !== false);
+}
+
+function connectNotes({ connectWaits }: VerdictInput): readonly Finding[] {
+  const { waited = 0, idle = 0 } = connectWaits ?? {};
+  if (waited === 0) return [];
+  const text =
+    `${formatCounted(waited, 'request')} waited over ${formatMs(connectWaitMs)} to connect while tutti held up to ` +
+    `${formatCounted(idle, 'idle connection')}, so the target may limit its connections ` +
+    '(to test it without idle ones, set config.connections to perRequest)';
+  return [found('waited_to_connect', text, { waited, idle })];
 }
 
 /** Says which machines ran out of what, with the remedy for each resource. Null if no node has reported a shortage. */

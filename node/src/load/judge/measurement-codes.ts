@@ -78,6 +78,12 @@ export const measurementCodes = {
   code_slow: row('limited', "The plan's code blocked the generators. A note if they kept up.", 'blockedMs', 'calls'),
 
   code_errors_uncaught: row('note', "The plan's code left errors uncaught outside a step.", 'errors'),
+  waited_to_connect: row(
+    'note',
+    'Requests waited to connect while other connections of tutti were idle.',
+    'waited',
+    'idle',
+  ),
   users_may_overlap: row('note', 'Users moved away from a node that could not be reached.', 'atMs'),
   stop_late: row('note', 'A stop did not reach some nodes in time.', 'nodes', 'untilMs'),
   load_shortened: row('note', 'The run ended before a load with `afterScenario` did.', 'lengthMs', 'plannedMs'),

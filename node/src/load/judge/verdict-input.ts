@@ -1,5 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
+import type { ConnectWaits } from '../measure/connect-waits.ts';
 import type { Histogram } from '../measure/histogram/histogram.ts';
 import type { StepMeasurements } from '../measure/measurements.ts';
 import type { NodeUsage, UsageSoFar } from '../measure/node-usage.ts';
@@ -44,6 +45,7 @@ export interface RunState {
   /** The nodes that could not be reached when their users moved, so that these users may have run twice for a while. */
   readonly possibleOverlaps?: NonNullable<RunReport['possibleOverlaps']>;
   readonly lateStops?: NonNullable<RunReport['lateStops']>;
+  readonly connectWaits?: ConnectWaits | undefined;
   readonly outages?: readonly Outage[];
 }
 

@@ -49,6 +49,8 @@ export const optionalFields = [
   'roundTripUs',
   'throttledMs',
   'cpuLimitMillicores',
+  'waitedToConnect',
+  'idleConnections',
 ] as const;
 
 /** Returns an object with a value for each field that the usage of a node always has. */

@@ -37,6 +37,9 @@ export interface Usage extends StallUsage, ShortageUsage {
   readonly mostConnections: number;
   /** The fastest TCP handshake with the target. An interval has it only if it is faster than all earlier ones. */
   readonly roundTripUs?: number;
+  /** See `HostCounts`. Values of 0 are omitted. */
+  readonly waitedToConnect?: number;
+  readonly idleConnections?: number;
   /** The time in which the node's container reached its CPU limit, and that limit. The node adds both, not a generator. */
   readonly throttledMs?: number;
   readonly cpuLimitMillicores?: number;
@@ -74,6 +77,14 @@ export const noUsage: Usage = {
 export type ConnectionCounts = Pick<Usage, 'connectionsOpened' | 'mostConnections' | 'readLate' | 'waitedForSocket'> & {
   /** What the machine has run out of since the previous call. */
   readonly shortages?: readonly Shortage[];
-  /** The shortest round trip to the target. Infinity if none has been measured. */
-  readonly roundTripMs?: number;
-};
+} & Partial<HostCounts>;
+
+/** What a client has seen of the host of `baseUrl`. */
+export interface HostCounts {
+  /** The shortest round trip. Infinity if none has been measured. */
+  readonly roundTripMs: number;
+  /** The requests whose wait for a connection passed `connectWaitMs` in this interval. */
+  readonly waitedToConnect: number;
+  /** The connections that are idle at the end of the interval. */
+  readonly idleConnections: number;
+}

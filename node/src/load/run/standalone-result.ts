@@ -11,6 +11,7 @@ import {
 import { addToRegion, createRegion, mergeRegions } from '../aggregate/regions.ts';
 import { thresholdToStopAfter, thresholdToStopAt } from '../judge/thresholds/abort.ts';
 import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
+import { withConnectWaits, type ConnectWaits } from '../measure/connect-waits.ts';
 import { intervalFromJson } from '../measure/encoding/encoding.ts';
 import type { EncodedInterval, LoadCounts } from '../measure/measurements.ts';
 import { accountedIn, loadsOf, sumOfLoads } from '../measure/merge.ts';
@@ -63,6 +64,7 @@ export class StandaloneResult {
   readonly #runInfo: { readonly id: string; readonly planHash: string };
   readonly #region: MeasuredRegion;
   #counts = noIntervals;
+  #connectWaits: ConnectWaits | undefined;
   #series = copySeries(emptySeries);
   #startedLateMs: number | null = null;
   pools: StandalonePools;
@@ -132,6 +134,7 @@ export class StandaloneResult {
     const { number, measurements } = interval;
     this.#counts = countInterval(this.#counts, interval);
     const intervals = [interval];
+    this.#connectWaits = withConnectWaits(this.#connectWaits, intervals);
     this.#series = extendSeries(this.#series, this.#plan, intervals, [{ region: 'local', measurements, intervals }]);
     addToRegion(this.#region, this.#plan, number, measurements);
   }
@@ -184,6 +187,7 @@ export class StandaloneResult {
     const measuredMs = Math.min(endMs, this.#series.firedPerSecond.length * 1_000);
     return reportInputOf(this.#tally(status), state === 'finished' && this.#counts.final ? endMs : measuredMs, {
       isStandalone: true,
+      connectWaits: this.#connectWaits,
       neverBegan: state === 'aborted' && !status.incomplete,
       nodesFiring: null,
       loads: schedulesOf(this.#plan).map((each) => ({

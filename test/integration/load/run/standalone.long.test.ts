@@ -82,7 +82,11 @@ describe('a standalone run', () => {
     await once(silent, 'listening');
     const given = options();
     const baseUrl = `https://127.0.0.1:${(silent.address() as AddressInfo).port}`;
-    await runStandalone({ ...given, plan: { ...given.plan, baseUrl, durationMs: 100, timeoutMs: 100 } });
+    const load = { model: 'concurrent' } as const;
+    await runStandalone({
+      ...given,
+      plan: { ...given.plan, baseUrl, load, workers: 30, durationMs: 100, timeoutMs: 100 },
+    });
     expect(describeProgress(given.seen[0]!)).toBe('opening connections: 0 so far');
     expect(given.seen.at(-1)).not.toHaveProperty('openedConnections');
   });

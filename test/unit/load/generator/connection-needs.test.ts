@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { forecastOf, shortageWarning } from '../../../../node/src/load/generator/connection-needs.ts';
+import { forecastOf } from '../../../../node/src/load/generator/spare-needs.ts';
+import { shortageWarning } from '../../../../node/src/load/generator/connection-needs.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { aPlan, aStep } from './fixtures.ts';
 
@@ -41,7 +42,7 @@ it('connections open ahead of a variable path only if it cannot name another hos
   const client = { origin: (url: URL) => url.origin } as never;
   const risesOf = (step: ReturnType<typeof aStep>) => {
     const plan = aPlan({ baseUrl: 'https://shop.example', scenarios: [{ name: 'log', weight: 1, steps: [step] }] });
-    return [...forecastOf(client, plan, () => [{ rise: 40, maxInFlight: 100 }])(3).rises];
+    return [...forecastOf(client, plan, () => [{ rise: 40, maxInFlight: 100 }])(3)!.rises];
   };
   expect(risesOf(aStep({ path: '${log.path}' }))).toEqual([]);
   expect(risesOf(aStep({ path: '${log.path}', rawPath: true }))).toEqual([['https://shop.example', 40]]);

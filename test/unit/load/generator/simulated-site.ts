@@ -32,8 +32,8 @@ export interface Site {
   readonly resets?: (atMs: number) => boolean;
   /** Whether the site refuses a new connection. */
   readonly refuses?: (atMs: number) => boolean;
-  /** A connection beyond this number gets status 503 or a reset for its first request, and is closed. */
-  readonly limit?: { readonly connections: number; readonly by: 'status' | 'reset' };
+  /** A connection beyond this number gets status 503 or a reset for its first request, a refusal, or no handshake. */
+  readonly limit?: { readonly connections: number; readonly by: 'status' | 'reset' | 'refusal' | 'silence' };
   readonly downloadMs?: number;
   /** Whether the response stays open after its body, as a stream does. */
   readonly staysOpen?: boolean;
@@ -127,9 +127,9 @@ class Machine implements EventLoop, Network {
     this.sockets.push(seen);
     this.#work(handshakeCpuMs * 0.1);
     after(roundTripMs, handshakeCpuMs * 0.3, () => {
-      if (this.#site.refuses?.(this.nowMs()) === true) return void socket.emit('close');
+      if (rejection === 'refusal' || this.#site.refuses?.(this.nowMs()) === true) return void socket.emit('close');
       socket.emit('connect');
-      after(roundTripMs, handshakeCpuMs * 0.6, () => socket.emit('secureConnect'));
+      if (rejection !== 'silence') after(roundTripMs, handshakeCpuMs * 0.6, () => socket.emit('secureConnect'));
     });
     return socket as unknown as Socket;
   }

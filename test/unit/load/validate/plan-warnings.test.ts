@@ -353,7 +353,7 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: get('/', `${noRedirect}, followRedirects: false`) },
   ],
   [
-    'shared connections open before',
+    'shared connections can open before',
     { top: 'thresholds: [{metric: connect, expect: p95 < 1s}]' },
     { config: 'connections: perUser' },
     { config: 'connections: perRequest, httpVersion: 2' },

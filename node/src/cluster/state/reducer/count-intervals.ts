@@ -1,3 +1,4 @@
+import { maxLagSeconds, withConnectWaits } from '../../../load/measure/connect-waits.ts';
 import { groupBy } from '../../../lib/collections.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import {
@@ -39,12 +40,14 @@ export function countIntervals(run: Run, command: CountIntervals): RunOrRefusal 
   // Extend the series first, because merging changes the decoded measurements.
   const series = extendSeries(copySeries(run), run.plan, command.intervals, partsOf(command.intervals, added));
   const connections = countConnections(run.connections, command.intervals);
+  const connectWaits = withConnectWaits(run.connectWaits, command.intervals);
   return {
     ...run,
     agents: [...agents.values()],
     regions: mergeRegions(run.regions, added),
     ...series,
     ...(connections && { connections }),
+    ...(connectWaits && { connectWaits }),
   };
 }
 
@@ -104,9 +107,6 @@ function partsOf(intervals: readonly CountedInterval[], measured: Run['regions']
     intervals: isBySecond ? groups[index]! : intervals.filter(({ agent }) => agent.region === each.region),
   }));
 }
-
-/** If an agent reports a second later than this, its connections are missing from the sum for that second. */
-const maxLagSeconds = 120;
 
 /** Adds up the open connections of each second over the agents, and keeps the highest sum. */
 function countConnections(

@@ -99,10 +99,13 @@ export class UsageMeter {
       mostConnections: counts.mostConnections,
     };
     const shortages = Object.fromEntries((counts.shortages ?? []).map((name) => [name, 1]));
-    const { roundTripMs = Infinity } = counts;
+    const { roundTripMs = Infinity, waitedToConnect = 0, idleConnections = 0 } = counts;
+    const waits = Object.fromEntries(
+      Object.entries({ waitedToConnect, idleConnections }).filter(([, count]) => count > 0),
+    );
     const isShorter = roundTripMs < (before.roundTripMs ?? Infinity);
     const roundTrip = isShorter && { roundTripUs: Math.ceil(roundTripMs * 1_000) };
-    return { ...usage, ...shortages, ...roundTrip, ...this.#explainedByStall(usage, interval, since.nowMs) };
+    return { ...usage, ...shortages, ...roundTrip, ...waits, ...this.#explainedByStall(usage, interval, since.nowMs) };
   }
 
   #explainedByStall(usage: Usage, { measurements }: Omit<Interval, 'number'>, fromMs: number): StallUsage {

@@ -1,8 +1,9 @@
 import { messageOf } from '../../../lib/errors.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import { shortageReason } from '../../measure/shortages.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
-import { type ConnectionCounts, lateAboveMs } from '../../measure/usage.ts';
+import { type ConnectionCounts, type HostCounts, lateAboveMs } from '../../measure/usage.ts';
 import { systemLoop, WorkQueue, type EventLoop } from '../event-loop.ts';
 import type { Address } from './connect/addresses.ts';
 import type { OpenFailure } from './connect/failure-reason.ts';
@@ -19,7 +20,7 @@ import { httpLimits } from './limits.ts';
 import { systemNetwork, type Network } from './network.ts';
 import { Origins, type Origin, type OriginUse } from './origin.ts';
 import { phase } from './phase-clock.ts';
-import { openInAdvance } from './pool/open-in-advance.ts';
+import { openInAdvance, type AdvanceOptions } from './pool/open-in-advance.ts';
 import { ConnectionPool, type PoolOwner, type PoolSettings } from './pool/pool.ts';
 import type { Forecast } from './pool/reserve.ts';
 import { isIdempotent, toHttp1, type HttpRequest } from './request.ts';
@@ -113,9 +114,14 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     };
   }
 
-  /** Returns the fastest TCP handshake with the host of a URL. Infinity if there has been none. */
-  roundTripMs(url: string): number {
-    return this.#origins.roundTripMs(url);
+  /** Returns the figures for the host of a URL, and restarts its count of waits. */
+  takeHostCounts(url: string): HostCounts {
+    const origins = this.#origins.withHostOf(url);
+    const waitedToConnect = sumBy(origins, (origin) => origin.waitedToConnect);
+    for (const origin of origins) origin.waitedToConnect = 0;
+    const addresses = origins.flatMap(({ resolution }) => resolution.addresses?.all ?? []);
+    const idleConnections = sumBy(addresses, (address) => this.#pool.idleAt(address));
+    return { waitedToConnect, idleConnections, roundTripMs: Math.min(...origins.map((each) => each.roundTripMs)) };
   }
 
   /**
@@ -148,11 +154,11 @@ export class HttpClient implements PoolOwner, ExchangeObserver {
     origin: Origin,
     requests: number,
     untilMs: number,
-    onOpened?: () => void,
+    options: AdvanceOptions = {},
   ): Promise<number | null> {
     if (!this.#pool.isShared || requests === 0) return null;
     const parts = { pool: this.#pool, resolver: this.#resolver, connector: this.#connector, clock: this.#loop };
-    return openInAdvance({ ...parts, onOpened }, origin, requests, untilMs);
+    return openInAdvance({ ...parts, ...options }, origin, requests, untilMs);
   }
 
   /** See pool/reserve.ts. Call it before any connection opens. */

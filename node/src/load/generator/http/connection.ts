@@ -17,6 +17,8 @@ export interface Connection extends Linked<Connection> {
   readonly keepAliveMs: number;
   /** Whether it has served a request or has been idle, so that the server may be about to close it. */
   isReused: boolean;
+  /** Whether it has carried no request yet (pool/spare-rule.ts). */
+  readonly isSpare: boolean;
   /** Whether it can take another request now. */
   readonly hasRoom: boolean;
   /** Whether a request is under way. Only an HTTP/2 connection can be busy and have room. */
@@ -39,7 +41,7 @@ export interface ConnectionOwner {
 
 /**
  * Why a failed request may not have been processed by the target:
- * - `stale`: the connection had been open before the request, and no byte of the response had arrived.
+ * - `stale`: the connection had been open before the request, and the target closed it silently or with status 408.
  * - `refused`: the target did not process it, and said so with REFUSED_STREAM.
  * - `goneAway`: the target did not process it, and said so with GOAWAY.
  */

@@ -40,6 +40,8 @@ export class Origin {
   streamLimit: number | null = null;
   /** The fastest TCP handshake so far. A busy machine or a lost packet only ever adds to the true round trip. */
   roundTripMs = Infinity;
+  /** The requests whose connection the target left waiting, until the client takes the count. */
+  waitedToConnect = 0;
   resolution: Resolution = { addresses: null, error: null, lookedUpAtMs: 0, refreshMs: 0, expiresMs: 0 };
 
   /** Throws PLAN_INVALID if the scheme is neither http nor https. */
@@ -76,11 +78,10 @@ export class Origins {
     return [...this.#fixed.values()];
   }
 
-  /** Returns the shortest round trip to the host of a URL, on any port. Infinity if none has been measured. */
-  roundTripMs(url: string): number {
+  /** Returns the origins with the host of a URL, on any port. */
+  withHostOf(url: string): readonly Origin[] {
     const host = URL.canParse(url) ? hostOf(new URL(url)) : null;
-    const own = [...this.#fixed.values(), ...this.#dynamic.values()].filter((origin) => origin.host === host);
-    return Math.min(...own.map(({ roundTripMs }) => roundTripMs));
+    return [...this.#fixed.values(), ...this.#dynamic.values()].filter((origin) => origin.host === host);
   }
 
   /** `isDynamic` means that the URL comes from a variable. Such origins are unbounded, so the oldest are evicted. */

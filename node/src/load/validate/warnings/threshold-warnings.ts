@@ -81,7 +81,7 @@ function unmeasuredHandshakes(plan: Plan): readonly Warning[] {
     return warning(
       'threshold_without_connections',
       `metric:${metric}`,
-      `the threshold on ${metric} may pass with nothing to judge, because shared connections open before the start; set config.connections to perUser or perRequest`,
+      `the threshold on ${metric} may pass with nothing to judge, because shared connections can open before the start; set config.connections to perUser or perRequest`,
     );
   });
 }

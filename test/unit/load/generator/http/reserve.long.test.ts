@@ -77,10 +77,10 @@ describe('the reserve', () => {
     });
   });
 
-  it('stays open under a steady load, and times out when the load falls', () => {
-    forAll(between(2, 3), ({ site, rate }, idleTimeoutSecs) => {
+  it('is replaced only as it times out under a steady load, and times out when the load falls', () => {
+    forAll(between(2, 3), ({ site, rate, busy }, idleTimeoutSecs) => {
       const result = run(site, stages([rate, 3], [rate, 6], [10, '1ms'], [10, 6]), { pool: { idleTimeoutSecs } });
-      expect(openedIn(result, 5_000)).toBeLessThan(3);
+      expect(openedIn(result, 5_000, 5_000 + idleTimeoutSecs * 1_000)).toBeLessThan(0.55 * busy + 3);
       expect(openAt(result, 11_000 + idleTimeoutSecs * 1_000)).toBeLessThan(4);
       for (const { openedMs, requestsMs } of result.sockets) {
         const gapsMs = requestsMs.map((ms, at) => ms - (requestsMs[at - 1] ?? openedMs));
@@ -125,16 +125,35 @@ describe('the reserve', () => {
     expect(openAt(result, 3_000)).toBeLessThan(6);
   });
 
-  it('does not insist if the target refuses it, and fails no request', () => {
-    const result = run({ ...site, refuses: (atMs) => atMs > 6_000 }, stages([400, 6], [400, 4], [500, 1], [500, 5]));
-    expect([result.steps.failed, openedIn(result, 6_000)]).toEqual([0, 2]);
+  it.each(['status', 'reset', 'refusal', 'silence'] as const)(
+    'fails no request at a limit that is kept by %s',
+    (by) => {
+      const result = run({ responseMs: () => 100, limit: { connections: 80, by } }, stages([600, 10], [600, 20]));
+      expect([result.steps.failed, result.steps.resent]).toEqual([0, 0]);
+      expect(result.connections).toBeLessThan(105);
+    },
+  );
+
+  it.each<Partial<Site>>([
+    { limit: { connections: 10, by: 'refusal' } },
+    { limit: { connections: 10, by: 'silence' } },
+    { answer: (atMs) => ({ status: atMs > 3_900 && atMs < 4_000 ? 429 : 200 }) },
+  ])('is given up when the target seems full: %o', (full) => {
+    const result = run({ ...site, ...full }, stages([15, '1ms'], [15, 6], [1_000, '1ms'], [1_000, 1]));
+    expect(openedIn(result, 3_000, 4_000)).toBeGreaterThan(9);
+    expect([openAt(result, 4_200), openedIn(result, 4_200, 6_000)]).toEqual([1, 0]);
   });
 
-  it.each(['status', 'reset'] as const)('stops at the number of connections that a target allows, by %s', (by) => {
-    const result = run({ responseMs: () => 100, limit: { connections: 80, by } }, stages([600, 10], [600, 20]));
-    // A request that is reset is tried once more, on a new connection.
-    expect(result.connections).toBeLessThan(92);
-    expect(result.steps.failed).toBeLessThan(6);
+  it('does not exist at a rate that can connect on demand', () => {
+    const { sockets } = run({ responseMs: () => 300 }, stages([0, 4], [90, '1ms'], [90, 3]));
+    expect(sockets.filter(({ openedMs, requestsMs }) => openedMs < 4_000 || requestsMs.length === 0)).toEqual([]);
+  });
+
+  it('does not grow with the bursts of random arrivals', () => {
+    forAll(between(5, 8), ({ site, rate, busy }, seconds) => {
+      const result = run(site, { ...ramp(rate, seconds), arrivals: 'random' });
+      expect(result.connections).toBeLessThan(1.65 * busy + 25);
+    });
   });
 
   it('grows again after an outage', () => {
@@ -161,6 +180,17 @@ describe('the reserve', () => {
 });
 
 describe('when no connection is free', () => {
+  it.each([
+    ['idle', 10, [{ waited: 1, idle: 2 }]],
+    ['busy', 5_000, []],
+  ])('the result names a wait to connect only beside idle connections: %s', (_, responseMs, figures) => {
+    const site = { responseMs: () => responseMs, limit: { connections: 2, by: 'silence' } } as const;
+    const { findings = [] } = run(site, { model: 'concurrent', users: 3 }, { connections: 'perUser', duration: 3 }, [
+      { ...visit, steps: [{ request: { path: '/' }, thinkTime: '700ms' }] },
+    ]).report();
+    expect(findings.filter(({ code }) => code === 'waited_to_connect').map((each) => each.figures)).toEqual(figures);
+  });
+
   it('a pause of the generator causes no burst of handshakes, and stays in the response time', () => {
     const check = ({ site, rate, responseMs }: Case, pauseMs: number): void => {
       const pause = { of: 'generator', fromMs: 5_500, toMs: 5_500 + pauseMs } as const;

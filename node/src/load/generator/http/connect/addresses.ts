@@ -6,7 +6,7 @@ export interface AddressUse {
   /** The requests that left their connection free for another, and how long they had occupied it in all. */
   freed: number;
   busyMs: number;
-  /** The connections that closed with the failure of their first request. */
+  /** The signs that the target is short of connections: it refused one, closed it early or left it waiting. */
   rejected: number;
 }
 
@@ -20,6 +20,8 @@ export class Address {
   connections = 0;
   /** The number of connections that are being opened. */
   opening = 0;
+  /** When the latest connection was established. */
+  acceptedAtMs = -Infinity;
   readonly use: AddressUse = { sent: 0, freed: 0, busyMs: 0, rejected: 0 };
 
   constructor(address: string, port: number) {

@@ -12,7 +12,8 @@ import type { Exchange } from '../exchange.ts';
 import { httpLimits } from '../limits.ts';
 import type { Origin } from '../origin.ts';
 import { phase } from '../phase-clock.ts';
-import { joinedBodyOf, toHttp1, writeStreamed, type StreamedBody } from '../request.ts';
+import { evictedWithinMs, isRejection } from '../pool/spare-rule.ts';
+import { isIdempotent, joinedBodyOf, toHttp1, writeStreamed, type StreamedBody } from '../request.ts';
 import { ResponseParser } from './parser.ts';
 
 /** A socket that serves one exchange at a time. */
@@ -22,6 +23,7 @@ export class Http1Connection implements Connection {
   idleUntilMs = 0;
   keepAliveMs = Infinity;
   isReused = false;
+  isSpare = true;
   previous: Connection | null = null;
   next: Connection | null = null;
   readonly #socket: Socket;
@@ -29,6 +31,7 @@ export class Http1Connection implements Connection {
   readonly #owner: ConnectionOwner;
   readonly #observer: ExchangeObserver;
   readonly #proxy: HttpProxy | null;
+  readonly #openedAtMs: number;
   #exchange: Exchange | null = null;
   /** Null unless a response is being read. The observer takes it with the response. */
   #parser: ResponseParser | null = null;
@@ -53,6 +56,7 @@ export class Http1Connection implements Connection {
     this.#owner = owner;
     this.#observer = observer;
     this.#proxy = proxy;
+    this.#openedAtMs = clock.nowMs();
     let failure: Error | null = null;
     socket.on('error', (error) => (failure = error));
     socket.on('end', () => this.#ended(null));
@@ -72,6 +76,7 @@ export class Http1Connection implements Connection {
     const bytes = this.#proxy === null ? toHttp1(request) : this.#proxy.encode(request);
     this.#exchange = exchange;
     this.#sentAtMs = nowMs;
+    this.isSpare = false;
     this.address.use.sent++;
     exchange.connection = this;
     this.#isAbandoned = false;
@@ -120,7 +125,7 @@ export class Http1Connection implements Connection {
     const parser = this.#parser;
     const exchange = this.#exchange;
     // If the server sends data without a request, the next response cannot be trusted.
-    if (parser === null) this.destroy();
+    if (parser === null) this.#ended(null);
     else if (exchange === null) this.#discard(parser, bytes, length);
     else if (exchange.bytesReceived === 0 && isHttp2Frame(bytes, length))
       this.#fail('protocol_error', onlyHttp2(this.origin));
@@ -150,7 +155,7 @@ export class Http1Connection implements Connection {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#cancelLinger?.();
-    if (this.#sentAtMs > 0 && !this.#hasServed) this.address.use.rejected++;
+    if (!this.isSpare && !this.#hasServed) this.address.use.rejected++;
     this.#detach();
     this.#socket.destroy();
     this.#owner.onClosed(this);
@@ -208,6 +213,9 @@ export class Http1Connection implements Connection {
     const parser = this.#parser!;
     if (this.#proxy !== null && parser.status === 407)
       return this.#fail('connect_error', this.#proxy.authenticationProblem);
+    // The target gave up on the idle connection just as the request was on its way (RFC 9110, section 15.5.9).
+    if (parser.status === 408 && !parser.framing.persistent && this.isReused && isIdempotent(exchange.request!))
+      return this.#fail('reset_error', 'status 408', true);
     this.#detach();
     this.#observer.onCompleted(exchange, parser);
     this.#free(isClean, exchange, exchange.answeredAtMs);
@@ -216,6 +224,7 @@ export class Http1Connection implements Connection {
   #free(isClean: boolean, exchange: Exchange | null, nowMs: number): void {
     const { keepAliveMs, persistent, status } = this.#parser!.framing;
     this.#hasServed ||= persistent || status < 400;
+    if (isRejection(status)) this.address.use.rejected++;
     this.#parser = null;
     this.keepAliveMs = keepAliveMs;
     // If a target responds before it has read a large request, the next request would wait behind the unsent rest. A
@@ -259,10 +268,11 @@ export class Http1Connection implements Connection {
     this.#parser = null;
   }
 
-  /** Handles the 'end' event of the socket, for which `failure` is null, and its 'close' event. */
+  /** Handles a connection that the target has ended. `failure` is null unless the socket had an error. */
   #ended(failure: Error | null): void {
     if (this.#isClosed) return;
     const exchange = this.#exchange;
+    if (this.isSpare && this.#clock.nowMs() - this.#openedAtMs < evictedWithinMs) this.address.use.rejected++;
     if (exchange === null) return this.destroy();
     if (failure === null && this.#parser!.finish()) return this.#complete(exchange, false);
     if (isTlsFailure(failure)) return this.#fail('tls_error', tlsFailureReason(failure, this.origin));
@@ -270,10 +280,10 @@ export class Http1Connection implements Connection {
     this.#fail('reset_error', isFirst ? closedAfterHandshake(this.origin) : codeOf(failure));
   }
 
-  #fail(category: ErrorCategory, reason: string): void {
+  #fail(category: ErrorCategory, reason: string, isUnanswered = this.#exchange!.bytesReceived === 0): void {
     const exchange = this.#exchange!;
     this.destroy();
-    const isStale = category === 'reset_error' && this.isReused && exchange.bytesReceived === 0;
+    const isStale = category === 'reset_error' && this.isReused && isUnanswered;
     this.#observer.onFailed(exchange, category, reason, isStale ? 'stale' : null);
   }
 }

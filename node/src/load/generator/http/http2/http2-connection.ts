@@ -32,6 +32,7 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
   readonly session: Session<Http2Stream>;
   idleUntilMs = 0;
   isReused = false;
+  isSpare = true;
   previous: Connection | null = null;
   next: Connection | null = null;
   #streamLimit: number;
@@ -77,6 +78,7 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
   }
 
   send(exchange: Exchange, nowMs: number): void {
+    this.isSpare = false;
     const { id } = new Http2Stream(this, exchange, nowMs);
     if (id >= retiringStreamId) this.retire();
     // A write costs more than all the rest of a request, so the requests of a busy connection share one.

@@ -4,7 +4,7 @@ import type { EventLoop } from '../../event-loop.ts';
 const targetUse = 0.9;
 /** The cost of a TLS connection until it has been measured. A plain one costs an eighth. */
 const assumedCostMs = 1.5;
-const plainWeight = 1 / 8;
+export const plainWeight = 1 / 8;
 /** Even a generator without any time to spare opens 50 connections a second. */
 const maxCostMs = 20;
 /** The work that may start at once after a pause. */

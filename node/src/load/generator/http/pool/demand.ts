@@ -37,6 +37,9 @@ export class Demand implements Linked<Demand> {
 export interface Attempt {
   readonly demands: Demand[];
   readonly dial: Dial;
+  readonly startedMs: number;
+  /** Whether its requests have been counted as waiting to connect. */
+  isOverdue: boolean;
   /** After this time, no demand joins the attempt, and it is aborted as soon as no request waits for it. */
   readonly endsMs: number;
 }

@@ -7,18 +7,42 @@ import type { Origin } from '../origin.ts';
 /** Connections that opened together expire together, and closing a thousand at once would delay the load. */
 const closedAtOnce = 8;
 
-class IdleList extends LinkedList<Connection> {
-  /** Connections to use before the newest one, from the last to the first. */
-  toRefresh: Connection[] = [];
+/** The idle connections to one address. Both lists have the oldest first. */
+class Idle {
+  readonly used = new LinkedList<Connection>();
+  readonly spares = new LinkedList<Connection>();
+  /** Spare connections close until only this many are left. */
+  keptSpares = Infinity;
+
+  get length(): number {
+    return this.used.length + this.spares.length;
+  }
+
+  get first(): Connection | null {
+    return this.used.first ?? this.spares.first;
+  }
+
+  listOf({ isSpare }: Connection): LinkedList<Connection> {
+    return isSpare ? this.spares : this.used;
+  }
+
+  nextToClose(nowMs: number): Connection | null {
+    const { used, spares } = this;
+    if (spares.length > this.keptSpares) return spares.last;
+    this.keptSpares = Infinity;
+    if (used.first !== null && used.first.idleUntilMs <= nowMs) return used.first;
+    return spares.first !== null && spares.first.idleUntilMs <= nowMs ? spares.first : null;
+  }
 }
 
 /**
- * Idle connections by address, oldest first. The newest is used first, so that connections that the load no longer
- * needs time out. The owner must call `remove` for each connection that closes.
+ * Idle connections by address. The one that was used last is taken first, so that connections that the load no longer
+ * needs time out. Spare ones come after all others, oldest first, because a target with a limit has accepted the oldest.
+ * The owner must call `remove` for each connection that closes.
  */
 export class IdlePool {
   readonly #settings: Plan['pool'];
-  readonly #byAddress = new Map<Address, IdleList>();
+  readonly #byAddress = new Map<Address, Idle>();
 
   constructor(settings: Plan['pool']) {
     this.#settings = settings;
@@ -28,24 +52,23 @@ export class IdlePool {
   take(address: Address, nowMs: number): Connection | null {
     const idle = this.#byAddress.get(address);
     if (idle === undefined) return null;
-    let connection = idle.toRefresh.pop() ?? idle.last;
-    if (connection !== null && connection.idleUntilMs <= nowMs) connection = idle.last;
-    if (connection === null || connection.idleUntilMs <= nowMs) return null;
-    idle.remove(connection);
+    let connection = idle.used.last;
+    if (connection === null || connection.idleUntilMs <= nowMs) connection = idle.spares.first;
+    while (connection !== null && connection.idleUntilMs <= nowMs) connection = connection.next;
+    if (connection === null) return null;
+    idle.listOf(connection).remove(connection);
     connection.idleUntilMs = 0;
     return connection;
   }
 
-  /**
-   * Gives the next requests to the idle connections of an address, oldest first, so that neither side closes them. The
-   * `surplus` oldest ones are left to time out.
-   */
-  refresh(address: Address, surplus: number): void {
+  countAt(address: Address): number {
+    return this.#byAddress.get(address)?.length ?? 0;
+  }
+
+  /** Makes `expire` close up to `count` spare connections to the address, newest first. */
+  closeSpares(address: Address, count: number): void {
     const idle = this.#byAddress.get(address);
-    if (idle === undefined) return;
-    idle.toRefresh = [];
-    for (let each = idle.last; each !== null && idle.toRefresh.length < idle.length - surplus; each = each.previous)
-      idle.toRefresh.push(each);
+    if (idle !== undefined) idle.keptSpares = Math.min(idle.keptSpares, Math.max(0, idle.spares.length - count));
   }
 
   /**
@@ -57,10 +80,10 @@ export class IdlePool {
     const { address, keepAliveMs } = connection;
     const idleMs = Math.min(this.#settings.idleTimeoutMs, usableMs(keepAliveMs));
     let idle = this.#byAddress.get(address);
-    if (idle === undefined) this.#byAddress.set(address, (idle = new IdleList()));
+    if (idle === undefined) this.#byAddress.set(address, (idle = new Idle()));
     if (idleMs <= 0 || idle.length >= this.#settings.maxIdlePerHost) return false;
     connection.idleUntilMs = nowMs + idleMs;
-    idle.append(connection);
+    idle.listOf(connection).append(connection);
     return true;
   }
 
@@ -68,14 +91,17 @@ export class IdlePool {
   remove(connection: Connection): void {
     if (connection.idleUntilMs === 0) return;
     connection.idleUntilMs = 0;
-    this.#byAddress.get(connection.address)!.remove(connection);
+    this.#byAddress.get(connection.address)!.listOf(connection).remove(connection);
   }
 
-  /** Closes some of the connections that have been idle for longer than the plan or the server allows. */
+  /** Closes some of the connections that are given up, or idle for longer than the plan or the server allows. */
   expire(nowMs: number): void {
     for (const [address, idle] of this.#byAddress) {
-      for (let left = closedAtOnce; left > 0 && idle.first !== null && idle.first.idleUntilMs <= nowMs; left--)
-        idle.first.destroy();
+      for (let left = closedAtOnce; left > 0; left--) {
+        const connection = idle.nextToClose(nowMs);
+        if (connection === null) break;
+        connection.destroy();
+      }
       if (idle.length === 0) this.#byAddress.delete(address);
     }
   }
@@ -89,7 +115,7 @@ export class IdlePool {
     for (const idle of this.#byAddress.values()) this.#close(idle);
   }
 
-  #close(idle: LinkedList<Connection>): void {
+  #close(idle: Idle): void {
     while (idle.first !== null) idle.first.destroy();
   }
 }

@@ -1,12 +1,14 @@
 import type { Shortage } from '../../../measure/shortages.ts';
 import type { EventLoop } from '../../event-loop.ts';
 import { Queue } from '../../queue.ts';
+import type { Address } from '../connect/addresses.ts';
 import type { OpenFailure } from '../connect/failure-reason.ts';
 import type { Connection, ConnectionOwner } from '../connection.ts';
 import type { Connector } from '../connector.ts';
 import type { Exchange } from '../exchange.ts';
 import { phase } from '../phase-clock.ts';
 import { ConnectPacer } from './connect-pacer.ts';
+import { ConnectWatch } from './connect-watch.ts';
 import type { Attempt, Demand } from './demand.ts';
 
 /** What the opener needs from its pool. */
@@ -41,6 +43,7 @@ export class ConnectionOpener {
   readonly #loop: EventLoop;
   readonly #limits: { readonly maxConnections: number; readonly timeoutMs: number };
   readonly #pacer: ConnectPacer;
+  readonly #watch = new ConnectWatch();
   /** Demands that wait until a connection may be opened. A demand that gets a connection meanwhile is skipped. */
   readonly #queue = new Queue<Demand>();
   /** Oldest first. */
@@ -124,9 +127,16 @@ export class ConnectionOpener {
     if (!isAwaited(attempt)) this.#abort(attempt);
   }
 
+  /** Aborts the attempts to an address that no request is waiting for. */
+  abortSpares(address: Address): void {
+    for (const attempt of this.#attempts)
+      if (attempt.demands[0]!.address === address && !isAwaited(attempt)) this.#abort(attempt);
+  }
+
   /** Aborts the attempts that have timed out and that no request is waiting for. */
   expire(nowMs: number): void {
     if (this.#attempts.size === 0) return;
+    this.#watch.check(this.#attempts, nowMs);
     for (const attempt of this.#attempts) {
       if (attempt.endsMs > nowMs) break;
       if (!isAwaited(attempt)) this.#abort(attempt);
@@ -223,6 +233,8 @@ export class ConnectionOpener {
     if (!demand.isSpare) this.#pacer.started(origin.secure, this.#isPaced(demand));
     const attempt: Attempt = {
       demands: [demand],
+      startedMs: nowMs,
+      isOverdue: false,
       endsMs: nowMs + this.#limits.timeoutMs,
       dial: this.#connector.open(origin, address, this.#owner, {
         onOpened: (connection) => this.#onOpened(attempt, connection),
@@ -237,6 +249,7 @@ export class ConnectionOpener {
   #onOpened(attempt: Attempt, connection: Connection): void {
     this.opened++;
     connection.address.connections++;
+    connection.address.acceptedAtMs = this.#loop.nowMs();
     this.#mostOpen = Math.max(this.#mostOpen, ++this.#open);
     if (!this.#end(attempt)) return connection.destroy();
     this.#owner.onOpened(connection, attempt.demands);
@@ -245,7 +258,9 @@ export class ConnectionOpener {
 
   #onFailed(attempt: Attempt, failure: OpenFailure): void {
     if (!this.#end(attempt)) return;
-    if (failure.shortage !== undefined && !attempt.demands[0]!.isSpare) this.#noteShortage(failure.shortage);
+    const { address, isSpare } = attempt.demands[0]!;
+    if (failure.shortage === undefined) address.use.rejected++;
+    else if (!isSpare) this.#noteShortage(failure.shortage);
     for (const demand of attempt.demands) {
       if (demand.exchange === null) demand.settle?.(null);
       else if (failure.category === 'local_error' && canWait(demand)) {

@@ -97,7 +97,7 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
   /** Plain connections are cheap, and HTTP/2 needs few. */
   needsReserve(origin: Origin): boolean {
     const isHttp1 = origin.use === null && this.#connector.streamLimitOf(origin) === 1;
-    return this.forecast !== null && origin.secure && isHttp1 && !this.#connector.lacksCertificates(origin);
+    return origin.secure && isHttp1 && !this.#connector.lacksCertificates(origin);
   }
 
   get mayOpenSpare(): boolean {
@@ -118,6 +118,14 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
     demand.settle = (connection) =>
       connection === null ? onFailed() : this.release(connection, null, this.#loop.nowMs());
     this.opener.open(demand, this.#loop.nowMs());
+  }
+
+  abortSpares(address: Address): void {
+    this.opener.abortSpares(address);
+  }
+
+  idleAt(address: Address): number {
+    return this.#idle.countAt(address);
   }
 
   /** Opens a connection that no request needs yet. `settle` gets it, or null. Pass it to `release` to keep it. */
@@ -175,7 +183,7 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
 
   onOpened(connection: Connection, demands: readonly Demand[]): void {
     this.#lifetimes?.add(connection);
-    this.#reserve.watch(connection.origin, connection.address);
+    if (this.forecast !== null) this.#reserve.watch(connection.origin, connection.address);
     const { settle } = demands[0]!;
     if (settle !== null) return settle(connection);
     let user: UserConnections | null = null;

@@ -3,14 +3,15 @@ import type { EventLoop } from '../../event-loop.ts';
 import type { Address, AddressUse } from '../connect/addresses.ts';
 import type { Origin } from '../origin.ts';
 import type { IdlePool } from './idle-pool.ts';
+import { needsSpares } from './spare-rule.ts';
 
-/** What the plan asks of this generator within the next seconds. */
+/** What the plan asks of this generator within the next seconds. Null before the start. */
 export type Forecast = (seconds: number) => {
   /** By how many requests a second the load of each origin will exceed that of the last second. */
   readonly rises: ReadonlyMap<Origin, number>;
   /** How many iterations can be in flight. */
   readonly maxInFlight: number;
-};
+} | null;
 
 /** What the reserve needs from its pool. */
 export interface ReserveOwner {
@@ -21,9 +22,12 @@ export interface ReserveOwner {
   waitingFor(address: Address): number;
   /** Opens a connection, and makes it available to requests. */
   openSpare(origin: Origin, address: Address, onFailed: () => void): void;
+  abortSpares(address: Address): void;
 }
 
 const reviewsPerSecond = 4;
+/** How soon the reserve notices a rejection. Each check visits every address. */
+const checkEveryMs = 10;
 const aheadSeconds = 3;
 /** The reserve has a connection for each request of this much time, but at most `reserveShare` of the busy ones. */
 export const bridgedMs = 50;
@@ -36,6 +40,8 @@ export const handshakeMs = 3;
 /** Even a generator that is never idle opens a spare connection this often. */
 const maxGapMs = 25;
 const retryAfterMs = 5_000;
+/** Spare connections open for an assumed response time. They close if the pool proves this many times too large. */
+const maxSurplusFactor = 8;
 
 /** The connections that one address needs. */
 class Need {
@@ -47,14 +53,18 @@ class Need {
   perMs = 0;
   /** Whether the latest requests left no connection free, because the target closes them or has stalled. */
   freesNone = false;
-  /** How many connections were open when the target last rejected one. It may allow no more, until the load shows that it does. */
+  /** How many connections were open when the target seemed full. There is no reserve until the load has used more. */
   ceiling = Infinity;
+  /** The address's count of rejections when it was last seen. */
+  rejected: number;
+  hasReserve = false;
   wanted = 0;
   /** How many spare connections may still open before the next review, even if the target closes them at once. */
   missing = 0;
   pausedUntilMs = -Infinity;
 
-  constructor(origin: Origin) {
+  constructor(origin: Origin, { use }: Address) {
+    this.rejected = use.rejected;
     this.origin = origin;
   }
 
@@ -62,8 +72,7 @@ class Need {
     const { history } = this;
     if (history.push({ ...use, atMs: nowMs }) > reviewsPerSecond + 1) history.shift();
     const first = history[0]!;
-    if (use.rejected > first.rejected) this.ceiling = connections;
-    else if (connections > this.ceiling) this.ceiling = Infinity;
+    if (use.rejected === first.rejected && connections > this.ceiling) this.ceiling = Infinity;
     this.perMs = (use.freed - first.freed) / Math.max(1_000, nowMs - first.atMs);
     if (use.sent > (use.freed === 0 ? 0 : first.sent) || this.perMs > 0) this.freesNone = this.perMs === 0;
     // The lowest mean, because a stall that has ended says nothing about the next seconds.
@@ -88,6 +97,7 @@ export class Reserve {
   readonly #short = new Set<Address>();
   #isFilling = false;
   #nextReviewMs = -Infinity;
+  #nextCheckMs = -Infinity;
   #lastOpened = { atMs: -Infinity, idleMs: 0 };
 
   constructor(settings: Plan['pool'], owner: ReserveOwner, idle: IdlePool, loop: EventLoop) {
@@ -97,14 +107,14 @@ export class Reserve {
     this.#loop = loop;
   }
 
-  /** Begins to watch an address, if it is of the kind that needs a reserve. */
   watch(origin: Origin, address: Address): void {
-    if (!this.#needs.has(address) && this.#owner.needsReserve(origin)) this.#needs.set(address, new Need(origin));
+    if (!this.#needs.has(address)) this.#needs.set(address, new Need(origin, address));
   }
 
-  /** Returns the requests per millisecond that an address has served in the last second, or 0 if it is not watched. */
+  /** Returns the requests per millisecond that an address has served in the last second, or 0 if it has no reserve. */
   rateOf(address: Address): number {
-    return this.#needs.get(address)?.perMs ?? 0;
+    const need = this.#needs.get(address);
+    return need?.hasReserve === true ? need.perMs : 0;
   }
 
   /** Adds connections at the reserve's pace, for as long as requests wait for the address. */
@@ -115,7 +125,23 @@ export class Reserve {
   /** Call it every few milliseconds. */
   maintain(nowMs: number, forecast: Forecast): void {
     if (nowMs >= this.#nextReviewMs) this.#review(nowMs, forecast);
+    if (nowMs >= this.#nextCheckMs) this.#giveWay(nowMs);
     if (!this.#isFilling) this.#fill();
+  }
+
+  /** Gives up the spare connections to each address that has begun to seem full. */
+  #giveWay(nowMs: number): void {
+    this.#nextCheckMs = nowMs + checkEveryMs;
+    for (const [address, need] of this.#needs) {
+      if (address.use.rejected === need.rejected) continue;
+      need.rejected = address.use.rejected;
+      // open-in-advance.ts has already dealt with the rejections before the start.
+      if (need.ceiling < Infinity || (need.history.length === 0 && address.use.sent === 0)) continue;
+      need.ceiling = address.connections;
+      need.missing = 0;
+      this.#owner.abortSpares(address);
+      this.#idle.closeSpares(address, Infinity);
+    }
   }
 
   /** Opens at most one connection, and comes back by a timer, because the engine sleeps while the load is low. */
@@ -131,7 +157,6 @@ export class Reserve {
       this.#short.delete(address);
       const need = this.#needs.get(address);
       if (need === undefined || nowMs < Math.max(need.pausedUntilMs, address.refusedUntilMs)) continue;
-      if (address.use.rejected !== need.history.at(-1)?.rejected) need.missing = 0;
       const isShort = need.missing > 0 && address.connections + address.opening < need.wanted;
       if (!isShort && this.#owner.waitingFor(address) <= address.opening) continue;
       this.#lastOpened = { atMs: nowMs, idleMs };
@@ -150,7 +175,9 @@ export class Reserve {
     const { idleTimeoutMs, maxIdlePerHost, maxLifetimeMs = Infinity } = this.#settings;
     // A connection that would close before its load comes is of no use.
     const seconds = Math.floor(Math.min(aheadSeconds, idleTimeoutMs / 1_000, maxLifetimeMs / 2_000));
-    const { rises, maxInFlight } = forecast(seconds);
+    const outlook = forecast(seconds);
+    if (outlook === null) return;
+    const { rises, maxInFlight } = outlook;
     const risesPerMs = new Map<Address, number>();
     for (const [origin, rise] of rises) {
       const { addresses } = origin.resolution;
@@ -167,11 +194,16 @@ export class Reserve {
       const needed = busy + risePerMs * Math.min(need.responseMs, maxRiseResponseMs);
       const reserve = Math.min(needed * reserveShare, (need.perMs + risePerMs) * bridgedMs);
       // The number of idle connections swings, and each one above the plan's limit would be closed.
-      const wanted = Math.floor(Math.min(needed + reserve, busy + maxIdlePerHost / 2, maxInFlight, need.ceiling));
-      need.wanted = need.freesNone ? 0 : wanted;
+      const wanted = Math.floor(Math.min(needed + reserve, busy + maxIdlePerHost / 2, maxInFlight));
+      need.hasReserve = this.#owner.needsReserve(need.origin) && needsSpares(need.origin, need.perMs + risePerMs);
+      need.wanted = need.hasReserve && !need.freesNone && need.ceiling === Infinity ? wanted : 0;
       need.missing = need.wanted - address.connections - address.opening;
       if (need.missing > 0) this.#short.add(address);
-      this.#idle.refresh(address, address.connections - wanted);
+      // Until the target has freed a connection, the busy ones may be waiting behind a spare one.
+      const inUse =
+        address.use.sent > 0 && address.use.freed === 0 ? 0 : address.connections - this.#idle.countAt(address);
+      const surplus = address.connections - Math.ceil(maxSurplusFactor * Math.max(needed, inUse));
+      if (surplus > 0 && need.history.length > 1) this.#idle.closeSpares(address, surplus);
     }
   }
 }
