@@ -28,14 +28,15 @@ export interface Surroundings {
   readonly nowMs: () => number;
 }
 
-const plainIntervalMs = 5_000;
+/** The gap between two plain lines is this share of the run time so far. CI services end a job that is silent for long. */
+const plainPace = { share: 1 / 6, minMs: 5_000, maxMs: 120_000 };
 const redrawIntervalMs = 1_000;
 /** Older `/live` figures would mislead, so they are not shown. A hanging node delays them by less than this. */
 const maxLiveLagMs = 5_000;
 
 /**
  * Shows live progress on stderr. On a terminal, it draws a view in place; in a pipe, in CI or on a dumb terminal, it
- * adds a line every five seconds. With `json`, only the messages of `say` appear, and with `quiet`, nothing does.
+ * adds lines, less often as the run goes on. With `json`, only the messages of `say` appear, and with `quiet`, nothing does.
  */
 export function progressLine(
   { quiet = false, json = false }: { quiet?: boolean; json?: boolean },
@@ -116,7 +117,8 @@ function plainLines({ stream, nowMs }: Surroundings): ProgressLine {
       const fresh = hasStarted(progress) && !hasEnded(progress) ? ifFresh(live?.() ?? null, progress) : null;
       const warnings = fresh === null ? [] : warningsOf(progress, fresh);
       const situation = [progress.state, alarmText(progress) !== null, ...warnings.map(({ what }) => what)].join('\n');
-      if (situation === last.situation && nowMs() - last.atMs < plainIntervalMs) return;
+      const gapMs = Math.min(Math.max(progress.elapsedMs * plainPace.share, plainPace.minMs), plainPace.maxMs);
+      if (situation === last.situation && nowMs() - last.atMs < gapMs) return;
       last = { situation, atMs: nowMs() };
       stream.write(`${[describeProgress(progress), ...warnings.map(({ text }) => visibleText(text))].join(' | ')}\n`);
     },

@@ -39,6 +39,15 @@ describe('the plain line', () => {
     expect(written[2]).toContain('| waiting for 2 iterations in flight |');
   });
 
+  it('appears less often as a run goes on, but at least every two minutes', () => {
+    const { line, written, clock } = start(false);
+    for (; clock.ms < 3_600_000; clock.ms += 1_000) line.show(progress({ elapsedMs: clock.ms }));
+    expect(written.length).toBeLessThan(55);
+    written.length = 0;
+    for (; clock.ms < 7_200_000; clock.ms += 1_000) line.show(progress({ elapsedMs: clock.ms }));
+    expect(written).toHaveLength(30);
+  });
+
   it('appears at once when the target falls silent, and when it answers again', () => {
     const { line, written } = start(false);
     for (const silentMs of [0, 0, 1_000, 2_000, 0])
