@@ -6,7 +6,7 @@ import type { PlanOverrides } from '../../load/editing.ts';
 import { pathProblem } from '../../load/plan/values/addresses.ts';
 import { parseCustomHeaders } from '../../load/plan/values/headers.ts';
 import { boolean, type Environment, SettingsError } from '../../settings/fields.ts';
-import { isAskedFor, type testVariables } from '../../settings/unsupported.ts';
+import { isAskedFor, testVariables } from '../../settings/unsupported.ts';
 import { isUrl, type RequestOptions } from './request-options.ts';
 
 /** The test that the variables of rust_loadtest describe (docs/reference/from-env.md). */
@@ -58,6 +58,9 @@ const ignored = {
   SELF_DESTRUCT_CMD: 'run that command when tutti has exited',
 };
 
+const isQuoted = (text = ''): boolean => /^(?:(["']).*\1|[‘“].*[’”])$/s.test(text.trim());
+const quotesAdvice = 'the quotes around it are part of its value; remove them, since docker run --env-file does not';
+
 /** Reads the test. The options take precedence. Throws SETTINGS_INVALID with every problem at once. */
 export function readEnvTest(environment: Environment, options: PlanOverrides & RequestOptions): EnvTest {
   const variables = new Variables(environment);
@@ -81,7 +84,14 @@ export function readEnvTest(environment: Environment, options: PlanOverrides & R
   if (!variables.isOn('TCP_NODELAY', true)) warnings.push('TCP_NODELAY is ignored; tutti always sends without delay');
   for (const [name, why] of Object.entries(ignored))
     if (isAskedFor(environment[name])) warnings.push(`${name} is ignored; ${why}`);
-  if (problems.length > 0) throw new SettingsError(problems, 'docs/reference/from-env.md lists the variables');
+  // A quoted payload is sent as it is, because it may be meant so. Quotes replace any other reason for a refusal.
+  const quoted = testVariables.filter((name) => isQuoted(environment[name]));
+  for (const name of quoted) warnings.push(`${name}: ${quotesAdvice}`);
+  const causes = problems.map((problem) => {
+    const name = quoted.find((each) => problem.startsWith(`${each}:`));
+    return name === undefined ? problem : `${name}: ${quotesAdvice}`;
+  });
+  if (causes.length > 0) throw new SettingsError(causes, 'docs/reference/from-env.md lists the variables');
   const metadata = { tenant: variables.text('TENANT', 'metadata.tenant') };
   return { url, requestOptions, metadata, config, load, origins, warnings };
 }
@@ -190,6 +200,7 @@ class Variables {
     const entries = Object.entries(keys).map(([key, [name, fallback]]): [string, Value] => {
       const text = this.text(name, `${path}.${key}`)?.trim();
       if (text === undefined) return [key, fallback];
+      if (isQuoted(text)) this.problems.push(`${name}: ${quotesAdvice}`);
       return [key, text !== '' && Number.isFinite(Number(text)) ? Number(text) : text];
     });
     return Object.fromEntries(entries);

@@ -1,17 +1,10 @@
 import { builtinVariables } from '../../load/plan/template/template.ts';
 import { getOrAdd } from '../../lib/collections.ts';
+import { wordsOf } from '../../lib/text/words.ts';
 
-/** Splits a name such as `X-CSRFToken` or `order_id` into words in lower case. */
-export function wordsOf(name: string): readonly string[] {
-  const withoutAccents = name.normalize('NFD').replace(/\p{M}/gu, '');
-  return (withoutAccents.match(/[A-Z]+(?![a-z])\d*|[A-Z]?[a-z]+\d*|\d+/g) ?? []).map((word) => word.toLowerCase());
-}
+export { looksRandom, spaced, wordsOf } from '../../lib/text/words.ts';
 
 export const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/(?<=ss|x|sh)es$|(?<![su])s$/, '');
-
-/** Returns whether a value looks random: it has no spaces, and has digits or is long with several capitals. */
-export const looksRandom = (value: string): boolean =>
-  value.length >= 8 && !/\s/.test(value) && (/\d/.test(value) || /^(?=.*[A-Z].*[A-Z].*[A-Z]).{20,}$/.test(value));
 
 /** Names that mean something else in a template or an expression. */
 const celWords = 'as break const continue else false for function if import in let loop namespace null package return';
@@ -53,6 +46,3 @@ export class Names {
     return name;
   }
 }
-
-/** Returns the words of a name, separated by spaces: `order id` for `orderId`. */
-export const spaced = (name: string): string => wordsOf(name).join(' ');

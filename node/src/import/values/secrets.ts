@@ -1,7 +1,7 @@
-import { credentialField, credentialHeader } from '../../load/secrets/traffic-mask.ts';
+import { credentialHeader } from '../../load/secrets/traffic-mask.ts';
 import { getOrAdd } from '../../lib/collections.ts';
 import { inSubprotocol, mapValues, type Place, type Request } from '../http/request.ts';
-import { looksRandom, Names, spaced, wordsOf } from '../text/names.ts';
+import { looksRandom, Names, wordsOf } from '../text/names.ts';
 import {
   escapeRegex,
   expressionOf,
@@ -15,22 +15,20 @@ import {
   substitute,
 } from '../text/templates.ts';
 import { keyIn } from './subprotocols.ts';
+import { aboutSecret, isLongAndRandom, isSecret, jsonWebToken } from '../../load/secrets/secret-fields.ts';
 
-// These patterns are for the words of a name, in lower case and separated by spaces.
-const passwordName = /pass ?(?:wo?r?d|phrase|code)|\b(?:pass|pwd?|pin|cvv|cvc)\d*$|\bsecret\b|secret$/;
-/** The password of an account. Unlike `passwordName`, this excludes a PIN or a client's secret. */
-const accountPasswordName =
-  /^(?:(?:new|old|current|confirm|repeat|re|user) )?(?:pass ?(?:wo?r?d)?|pwd)\d?(?: (?:confirm\w*|repeat|again))?$/;
-const tokenName =
-  /csrf|xsrf|signature|jwt|sessid|assertion|saml response|(?:access|private|app) ?key|\b(?:auth|sid|bearer)$|^(?:sig|sign|otp)$/;
-/** These names mark a secret only if the value is long and random. A discount code, for example, is short. */
-const ambiguousName = /^(?:code|cookie|appid|ticket)$|(?<!api |access |private |app |secret |idempotency )\bkey$/;
-/** Fields such as `token_type` and `passwordUrl` describe a secret, but do not hold one. */
-const aboutSecret = /(?:type|url|uri|method|mode|name|hint|expires|length)$/i;
+export {
+  isAccountPasswordName,
+  isCredentialName,
+  isPasswordName,
+  isSecret,
+  jsonWebToken,
+  mayNameSecret,
+} from '../../load/secrets/secret-fields.ts';
+
 /** In a path, a token follows a segment such as these. */
 const beforeToken = /token|reset|verif|confirm|invit|^keys?$/i;
 
-export const jsonWebToken = /eyJ[\w-]+\.[\w-]+\.[\w-]*/g;
 /** Match a name and its value in a text. The value is in a lookahead, because it may contain further pairs. */
 const namedValues = [
   // <wsse:Password Type="text">value</wsse:Password>
@@ -41,28 +39,7 @@ const namedValues = [
   /(?<![\w.$-])(?<name>[\w.-]{1,40})(?=\\?["']? ?(?:=|: ?(?![${[]))(?<value>[^\s"'<>&;,()\\}]+))/dg,
 ];
 
-const isLongAndRandom = (value: string): boolean => value.length >= 16 && looksRandom(value);
-
-export const isPasswordName = (name: string): boolean => !aboutSecret.test(name) && passwordName.test(spaced(name));
-
-export const isAccountPasswordName = (name: string): boolean => accountPasswordName.test(spaced(name));
-
 export const isCredentialHeader = (name: string): boolean => credentialHeader.test(name.toLowerCase());
-
-export const isCredentialName = (name: string): boolean =>
-  !aboutSecret.test(name) &&
-  (passwordName.test(spaced(name)) || tokenName.test(spaced(name)) || credentialField.test(name));
-
-/** Returns whether `isSecret` can hold for this name, apart from a JSON Web Token, which is a secret under any name. */
-export const mayNameSecret = (name: string): boolean => ambiguousName.test(spaced(name)) || isCredentialName(name);
-
-/** Returns whether the value of a field is a password or a token. */
-export function isSecret(name: string, value: string): boolean {
-  if (value.match(jsonWebToken)?.[0] === value) return true;
-  if (ambiguousName.test(spaced(name))) return isLongAndRandom(value);
-  if (!isCredentialName(name) || /^(?:|true|false|null)$/.test(value)) return false;
-  return passwordName.test(spaced(name)) || (value.length >= 4 && !/^\d{1,7}$/.test(value));
-}
 
 /** Returns whether a password only fills its place, as APIs ask for when they take a key as the user. */
 export const isFiller = (password: string): boolean => /^(?:|x|x-oauth-basic|api_token)$/i.test(password);

@@ -1,6 +1,7 @@
 import { hidden } from './known-values.ts';
 import { isVariableName, scanTemplate, splitColumnName } from '../plan/template/template.ts';
-import { credentialField, credentialHeader, TrafficMask } from './traffic-mask.ts';
+import { credentialHeader, TrafficMask } from './traffic-mask.ts';
+import { credentialField } from './secret-fields.ts';
 
 /** Headers that describe a message and do not identify its sender. */
 const harmlessHeader =

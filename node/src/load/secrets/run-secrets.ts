@@ -112,7 +112,7 @@ export class RunSecrets {
 
   /** Returns the name that says what a variable holds: `auth` for `account.auth`, but all of `token.value`. */
   #tellingName(name: string): string {
-    return this.#columns.has(name) && !isCredentialName(name) ? splitColumnName(name)!.column : name;
+    return this.#columns.has(name) && !isCredentialName(name) ? (splitColumnName(name)?.column ?? name) : name;
   }
 
   /**

@@ -1,4 +1,5 @@
 import { fromBase64, hidden, hidePlaces, KnownValues, matchesIn, type Place } from './known-values.ts';
+import { credentialField, isSecret as isSecretField } from './secret-fields.ts';
 
 /** A suspected secret that is shorter than this, such as the cookie `theme=dark`, is not hidden in other places. */
 const minGuessedLength = 6;
@@ -8,8 +9,6 @@ const shownLength = 300;
 
 /** Headers that may identify the user. They are also dropped on a redirect to another origin. */
 export const credentialHeader = /auth|cookie|token|secret|session|password|credential|(^|-)(api-?)?key$/;
-export const credentialField =
-  /passw|passphrase|secret|token|session|credential|api[-_]?key|authori[sz]ation|^(?:pass|pwd|auth|code)$/i;
 const otherCredential =
   /[cx]srf|jwt|sessid|signature|(?:access|private).?key|(?:^|[_.-])(?:pin|otp|cv[cv]|sid|pwd?|pass)$/i;
 /** Fields such as `token_type` describe a secret, but do not contain it. */
@@ -148,7 +147,11 @@ export class TrafficMask {
 
   /** Every rule sees the original text, because one rule may hide the name that another rule looks for. */
   #masked(text: string, isSent: boolean, more: readonly Place[] = []): string {
-    const places = [...fieldPlaces(text, isSent), ...matchesIn(text, credentialForm).map(placeOf)];
+    const places = [
+      ...fieldPlaces(text, isSent),
+      ...queryPlaces(text),
+      ...matchesIn(text, credentialForm).map(placeOf),
+    ];
     for (const { from, to } of places) {
       const found = text.slice(from, to);
       this.#add(text[to] === '@' ? found.slice(found.indexOf(':') + 1) : found);
@@ -193,6 +196,14 @@ function unusualWords(text: string): readonly string[] {
 }
 
 const placeOf = ({ 0: found, index }: RegExpExecArray): Place => ({ from: index, to: index + found.length });
+
+const queryField = /(?<=[?&]([\w.%[\]-]{1,80})=)[^\s&#"'<>\\]+/g;
+
+/** Finds the secrets under further names, such as `sig`, which outside of a query often mean something else. */
+const queryPlaces = (text: string): readonly Place[] =>
+  matchesIn(text, queryField)
+    .filter(([value, name = '']) => !isCredentialName(name) && isSecretField(name.replace(/%[\da-f]{2}/gi, ' '), value))
+    .map(placeOf);
 
 function fieldPlaces(text: string, isSent: boolean): readonly Place[] {
   const places: Place[] = [];

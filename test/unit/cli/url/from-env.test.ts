@@ -5,6 +5,7 @@ import { errorOfOptions, originsOf, planFromEnv } from '../../../../node/src/cli
 import { parsePlan } from '../../../../node/src/load/parsing.ts';
 import { testVariables } from '../../../../node/src/settings/unsupported.ts';
 import { planOf } from '../../load/plan/a-plan.ts';
+import { TrafficMask } from '../../../../node/src/load/secrets/traffic-mask.ts';
 
 function planWith(variables: string, options: Parameters<typeof planFromEnv>[1] = {}): ReturnType<typeof planFromEnv> {
   const entries = variables.split(' ').map((each) => each.split(/=(.*)/) as [string, string]);
@@ -120,3 +121,29 @@ it('the manual has every variable', () => {
   const page = readFileSync('docs/reference/from-env.md', 'utf8');
   expect(testVariables.filter((name) => !page.includes(`\`${name}`))).toEqual([]);
 });
+
+it.each(['TARGET_URL="http://shop.example"', "SEND_JSON='true'", 'TEST_DURATION="1m"'])(
+  '%s is refused for its quotes',
+  async (variable) => {
+    await expect(planWith(variable)).rejects.toThrow(`${variable.split('=')[0]!}: the quotes around it`);
+  },
+);
+
+it('quotes around a payload or headers are sent, with a warning', async () => {
+  const { warnings, document } = await planWith(
+    "REQUEST_TYPE=PUT SEND_JSON=true JSON_PAYLOAD='[7]' CUSTOM_HEADERS='A:b'",
+  );
+  expect(warnings.join()).toMatch(/JSON_PAYLOAD: the quotes.*CUSTOM_HEADERS: the quotes/);
+  expect(JSON.stringify(document)).toContain("'[7]'");
+});
+
+it.each(['sig', 'sign', 'key', 'appid', 'ticket', 'subscription-key', 'user%5Bpin%5D'])(
+  'a run hides ?%s= as init does',
+  async (name) => {
+    const start = `http://shop.example/?page=2&${name}=`;
+    const TARGET_URL = `${start}hunterhunter%2Bhunter2`;
+    const { document } = await planFromEnv({ TARGET_URL }, {}, { folder: '.', exported: new Map() });
+    expect(JSON.stringify(document)).not.toContain('hunter');
+    expect(new TrafficMask().sent(`${TARGET_URL}&key=blue`)).toBe(`${start}***&key=blue`);
+  },
+);
