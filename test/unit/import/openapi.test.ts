@@ -202,3 +202,12 @@ describe('a login', () => {
     });
   });
 });
+
+it.each([
+  ['ann@example.com', ['POST /members: email']],
+  [undefined, []],
+])('says whether the address %s repeats', async (example, notes) => {
+  const schema = { type: 'object', required: ['email'], properties: { email: { type: 'string', example } } };
+  const post = { requestBody: { required: true, content: { 'application/json': { schema } } } };
+  expect((await imported({ openapi: '3.0.3', paths: { '/members': { post } } })).untranslated).toEqual(notes);
+});

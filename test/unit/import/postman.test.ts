@@ -87,6 +87,66 @@ describe('a Postman collection', () => {
       },
     ]);
     expect(plan).toContain('n: ${count}\n');
-    expect([leftOut, untranslated]).toEqual([['broken: it has no address'], ['next', 'log in', 'log in']]);
+    expect([leftOut, untranslated]).toEqual([
+      ['broken: it has no address'],
+      ['POST /login', 'next', 'log in', 'the test script of log in'],
+    ]);
+  });
+});
+
+describe('compared with Newman 6', () => {
+  const one = (raw: string, value: unknown, exec = '', more = {}) =>
+    imported({
+      info: { name: 'a' },
+      variable: [
+        { key: 'v', value },
+        { key: 'inner', value: '[5]' },
+      ],
+      item: [
+        { name: 'first', request: 'http://shop.example/', event: [{ listen: 'test', script: { exec } }] },
+        {
+          request: {
+            method: 'POST',
+            url: 'http://shop.example/',
+            body: { mode: 'raw', raw, options: { raw: { language: 'json' } } },
+            ...more,
+          },
+        },
+      ],
+    });
+
+  it.each<[string, unknown, unknown, string?, object?]>([
+    ['{"a":1, // "x\n"b":"a//b" /* {{no}} */}', '', { a: 1, b: 'a//b' }],
+    ['{"a":{{v}}}', '[1,2]', { a: [1, 2] }],
+    ['[{{v}}]', [1, 2], [1, 2]],
+    ['[{{v}}]', '{"n":{{inner}}}', [{ n: [5] }]],
+    ['["{{v}}"]', 'a\\nb', ['a\nb']],
+    ['{{v}}', '{"password":"tiger"}', { password: '${secret.password}' }],
+    ['["{{v}}"]', '', ['${string(v)}'], 'pm.environment.set("v", pm.response.json().id)'],
+    ['[1]', '', undefined, '', { method: 'GET' }],
+  ])('the body %j with %j is the same', async (raw, value, json, exec = '', more = {}) => {
+    const { steps, untranslated } = await one(raw, value, exec, more);
+    expect([(steps[1]!.request as { json: unknown }).json, untranslated]).toEqual([json, []]);
+  });
+
+  it.each([
+    ['/{{v}}', '', ''],
+    ['/?q={{v}}', 'a%20b', ''],
+    ['/{{v}}', 'a', 'pm.globals.set("v", "b")'],
+  ])('the variable in %s with %j gets a note', async (path, value, exec) => {
+    expect((await one('', value, exec, { url: `http://shop.example${path}` })).untranslated).toEqual(['v']);
+  });
+
+  it.each([
+    'let a = 1; a += 1',
+    'let a = 1; if (b) a = 2',
+    'const a = pm.response.json().id || 3',
+    'const a = pm.request.headers.add({})',
+    'try {} finally { f() }',
+    'pm.variables.set("a", f())',
+  ])('the script %s is named', async (exec) => {
+    const { untranslated, plan } = await one('', '', exec);
+    expect(untranslated).toContain('the test script of first');
+    expect(plan).toContain('# Only partly understood: the test script of first.');
   });
 });

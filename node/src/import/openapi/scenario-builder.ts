@@ -1,4 +1,4 @@
-import { type Place, toTemplates } from '../http/request.ts';
+import { type Place, toTemplates, valuesOf } from '../http/request.ts';
 import { createStep, type DraftScenario, type DraftStep } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
 import { recordOf, textOf } from '../text/json.ts';
@@ -14,6 +14,8 @@ import { sampleRequest } from './operation-request.ts';
 import type { Sampler } from './sampler.ts';
 import { changingSamples } from './scalars.ts';
 import { type Security, tokenVariable } from './security.ts';
+
+const uniqueField = /\b(?:e ?mail|user ?name|login|slug)$/;
 
 /** What the scenarios of a document share. */
 export interface BuilderParts extends ReaderParts {
@@ -100,6 +102,7 @@ export class ScenarioBuilder {
       step.comments.push(`Fix this value: ${problem}.`);
       omissions.note('values that do not satisfy their schema', `${source}: ${problem}`);
     }
+    if (operation.method === 'POST' && login === undefined) this.#noteRepeated(step);
     security.addTo(step, operation);
     if (login !== undefined && security.isNeeded(login)) {
       if (login.token !== null)
@@ -109,6 +112,18 @@ export class ScenarioBuilder {
       step.isLogin = true;
     } else step.keys.onFailure = 'continue';
     return step;
+  }
+
+  /** Notes the examples in a body that servers usually accept only once. */
+  #noteRepeated({ request, source, comments }: DraftStep): void {
+    for (const [value, { name }] of valuesOf({ ...request, path: '', query: [], headers: [] })) {
+      if (value.includes('${') || !(uniqueField.test(spaced(name)) || /^[^\s@]+@[^\s@]+$/.test(value))) continue;
+      this.#parts.omissions.note(
+        'examples that every iteration repeats; if they must be unique, add --replay',
+        `${source}: ${name}`,
+      );
+      comments.push(`Every iteration sends the same ${name}. If it must be unique, add \${randomString(8)} to it.`);
+    }
   }
 
   /** Returns the template for a credential, an id or a date, or null. `ids` has the variables of the path. */

@@ -11,6 +11,12 @@ import { PostmanVariables } from './variables.ts';
 
 type Item = Readonly<Record<string, unknown>>;
 
+interface Script extends ScriptFindings {
+  readonly kind: 'pre-request' | 'test';
+  /** The collection or the folder that has the script, or null if the request itself does. */
+  readonly owner: string | null;
+}
+
 interface Parts extends ReaderParts {
   readonly variables: PostmanVariables;
 }
@@ -25,7 +31,7 @@ export const readPostman: Reader = (content, readerParts) => {
   const { values } = recordOf(recordOf(environment).environment ?? environment);
   if (environment !== undefined && !Array.isArray(values))
     throw new TuttiError('SETTINGS_INVALID', '--environment: this is not an environment that Postman has exported');
-  const variables = new PostmanVariables([...variableLists(collection), values], readerParts);
+  const variables = new PostmanVariables(variableLists(collection), values, readerParts);
   const steps = readItems([collection], { ...readerParts, variables });
   const name = textOf(recordOf(collection.info).name ?? collection.name) || 'collection';
   const hints = new Map(
@@ -69,7 +75,10 @@ function readItem(item: Item, folders: readonly Item[], parts: Parts): DraftStep
   const setBefore = new Map<string, string>();
   for (const [key, value] of before.flatMap(({ kept }) => [...kept]))
     if ('text' in value) variables.assign(key, value.text, setBefore);
-  const request = readRequest(item.request, variables, parts);
+  const behavior = Object.fromEntries(
+    [...folders, item].flatMap((each) => Object.entries(recordOf(each.protocolProfileBehavior))),
+  );
+  const request = readRequest(item.request, variables, parts, behavior.disableBodyPruning === true);
   const name = nameOfItem(item) || nameOf(request);
   const step: DraftStep = { ...createStep(name, name, request), setBefore };
   const auth = [recordOf(item.request), item, ...folders.toReversed()].map((each) => recordOf(each.auth));
@@ -81,17 +90,23 @@ function readItem(item: Item, folders: readonly Item[], parts: Parts): DraftStep
   }
   const statuses = [...new Set(after.flatMap((script) => script.statuses))];
   if (statuses.length > 0) step.expectedStatus = statuses.length === 1 ? statuses[0]! : statuses;
-  if (recordOf(item.protocolProfileBehavior).followRedirects === false) step.keys.followRedirects = false;
+  if (behavior.followRedirects === false) step.keys.followRedirects = false;
   noteUntranslated(step, [...before, ...after], parts);
   return step;
 }
 
 /** Reads the pre-request or the test scripts of the collection, the folders and the request, in that order. */
-function scriptsOf(items: readonly Item[], listen: 'prerequest' | 'test'): readonly ScriptFindings[] {
-  return items
-    .flatMap(({ event }) => [event].flat().map(recordOf))
-    .filter((event) => event.listen === listen && event.disabled !== true)
-    .map(findingsOf);
+function scriptsOf(items: readonly Item[], listen: 'prerequest' | 'test'): readonly Script[] {
+  const kind = listen === 'test' ? 'test' : 'pre-request';
+  return items.flatMap((item, depth) => {
+    const around = depth === 0 ? 'the collection' : `the folder ${nameOfItem(item)}`;
+    const owner = depth === items.length - 1 ? null : around;
+    return [item.event]
+      .flat()
+      .map(recordOf)
+      .filter((event) => event.listen === listen && event.disabled !== true)
+      .map((event): Script => ({ ...findingsOf(event), kind, owner }));
+  });
 }
 
 /** The script of a folder applies to each of its requests, but is parsed only once. */
@@ -104,9 +119,10 @@ function findingsOf(event: Item): ScriptFindings {
 
 function noteUntranslated(
   { name, comments }: DraftStep,
-  scripts: readonly ScriptFindings[],
-  { omissions }: Parts,
+  scripts: readonly Script[],
+  { omissions, variables }: Parts,
 ): void {
+  for (const [key, scope] of scripts.flatMap(({ scopes }) => [...scopes])) variables.noteScope(key, scope);
   for (const computed of new Set(scripts.flatMap((script) => script.computed))) {
     omissions.note('variables that a script computes', computed);
     comments.push(`Not translated: a Postman script computes {{${computed}}}.`);
@@ -115,8 +131,13 @@ function noteUntranslated(
     omissions.note('scripts that jump or send requests; use if, repeat or a step instead', name);
     comments.push('Not translated: a Postman script jumps to another request or sends its own requests.');
   }
-  if (scripts.some(({ doesMore }) => doesMore))
-    omissions.note('script lines that neither set a variable nor check a status', name);
+  for (const { kind, owner } of scripts.filter(
+    (each) => each.doesMore || each.controlsFlow || each.computed.length > 0,
+  )) {
+    const script = `the ${kind} script of ${owner ?? name}`;
+    omissions.note('scripts that were only partly understood; compare them with the plan', script);
+    comments.push(`Only partly understood: ${script}.`);
+  }
 }
 
 function addAuth(step: DraftStep, auth: Item, { variables, secrets, omissions }: Parts): void {

@@ -10,26 +10,43 @@ const typeOfLanguage: Readonly<Record<string, string>> = {
   json: 'application/json',
   xml: 'application/xml',
   html: 'text/html',
+  javascript: 'application/javascript',
 };
 
+/** Postman sends no body with these methods, unless the item has `disableBodyPruning`. */
+const withoutBody = /^(?:GET|HEAD|COPY|PURGE|UNLOCK)$/;
+
 /** Reads the request of an item, which may be just an address. Throws if it has none. */
-export function readRequest(raw: unknown, variables: PostmanVariables, { omissions }: ReaderParts): Request {
-  const { method, url, header, body: rawBody } = typeof raw === 'string' ? { url: raw } : recordOf(raw);
+export function readRequest(
+  raw: unknown,
+  variables: PostmanVariables,
+  { omissions }: ReaderParts,
+  keepsBody: boolean,
+): Request {
+  const { method: written, url, header, body: rawBody } = typeof raw === 'string' ? { url: raw } : recordOf(raw);
   const headers = typeof header === 'string' ? header.split('\n').flatMap(headerInLine) : enabledFields(header);
-  const { mode, options } = recordOf(rawBody);
-  const contentType =
-    mode === 'graphql'
-      ? 'application/json'
-      : (typeOfLanguage[textOf(recordOf(recordOf(options).raw).language)] ?? 'text/plain');
-  const body = bodyOf(recordOf(rawBody), headerOf(headers, 'content-type') ?? contentType);
-  if ((body?.kind === 'text' || body?.kind === 'json') && headerOf(headers, 'content-type') === undefined)
+  const { mode } = recordOf(rawBody);
+  const contentType = mode === 'graphql' ? 'application/json' : (typeOfLanguage[languageOf(rawBody)] ?? 'text/plain');
+  const method = textOf(written).toUpperCase() || 'GET';
+  const hasType = headerOf(headers, 'content-type') !== undefined;
+  const body =
+    withoutBody.test(method) && !keepsBody
+      ? null
+      : bodyOf(recordOf(rawBody), headerOf(headers, 'content-type') ?? contentType, variables);
+  if ((body?.kind === 'text' || body?.kind === 'json') && !hasType)
     headers.push({ name: 'Content-Type', value: body.kind === 'json' ? 'application/json' : contentType });
-  const request = { method: textOf(method).toUpperCase() || 'GET', ...targetOf(url, variables), headers, body };
+  const request = { method, ...targetOf(url, variables), headers, body };
   if ([...request.query, ...headers].some(({ name }) => name.includes('{{')))
     omissions.note('variables in the names of parameters or headers', nameOf(request));
+  if (body?.kind === 'json' && !hasType && contentType !== 'application/json')
+    omissions.note(`bodies that the plan sends as application/json, but Postman as ${contentType}`, nameOf(request));
+  for (const [, name = ''] of request.path.matchAll(/\/(:\w+)/g))
+    omissions.note('path variables without a value', name);
+  for (const { value } of request.query) variables.noteEncoded(value);
   return mapValues(
     request,
-    (value, { name, in: where }) => variables.template(value, where === 'path' ? '' : name),
+    (value, { name, in: where }) =>
+      where === 'json' ? variables.jsonText(value, name) : variables.template(value, where === 'path' ? '' : name),
     (name) => variables.template(name),
   );
 }
@@ -101,14 +118,23 @@ function basePathOf(address: string, variables: PostmanVariables): string {
   return /^\w+:\/\/[^/]+(\/[^?{]*?)\/?$/.exec(variables.withAddress(variable))?.[1] ?? '';
 }
 
-function bodyOf(body: Readonly<Record<string, unknown>>, contentType: string): Body | null {
+function bodyOf(body: Readonly<Record<string, unknown>>, contentType: string, known: PostmanVariables): Body | null {
+  const rawBody = (text: string): Body | null =>
+    parseBodyWithVariables(
+      /json/i.test(contentType) || /^\s*(?:\[|\{\s*")/.test(text) ? known.withJsonSyntax(text) : text,
+      contentType,
+      /\{\{[^{}]+\}\}/,
+    );
   if (body.disabled === true) return null;
   if (body.mode === 'file') return { kind: 'size', bytes: 1024 };
-  if (body.mode === 'raw') return rawBody(textOf(body.raw), contentType);
+  if (body.mode === 'raw')
+    return rawBody(
+      /json/i.test(languageOf(body) || contentType) ? withoutComments(textOf(body.raw)) : textOf(body.raw),
+    );
   if (body.mode === 'graphql') {
     const { query, variables } = recordOf(body.graphql);
     const values = typeof variables === 'string' ? variables.trim() : JSON.stringify(variables ?? {});
-    return rawBody(`{"query":${JSON.stringify(textOf(query))},"variables":${values || '{}'}}`, contentType);
+    return rawBody(`{"query":${JSON.stringify(textOf(query))}${values && `,"variables":${values}`}}`);
   }
   const kind = body.mode === 'formdata' ? 'multipart' : 'form';
   const fields = enabled(body[textOf(body.mode)]).map(({ key, value, type, src }): Field => {
@@ -120,5 +146,7 @@ function bodyOf(body: Readonly<Record<string, unknown>>, contentType: string): B
   return fields.length === 0 ? null : { kind, fields };
 }
 
-const rawBody = (text: string, contentType: string): Body | null =>
-  parseBodyWithVariables(text, contentType, /\{\{[^{}]+\}\}/);
+const languageOf = (body: unknown): string => textOf(recordOf(recordOf(recordOf(body).options).raw).language);
+
+const withoutComments = (json: string): string =>
+  json.replace(/("[^"\\]*(?:\\.[^"\\]*)*"?)|\/\/.*|\/\*[^]*?(?:\*\/|$)/g, '$1');

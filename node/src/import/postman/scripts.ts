@@ -6,6 +6,8 @@ export type Kept = { readonly extraction: Readonly<Record<string, string>> } | {
 
 export interface ScriptFindings {
   readonly kept: ReadonlyMap<string, Kept>;
+  /** The scope of each variable that the script sets. */
+  readonly scopes: ReadonlyMap<string, Scope>;
   readonly statuses: readonly number[];
   /** The variables that the script sets to a value that cannot be translated. */
   readonly computed: readonly string[];
@@ -13,6 +15,10 @@ export interface ScriptFindings {
   readonly doesMore: boolean;
   readonly controlsFlow: boolean;
 }
+
+/** Postman's scopes. A variable in a later one hides that of the same name in an earlier one. */
+export const scopes = ['global', 'collection', 'environment', 'local'] as const;
+export type Scope = (typeof scopes)[number];
 
 /** What is known about a value without running the script. */
 type Value = Kept | { readonly json: readonly (string | number)[] } | { readonly statuses: readonly number[] } | null;
@@ -40,6 +46,7 @@ export function readScript(source: string): ScriptFindings {
 
 class ScriptReader implements ScriptFindings {
   readonly kept = new Map<string, Kept>();
+  readonly scopes = new Map<string, Scope>();
   readonly statuses: number[] = [];
   readonly computed: string[] = [];
   doesMore = false;
@@ -48,6 +55,7 @@ class ScriptReader implements ScriptFindings {
 
   statement(node: AnyNode | null | undefined, isConditional: boolean): void {
     if (node == null || node.type === 'EmptyStatement') return;
+    if (isPartlyRead(node)) this.doesMore = true;
     if (node.type === 'Program' || node.type === 'BlockStatement')
       for (const each of node.body) this.statement(each, isConditional);
     else if (node.type === 'ExpressionStatement') this.statement(node.expression, isConditional);
@@ -55,7 +63,7 @@ class ScriptReader implements ScriptFindings {
     else if (node.type === 'IfStatement')
       for (const branch of [node.consequent, node.alternate]) this.statement(branch, true);
     else if (node.type === 'VariableDeclaration')
-      for (const { id, init } of node.declarations) this.#bind(id, this.#value(init));
+      for (const { id, init } of node.declarations) this.#bind(id, init ? this.#value(init) : undefined);
     else if (node.type === 'AssignmentExpression' && node.left.type === 'Identifier')
       this.#bind(node.left, this.#value(node.right));
     else if (node.type === 'AssignmentExpression' && dotted(node.left).startsWith('tests'))
@@ -65,11 +73,13 @@ class ScriptReader implements ScriptFindings {
     else this.doesMore = true;
   }
 
-  #bind(target: AnyNode, value: Value): void {
-    if (target.type === 'Identifier') this.#locals.set(target.name, value);
+  #bind(target: AnyNode, value: Value | undefined): void {
+    // An unknown value may come from a call that changes the request. `let a;` has no value at all.
+    if (value === null) this.doesMore = true;
+    if (target.type === 'Identifier') this.#locals.set(target.name, value ?? null);
     if (target.type === 'ObjectPattern')
       for (const each of target.properties)
-        if (each.type === 'Property' && !each.computed) this.#bind(each.value, member(value, dotted(each.key)));
+        if (each.type === 'Property' && !each.computed) this.#bind(each.value, member(value ?? null, dotted(each.key)));
   }
 
   #call(node: CallExpression, isConditional: boolean): void {
@@ -77,9 +87,10 @@ class ScriptReader implements ScriptFindings {
     const [first, second] = node.arguments;
     if (callee === 'pm.test' && (second?.type === 'FunctionExpression' || second?.type === 'ArrowFunctionExpression'))
       this.statement(second.body, isConditional);
-    else if (setter.test(callee) && first?.type === 'Literal')
+    else if (setter.test(callee) && first?.type === 'Literal') {
+      this.scopes.set(String(first.value), scopes.find((each) => callee.toLowerCase().includes(each)) ?? 'local');
       this.#keep(String(first.value), this.#value(second), isConditional);
-    else if (statusCheck.test(callee)) this.#check(statusesIn(first), isConditional);
+    } else if (statusCheck.test(callee)) this.#check(statusesIn(first), isConditional);
     else if (!callee.startsWith('console.')) this.doesMore = true;
   }
 
@@ -107,7 +118,10 @@ class ScriptReader implements ScriptFindings {
     }
     if (node.type === 'LogicalExpression' && node.operator !== '&&') {
       const [left, right] = [this.#value(node.left), this.#value(node.right)];
-      if (left === null || !('statuses' in left)) return left;
+      if (left === null || !('statuses' in left)) {
+        this.doesMore = true;
+        return left;
+      }
       return right !== null && 'statuses' in right ? { statuses: [...left.statuses, ...right.statuses] } : null;
     }
     if (node.type === 'BinaryExpression' && /^===?$/.test(node.operator) && status.test(dotted(node.left)))
@@ -115,6 +129,12 @@ class ScriptReader implements ScriptFindings {
     return node.type === 'CallExpression' ? resultOf(node) : null;
   }
 }
+
+/** The reader ignores conditions, the handlers of a `try`, and the operator in `a += 1`. */
+const isPartlyRead = (node: AnyNode): boolean =>
+  node.type === 'IfStatement' ||
+  node.type === 'TryStatement' ||
+  (node.type === 'AssignmentExpression' && node.operator !== '=');
 
 const constantOf = (node: AnyNode | null | undefined): string | number | null =>
   node?.type === 'Literal' && (typeof node.value === 'string' || typeof node.value === 'number') ? node.value : null;

@@ -3,8 +3,10 @@ import type { Commented } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
 import { listOf, recordOf, textOf } from '../text/json.ts';
 import { Names } from '../text/names.ts';
-import { literal, placeholder, substitute } from '../text/templates.ts';
+import { expressionOf, literal, placeholder, substitute } from '../text/templates.ts';
 import { isCredentialName, isSecret } from '../values/secrets.ts';
+import { type Scope, scopes } from './scripts.ts';
+import { isJsonScalar } from '../../load/plan/values/spelling.ts';
 
 /** Postman's dynamic variables, as expressions. */
 const dynamic: Readonly<Record<string, string>> = {
@@ -51,18 +53,71 @@ export class PostmanVariables {
   readonly #values = new Map<string, { readonly value: string; readonly isMarkedSecret: boolean }>();
   /** By variable, the text that a script assigned last, or null if the value comes from a response. */
   readonly #setByScripts = new Map<string, string | null>();
+  /** By variable, the narrowest scope that has it. */
+  readonly #scopes = new Map<string, Scope>();
   readonly #names = new Names();
   readonly #parts: ReaderParts;
   #expansion = { length: 0, references: 0 };
 
-  /** `lists` are lists of variables. A later one takes precedence. */
-  constructor(lists: readonly unknown[], parts: ReaderParts) {
+  /** `ofCollection` are lists of variables. A later one takes precedence, and the environment over all of them. */
+  constructor(ofCollection: readonly unknown[], ofEnvironment: unknown, parts: ReaderParts) {
     this.#parts = parts;
-    for (const { key, id, value, type, disabled, enabled } of lists.flatMap(listOf).map(recordOf)) {
+    this.#add(ofCollection.flatMap(listOf), 'collection');
+    this.#add(listOf(ofEnvironment), 'environment');
+  }
+
+  #add(variables: readonly unknown[], scope: Scope): void {
+    for (const { key, id, value, type, disabled, enabled } of variables.map(recordOf)) {
+      if (disabled === true || enabled === false) continue;
       const name = textOf(key ?? id);
-      if (disabled !== true && enabled !== false)
-        this.#values.set(name, { value: textOf(value), isMarkedSecret: type === 'secret' });
+      this.#values.set(name, { value: [value].flat().map(textOf).join(), isMarkedSecret: type === 'secret' });
+      this.#scopes.set(name, scope);
     }
+  }
+
+  /** Notes if a script sets a variable that Postman would hide behind another of the same name. */
+  noteScope(name: string, scope: Scope): void {
+    if (scopes.indexOf(scope) >= scopes.indexOf(this.#scopes.get(name) ?? scope)) this.#scopes.set(name, scope);
+    else this.#parts.omissions.note('variables in several scopes (the plan takes the latest value)', name);
+  }
+
+  /** Postman pastes values into a query, where `%20`, `+` and `&` keep their meaning. A plan encodes them. */
+  noteEncoded(queryValue: string): void {
+    for (const [, name = ''] of queryValue.matchAll(reference))
+      if (/%[\da-f]{2}|[+&]/i.test(this.#textOf(name)))
+        this.#parts.omissions.note('variables whose %, + or & the plan encodes in a query, unlike Postman', name);
+  }
+
+  /** Pastes the values that are JSON syntax, such as `[1,2]` or `a\nb`, into a body. A plan would send them as text. */
+  withJsonSyntax(json: string, depth = 0): string {
+    if (depth === 0) this.#expansion = { length: 0, references: 0 };
+    const pasted = json.replace(/"(?:[^"\\]|\\.)*"|\{\{[^{}]+\}\}/g, (token) =>
+      token.replace(reference, (all, name: string) => {
+        const value = this.#textOf(name);
+        const isSyntax = token.startsWith('"') ? /["\\]/.test(value) : value !== '' && !isJsonScalar(value);
+        if (!isSyntax) return all;
+        const isHidden = this.#values.get(name)?.isMarkedSecret === true || isSecret(name, value);
+        const isComputed = this.isSetByScript(name) && value.includes('{{');
+        if (!isHidden && !isComputed) return this.#expanded(value);
+        this.#parts.omissions.note('variables that Postman pastes into JSON, but the plan sends as one value', name);
+        return all;
+      }),
+    );
+    return pasted === json || depth === maxDepth ? pasted : this.withJsonSyntax(pasted, depth + 1);
+  }
+
+  /** Like `template`, for a string in JSON. There, an extracted or computed number would otherwise lose its quotes. */
+  jsonText(text: string, field: string): string {
+    const [, name = ''] = /^\{\{([^{}]+)\}\}$/.exec(text) ?? [];
+    const assigned = this.#setByScripts.get(name);
+    const mayBeNumber = assigned === null || /^\{\{\$(?:timestamp|randomInt)\}\}$/.test(assigned ?? text);
+    const template = this.template(text, field);
+    return mayBeNumber ? placeholder(expressionOf(template)) : template;
+  }
+
+  /** Returns the present value of a variable, or an empty text if only a run can know it. */
+  #textOf(name: string): string {
+    return (this.isSetByScript(name) ? this.#setByScripts.get(name) : this.#values.get(name)?.value) ?? '';
   }
 
   /** Notes that a step extracts the variable, and returns its name in the plan. */
@@ -116,11 +171,13 @@ export class PostmanVariables {
       // The variables of a plan cannot contain secrets, so such a value is written where it is used.
       const hidden = secrets.hideWithin(literal(value));
       if (hidden !== literal(value)) return hidden;
-      if (!this.#values.has(name))
+      if (value === '')
         this.#parts.omissions.note('variables without a value (set them with --environment FILE)', name);
       this.declared.set(
         this.#planName(name),
-        this.#values.has(name) ? { value } : { value: name, comment: 'the collection gives no value; set one here' },
+        value !== ''
+          ? { value }
+          : { value: this.#values.has(name) ? '' : name, comment: 'the collection gives no value; set one here' },
       );
       return placeholder(this.#planName(name));
     });
