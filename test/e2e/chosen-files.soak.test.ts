@@ -1,5 +1,7 @@
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { text } from 'node:stream/consumers';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { asset } from '@pulumi/pulumi';
@@ -12,6 +14,7 @@ import { image, ofType, three } from '../unit/infra/stack.ts';
 import { chainedPlan, createSite, expectChain, itemsIn } from './support/chained-site.ts';
 import { clusterForTest } from './support/for-test.ts';
 import { bucketStore, consulStore } from './support/plan-stores.ts';
+import { tutti } from './support/tutti.ts';
 
 const sizes = { orders: 200, images: 30, rows: 1_000 };
 const folders = ['local', 'staging', 'canary', 'other'];
@@ -91,3 +94,41 @@ it(
     }
   },
 );
+
+it.for([
+  ['a small file, from Consul', consulStore, 10],
+  ['a large file, from Pulumi and the bucket', bucketStore, 20_000],
+] as const)('each line of JSON Lines is sent once as a body: %s', async ([, storeFor, length], context) => {
+  const seen: string[] = [];
+  const server = createServer(selfSigned, (request, response) => {
+    void text(request).then((body) => response.end(String(seen.push(body))));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const lines = Array.from(
+    { length: 300 },
+    (_, id) => `{"id":${id}.50,"note ${id % 2}":"${'x'.repeat(length)}"}`,
+  ).sort();
+  const files = new Map(
+    Object.entries({
+      'orders.jsonl': lines.join('\r\n'),
+      'plan.yaml': `config: { baseUrl: 'https://127.0.0.1:${(server.address() as AddressInfo).port}', skipTlsVerify: true }
+load: { model: concurrent, users: 3, iterations: rows }
+data: { order: { path: orders.jsonl } }
+scenarios: [{ name: order, steps: [{ request: { method: POST, path: /, json: '\${order}' } }] }]`,
+    }),
+  );
+  const [store, cluster] = [await storeFor(context), await clusterForTest(3)];
+  for (const [name, content] of files) writeFileSync(join(cluster.directory, name), content);
+  const plan = join(cluster.directory, 'plan.yaml');
+  await tutti(['run', plan]);
+  expect(seen.splice(0).sort()).toEqual(lines);
+
+  const isStack = storeFor === bucketStore;
+  for (const { id } of cluster.members)
+    cluster.startNode(id, store.flags, { ...store.environment, ...(isStack && { GCS_STACK_OBJECTS: 'true' }) });
+  await cluster.formed();
+  for (const [name, content] of isStack ? (await deploy({ plan })).objects : files) await store.put(name, content);
+  await cluster.reportAfter('');
+  expect(seen.sort()).toEqual(lines);
+});

@@ -78,9 +78,11 @@ export function columnVariables(
 ): ReadonlySet<string> {
   const chosen = positions.map((position) => sets[position]!);
   return new Set(
-    chosen.flatMap(({ name, table }) =>
-      tables[table]!.columns.filter((column) => column !== '').map((column) => `${name}.${column}`),
-    ),
+    chosen.flatMap(({ name, table }) => {
+      const { columns, hasWholeRows } = tables[table]!;
+      const names = columns.filter((column) => column !== '').map((column) => `${name}.${column}`);
+      return hasWholeRows ? [...names, name] : names;
+    }),
   );
 }
 

@@ -15,11 +15,13 @@ import { ResolvedDocument } from './resolve/resolve.ts';
 import { ruleFindings } from './rules/rules.ts';
 import { planSchema } from './schema/schema.ts';
 import { followVariables } from './rules/plan-variables.ts';
-import { withUsedColumns } from './files/read-tables.ts';
+import { withUsedColumns, withUsedRows } from './files/read-tables.ts';
 import { selectScenarios } from './select/select-scenarios.ts';
 import { runningScenarios, withoutTurnedOff } from './select/turned-off.ts';
 import { withHeaderWarnings } from './files/header-row.ts';
 import { readTimestamps } from './files/read-timestamps.ts';
+import { missingFieldWarnings } from './files/missing-fields.ts';
+import { spellingWarnings } from './build/spelling-warnings.ts';
 
 /**
  * Parses the text of a plan. Files, object stores, HTTP, the command line and the reducer of the replicated state all
@@ -93,7 +95,8 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Fi
   const findings = withoutConsequences([...issues, ...data.findings, ...timestamps.findings, ...rules]);
   const all = [...ofYaml, ...document.place(findings)];
   if (!parsed.success || all.length > 0) return all;
-  const complete = { ...data, counts: timestamps.counts, tables: withUsedColumns(data.tables, variables.usedColumns) };
+  const used = withUsedRows(withUsedColumns(data.tables, variables.usedColumns), variables.usedRows);
+  const complete = { ...data, counts: timestamps.counts, tables: used };
   const built = buildPlan(parsed.data, document, complete, variables.setsOfScenario);
   if (runningScenarios(built).length === 0) {
     const message =
@@ -102,5 +105,11 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Fi
   }
   const plan = withLiteralText(variables.hasScenarioIteration ? withScenarioIteration(built) : built);
   const warned = withNumberWarnings(withVariablesUsedAsText(plan), document);
-  return document.finish(withHeaderWarnings(warned, document.draft, data.tables));
+  const warnings = (warned.warnings ?? []).concat(
+    spellingWarnings(plan, document),
+    used.contents.flatMap((content, table) => missingFieldWarnings(plan, table, content?.gaps)),
+  );
+  return document.finish(
+    withHeaderWarnings(warnings.length === 0 ? warned : { ...warned, warnings }, document.draft, data.tables),
+  );
 }

@@ -16,6 +16,7 @@ import { isSecretName } from '../../load/plan/template/template.ts';
 import { planContentTypes } from './http/access.ts';
 import { badRequest } from './http/errors.ts';
 import { sum } from '../../lib/sum.ts';
+import { dataFormats } from '../../load/plan/schema/data.ts';
 
 /** A plan as a client sent it. */
 export type SubmittedPlan = Pick<PlanSubmission, 'planText' | 'files' | 'passed'>;
@@ -92,7 +93,7 @@ const summary = z.strictObject({
   tables: z.array(
     z
       .strictObject({
-        format: z.enum(['csv', 'json']),
+        format: z.enum(dataFormats),
         encoding: z.string().nullable(),
         columns: table.shape.columns.exactOptional(),
         timeColumn: z.string().exactOptional(),

@@ -100,6 +100,31 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: get('/${zip}') },
   ],
   [
+    'without its spelling',
+    { top: 'variables: {a: {v: 2.0, n: 2}}', steps: get('/${a.v}') },
+    { top: 'variables: {a: {v: "2.0"}}' },
+    { steps: get('/${a.n}/${a.v * 2.0}') },
+    { steps: posting("json: ['${a.v}']") },
+  ],
+  ['without its spelling', { top: 'variables: {a: [True]}', config: "customHeaders: {A: '${a[0]}'}" }],
+  [
+    'without its spelling',
+    { top: 'variables: {a: [1.10]}', steps: get('/${v}', 'forEach: {in: a, as: v}') },
+    { steps: posting("form: {v: {each: '${a}'}}") },
+  ],
+  [
+    'names are not templates',
+    { steps: get('/${user}', "name: '${user}'") },
+    { steps: get('/${user}') },
+    { steps: get('/${user}', "name: 'GET /${user}'") },
+  ],
+  [
+    'row 2 of the set "a" has no field "n"',
+    { top: 'data: {a: {rows: [{n: 1}, {m: hunter2}]}}', steps: posting("json: ['${a.n}']") },
+    { top: 'data: {a: {rows: [{n: 1}, {n: ""}]}}' },
+    { steps: posting("json: '${a}'") },
+  ],
+  [
     'loses the spelling',
     { top: 'variables: {v: 1.10}', steps: get('/${urlEncode(v)}') },
     { top: 'variables: {v: "1.10"}' },

@@ -9,6 +9,7 @@ import {
 import type { Threshold } from '../../../load/plan/thresholds.ts';
 import { commonMethods } from '../../../load/plan/values/methods.ts';
 import { formatOfKeys } from '../../../load/stored-plans.ts';
+import { hasVariablePosition } from '../../../load/plan/values/css-selector.ts';
 
 /**
  * Returns the log format that a plan needs, or 0 if every version can read it. Each key has its format in
@@ -22,8 +23,13 @@ export function formatOfPlan(plan: Plan): number {
     plan.connections === 'perIteration' || sequencesOf(plan).some(hasOtherMethod) ? 24 : 0,
     functionsCalledIn(plan).some((name) => functionsOfFormat24.includes(name)) ? 24 : 0,
     sequencesOf(plan).some(({ steps }) => steps.flatMap(jsonPathsOf).some(isNewerJsonPath)) ? 25 : 0,
+    sequencesOf(plan).some(selectsByVariablePosition) ? 27 : 0,
   );
 }
+
+/** Older generators would throw if the value is not a position. */
+const selectsByVariablePosition = ({ steps }: Scenario): boolean =>
+  steps.flatMap(({ extract }) => extract).some((each) => each.type === 'css' && hasVariablePosition(each.css));
 
 /** Older nodes would ignore the status, and judge the times of all requests. */
 const hasTimesByStatus = ({ metric, status }: Threshold): boolean => status !== undefined && metric !== 'requests';

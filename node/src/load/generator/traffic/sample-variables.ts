@@ -66,15 +66,18 @@ export type AssignRows = (scenario: Scenario, variables: SampleVariables) => voi
 /** Returns a function that gives a sample its rows. A large file is not read, so its cells all have the mean size. */
 export function compileRows({ tables = [], sets = [], largeFiles = [] }: Plan): AssignRows {
   const rows = tables.map((table) => (table.rows === '' ? null : new TableRows(table)));
-  function assignRow(table: number, prefix: string, variables: SampleVariables): void {
-    const { columns, rowCount, large } = tables[table]!;
+  function assignRow(table: number, set: string | null, variables: SampleVariables): void {
+    const { columns, rowCount, large, hasWholeRows } = tables[table]!;
     const bytes = large && Math.floor(largeFiles[large.file]!.bytes / rowCount / columns.length);
     const cells =
       rows[table]?.row(positionFor(variables.iteration, rowCount)) ?? columns.map(() => variables.standIn(bytes));
-    for (const [at, column] of columns.entries()) variables.assign(prefix + column, cells[at]!);
+    for (const [at, column] of columns.entries())
+      variables.assign(set === null ? column : `${set}.${column}`, cells[at]!);
+    if (set !== null && hasWholeRows)
+      variables.assign(set, cells[columns.length] ?? variables.standIn(bytes && bytes * columns.length));
   }
   return ({ data, sets: used = [] }, variables) => {
-    if (data !== undefined) assignRow(data.table, '', variables);
-    for (const at of used) assignRow(sets[at]!.table, `${sets[at]!.name}.`, variables);
+    if (data !== undefined) assignRow(data.table, null, variables);
+    for (const at of used) assignRow(sets[at]!.table, sets[at]!.name, variables);
   };
 }

@@ -200,7 +200,10 @@ function compileAccess(node: ASTNode, context: Context, isRequired: boolean): Ru
   const mayBeColumn = reference?.keys.length === 1;
   const parent = mayBeColumn ? compileAccess(node.args[0], context, false) : compile(node.args[0], context);
   const key: Run = node.op === '.' ? () => node.args[1] : compile(node.args[1], context);
+  const isOfVariable = mayBeColumn && reference.name !== context.binding && !context.locals.includes(reference.name);
   return (frame) => {
+    // A column means the same whether or not the plan also uses its whole row.
+    if (isOfVariable && frame.scope.written?.(path!) !== undefined) return frame.scope.typed(path!);
     const [container, index] = [elementsOf(parent(frame)), key(frame)];
     if (container === undefined && mayBeColumn) {
       // A data set is not a variable itself: each of its columns is one, with a name such as `account.name`.

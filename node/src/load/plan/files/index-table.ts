@@ -2,26 +2,40 @@ import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import type { DataFormat } from '../plan.ts';
 import { decodeText, toUtf8 } from './decode-text.ts';
 import { readJson } from './read-json.ts';
-import { cellsProblem, columnsOf, type IndexedTable, packTable, type ReadTable, TableRows, textCell } from './table.ts';
+import {
+  cellsProblem,
+  columnsOf,
+  type IndexedTable,
+  packTable,
+  type ReadTable,
+  TableRows,
+  textCell,
+  withWholeRows,
+} from './table.ts';
 import { planLimits } from '../limits.ts';
 import { declaredSeparator, chooseSeparator, misfitRow, unnamedCell, unnamedValue, csvProblems } from './csv-rules.ts';
+import { otherFormatAdvice } from './json-objects.ts';
 
 /** Indexes a large data file. The result may keep `bytes`. `isChecked` skips most checks for a known valid file. */
 export function indexTable(
   bytes: Buffer,
   { format, encoding, columns }: DataFormat,
   isChecked = false,
+  hasWholeRows = false,
 ): ParseResult<IndexedTable> {
   if (format === 'csv') {
     const utf8 = toUtf8(bytes, encoding);
     return utf8.ok ? indexCsv(utf8.value, isChecked, columns) : utf8;
   }
   const text = decodeText(bytes, encoding);
-  const read = text.ok ? readJson(text.value) : text;
+  const read = text.ok ? readJson(text.value, format) : text;
   if (!read.ok) return read;
-  const table = packTable('', read.value);
+  const table = packTable('', hasWholeRows ? withWholeRows(read.value) : read.value);
   const rows = new TableRows(table);
-  return { ok: true, value: { columns: table.columns, rowCount: table.rowCount, row: (index) => rows.row(index) } };
+  return {
+    ok: true,
+    value: { columns: table.columns, rowCount: table.rowCount, gaps: read.value.gaps, row: (index) => rows.row(index) },
+  };
 }
 
 /** Reads all rows of a small CSV file, by the rules of `indexCsv`. */
@@ -76,7 +90,7 @@ export function indexCsv(
     if (end - start > maxRowBytes)
       return refused(`has a row of more than 16 MiB in line ${lineAt(bytes, start)}; check its quotation marks`);
     const cells = split(bytes.toString('utf8', start, end));
-    if (cells === null) return refused(csvProblems.strayQuote(lineAt(bytes, start)));
+    if (cells === null) return refused(otherFormatAdvice(head, 'csv') ?? csvProblems.strayQuote(lineAt(bytes, start)));
     if (cells.every((cell) => cell === '')) continue;
     if (names === null) {
       const columns = columnsOf(cells);

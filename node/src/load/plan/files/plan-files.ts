@@ -133,7 +133,7 @@ export const largeFilesRemedy = 'leave out the large ones, and put them into CLU
 /** Returns why a large file cannot be used, or null. */
 export function largeFileProblem({ path, formats }: NamedFile, bytes: number): string | null {
   const { csvBytes, jsonBytes, largeFileBytes } = planLimits;
-  if (formats.some(({ format }) => format === 'json') && bytes > jsonBytes)
+  if (formats.some(({ format }) => format !== 'csv') && bytes > jsonBytes)
     return `${path} has more than ${jsonBytes / 1024 ** 2} MiB, the limit for test data in JSON; convert it to CSV`;
   if (formats.length > 0 && bytes > csvBytes)
     return `${path} has more than ${csvBytes / 1024 ** 3} GiB, the limit for test data; remove rows or columns`;

@@ -5,14 +5,19 @@ import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { isList, type Value } from '../expression/values.ts';
 import { planLimits } from '../limits.ts';
 import type { Plan } from '../plan.ts';
-import { cellOf, isObject } from './read-json.ts';
+import { cellOf } from './read-json.ts';
 import { type Cell, type IndexedTable, variableName } from './table.ts';
+import { isObject } from './json-objects.ts';
 
 /**
  * Reads the list in a variable as rows with these columns. The fields of objects are columns, and any other list has a
  * single column. A refusal completes a sentence about the variable, and quotes no value.
  */
-export function readList(list: Value | undefined, columns: readonly string[]): ParseResult<IndexedTable> {
+export function readList(
+  list: Value | undefined,
+  columns: readonly string[],
+  hasWholeRows = false,
+): ParseResult<IndexedTable> {
   if (list === undefined) return refused('is not set; check its extraction with "tutti try --verbose"');
   if (!isList(list)) return refused('is not a list; add "pick: all" to its extraction');
   if (isNestedDeeper(list.text, planLimits.jsonDepth))
@@ -22,7 +27,11 @@ export function readList(list: Value | undefined, columns: readonly string[]): P
   const cell = (value: unknown): Cell => ({ ...cellOf(value), ...(list.isSecret && { isSecret: true }) });
   const tableOf = (row: IndexedTable['row']): ParseResult<IndexedTable> => ({
     ok: true,
-    value: { columns, rowCount: items.length, row },
+    value: {
+      columns,
+      rowCount: items.length,
+      row: hasWholeRows ? (index) => [...row(index), cell(items[index])] : row,
+    },
   });
   if (!items.some(isObject)) {
     if (items.length === 1 && Array.isArray(items[0]))

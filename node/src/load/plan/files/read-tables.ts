@@ -5,17 +5,20 @@ import type { DataFormat, DataTable, Scenario } from '../plan.ts';
 import { type Finding, type Path, atKey } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import type { PlanDocument } from '../yaml/document.ts';
-import { columnsOf, packTable, type Cell, type ReadTable } from './table.ts';
+import { columnsOf, gapsIn, packTable, withWholeRows, type Cell, type ReadTable } from './table.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';
 import { type FileSummary, type GivenFiles, isSameFormat, missingFileAt, normalized } from './plan-files.ts';
 import { readCsv } from './index-table.ts';
 import { readJson } from './read-json.ts';
 import { type PlanDraft, type ScenarioDraft, type DraftedDocument, notAMapping, keysIn } from '../draft/draft.ts';
+import { variableValue } from '../build/values.ts';
 
 /** The test data of a plan. */
 export interface PlanTables {
   /** Each table once, even if several scenarios use it. */
   readonly tables: readonly DataTable[];
+  /** The unpacked form of each table that travels with the plan. */
+  readonly contents: readonly (ReadTable | undefined)[];
   /**
    * The position in `tables` for each scenario. It is undefined if the scenario has no data, and null if its data
    * cannot be read, in which case `findings` says why.
@@ -36,11 +39,17 @@ interface NamedSet {
 
 type DataDraft = NonNullable<PlanDraft['data']>[string];
 
+interface Loaded {
+  readonly table: DataTable;
+  readonly content?: ReadTable;
+}
+
 const sources = ['path', 'rows', 'content', 'from'] as const;
 
 /** Reads the data of all scenarios and sets, from the files that came with the plan or from the plan itself. */
 export function readTables(document: DraftedDocument, files: GivenFiles): PlanTables {
   const tables: DataTable[] = [];
+  const contents: (ReadTable | undefined)[] = [];
   const findings: Finding[] = [];
   const known = new Map<string, number | null>();
   const positionOf = (data: ScenarioDraft['dataFile'], path: Path): number | null => {
@@ -52,8 +61,10 @@ export function readTables(document: DraftedDocument, files: GivenFiles): PlanTa
     const earlier = known.get(key);
     if (earlier !== undefined) return earlier;
     const read = readTable(data, path, document, files);
-    if ('table' in read) tables.push(read.table);
-    else findings.push(...read.findings);
+    if ('table' in read) {
+      tables.push(read.table);
+      contents.push(read.content);
+    } else findings.push(...read.findings);
     const position = 'table' in read ? tables.length - 1 : null;
     known.set(key, position);
     return position;
@@ -69,7 +80,7 @@ export function readTables(document: DraftedDocument, files: GivenFiles): PlanTa
       const table = written ? positionOf(written, ['data', name]) : null;
       return { name, table, isPerUser: written?.per === 'user', written };
     });
-  return { tables, ofScenario, sets, findings };
+  return { tables, contents, ofScenario, sets, findings };
 }
 
 /** Returns the part of the plan that says which data a scenario uses. */
@@ -87,7 +98,7 @@ function readTable(
   path: Path,
   document: PlanDocument,
   files: GivenFiles,
-): { readonly table: DataTable } | { readonly findings: readonly Finding[] } {
+): Loaded | { readonly findings: readonly Finding[] } {
   const given = keysIn(data, sources);
   const [source] = given;
   if (source === undefined || given.length > 1) {
@@ -107,7 +118,7 @@ function readTable(
     const from = data.from.trim().replace(/^\$\{(.*)\}$/, '$1');
     return { table: { name: inlineName, columns: declared?.value ?? [], rowCount: 0, rows: '', from } };
   }
-  if (declared !== null && (source === 'rows' || formatOf(data)?.format === 'json'))
+  if (declared !== null && (source === 'rows' || (formatOf(data)?.format ?? 'csv') !== 'csv'))
     return {
       findings: [atKey([...path, 'columns'], 'is only for CSV, because these rows name their columns; remove it')],
     };
@@ -115,7 +126,9 @@ function readTable(
     // Read only a list of mappings. The schema reports any other value.
     if (data?.rows == null || data.rows.includes(notAMapping)) return { findings: [] };
     const read = rowsOf(data.rows, place, document);
-    return read.ok ? { table: packTable(inlineName, read.value) } : { findings: [atKey(place, read.message)] };
+    return read.ok
+      ? { table: packTable(inlineName, read.value), content: read.value }
+      : { findings: [atKey(place, read.message)] };
   }
   const value = data?.[source];
   if (value == null || value.trim() === '') return { findings: [] };
@@ -126,7 +139,7 @@ function readTable(
   if (format === null) return { findings: [] };
   const name = isPath ? value : inlineName;
   const read = Buffer.isBuffer(content) ? packedTable(name, content, format) : largeTable(name, content, format);
-  if (read.ok) return { table: read.value };
+  if (read.ok) return read.value;
   const message = isPath ? `the file ${read.message}` : read.message;
   return { findings: [{ path: place, at: isPath ? 'value' : 'key', message }] };
 }
@@ -135,9 +148,14 @@ function readTable(
 export function formatOf(data: ScenarioDraft['dataFile']): DataFormat | null {
   const encoding = data?.encoding ?? null;
   if (encoding !== null && encodingProblem(encoding) !== null) return null;
-  const format = data?.format ?? (/\.json$/i.test(data?.path ?? '') ? 'json' : 'csv');
+  const format = data?.format ?? formatOfPath(data?.path ?? '');
   const declared = declaredColumns(data);
   return { format, encoding, ...(declared?.ok === true && { columns: declared.value }) };
+}
+
+export function formatOfPath(path: string): DataFormat['format'] {
+  if (/\.(?:jsonl|ndjson)$/i.test(path)) return 'jsonl';
+  return /\.json$/i.test(path) ? 'json' : 'csv';
 }
 
 /** Returns null without `columns`, and for a value that the schema refuses. */
@@ -155,22 +173,32 @@ export function withUsedColumns(data: PlanTables, used: ReadonlyMap<string, Read
   return { ...data, tables };
 }
 
-function packedTable(name: string, bytes: Buffer, { format, encoding, columns }: DataFormat): ParseResult<DataTable> {
+/** Adds the whole rows to the tables of the sets that the plan uses without a column. */
+export function withUsedRows(data: PlanTables, used: ReadonlySet<string>): PlanTables {
+  const tables = data.tables.map((table, position): DataTable => {
+    if (!data.sets.some((set) => set.table === position && used.has(set.name))) return table;
+    const content = data.contents[position];
+    return { ...(content ? packTable(table.name, withWholeRows(content)) : table), hasWholeRows: true };
+  });
+  return { ...data, tables };
+}
+
+function packedTable(name: string, bytes: Buffer, { format, encoding, columns }: DataFormat): ParseResult<Loaded> {
   const text = decodeText(bytes, encoding);
   if (!text.ok) return text;
-  const read = format === 'json' ? readJson(text.value) : readCsv(text.value, columns);
-  return read.ok ? { ok: true, value: packTable(name, read.value) } : read;
+  const read = format === 'csv' ? readCsv(text.value, columns) : readJson(text.value, format);
+  return read.ok ? { ok: true, value: { table: packTable(name, read.value), content: read.value } } : read;
 }
 
 function largeTable(
   name: string,
   { tables, position }: FileSummary & { readonly position: number },
   wanted: DataFormat,
-): ParseResult<DataTable> {
+): ParseResult<Loaded> {
   const read = tables.find((each) => isSameFormat(each, wanted))?.read;
   if (read === undefined) return refused('was not read in this format; run the command again');
   if (!read.ok) return read;
-  return { ok: true, value: { name, ...read.value, rows: '', large: { file: position, ...wanted } } };
+  return { ok: true, value: { table: { name, ...read.value, rows: '', large: { file: position, ...wanted } } } };
 }
 
 /** Reads rows that are written in the plan. Numbers keep their spelling. */
@@ -185,6 +213,11 @@ function rowsOf(rows: readonly object[], path: Path, document: PlanDocument): Pa
   };
   return {
     ok: true,
-    value: { columns: columns.value, rows: rows.map((row, index) => names.map((name) => cellOf(row, index, name))) },
+    value: {
+      columns: columns.value,
+      rows: rows.map((row, index) => names.map((name) => cellOf(row, index, name))),
+      gaps: gapsIn(rows, names),
+      wholeRow: (index) => variableValue(rows[index], [...path, index], document),
+    },
   };
 }

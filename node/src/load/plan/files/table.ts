@@ -18,12 +18,32 @@ export const textCell = (text: string): Cell => (text === '' ? emptyCell : { tex
 export interface ReadTable {
   readonly columns: readonly string[];
   readonly rows: readonly (readonly Cell[])[];
+  /** These two are present if the rows are objects. `wholeRow` returns an object as JSON. */
+  readonly gaps?: Gaps;
+  readonly wholeRow?: (index: number) => Cell;
 }
+
+/** For each column that some objects lack, the first such row, counted from 1. */
+export type Gaps = ReadonlyMap<string, number>;
+
+export const gapsIn = (objects: readonly object[], keys: readonly string[]): Gaps =>
+  new Map(
+    keys
+      .map((key) => [variableName(key.trim()), objects.findIndex((each) => !Object.hasOwn(each, key)) + 1] as const)
+      .filter(([, row]) => row > 0),
+  );
+
+/** Adds the whole object to each row, as a cell after those of the columns. */
+export const withWholeRows = ({ columns, rows, wholeRow }: ReadTable): ReadTable => ({
+  columns,
+  rows: rows.map((row, index) => [...row, wholeRow!(index)]),
+});
 
 /** A table whose rows become values only when they are used. */
 export interface IndexedTable {
   readonly columns: readonly string[];
   readonly rowCount: number;
+  readonly gaps?: Gaps | undefined;
   row(index: number): readonly Cell[];
 }
 

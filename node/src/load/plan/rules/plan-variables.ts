@@ -21,6 +21,7 @@ export interface PlanVariables {
   readonly names: ReadonlySet<string>;
   readonly setsOfScenario: UsedSets;
   readonly usedColumns: TemplateChecker['usedColumns'];
+  readonly usedRows: ReadonlySet<string>;
   /** Whether `scenarioIteration` is built in. It is not if the plan uses that name itself, as older plans may. */
   readonly hasScenarioIteration: boolean;
 }
@@ -83,6 +84,7 @@ export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariable
     names: anywhere.known,
     setsOfScenario,
     usedColumns: checker.usedColumns,
+    usedRows: checker.usedRows,
     hasScenarioIteration,
   };
 }

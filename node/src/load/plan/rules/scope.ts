@@ -97,14 +97,15 @@ function variableHint(
 
 /** Returns why a column of the set `name` cannot be used at a place, or null if it can. */
 export function columnProblem(name: string, column: string | undefined, { part }: Scope, sets: Sets): string | null {
-  const { columns, isPerUser, belowTitle } = sets.get(name)!;
+  const { columns, isPerUser, isText, belowTitle } = sets.get(name)!;
   const set = `the set "${clip(name)}"`;
   if (part === 'hook')
     return `the setup and the teardown get no row of ${set}; use "variables", or move the step to "onStart" or "onStop"`;
   if (part === 'onStop' && !isPerUser)
     return `"onStop" gets no row of ${set}, whose rows belong to iterations; add "per: user" to the set, or move the step to "finally"`;
+  if (column === undefined && !isText) return null;
   if (column === undefined)
-    return `${set} has no value of its own; name a column, as in ${clip(`${name}.${columns?.[0] ?? 'id'}`)}`;
+    return `${set} has no value of its own, because CSV has no JSON types; use JSON Lines to send whole rows, or name a column, as in ${clip(`${name}.${columns?.[0] ?? 'id'}`)}`;
   if (columns === null || columns.includes(column)) return null;
   const near = nearest(column, columns);
   const hint =

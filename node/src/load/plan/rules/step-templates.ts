@@ -23,6 +23,8 @@ export class TemplateChecker {
   readonly findings: Finding[] = [];
   /** The columns that the plan reads, by the name of their set. */
   readonly usedColumns = new Map<string, Set<string>>();
+  /** The sets whose whole rows the plan reads. */
+  readonly usedRows = new Set<string>();
   readonly metricTypeOf: (name: string) => MetricType | undefined;
   readonly #checked = new Map<string, CheckedExpression>();
   readonly #sets: Sets;
@@ -160,7 +162,8 @@ export class TemplateChecker {
   #useColumn(set: string, column: string | undefined, scope: Scope): readonly string[] {
     const problem = columnProblem(set, column, scope, this.#sets);
     if (scope.part !== 'hook') this.#usedSets.add(set);
-    if (column !== undefined) this.usedColumns.set(set, (this.usedColumns.get(set) ?? new Set<string>()).add(column));
+    if (column === undefined) this.usedRows.add(set);
+    else this.usedColumns.set(set, (this.usedColumns.get(set) ?? new Set<string>()).add(column));
     return problem === null ? [] : [problem];
   }
 

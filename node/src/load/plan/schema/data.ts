@@ -3,7 +3,7 @@ import { encodingProblem } from '../files/decode-text.ts';
 import { planLimits } from '../limits.ts';
 import { checkedText, plainText, scalarText } from './fields.ts';
 
-export const dataFormats = ['csv', 'json'] as const;
+export const dataFormats = ['csv', 'json', 'jsonl'] as const;
 export const dataStrategies = ['sequential', 'cycle', 'random', 'unique'] as const;
 
 const word = <const Words extends readonly string[]>(
@@ -44,7 +44,10 @@ export const dataFileSchema = z
         takesVariable: true,
       })
       .optional(),
-    format: word(dataFormats, 'Default: json if the path ends with `.json`, otherwise csv.').optional(),
+    format: word(
+      dataFormats,
+      'Default: json if the path ends with `.json`, jsonl for `.jsonl` and `.ndjson`, otherwise csv.',
+    ).optional(),
     encoding: checkedText(
       {
         title: 'an encoding such as "windows-1251"',

@@ -74,7 +74,7 @@ const table = z.strictObject({
     17,
     z.strictObject({
       file: z.number(),
-      format: z.enum(['csv', 'json']),
+      format: z.union([z.enum(['csv', 'json']), since(27, z.literal('jsonl'))]),
       encoding: textOrNone,
       /** The names for a CSV file without a header. */
       columns: optionalSince(25, z.array(z.string())),
@@ -82,6 +82,8 @@ const table = z.strictObject({
   ),
   /** The variable of the setup that has the rows. `rows` is then empty, and `rowCount` 0 at first (found-rows.ts). */
   from: optionalSince(25, z.string()),
+  /** Present if the plan uses `${set}` without a column. Each row then ends with one more cell: its whole object. */
+  hasWholeRows: optionalSince(27, z.literal(true)),
 });
 
 /** A file that requests send as it is. */

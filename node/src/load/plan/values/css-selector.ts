@@ -2,6 +2,7 @@ import { parse, SelectorType, type Selector } from 'css-what';
 import { clip } from '../../../lib/text/clip.ts';
 import { planLimits } from '../limits.ts';
 import { scanTemplate, sampleText } from '../template/template.ts';
+import { orNull } from '../../../lib/or-null.ts';
 
 /** The pseudo-classes that need no browser, unlike `:hover`. css-select supports them all. */
 const pseudoClasses = [
@@ -22,13 +23,18 @@ const withPosition = ['nth-child', 'nth-last-child', 'nth-of-type', 'nth-last-of
 const withText = ['contains', 'icontains'];
 const withSelector = ['not', 'is', 'where', 'has'];
 
+/** Stands for a variable. It is valid wherever a name is. */
+const variableMark = 'variable';
+
 /** Returns why a CSS selector is unusable, or null. The message omits the selector, which may quote a page. */
 export function cssSelectorProblem(text: string): string | null {
   if (text.length > planLimits.expressionLength)
     return `is longer than ${planLimits.expressionLength} characters; write a shorter selector`;
   try {
-    const unknown = unknownIn(parse(sampleText(scanTemplate(text).parts, 'a')));
+    const unknown = unknownIn(parse(sampleText(scanTemplate(text).parts, variableMark)));
     if (unknown === null) return null;
+    if (withPosition.includes(unknown.slice(1)))
+      return `contains ${unknown} without a valid position; write, for example, ${unknown}(2), odd, 2n+1 or a variable`;
     const known = [...pseudoClasses, ...withPosition, ...withText, ...withSelector].map((name) => `:${name}`);
     return `contains ${clip(unknown, 30)}, which is not supported; use ${known.join(', ')}`;
   } catch {
@@ -36,7 +42,15 @@ export function cssSelectorProblem(text: string): string | null {
   }
 }
 
-function unknownIn(alternatives: readonly (readonly Selector[])[]): string | null {
+/** Returns whether a variable stands in a position, as in `:nth-child(${n})`. Its value may make the selector invalid. */
+export const hasVariablePosition = (text: string): boolean => /:nth-[a-z-]+\([^()]*\$\{/i.test(text);
+
+/** Returns whether a selector is still valid with the values of its variables. */
+export const isValidSelector = (rendered: string): boolean =>
+  orNull(() => unknownIn(parse(rendered), '?') === null) === true;
+
+/** `position` replaces each variable in a position. */
+function unknownIn(alternatives: readonly (readonly Selector[])[], position = '1'): string | null {
   for (const selector of alternatives.flat()) {
     if (selector.type === SelectorType.PseudoElement) return `::${selector.name}`;
     if (selector.type === SelectorType.ColumnCombinator) return '||';
@@ -47,9 +61,10 @@ function unknownIn(alternatives: readonly (readonly Selector[])[]): string | nul
       data === null
         ? pseudoClasses.includes(name)
         : typeof data === 'string'
-          ? withText.includes(name) || (withPosition.includes(name) && isPosition.test(data))
+          ? withText.includes(name) ||
+            (withPosition.includes(name) && isPosition.test(data.replaceAll(variableMark, position)))
           : withSelector.includes(name);
-    const inner = Array.isArray(data) ? unknownIn(data) : null;
+    const inner = Array.isArray(data) ? unknownIn(data, position) : null;
     if (!isKnown || inner !== null) return inner ?? `:${name}`;
   }
   return null;

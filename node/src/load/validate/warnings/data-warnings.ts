@@ -18,10 +18,13 @@ import { looksLikeTemplate } from './variable-warnings.ts';
 import { rowsPerIteration } from '../../plan/files/row-use.ts';
 import { type Subject, type Warning, warning } from '../../plan/warning.ts';
 import { headerWarnings } from '../../plan/files/header-row.ts';
+import { missingFieldWarnings } from '../../plan/files/missing-fields.ts';
+import { formatOfPath } from '../../plan/files/read-tables.ts';
 
 /** Lists what is wrong with the test data of a plan. It quotes no value, since any may be a password. */
 export const dataWarnings = (plan: Plan): Warning[] => [
   ...rowsThatAreNoData(plan),
+  ...gapsInLargeFiles(plan),
   ...templatesInRows(plan),
   ...unusedSets(plan),
   ...tooFewRows(plan),
@@ -32,7 +35,7 @@ export const dataWarnings = (plan: Plan): Warning[] => [
 function rowsThatAreNoData(plan: Plan): Warning[] {
   return (plan.tables ?? []).flatMap((table) => {
     const { name, rowCount } = table;
-    const rows = /\.json$/i.test(name) ? null : rowsOf(table, plan);
+    const rows = formatOfPath(name) === 'csv' ? rowsOf(table, plan) : null;
     if (rows === null) return [];
     const odd = oddRows({ rowCount, row: (index) => rows.row(index) }).map(({ place, looksLike }) =>
       warning(
@@ -46,6 +49,12 @@ function rowsThatAreNoData(plan: Plan): Warning[] {
     return [...(table.large?.columns ? headerWarnings(plan, table, rows) : []), ...odd];
   });
 }
+
+/** The parser has checked the small files. */
+const gapsInLargeFiles = (plan: Plan): Warning[] =>
+  (plan.tables ?? []).flatMap((table, position) =>
+    table.large && table.large.format !== 'csv' ? missingFieldWarnings(plan, position, rowsOf(table, plan)?.gaps) : [],
+  );
 
 /** Reads only the first row, because a `${` further down is more likely to be real data. */
 function templatesInRows(plan: Plan): Warning[] {

@@ -42,7 +42,10 @@ export function urlWarnings(plan: Plan, maxCells: number): readonly Warning[] {
         plan,
         sets.filter((set) => plan.sets![set]!.table === position),
       );
-      const columns = [...(data?.table === position ? table.columns : []), ...ofSets];
+      // A name without a dot is a whole row.
+      const columns = [...ofSets]
+        .filter((name) => name.includes('.'))
+        .concat(data?.table === position ? table.columns : []);
       return columns.length === 0 ? [] : usesOfColumns(steps, columns, plan);
     });
     const rows = uses.length === 0 ? null : rowsOf(table, plan);
@@ -93,7 +96,7 @@ function usesInBody(name: string, { body, headers, withoutHeaders = [] }: Reques
 }
 
 /** Returns null for a large file that is not on this machine. */
-export function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTable, 'row'> | null {
+export function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTable, 'row' | 'gaps'> | null {
   if (table.from !== undefined) return null;
   if (table.large === undefined) return new TableRows(table);
   const { location } = largeFiles![table.large.file]!;

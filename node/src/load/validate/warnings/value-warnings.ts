@@ -29,6 +29,7 @@ export function valueWarnings(plan: Plan, uses: readonly SequenceUses[]): readon
       ...capitalsInBodies(plan, each),
       ...lostSpellings(plan, each),
       ...templatesInNames(each),
+      ...templatesInStepNames(each),
     ];
   });
 }
@@ -178,6 +179,19 @@ function templatesInNames({ sequence }: SequenceUses): readonly Warning[] {
         'template_in_query_name',
         `step:*/${name}`,
         `the names in "queryParams" are not templates, so "${name}" sends a \${...} as text; move that parameter to "path", with urlEncode()`,
+      ),
+    );
+}
+
+/** A name that shows a path, such as `GET /items/${id}`, is meant as a pattern. */
+function templatesInStepNames({ sequence }: SequenceUses): readonly Warning[] {
+  return [sequence, ...sequence.steps, ...(sequence.groups ?? [])]
+    .filter(({ name }) => /\$\{.+\}/.test(name) && !/(?:^|\s)\//.test(name))
+    .map(({ name }) =>
+      warning(
+        'template_in_name',
+        name === sequence.name ? `scenario:${name}` : `step:*/${name}`,
+        `names are not templates, so all values share one row "${name}" in the report; write a fixed name, or for a row each, write a step with "if" for each value`,
       ),
     );
 }

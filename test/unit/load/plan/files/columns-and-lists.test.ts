@@ -77,8 +77,8 @@ scenarios: [{ name: a, steps: [{ request: { method: GET, path: '/\${item.id}/\${
     expect(new RunSecrets(planOf(text)).maskFor(held).text('no opensesame here')).toBe('no *** here');
   });
 
-  test('need a variable of the setup, and a column', () => {
+  test('need a variable of the setup, but no column', () => {
     expect(problemsOf(text.replace('from: tokens', 'from: token')).join()).toContain('did you mean "tokens"?');
-    expect(problemsOf(text.replace('item.id', 'item')).join()).toContain('name a column');
+    expect(problemsOf(text.replace('item.id', 'item'))).toEqual([]);
   });
 });

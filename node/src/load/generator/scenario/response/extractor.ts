@@ -18,6 +18,7 @@ import type { Value, Variables } from '../values/variables.ts';
 import { findMatches } from '../../../../lib/text/regex-search.ts';
 import { readerKeys } from '../../../measure/readers.ts';
 import type { Stopwatch } from '../reading/reading-cost.ts';
+import { hasVariablePosition, isValidSelector } from '../../../plan/values/css-selector.ts';
 
 /** Returns the value, null if the response has none, or a text that says what it has instead. */
 type Find = (view: ResponseView) => Value | string | null;
@@ -155,9 +156,12 @@ function compileExtraction(extraction: Extraction): Find {
       libraries();
       xmlParser();
       const selector = parseTemplate(extraction.css);
+      const needsCheck = hasVariablePosition(extraction.css);
       return (view) => {
         const { variables } = view;
         const rendered = variables.render(selector, cssEscape);
+        if (needsCheck && rendered !== null && !isValidSelector(rendered))
+          return 'that a variable in its selector is not a position such as 2';
         return rendered === null
           ? null
           : choose(view.select(rendered, extraction.attribute, takesAll), asText, variables);

@@ -40,6 +40,7 @@ export function compileData(
       read.get(position) ?? (table.from === undefined ? rowsOf(table, largeFiles) : foundRows(table, sources));
     read.set(position, rows);
     const names = table.columns.map((column) => (set && column !== '' ? `${set.name}.${column}` : column));
+    if (set && table.hasWholeRows) names.push(set.name);
     return {
       name: (set ?? table).name,
       variables: names.filter((name) => name !== ''),
@@ -67,13 +68,14 @@ const whyNoRow = ({ name, per }: DataSet): string =>
 type Rows = Pick<IndexedTable, 'row'>;
 
 /** Reads the list at its first use, because the setup has not run yet when a generator prepares. */
-function foundRows({ from, columns }: DataTable, sources: Pick<VariableSources, 'shared'>): Rows {
+function foundRows({ from, columns, hasWholeRows }: DataTable, sources: Pick<VariableSources, 'shared'>): Rows {
   let read: ReturnType<typeof readList> | undefined;
   return {
     row(index) {
       read ??= readList(
         sources.shared?.findLast(({ name }) => name === from),
         columns,
+        hasWholeRows,
       );
       invariant(read.ok, 'the setup has succeeded without the rows of a set');
       return read.value.row(index);
@@ -86,7 +88,9 @@ function rowsOf(table: DataTable, largeFiles: readonly LargeFile[]): Rows {
   const { location, sha256 } = largeFiles[table.large.file]!;
   const bytes = readFileSync(location!);
   const read =
-    createHash('sha256').update(bytes).digest('hex') === sha256 ? indexTable(bytes, table.large, true) : null;
+    createHash('sha256').update(bytes).digest('hex') === sha256
+      ? indexTable(bytes, table.large, true, table.hasWholeRows)
+      : null;
   if (read?.ok !== true || read.value.rowCount !== table.rowCount || read.value.columns.join() !== table.columns.join())
     throw new Error(`${table.name} has changed since the plan was checked; start the run again`);
   return read.value;

@@ -1,0 +1,77 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
+import { compileData } from '../../../../../node/src/load/generator/scenario/values/data-source.ts';
+import { JsonTemplate } from '../../../../../node/src/load/generator/scenario/values/json-template.ts';
+import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
+import { summarizeFile } from '../../../../../node/src/load/validate/summarize-file.ts';
+import { planWarnings } from '../../../../../node/src/load/validate/warnings/plan-warnings.ts';
+import { someVariables } from '../../generator/scenario/a-response.ts';
+import { minimal, planOf } from '../a-plan.ts';
+
+const rows = ['{"id":8412345678901234567,"a b":"x\\ty"}', '{"id":1.50}'];
+const list = `[${rows.join()}]`;
+const textOf = (set: string, json = '${order}'): string =>
+  `${minimal}      - request: {method: POST, path: /, json: '${json}'}\ndata: {order: {${set}}}\n`;
+const withFile = (path: string, content: string, json?: string): Plan =>
+  planOf(textOf(`path: ${path}`, json), { [path]: Buffer.from(content).toString('base64') });
+
+function bodiesOf(plan: Plan, json = '"${order}"'): readonly (string | null)[] {
+  const [set] = compileData(plan, { shared: [{ name: 'found', text: list, isJson: true }] })[0]!.sets;
+  return rows.map((_, row) => {
+    const variables = someVariables({});
+    set!.setRow(row, variables);
+    return new JsonTemplate(json).render(variables);
+  });
+}
+
+it.each([
+  ['JSON Lines', () => withFile('a.jsonl', rows.join('\n'))],
+  ['JSON Lines from Windows', () => withFile('A.NDJSON', `\ufeff${rows.join('\r\n\r\n\ufeff')}\r\n`)],
+  ['JSON', () => withFile('a.json', list)],
+  ['the plan', () => planOf(textOf(`rows: ${list}`))],
+  ['the setup', () => planOf(`${textOf('from: found')}setup: [{request: {path: /}}, {set: {found: []}}]`)],
+])('a whole row of %s is a body, which older nodes must not get', (_, read) => {
+  expect([bodiesOf(read()), formatOfPlan(read())]).toEqual([rows, 27]);
+});
+
+it.each(['${order}', '${order.id}'])('columns mean the same beside %s', (json) => {
+  expect(bodiesOf(withFile('a.jsonl', rows.join('\n'), json), '"${size(order.a_b)}"')).toEqual(['3', '0']);
+});
+
+it('a large file of JSON Lines works like a small one, but needs newer nodes', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-lines-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const location = join(folder, 'a.jsonl');
+  writeFileSync(location, rows.join('\n'));
+  const large = (json: string): Plan => {
+    const plan = planOf(textOf('path: a.jsonl', json), {
+      'a.jsonl': summarizeFile(location, [{ format: 'jsonl', encoding: null }]),
+    });
+    return { ...plan, largeFiles: [{ ...plan.largeFiles![0]!, location }] };
+  };
+  expect(bodiesOf(large('${order}'))).toEqual(rows);
+  expect(planWarnings(large('${order.a_b}'))).toMatchObject([{ code: 'field_missing_in_row', figures: { row: 2 } }]);
+  expect(formatOfPlan(large('${order.id}'))).toBe(27);
+  expect(formatOfPlan(withFile('a.jsonl', rows.join('\n'), '${order.id}'))).toBeLessThan(27);
+});
+
+it.each([
+  ['a.json', '[\n{"a":1},\n]', /line 3, column 1: the comma/],
+  ['a.json', '[\r\n{"a":1}\r\n{"a":2}]', /line 3, column 1: a comma/],
+  ['a.json', '[\n// hunter2\n]', /line 2.*no comments/],
+  ['a.json', '[{"a":[1,","]},\n"hunter2"]', /element 2 in line 2 is a single value/],
+  ['a.json', '[\n{"a":.5}]', /line 2/],
+  ['a.jsonl', '{"a":1}\n\n{"a":\'hunter2\'}', /line 3, column 6.*double quotes/],
+  ['a.jsonl', '{"a":1}\n{"a":"hunter2', /line 2.*ends too early/],
+  ['a.jsonl', '{"a":007}', /leading zero/],
+  ['a.jsonl', '{"hunter2":1,"hunter2":2}', /same key twice/],
+  ['a.jsonl', list, /format: json"/],
+  ['a.json', rows.join('\n'), /format: jsonl/],
+  ['a.txt', rows.join('\n'), /format: jsonl/],
+])('%s with %j is refused with its cause, and without a value', (path, content, message) => {
+  expect(() => withFile(path, content)).toThrow(message);
+  expect(() => withFile(path, content)).not.toThrow('hunter2');
+});
