@@ -16,6 +16,10 @@ config:
   tutti:uploadVariables: true
   # `pulumi up` waits for the result, and fails if the test does.
   tutti:wait: true
+  # Thresholds such as `p95 < baseline + 20%` compare each test with the last one that passed.
+  tutti:baseline: lastPassed
+  # A test that cannot be compared, for example because its load has changed, fails until you accept its run.
+  tutti:strictBaseline: true
   # gce for Compute Engine, or cloudrun.
   tutti:runtime:
     kind: gce

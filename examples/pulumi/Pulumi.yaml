@@ -1,5 +1,5 @@
 name: shop
-description: A private service on Cloud Run, and a load test of each revision (docs/guides/pulumi-component.md)
+description: A load test between staging and production on Cloud Run (docs/guides/pulumi-component.md)
 # Node.js 22.18 and later run the TypeScript directly.
 runtime:
   name: nodejs

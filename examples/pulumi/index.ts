@@ -1,4 +1,4 @@
-// Deploys a service that only its own network can reach, and tests each new revision from inside that network.
+// Deploys an image to a private staging service, tests it from inside its network, and promotes it if it passes.
 import { Service } from '@pulumi/gcp/cloudrunv2/service.js';
 import { ServiceIamMember } from '@pulumi/gcp/cloudrunv2/serviceIamMember.js';
 import { Config, interpolate } from '@pulumi/pulumi';
@@ -7,13 +7,14 @@ import { LoadTest } from 'tutti-cloud/pulumi';
 const config = new Config();
 const region = config.require('region');
 const subnet = config.require('subnet');
+const image = config.require('image');
 
 const service = new Service('shop', {
   location: region,
   ingress: 'INGRESS_TRAFFIC_INTERNAL_ONLY',
   deletionProtection: false,
   template: {
-    containers: [{ image: config.get('image') ?? 'us-docker.pkg.dev/cloudrun/container/hello' }],
+    containers: [{ image }],
     // Requests from a Shared VPC count as internal only if the service is attached to that network.
     vpcAccess: { networkInterfaces: [{ subnetwork: subnet }] },
   },
@@ -33,9 +34,11 @@ const test = new LoadTest('checkout', {
   plan: 'plan.yaml',
   variables: { site: service.uri },
   uploadVariables: true,
-  triggers: [service.latestReadyRevision],
+  // A pipeline sets `attempt`, so that a repeated job tests again.
+  triggers: [image, service.latestReadyRevision, config.get('attempt') ?? '1'],
   label: service.latestReadyRevision.apply((name) => name.split('/').at(-1)!),
   baseline: 'lastPassed',
+  strictBaseline: true,
   wait: true,
 
   // The nodes may send identity tokens to the service, and the service admits their accounts.
@@ -50,6 +53,15 @@ const test = new LoadTest('checkout', {
           member: interpolate`serviceAccount:${email}`,
         }),
     ),
+});
+
+// The image comes from the tested service, because an update with --target may have left that service out.
+const testedImage = service.template.apply(({ containers }) => containers![0]!.image);
+new Service('production', {
+  location: region,
+  ingress: 'INGRESS_TRAFFIC_INTERNAL_ONLY',
+  deletionProtection: false,
+  template: { containers: [{ image: test.passed.apply(() => testedImage) }] },
 });
 
 export const { verdict, exitCode, report, verdictLink, verdictSummary } = test;

@@ -32,6 +32,7 @@ import { fullSecretName, keysSecretOf } from './plan/secrets.ts';
 import { type DeployedPlan, overridesOf } from './plan-file.ts';
 import { planObject, type RequestPlace, requestPlaces } from './plan/test-request.ts';
 import type { Grants, LoadSources } from './pulumi/args.ts';
+import { resolveInputs } from './pulumi/inputs.ts';
 import { runOnPools } from './runtimes/cloud-run.ts';
 import { runOnMachines } from './runtimes/gce.ts';
 import { connectMachines } from './runtimes/gce-network.ts';
@@ -61,6 +62,8 @@ export interface DeployHooks {
   /** Resolves with whether the pools have stopped, and so need a new cluster. */
   readonly beforePools: () => Promise<boolean>;
   readonly beforeRevision: RevisionCheck;
+  /** Runs once Pulumi has dealt with the request. `isPlanned` says whether a preview would write it. */
+  readonly afterRequest?: (isPlanned: boolean) => void;
   /**
    * Runs once all resources exist. `request` is the object that asks for the test, if the stack has a plan. Resolves with
    * `unknown` if a preview cannot tell the outcome.
@@ -127,8 +130,11 @@ export async function deploy(
     results: interpolate`gs://${foundation.resultsBucket}`,
   };
   const marker = foundation.plans.markDeployed(resources);
+  const announced =
+    plan &&
+    resolveInputs({ generation: plan.generation }).then(({ unknowns }) => hooks?.afterRequest?.(unknowns.length > 0));
   // The generation keeps the outcome unknown in a preview that replaces the request.
-  const outcome = all([foundation.resultsBucket, plan?.name, plan?.generation, marker.id]).apply(
+  const outcome = all([foundation.resultsBucket, plan?.name, plan?.generation, marker.id, announced]).apply(
     async ([bucket, request = null]) => {
       const known = (await hooks?.afterChanges(bucket, request, (name) => foundation.plans.markWaking(name))) ?? null;
       return known === 'unknown' ? (unknown as unknown as TestOutcome) : known;

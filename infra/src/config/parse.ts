@@ -151,6 +151,7 @@ function planProblems({
   uploadProfile,
   uploadVariables,
   baseline,
+  strictBaseline,
   label,
   wait,
   variables = {},
@@ -171,6 +172,8 @@ function planProblems({
   for (const [key, value] of Object.entries({ baseline, label }))
     if (plan === undefined && value !== undefined)
       problems.push(`tutti:${key}: applies only to tutti:plan; set that too, or remove it`);
+  if (strictBaseline && baseline === undefined)
+    problems.push('tutti:strictBaseline: needs a baseline; run `pulumi config set tutti:baseline lastPassed`');
   if (wait && plan === undefined)
     problems.push('tutti:wait: waits for the result of tutti:plan; set that too, or run `pulumi config rm tutti:wait`');
   return problems;

@@ -14,7 +14,7 @@ import { storageOf } from '../cloud/google/storage.ts';
 import { type Row, StatusLog, urnOf, type WaitStatus, withoutMarkup } from './display.ts';
 
 /** With this exit code, a program tells Pulumi that it has failed and has already said why. */
-const failedAfterLogging = 32;
+export const failedAfterLogging = 32;
 
 /** What the program needs to check a stack and wait for its test. */
 export interface UpContext extends Pick<

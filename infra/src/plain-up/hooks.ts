@@ -1,5 +1,6 @@
 import { statusFolder } from '../../../node/src/for-infra/nodes.ts';
 import { planWarnings } from '../cloud/checks.ts';
+import { isResultDeleted } from '../cloud/gate/earlier-outcome.ts';
 import { isStopped } from '../cloud/google/compute.ts';
 import { requireUsableMachineType } from '../cloud/machine-type.ts';
 import { configBucketOf } from '../components/buckets.ts';
@@ -9,7 +10,8 @@ import { sleepsWhenIdle } from '../plan/runtime.ts';
 import { planObject, requestPlaces } from '../plan/test-request.ts';
 import type { DeployHooks } from '../program.ts';
 import { identityOf, noteNewRevision } from '../stack-test/start.ts';
-import { placeFor, readVersions, type StackVersions } from '../cloud/uploads/stack-tests.ts';
+import { latestTest, placeFor, readVersions, type StackVersions } from '../cloud/uploads/stack-tests.ts';
+import { changeOf, forecast } from './announce.ts';
 import { checkKeys, checkUpgraded, checkVoters, revisionProblem, stopCommandOf, unlessUnreadable } from './checks.ts';
 import type { UpContext } from './context.ts';
 import { previewTest, runTest } from './run-test.ts';
@@ -40,7 +42,8 @@ export function updateHooks(
           requireUsableMachineType(context.compute, config, progress),
         );
       }
-      if (deployed === null && !config.uploadVariables && !sleepsWhenIdle(config.runtime)) return requestPlaces.usual;
+      if (deployed === null && config.plan === undefined && !config.uploadVariables && !sleepsWhenIdle(config.runtime))
+        return requestPlaces.usual;
       const versions = await unlessUnreadable(context, 'which tests have run', () =>
         readVersions(storage, configBucket),
       );
@@ -65,7 +68,22 @@ export function updateHooks(
       );
       return place;
     },
-    beforePools: () => shouldWakePools(context, config),
+    async beforePools() {
+      const isUnchanged =
+        before !== null && deployed !== null && changeOf(before, identityOf(deployed, config)) === null;
+      const test = waits && isUnchanged ? latestTest(before!) : undefined;
+      const isGone =
+        test && (await unlessUnreadable(context, 'whether the result exists', () => isResultDeleted(context, test)));
+      if (!isGone) return shouldWakePools(context, config);
+      // Pulumi decides on a replacement only after the pools.
+      progress(
+        'stopped pools stay stopped, because the result is gone; after --replace, one more pulumi up starts them',
+      );
+      return false;
+    },
+    afterRequest(isPlanned) {
+      if (isPreview) progress(forecast(before, deployed && identityOf(deployed, config), isPlanned));
+    },
     async beforeRevision(bucket, digest) {
       const problem = isPlain ? await revisionProblem(context, config, bucket, digest) : null;
       if (problem !== null) await context.abort(problem);

@@ -1,28 +1,27 @@
-import { allowedMsOf, renderReport } from '../../../node/src/for-infra/commands.ts';
-import { visibleLines, visibleText } from '../../../node/src/lib/escape/terminal.ts';
-import { exitCodeMeanings, exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { courseTexts, headlineOf, headlineText } from '../../../node/src/load/judge/findings/headline.ts';
-import { filesDigest } from '../../../node/src/load/running.ts';
+import { allowedMsOf } from '../../../node/src/for-infra/commands.ts';
+import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
+import { visibleLines } from '../../../node/src/lib/escape/terminal.ts';
+import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { CloudFailure } from '../cloud/failure.ts';
+import { dateOf } from '../cloud/gate/describe.ts';
+import { earlierOutcome } from '../cloud/gate/earlier-outcome.ts';
 import { followUpload, type NodesState, type UploadOutcome } from '../cloud/results.ts';
 import type { StackMachines } from '../cloud/wake/machines.ts';
 import { makeTimeFor } from '../cloud/wake/time-limit.ts';
 import type { DeclareObject } from '../program.ts';
 import type { TestOutcome } from '../describe-stack.ts';
-import { linkPrefix } from '../outputs.ts';
 import { planObject } from '../plan/test-request.ts';
-import { deviationOf, isOwnRun, withoutOwnRun } from '../cloud/uploads/deviation.ts';
-import { findTest, repeatUpload, startTest, type WantedTest } from '../stack-test/start.ts';
-import type { TestVersion } from '../cloud/uploads/stack-tests.ts';
-import { stopCommandOf } from './checks.ts';
+import { isOwnRun } from '../cloud/uploads/deviation.ts';
+import { findTest, identityOf, isEarlierTest, repeatUpload, startTest, type WantedTest } from '../stack-test/start.ts';
+import { noteEnd, type TestVersion } from '../cloud/uploads/stack-tests.ts';
+import { changeOf, startsNoRun, startsRun } from './announce.ts';
+import { stopCommandOf, unlessUnreadable } from './checks.ts';
 import type { UpContext } from './context.ts';
-import { withoutMarkup } from './display.ts';
+import { costNote, type FollowedTest, outputsOf, showOutcome, withoutResult } from './outcome.ts';
 import { wakerFor } from './wake.ts';
 
 /** Time beyond the plan's own: for the nodes to boot and form a cluster, prepare the run and save its result. */
 const overheadMs = 20 * 60_000;
-
-const costNote = 'the stack stays, and costs money until you run pulumi destroy';
 
 interface RunOptions {
   readonly machines: StackMachines;
@@ -49,6 +48,11 @@ export async function runTest(
       const countIn = (name: string): number => existing.filter(({ region }) => region === name).length;
       return Object.fromEntries(wanted.config.regions.map((name) => [name, countIn(name)]));
     });
+    const earlier = version && (await endedEarlier(context, wanted, version));
+    if (earlier !== null) {
+      announce(context, wanted, earlier.version);
+      return waits ? await conclude(context, wanted, earlier) : null;
+    }
     const waker = version && (await wakerFor(machines, wanted, version, declare));
     if (version === null || waker === null) {
       // A failure would keep `pulumi destroy --run-program` from deleting the stack.
@@ -56,11 +60,11 @@ export async function runTest(
       context.progress(message, 'warning');
       return waits ? withoutResult('unknown', exitCodes.unexpected, message) : null;
     }
-    warnOfLaterChanges(context, wanted, version);
+    announce(context, wanted, version);
     const { wake } = waker;
     const nodes = { wake, isStopped: (await wake()) === 'stopped' };
     step = 'read the result';
-    return waits ? await waitForTest(context, wanted, version, nodes) : null;
+    return waits ? await conclude(context, wanted, await waitForTest(context, wanted, version, nodes)) : null;
   } catch (thrown) {
     machines.warnOfUnfinishedRestart();
     const message = visibleLines(`cannot ${step}: ${(thrown as Error).message}`);
@@ -78,12 +82,56 @@ export async function previewTest(context: UpContext, wanted: WantedTest | null)
     const { version } = await findTest(context.storage, wanted);
     if (version === undefined) return 'unknown';
     const upload = { ...version, bucket: wanted.resultsBucket, deployed: wanted.deployed, timeoutMs: 0 };
-    const outcome = await followUpload({ ...context, progress: () => undefined }, upload);
-    return outcome.kind === 'timeout' || needsOwnRun(outcome, version) ? 'unknown' : judge(outcome, version, wanted);
+    const earlier = await endedEarlier(context, wanted, version);
+    const outcome = earlier?.outcome ?? (await followUpload({ ...context, progress: () => undefined }, upload));
+    return outcome.kind === 'timeout' || needsOwnRun(outcome, version)
+      ? 'unknown'
+      : outputsOf(outcome, version, wanted);
   } catch (thrown) {
     context.progress(`cannot read the result: ${(thrown as Error).message}`, 'warning');
     return 'unknown';
   }
+}
+
+/** Returns what became of the test before this update, or null if its outcome is still open. */
+async function endedEarlier(
+  context: UpContext,
+  wanted: WantedTest,
+  version: TestVersion,
+): Promise<FollowedTest | null> {
+  if (!isEarlierTest(wanted, version)) return null;
+  const outcome = await unlessUnreadable(context, 'whether the test has ended', () =>
+    earlierOutcome(context, { ...version, bucket: wanted.resultsBucket, deployed: wanted.deployed }),
+  );
+  if (outcome === null || needsOwnRun(outcome, version)) return null;
+  const startedAt = outcome.kind === 'result' ? outcome.report.run.startedAt : null;
+  return {
+    version,
+    outcome,
+    remarks: [`OLD RESULT from ${dateOf(startedAt ?? version.uploadedAt)}: no test ran in this update`],
+  };
+}
+
+async function conclude(context: UpContext, wanted: WantedTest, followed: FollowedTest): Promise<TestOutcome> {
+  const { outcome, version } = followed;
+  if (outcome.kind === 'result' && isOwnRun(outcome.report, version)) {
+    const note = { run: outcome.report.run.id, result: outcome.reports[0]!, exitCode: outcome.exitCode };
+    await noteEnd(context.storage, wanted.configBucket, version, note).catch((thrown: unknown) => {
+      if (!(thrown instanceof GoogleFailure)) throw thrown;
+      context.progress(`could not note that the test has ended: ${thrown.message}`, 'warning');
+    });
+    for (const [run, time] of version.acceptedRuns ?? [])
+      if (run !== note.run && Date.parse(time) > Date.parse(version.uploadedAt))
+        context.progress(visibleLines(`"${run}" was accepted, but the run of this test is ${note.run}`), 'warning');
+  }
+  return showOutcome(context, wanted, followed);
+}
+
+function announce(context: UpContext, wanted: WantedTest, version: TestVersion): void {
+  const { before, config, deployed } = wanted;
+  if (isEarlierTest(wanted, version)) context.progress(startsNoRun(version));
+  else if (before !== null) context.progress(startsRun(changeOf(before, identityOf(deployed, config))));
+  warnOfLaterChanges(context, wanted, version);
 }
 
 /** These keys start no run, so the user must not take the result for one that reflects them. */
@@ -92,6 +140,7 @@ function warnOfLaterChanges({ progress }: UpContext, { config }: WantedTest, { t
   const added = [
     ...config.regions.filter((region) => !(region in test.nodes)),
     ...(config.baseline === undefined || config.baseline === test.baseline ? [] : ['tutti:baseline']),
+    ...(config.strictBaseline && !test.comparison?.isStrict ? ['tutti:strictBaseline'] : []),
   ];
   if (added.length > 0)
     progress(
@@ -110,7 +159,7 @@ async function waitForTest(
   wanted: WantedTest,
   first: TestVersion,
   nodes: Nodes,
-): Promise<TestOutcome> {
+): Promise<FollowedTest> {
   const startedMs = context.nowMs();
   let version = first;
   let outcome = await follow(context, wanted, version, nodes, 0);
@@ -122,30 +171,8 @@ async function waitForTest(
     version = repeated;
     outcome = await follow(context, wanted, version, nodes, context.nowMs() - startedMs);
   }
-
-  const judged = judge(outcome, version, wanted);
-  const report = outcome.kind === 'result' ? outcome.report : outcome.incomplete?.report;
-  if (report !== undefined && judged.reports.length > 0)
-    context.progress(renderReport(report, { color: false, width: 100 }));
-  // Only a refresh makes the provider restore the files of a plan that it uploads itself.
-  const refresh = wanted.object === planObject && wanted.deployed.files.length > 0 ? ' --refresh' : '';
-  const again = `to run the same plan again: pulumi up${refresh} --replace '**tutti-${wanted.config.stack}-config-plan'`;
-  const course = outcome.kind === 'result' && isOwnRun(outcome.report, version) ? courseTexts(outcome.report) : [];
-  const verdict = [judged.summary, ...course.map(asOutput), ...(judged.link === '' ? [] : [`report: ${judged.link}`])];
-  if (judged.exitCode === exitCodes.ok) context.progress([again, '', ...verdict].join('\n'));
-  else if (outcome.kind === 'result') {
-    const meaning =
-      judged.exitCode === outcome.exitCode ? exitCodeMeanings[outcome.exitCode] : 'it did not run as the stack asked';
-    context.fail(
-      [`the test failed with exit code ${judged.exitCode}: ${meaning}`, again, costNote, '', ...verdict].join('\n'),
-    );
-  } else {
-    const longer = nodes.isStopped ? 'the nodes have stopped' : 'to wait longer, run pulumi up again';
-    context.fail(
-      [visibleLines(outcome.message), ...(outcome.kind === 'timeout' ? [longer] : []), again, costNote].join('\n'),
-    );
-  }
-  return judged;
+  const longer = nodes.isStopped ? 'the nodes have stopped' : 'to wait longer, run pulumi up again';
+  return { version, outcome, remarks: outcome.kind === 'timeout' ? [longer] : [] };
 }
 
 /** Nodes up to 0.6.0 take a new revision's test for a change of the load. After a stop, the load must not come back. */
@@ -183,36 +210,3 @@ function follow(
   const upload = { ...version, bucket, deployed, wake, ...limits, ...(isStopped && { timeoutMs: 0 }) };
   return followUpload({ ...context, onWait }, upload).finally(() => context.status(null));
 }
-
-function judge(outcome: UploadOutcome, version: TestVersion, { deployed }: WantedTest): TestOutcome {
-  if (outcome.kind !== 'result') {
-    const reports = outcome.incomplete?.reports ?? [];
-    return { ...withoutResult(outcome.kind, outcome.exitCode, outcome.message), ...reportOutputs(reports) };
-  }
-  const { report, reports, exitCode } = outcome;
-  const { id, label = version.test?.label } = report.run;
-  if (!isOwnRun(report, version)) return withoutResult('applied', exitCodes.unexpected, withoutOwnRun(report));
-  const files = version.test?.files ?? filesDigest(deployed.loaded.files);
-  const deviation = exitCode === exitCodes.ok ? deviationOf(report, version, files) : null;
-  const headline = deviation === null ? headlineText(headlineOf(report)) : `Failed: ${deviation.reason}`;
-  return {
-    verdict: report.verdict.kind,
-    exitCode: deviation?.exitCode ?? exitCode,
-    ...reportOutputs(reports),
-    summary: asOutput(`${headline} (${label === undefined ? id : `${label}, ${id}`})`),
-  };
-}
-
-function reportOutputs(reports: readonly string[]): Pick<TestOutcome, 'reports' | 'link'> {
-  const shown = reports.find((url) => url.endsWith('.html')) ?? reports[0] ?? '';
-  return { reports: [...reports], link: shown.replace('gs://', linkPrefix) };
-}
-
-const withoutResult = (verdict: string, exitCode: number, message: string): TestOutcome => ({
-  verdict,
-  exitCode,
-  ...reportOutputs([]),
-  summary: asOutput(`No result: ${message.split('\n')[0]!}`),
-});
-
-const asOutput = (text: string): string => withoutMarkup(visibleText(text));

@@ -11,7 +11,7 @@ import { costOf } from '../plan/cost.ts';
 import { poolNameOf } from '../plan/pool-network.ts';
 import { planObject, wakeFolder } from '../plan/test-request.ts';
 import type { DeclareObject } from '../program.ts';
-import type { WantedTest } from '../stack-test/start.ts';
+import { isEarlierTest, type WantedTest } from '../stack-test/start.ts';
 import { revisionProblem, unlessUnreadable } from './checks.ts';
 import type { UpContext } from './context.ts';
 
@@ -34,14 +34,14 @@ export function machinesFor(context: UpContext, config: StackConfig, resultsBuck
 /** Returns what wakes the stack for a version of its test, or null if the test waits for machines that must stay stopped. */
 export async function wakerFor(
   machines: StackMachines,
-  { before, configBucket, deployed, resultsBucket: bucket }: WantedTest,
+  wanted: WantedTest,
   version: TestVersion,
   declare: DeclareObject,
 ): Promise<UploadWaker | null> {
+  const { configBucket, deployed, resultsBucket: bucket } = wanted;
   const { storage, unixMs } = machines.context;
   const waker = new UploadWaker(machines, { ...version, bucket, deployed });
-  const isEarlierTest = before?.tests.some(({ submission }) => submission === version.submission) === true;
-  if (!isEarlierTest || !(await waker.isNeeded())) return waker;
+  if (!isEarlierTest(wanted, version) || !(await waker.isNeeded())) return waker;
   // A destroy or a refresh may run the program too, but only an update creates objects.
   const object = `${wakeFolder}${unixMs()}`;
   await declare(object);

@@ -15,6 +15,12 @@ export const revisionObject = `${planObject}.revision/`;
 /** Holds the object by which an update finds out that it may start machines for an earlier update's test (ADR 158). */
 export const wakeFolder = `${planObject}.wake/`;
 
+/** A user accepts a run by writing an object with its id here (ADR 161). */
+export const acceptedFolder = `${planObject}.accepted/`;
+
+/** Has a note for each version of the plan whose result an update has seen, because the results may be cleaned up. */
+export const endedFolder = `${planObject}.ended/`;
+
 /** What identifies a stack's test. A change of any part asks for a new run. */
 export interface TestIdentity {
   /** With the variables written into it. */

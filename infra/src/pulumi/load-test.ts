@@ -25,6 +25,7 @@ import { deploy, type Deployment } from '../program.ts';
 import type { LoadTestArgs } from './args.ts';
 import { readContent } from './content.ts';
 import { configOf, defaultName, inTermsOfArguments, type ResolvedInputs, resolveInputs } from './inputs.ts';
+import { needsWait, onlyIfPassed } from './only-if-passed.ts';
 
 /**
  * A cluster of tutti on Google Cloud, and the plan that it runs (docs/guides/pulumi-component.md). Wrong arguments fail
@@ -52,6 +53,7 @@ export class LoadTest extends ComponentResource {
   /** Null in a preview that cannot tell which resources there are. @internal */
   readonly deployment: Promise<Deployment | null>;
   readonly #name: string;
+  #passed: Output<true> | undefined;
 
   constructor(name: string, args: LoadTestArgs, options: ComponentResourceOptions = {}) {
     const { name: stack = defaultName(name), grants, ...keys } = args;
@@ -82,6 +84,14 @@ export class LoadTest extends ComponentResource {
     this.outputs = later<StackOutputs>(({ outputs }) =>
       output({ ...outputs, next: 'tutti cloud status --cwd .', component: name }),
     );
+  }
+
+  /**
+   * Resolves only if the test has passed, or its run was accepted. Otherwise the update fails, and a resource with an input
+   * such as `test.passed.apply(() => image)` is neither changed nor deleted. Requires `wait`.
+   */
+  get passed(): Output<true> {
+    return (this.#passed ??= onlyIfPassed(this, (message) => this.reword(message)));
   }
 
   /** Lets a resource that depends on this component wait for its children, which are declared late. @internal */
@@ -116,6 +126,7 @@ export class LoadTest extends ComponentResource {
       );
       return null;
     }
+    if (this.#passed !== undefined && !config.wait) throw new StackConfigError([needsWait]);
     const { deployed, ...content } = await readContent(config, progress);
     if (isPlainUp() && deployed?.egress.caveats?.length) progress(describeEgress(deployed.egress));
     for (const note of existingAccountNotes(config, process.env)) progress(note);

@@ -1,58 +1,93 @@
 import type { Progress } from '../../../node/src/lib/progress.ts';
 import { loadEditedPlan } from '../../../node/src/for-infra/commands.ts';
-import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
+import type { StackTest } from '../../../node/src/for-infra/nodes.ts';
 import { applyBaseline, type LoadedPlan } from '../../../node/src/load/editing.ts';
-import { describeLoad } from '../../../node/src/load/parsing.ts';
-import type { Plan } from '../../../node/src/load/plan/plan.ts';
-import { schedulesOf } from '../../../node/src/load/plan/schedules.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { readResult as parseResult } from '../../../node/src/load/saved-results.ts';
 import { CloudFailure } from '../cloud/failure.ts';
 import type { Storage } from '../cloud/google/storage.ts';
-import { StatusLog } from '../cloud/uploads/status-log.ts';
-import { readResult, resultNameOf } from '../cloud/uploads/stored-results.ts';
+import { runNameOf } from '../cloud/gate/describe.ts';
+import { failedShareOf, fixedConditions } from '../cloud/gate/judge-test.ts';
 import type { StackConfig } from '../config/schema.ts';
 import { linkPrefix, objectOf } from '../outputs.ts';
 import type { DeployedPlan } from '../plan-file.ts';
-import { digestOf } from '../plan/test-request.ts';
-import { deviationOf } from '../cloud/uploads/deviation.ts';
 import type { TestVersion } from '../cloud/uploads/stack-tests.ts';
+import { PastTests } from './past-tests.ts';
+import { loadObstacle } from './same-load.ts';
 
-/** Identifies the rates, users, stages and lengths of all loads of a plan. */
-export const loadDigest = (plan: Plan): string =>
-  digestOf(
-    JSON.stringify(schedulesOf(plan).map(({ load, workers, isClosed, endMs }) => [load, isClosed && workers, endMs])),
-  ).slice(0, 16);
+type Comparison = NonNullable<StackTest['comparison']>;
+type PlanText = Pick<LoadedPlan, 'text' | 'files'>;
+
+interface Test {
+  readonly config: StackConfig;
+  readonly deployed: DeployedPlan;
+  readonly resultsBucket: string;
+}
+
+interface Baseline extends Pick<Comparison, 'origin'> {
+  readonly report: RunReport;
+  /** Its `loadDigest`, if that is known. */
+  readonly load?: string | undefined;
+}
 
 /**
- * Returns a stack's plan with the limits that follow from its baseline. `earlier` are the stack's tests so far.
- * Rejects if the baseline cannot be read.
+ * Returns a stack's plan with the limits that follow from its baseline, and how it is compared. `earlier` are the stack's
+ * tests so far. Rejects if the baseline cannot be read.
  */
 export async function withStackBaseline(
   { progress, storage }: { readonly progress: Progress; readonly storage: Storage },
-  {
-    config: { baseline, regions },
-    deployed,
-    resultsBucket,
-  }: { readonly config: StackConfig; readonly deployed: DeployedPlan; readonly resultsBucket: string },
+  test: Test,
   earlier: readonly TestVersion[],
-): Promise<Pick<LoadedPlan, 'text' | 'files'>> {
-  const unchanged = { ...deployed.loaded, text: deployed.text };
-  if (baseline === undefined || deployed.plan.baselineThresholds === undefined) return unchanged;
-  const report = await (baseline === 'lastPassed'
-    ? lastPassed(storage, resultsBucket, deployed.plan, earlier)
-    : resultAt(storage, baseline));
-  if (report === null) {
-    progress(
-      'no test of this stack has passed with the same load yet, so the thresholds on the baseline are skipped',
-      'warning',
-    );
-    return unchanged;
+): Promise<PlanText & Pick<StackTest, 'comparison'>> {
+  const { baseline, strictBaseline: isStrict = false } = test.config;
+  const { loaded, plan, text } = test.deployed;
+  const unchanged = { ...loaded, text };
+  if (baseline === undefined) return unchanged;
+  const common = { isStrict, fixed: fixedConditions(plan) };
+  if (plan.baselineThresholds === undefined) return { ...unchanged, comparison: { ...common, kind: 'unused' } };
+  const found =
+    baseline === 'lastPassed'
+      ? await chooseAmong(storage, test, earlier)
+      : { report: await resultAt(storage, baseline) };
+  if (found === null) {
+    const which = isStrict ? '' : ' with the same load';
+    progress(`no test of this stack has passed${which} yet, so the thresholds on the baseline are skipped`, 'warning');
+    return { ...unchanged, comparison: { ...common, kind: 'first' } };
   }
-  const { id, label, target } = report.run;
-  progress(
-    `the baseline is ${label === undefined ? id : `${label} (${id})`}${target === undefined ? '' : `, which tested ${target}`}`,
-  );
+  const impossible = (obstacle: string, origin: Comparison['origin']): PlanText & { comparison: Comparison } => {
+    progress(`${obstacle}, so this test fails until you accept its run`, 'warning');
+    return { ...unchanged, comparison: { ...common, kind: 'impossible', obstacle, origin } };
+  };
+  if (found === 'gone') return impossible('the result of the baseline is gone', undefined);
+  const { report, load, origin }: Baseline = found;
+  const obstacle = isStrict ? loadObstacle(plan, report.run, load) : null;
+  if (obstacle !== null) return impossible(obstacle, origin);
+  const limited = await withLimits(progress, test, report);
+  return { ...limited, comparison: { ...common, kind: 'compared', failedShare: failedShareOf(report), origin } };
+}
+
+async function chooseAmong(
+  storage: Storage,
+  { config, deployed: { plan }, resultsBucket }: Test,
+  earlier: readonly TestVersion[],
+): Promise<Baseline | 'gone' | null> {
+  const past = new PastTests(storage, resultsBucket, await storage.list(resultsBucket), earlier);
+  const pass = await (config.strictBaseline ? past.strictBaseline(plan) : past.lastPassed(plan));
+  if (pass === null || pass === 'gone') return pass;
+  const { isAccepted, report, version } = pass;
+  if (report === null) return 'gone';
+  const inherited = isAccepted ? undefined : version.test?.comparison?.origin;
+  const origin = inherited ?? { name: runNameOf(report), p95: report.totals.response.p95, isAccepted };
+  return { report, load: version.test?.load, origin };
+}
+
+async function withLimits(
+  progress: Progress,
+  { config: { regions }, deployed }: Test,
+  report: RunReport,
+): Promise<PlanText> {
+  const { target } = report.run;
+  progress(`the baseline is ${runNameOf(report)}${target === undefined ? '' : `, which tested ${target}`}`);
   // A limit for a region that the stack no longer has would fail every later test.
   const comparable = { ...report, regions: report.regions.filter(({ region }) => regions.includes(region)) };
   const limited = await applyBaseline(deployed.loaded, comparable, progress);
@@ -69,34 +104,4 @@ async function resultAt(storage: Storage, given: string): Promise<RunReport> {
   } catch (thrown) {
     throw CloudFailure.input(`tutti:baseline: ${(thrown as Error).message}`);
   }
-}
-
-async function lastPassed(
-  storage: Storage,
-  bucket: string,
-  plan: Plan,
-  earlier: readonly TestVersion[],
-): Promise<RunReport | null> {
-  const objects = await storage.list(bucket);
-  const log = new StatusLog(storage, bucket);
-  const load = loadDigest(plan);
-  for (const [at, version] of [...earlier.entries()].toReversed()) {
-    const { test, submission, uploadedAt } = version;
-    if (test !== undefined && test.load !== load) continue;
-    // A run that lasted into the next deployment has measured two revisions.
-    const [fromMs, toMs] = [
-      Date.parse(uploadedAt),
-      at + 1 < earlier.length ? Date.parse(earlier[at + 1]!.uploadedAt) : Infinity,
-    ];
-    const meanwhile = objects.filter(({ updated }) => Date.parse(updated) >= fromMs && Date.parse(updated) <= toMs);
-    const ended = (await log.read(meanwhile)).find(({ plan: own, state }) => own === submission && state === 'ended');
-    const name = ended?.exitCode === exitCodes.ok ? resultNameOf(objects, ended.run!) : null;
-    if (name === null) continue;
-    const { report } = await readResult(storage, bucket, name);
-    const hasSameLoad =
-      test !== undefined ||
-      (report.run.load === describeLoad(plan) && report.run.plannedDurationMs === plan.durationMs);
-    if (hasSameLoad && deviationOf(report, version) === null) return report;
-  }
-  return null;
 }

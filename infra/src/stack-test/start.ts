@@ -10,7 +10,8 @@ import type { Storage } from '../cloud/google/storage.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
 import { identityMetadata, planObject, revisionObject, type TestIdentity } from '../plan/test-request.ts';
-import { loadDigest, withStackBaseline } from './baseline.ts';
+import { withStackBaseline } from './baseline.ts';
+import { loadDigest } from './same-load.ts';
 import {
   currentRequest,
   hasTriggersOf,
@@ -49,6 +50,10 @@ export const identityOf = ({ text, files }: DeployedPlan, { triggers = [] }: Sta
   files,
   triggers,
 });
+
+/** Returns whether an earlier update has uploaded this version. */
+export const isEarlierTest = ({ before }: WantedTest, version: TestVersion): boolean =>
+  before?.tests.some(({ submission }) => submission === version.submission) === true;
 
 interface FoundTest {
   readonly versions: StackVersions;
@@ -91,7 +96,7 @@ export async function startTest(
       throw new CloudFailure(
         `gs://${wanted.configBucket}/${wanted.object} was changed or deleted; restore it with --refresh`,
       );
-    const { text, files } = await withStackBaseline(context, wanted, ownTests(versions));
+    const { text, files, comparison } = await withStackBaseline(context, wanted, ownTests(versions));
     try {
       await restoreFiles(context, wanted);
       // This may stop the machines, so it comes after everything else that can fail.
@@ -99,6 +104,7 @@ export async function startTest(
       return await upload(context, wanted, text, {
         request,
         nodes,
+        comparison,
         files: filesDigest(files),
         ...describeTest(wanted, versions),
       });
@@ -160,7 +166,6 @@ function describeTest(
   return {
     label: config.label,
     baseline: config.baseline,
-
     triggers,
     load,
     ...(isNewLoad && { adjusts: last.submission }),

@@ -60,20 +60,21 @@ export class FakeLeader {
       verdict: { kind, reasons: [] },
     };
     this.#unwritten.push([`${this.#time}-${run.id}.json`, JSON.stringify(report)]);
-    this.#record(2, 'ended');
+    this.#record(2, 'ended', undefined, kind === 'valid' ? 0 : 121);
   }
 
   get #time(): string {
     return `2026-11-22T${String(this.runs).padStart(6, '0')}Z`;
   }
 
-  #record(position: number, state: string, request?: string): void {
+  #record(position: number, state: string, request?: string, exitCode?: number): void {
     const record = {
       time: this.#time,
       state,
       request,
       plan: this.#submissions.at(-1),
       run: `run-${this.runs}`,
+      exitCode,
       message: `run-${this.runs}`,
     };
     this.#unwritten.push([`status/${this.#time}-${position}-${state}.yaml`, JSON.stringify([record])]);

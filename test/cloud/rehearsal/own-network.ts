@@ -103,11 +103,14 @@ async function upAndDestroy(rehearsal: Rehearsal): Promise<void> {
 
 async function testService({ world, stack, say }: Rehearsal): Promise<StackOutputs> {
   world.services.lateGrantRefusals = 2;
+  await stack.configure({ image: 'us-docker.pkg.dev/cloudrun/container/hello' });
   await stack.preview();
   const failure = await stack.up().then(() => '', String);
   const all = await stack.outputs();
   assert.ok(completedCodes.includes(all.exitCode as number), failure);
   assert.equal(failure === '', all.exitCode === 0, failure);
+  const isPromoted = world.sandbox.project.resources.some(({ id }) => id.includes('/services/production'));
+  assert.equal(isPromoted, all.exitCode === 0, failure);
   const outputs = outputsSchema.parse(all.tutti);
   const { bucket, object } = objectOf(outputs.reports![0]!);
   const { books } = JSON.parse(await world.store.read(bucket, object)) as RunReport;

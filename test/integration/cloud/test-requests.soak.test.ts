@@ -98,6 +98,24 @@ it('the result of a stack of 0.6.0 answers until its test changes or is replaced
   expect(await up()).toEqual([1, 'run-4']);
 });
 
+it('a stack of 0.7.0 gains strictBaseline without a run, and keeps its baseline', { timeout }, async (test) => {
+  const { sandbox, stack, up } = await open(test);
+  appendFileSync(
+    join(sandbox.directory, 'plan.yaml'),
+    'thresholds: [{ metric: responseTime, expect: p95 < baseline + 20% }]\n',
+  );
+  await stack.configure({ 'tutti:baseline': 'lastPassed' });
+  const useCurrent = useRelease(sandbox, 'seventh');
+  await up();
+  await up(...rerun);
+  useCurrent();
+  expect(await up()).toEqual([0, 'run-2']);
+  await stack.configure({ 'tutti:strictBaseline': 'true' });
+  expect(await up()).toEqual([0, 'run-2']);
+  await stack.configure({ 'tutti:triggers[0]': 'b' });
+  expect(await stack.run('up', '--yes', '--skip-preview')).toContain('the baseline is run-2');
+});
+
 it('each test runs once while only the provider reaches the bucket', { timeout }, async (test) => {
   const { sandbox, stack, up } = await open(test);
   await up();

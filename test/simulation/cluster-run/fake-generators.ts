@@ -69,6 +69,8 @@ export interface SimulatedTarget {
   counts?: readonly ExtraCounter[];
   /** Sees each request of a rate, and returns the response time that is recorded for it. */
   respond?: (job: GeneratorsJob) => number;
+  /** The share of a rate's requests that fail, rounded up in each second. */
+  failedShare?: number;
 }
 
 export const setupValues: SharedValues = [{ name: 'token', text: 'from-the-setup', isJson: false }];
@@ -184,6 +186,7 @@ class FakeGenerator {
     this.#endsAtMs = this.#endsAtMs.filter((endMs) => endMs > atMs);
     measurements.scenarios[0]!.succeeded = ended;
     measurements.scenarios[0]!.steps[0]!.requests = ended;
+    measurements.scenarios[0]!.steps[0]!.failed = Math.ceil(ended * (this.#target.failedShare ?? 0));
     const { responseUs } = measurements.scenarios[0]!.steps[0]!;
     if (this.#target.respond) for (const ms of this.#responsesMs.splice(0, ended)) responseUs.record(ms * 1_000);
     else responseUs.record(1_000 + this.#second!, ended);

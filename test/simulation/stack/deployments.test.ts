@@ -1,6 +1,5 @@
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { result } from '../../../infra/src/cloud/commands/result.ts';
-import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
 import { settingsOf } from '../../../infra/src/program.ts';
 import { GoogleFailure } from '../../../node/src/integrations/google/failure.ts';
 import { config } from '../../support/cloud/fake-context.ts';
@@ -8,41 +7,8 @@ import { stackOutputs } from '../../support/cloud/outputs.ts';
 import { settled } from '../cluster-run/simulated-client.ts';
 import { planText as simplePlan } from '../cluster-run/simulated-cluster.ts';
 import { buckets, planUrl } from './buckets.ts';
-import { type Checkout, planText, rowsOf, SimulatedStack, type Update, type UpOptions } from './stack.ts';
-
-class Stack extends SimulatedStack {
-  constructor(changes: Partial<Checkout> = {}) {
-    super(1);
-    this.checkout = { ...this.checkout, seconds: 4, ...changes };
-    onTestFinished(() => this.close());
-  }
-
-  async end(update: Update) {
-    const outcome = (await settled(this.sim, update.outcome, 7_200_000)) as TestOutcome;
-    return { ...update, ...outcome, printed: [...update.lines, ...update.failures].join('\n') };
-  }
-
-  deploy(changes: Partial<Checkout> = {}, options: UpOptions = {}) {
-    return this.end(this.up(changes, options));
-  }
-
-  /** Starts an update, and waits for the first request of its test. */
-  async begin(changes: Partial<Checkout> = {}): Promise<Update> {
-    const { length } = this.hits;
-    const update = this.up(changes);
-    await this.sim.until(() => this.hits.length > length);
-    return update;
-  }
-
-  upload(changes: Partial<Checkout> = {}): Promise<void> {
-    this.storage.put(buckets.config, 'plan.yaml', planText({ ...this.checkout, ...changes }));
-    return this.pass(25_000);
-  }
-
-  get runs(): number {
-    return new Set(this.hits.map(({ run }) => run)).size;
-  }
-}
+import { planText, rowsOf } from './stack.ts';
+import { Stack } from './test-stack.ts';
 
 const long = { tags: 'long' };
 const keys = { baseline: 'lastPassed' };

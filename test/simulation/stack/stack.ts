@@ -30,6 +30,9 @@ export interface PlanChoice {
   readonly page: string;
   /** Splits the threshold on the baseline. */
   readonly each?: 'region';
+  readonly allowLost?: string | undefined;
+  /** Replaces the threshold on the baseline. */
+  readonly threshold?: string | undefined;
 }
 
 /** A response time above this fails every plan. */
@@ -40,14 +43,16 @@ export const planText = ({
   seconds,
   path,
   each,
+  allowLost,
+  threshold = 'metric: responseTime, expect: p50 < baseline + 50%',
 }: PlanChoice): string => `variables: { site: 'https://production.example' }
-config: { baseUrl: '\${site}', duration: ${seconds}s }
+config: { baseUrl: '\${site}', duration: ${seconds}s${allowLost ? `, allowLost: ${allowLost}` : ''} }
 load: { model: rps, target: ${rate} }
 scenarios:
   - { name: visit, dataFile: { path: pages.csv }, steps: [{ name: page, request: { path: '/${path}/\${name}' } }] }
 thresholds:
   - { metric: responseTime, expect: p50 < ${limitMs}ms }
-  - { metric: responseTime, expect: p50 < baseline + 50%${each ? `, each: ${each}` : ''} }
+  - { ${threshold}${each ? `, each: ${each}` : ''} }
 `;
 
 export const rowsOf = (page: string): string => `name\n${page}\n`;
@@ -56,6 +61,8 @@ export const rowsOf = (page: string): string => `name\n${page}\n`;
 export interface Checkout extends PlanChoice {
   readonly revision: number;
   readonly responseMs: number;
+  /** Whether at least half of its responses are errors. */
+  readonly isBroken?: boolean;
   readonly regions: number;
   readonly keys: Partial<StackConfig>;
 }
@@ -189,9 +196,11 @@ export class SimulatedStack extends StackNodes {
     const deployed = await this.load(checkout, overridesOf(config));
     const hooks = updateHooks(context, config, deployed, true);
     const place = options.asReleased ? plainly('plan.yaml') : await hooks.beforeChanges();
+    hooks.afterRequest?.(options.replace === true);
     if (options.preview || options.onlyProgram) return hooks.afterChanges(buckets.results, place.object);
 
     this.service = { revision: checkout.revision, responseMs: checkout.responseMs };
+    this.sim.target.failedShare = checkout.isBroken ? 0.5 : 0;
     this.#apply('settings', plainly('plan.yaml.profiles/'), JSON.stringify(settingsOf(config, buckets.live)), options);
     this.#apply('file', plainly('pages.csv'), readFileSync(deployed.files[0]!.location, 'utf8'), options);
     await context.pause(1_000);

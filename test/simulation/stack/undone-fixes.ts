@@ -20,8 +20,14 @@ export const undoneAtNight: Faults = {
     'if (isPending) stopped',
     'if (false) stopped',
   ),
-  'answered-test-wakes': fault(/needless start/, `${wake}/upload-waker.ts`, 'await this.#tracker.isPending()', 'true'),
-  'destroy-wakes': fault(/needless start/, 'infra/src/plain-up/wake.ts', '!isEarlierTest', 'true'),
+  'answered-test-wakes': {
+    foundAs: /needless start/,
+    edits: [
+      [`${wake}/upload-waker.ts`, 'await this.#tracker.isPending()', 'true'],
+      ['infra/src/plain-up/run-test.ts', 'earlier !== null', 'false'],
+    ],
+  },
+  'destroy-wakes': fault(/needless start/, 'infra/src/plain-up/wake.ts', '!isEarlierTest(wanted, version)', 'true'),
   'stopping-machine-is-missed': fault(/no run|missing region/, `${wake}/machines.ts`, 'nowMs() < deadlineMs', 'false'),
   'failed-start-is-final': fault(/missing region/, 'infra/src/cloud/results.ts', 'await wake?.()', 'undefined'),
   'majority-starts-alone': fault(

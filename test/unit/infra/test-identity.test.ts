@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { loadStackPlan } from '../../../infra/src/plan-file.ts';
 import { digestOf, identityMetadata } from '../../../infra/src/plan/test-request.ts';
-import { loadDigest } from '../../../infra/src/stack-test/baseline.ts';
+import { loadDigest, loadObstacle } from '../../../infra/src/stack-test/same-load.ts';
 import { describeLoad } from '../../../node/src/load/parsing.ts';
 
 const steps = 'steps: [{ request: { path: "/${log.id}/${n}" } }]';
 
-async function identityOf(load: string, rows = 'time,id\n0,a\n0,b\n2,c\n') {
+async function deployedOf(load: string, rows = 'time,id\n0,a\n0,b\n2,c\n', duration = '5m') {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-identity-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [first, second] = load.split(' + ');
   writeFileSync(join(folder, 'log.csv'), rows);
   writeFileSync(
     join(folder, 'plan.yaml'),
-    `config: { baseUrl: 'https://shop.example', duration: 5m }
+    `config: { baseUrl: 'https://shop.example', duration: ${duration} }
 variables: { n: 1 }
 data: { log: { path: log.csv } }
 load: { model: ${first} }
@@ -25,7 +25,11 @@ scenarios:
   - { name: b, ${second ? `load: { model: ${second} }` : 'weight: 3'}, ${steps} }\n`,
   );
   const config = { plan: join(folder, 'plan.yaml'), regions: ['us-east1'], variables: { n: '7' } };
-  const deployed = (await loadStackPlan({ ...config, env: [], secrets: {}, settings: {} } as never))!;
+  return (await loadStackPlan({ ...config, env: [], secrets: {}, settings: {} } as never))!;
+}
+
+async function identityOf(load: string, rows?: string) {
+  const deployed = await deployedOf(load, rows);
   const request = [deployed.text, deployed.hash, identityMetadata({ ...deployed, triggers: ['v2'] })];
   return [loadDigest(deployed.plan), digestOf(JSON.stringify(request)).slice(0, 16), describeLoad(deployed.plan)];
 }
@@ -57,6 +61,30 @@ test('a test and its load keep the identity that 0.7.0 gave them', { tags: 'long
     ]
   `);
 });
+
+test(
+  'a test of another duration is comparable, unless that cuts off a part of its curve',
+  { tags: 'long' },
+  async () => {
+    const obstacle = async (load: string, changed = load) => {
+      const [{ plan: before }, { plan }] = [await deployedOf(load), await deployedOf(changed, undefined, '2m')];
+      return loadObstacle(
+        plan,
+        { load: describeLoad(before), plannedDurationMs: before.durationMs },
+        loadDigest(before),
+      );
+    };
+    const ramp = 'ramp, min: 1, max: 50, rampDuration:';
+    for (const load of [
+      'rps, target: 7, arrivals: random',
+      'concurrent, users: 4 + rps, target: 3, duration: 1m',
+      `${ramp} 1m`,
+    ])
+      expect(await obstacle(load), load).toBeNull();
+    expect(await obstacle(`${ramp} 5m`)).toContain('still rises or falls');
+    expect(await obstacle('rps, target: 7', 'rps, target: 6')).toContain('from 7 iterations/s to 6 iterations/s');
+  },
+);
 
 test('the spacing of arrivals, the speed and the times of the data belong to the load', { tags: 'long' }, async () => {
   const [rate, log] = ['rps, target: 7', 'timestamps, times: log.time'];

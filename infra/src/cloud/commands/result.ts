@@ -1,14 +1,18 @@
 import { checkOutputFiles, printBeforeFailure, printReport } from '../../../../node/src/for-infra/commands.ts';
+import { visibleText } from '../../../../node/src/lib/escape/terminal.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
 import { CloudFailure } from '../failure.ts';
+import { comparisonLines, testHeadline } from '../gate/describe.ts';
+import { earlierOutcome } from '../gate/earlier-outcome.ts';
+import { judgeTest } from '../gate/judge-test.ts';
 import { unlessRefused } from '../google/requests.ts';
 import type { StoredObject } from '../google/storage.ts';
 import { awaitResult } from '../results.ts';
 import { findKeptBucket } from '../stacks/kept-results.ts';
-import { deviationOf, isOwnRun, withoutOwnRun } from '../uploads/deviation.ts';
+import { isOwnRun, withoutOwnRun } from '../uploads/deviation.ts';
 import { awaitRun } from '../uploads/save-run.ts';
 import { latestTest, readVersions } from '../uploads/stack-tests.ts';
 import { readStateOf, recordLines, runOf, StatusLog } from '../uploads/status-log.ts';
@@ -67,12 +71,17 @@ export const result: CloudCommand = {
           'the stack has no plan, or its last update has not started its test',
           exitCodes.noCluster,
         );
+      const earlier = await earlierOutcome(context, { ...version, bucket });
+      if (earlier?.kind === 'lost')
+        throw new CloudFailure(`${earlier.message}; to test again, change a trigger`, earlier.exitCode);
       const own = await awaitResult(context, { ...version, bucket, timeoutMs, maxQueuedMs: timeoutMs }, onIncomplete);
       if (!isOwnRun(own.report, version)) throw new CloudFailure(withoutOwnRun(own.report));
       await show(own, printReport);
-      const deviation = own.exitCode === exitCodes.ok ? deviationOf(own.report, version) : null;
-      if (deviation !== null) printer.progress(`the test failed: ${deviation.reason}`);
-      return deviation?.exitCode ?? own.exitCode;
+      const judgement = judgeTest(own.report, version);
+      if (judgement.reason !== undefined) printer.progress(visibleText(`the test failed: ${judgement.reason}`));
+      if (judgement.acceptedAt !== undefined) printer.progress(visibleText(testHeadline(own.report, judgement)));
+      for (const line of comparisonLines(own.report, version, judgement)) printer.progress(visibleText(line));
+      return judgement.exitCode;
     }
     const found = await (options.wait === true
       ? awaited(context, source, run, timeoutMs, onIncomplete)

@@ -1,9 +1,12 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
 import { unlessMissing } from '../../../../node/src/for-infra/google.ts';
 import { notesIn, type StackTest } from '../../../../node/src/for-infra/nodes.ts';
 import type { Storage, StoredVersion } from '../google/storage.ts';
 import {
+  acceptedFolder,
+  endedFolder,
   identityMetadata,
   planObject,
   requestObject,
@@ -12,6 +15,10 @@ import {
   revisionObject,
   type TestIdentity,
 } from '../../plan/test-request.ts';
+
+/** The metadata of a note in `endedFolder`. `result` is a gs:// URL. */
+const endedNote = z.object({ run: z.string(), result: z.string(), exitCode: z.coerce.number() });
+type EndedNote = Readonly<z.output<typeof endedNote>>;
 
 /** A version of the plan that the stack has uploaded. */
 export interface TestVersion {
@@ -22,6 +29,11 @@ export interface TestVersion {
   readonly test?: StackTest | undefined;
   /** When an update began to deploy another revision, if one has. */
   readonly outdatedAt?: string | undefined;
+  readonly ended?: EndedNote | undefined;
+  /** When each run of the stack was accepted, by its id. Anybody may have written these, so `judgeTest` checks them. */
+  readonly acceptedRuns?: ReadonlyMap<string, string>;
+  /** Whether an earlier test of the stack had strictBaseline. */
+  readonly followsStrictTest?: boolean;
 }
 
 /** What the config bucket remembers of a stack's tests. All lists begin with the oldest. */
@@ -39,8 +51,15 @@ export async function readVersions(storage: Pick<Storage, 'versions'>, bucket: s
   const all = (await unlessMissing(storage.versions(bucket, planObject))) ?? [];
   const plans = all.filter(({ name }) => name === planObject);
   const requests = all.filter(({ name }) => name === requestObject);
+  const inFolder = (folder: string): readonly (readonly [string, StoredVersion])[] =>
+    all
+      .filter(({ name, isLive }) => isLive && name.startsWith(folder))
+      .map((one) => [one.name.slice(folder.length), one]);
+  const notes = new Map(inFolder(endedFolder));
+  const acceptedRuns = new Map(inFolder(acceptedFolder).map(([run, { updated }]) => [run, updated]));
+  const firstStrict = plans.findIndex(({ metadata }) => notesIn(metadata).test?.comparison?.isStrict);
   const seen = new Set<string>();
-  const tests = plans.flatMap((version) => {
+  const tests = plans.flatMap((version, at) => {
     const { test } = notesIn(version.metadata);
     // Unlike a stack, neither gcloud nor `tutti cloud upload` turns caching off.
     if (test === undefined && version.cacheControl !== 'no-store') return [];
@@ -53,9 +72,31 @@ export async function readVersions(storage: Pick<Storage, 'versions'>, bucket: s
       uploadedAt: version.updated,
       outdatedAt: all.slice(all.indexOf(version)).find(({ name }) => name === revisionObject)?.updated,
       test,
+      ended: endedNote.safeParse(notes.get(version.generation)?.metadata).data,
+      acceptedRuns,
+      followsStrictTest: firstStrict >= 0 && at > firstStrict,
     };
   });
   return { isNew: all.length === 0, requests, tests, hasPlan: plans.some(({ isLive }) => isLive) };
+}
+
+/** Writes the note that a test has ended, unless it exists. Rejects as Storage does. */
+export async function noteEnd(
+  storage: Pick<Storage, 'write'>,
+  bucket: string,
+  { ended, submission }: TestVersion,
+  note: EndedNote,
+): Promise<void> {
+  if (ended !== undefined) return;
+  const metadata = { ...note, exitCode: String(note.exitCode) };
+  await storage.write(
+    bucket,
+    endedFolder + submission.split('#')[1]!,
+    `${note.result}\n`,
+    'text/plain',
+    undefined,
+    metadata,
+  );
 }
 
 /** Chooses the object that Pulumi manages, so that upgrading a stack neither repeats its test nor deletes an upload. */
@@ -75,10 +116,12 @@ export function placeFor(versions: StackVersions, identity: TestIdentity): Reque
 export function providerUpload({ tests }: StackVersions, identity: TestIdentity): TestVersion | undefined {
   const last = tests.at(-1);
   if (last === undefined || last.test !== undefined || !hasMetadataOf(last, identity)) return undefined;
-  // The provider may have normalized the Unicode of the text.
-  const texts = [identity.text, identity.text.normalize()];
-  return texts.some((text) => createHash('md5').update(text).digest('base64') === last.md5) ? last : undefined;
+  return hasTextOf(last, identity) ? last : undefined;
 }
+
+/** The provider may have normalized the Unicode of the text. */
+export const hasTextOf = ({ md5 }: StoredVersion, { text }: TestIdentity): boolean =>
+  [text, text.normalize()].some((one) => createHash('md5').update(one).digest('base64') === md5);
 
 /** Returns the version that was uploaded for a request. The first request after the provider's upload only takes it over. */
 export function versionFor(

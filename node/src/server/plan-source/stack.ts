@@ -24,12 +24,28 @@ export const stackSettings = z.object({
 });
 export type StackSettings = Readonly<z.output<typeof stackSettings>>;
 
+/** How a test relates to its baseline (ADR 161). Only later commands read this, and not the nodes. */
+const comparison = z.object({
+  /** With `unused`, no threshold refers to the baseline. With `impossible`, `obstacle` says why. */
+  kind: z.enum(['first', 'compared', 'unused', 'impossible']),
+  obstacle: z.string().optional(),
+  isStrict: z.boolean(),
+  /** The hashes of the thresholds that have fixed limits. */
+  fixed: z.array(z.number()),
+  /** The share of failures in the baseline. */
+  failedShare: z.number().optional(),
+  /** The last accepted run, or else the first baseline. Each test passes it on, so it outlasts its result. */
+  origin: z.object({ name: z.string(), p95: z.number(), isAccepted: z.boolean() }).optional(),
+});
+
 const stackTest = z.object({
   /** The generation of the object with which the stack has asked for this test. */
   request: z.string(),
   label: z.string().optional(),
   /** tutti:baseline at the time of the upload. */
   baseline: z.string().optional(),
+  /** Absent without a baseline, and up to 0.7.0. */
+  comparison: comparison.optional(),
   /** The digests of its files (`filesDigest`), its triggers and its load. */
   files: z.string(),
   triggers: z.string(),

@@ -86,8 +86,15 @@ export class Deployer {
   }
 
   /** Types the README's commands that judge a revision against the last good one. */
-  startRevision(commit: string): Started {
-    return this.#machine.type(`COMMIT=${commit}\n${commandsUnder('Launch a test with Pulumi', { block: 1 })}`);
+  startRevision(): Started {
+    return this.#machine.type(commandsUnder('Launch a test with Pulumi', { block: 1 }));
+  }
+
+  /** Types the command that an update has printed to accept its run. */
+  async accept({ printed }: Deployed): Promise<void> {
+    const command = /to accept this run: (.*)/.exec(printed)?.[1];
+    assert.ok(command !== undefined, printed);
+    await UserMachine.outputOf(this.#machine.type(command));
   }
 
   /** Waits for an update. Rejects unless it has a result with one of these exit codes, and has failed if the test has. */

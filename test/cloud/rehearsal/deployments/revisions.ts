@@ -27,7 +27,7 @@ const growthOf = (before: Counts, after: Counts): Counts =>
 
 /**
  * Rehearses five deployments of a service, each compared with the last one that passed. The third is too slow, somebody
- * uploads another file before the fourth, and the fifth adds a region.
+ * uploads another file before the fourth, and the fifth adds a region. A sixth is slow too, and is accepted.
  */
 export async function rehearseRevisions(deployer: Deployer, runtime: 'gce' | 'cloudrun', say: Say): Promise<void> {
   const { world, stack } = deployer;
@@ -37,6 +37,8 @@ export async function rehearseRevisions(deployer: Deployer, runtime: 'gce' | 'cl
     'tutti:runtime.kind': runtime,
     ...(runtime === 'cloudrun' && { 'tutti:runtime.cpu': '1' }),
     'tutti:variables.site': 'staging',
+    'tutti:baseline': 'lastPassed',
+    'tutti:strictBaseline': 'true',
     'tutti:uploadVariables': 'true',
   });
   const history: Deployed[] = [];
@@ -57,7 +59,10 @@ export async function rehearseRevisions(deployer: Deployer, runtime: 'gce' | 'cl
   await deploy();
   await uploadOtherPages(deployer, say);
   await changeNothing(deployer, history.at(-1)!, say);
-  assert.equal((await deployer.records('started')).length, 7);
+  await world.slowTarget(slowdownMs);
+  await deploy([thresholdFailed]);
+  await acceptRun(deployer, history.at(-1)!, say);
+  assert.equal((await deployer.records('started')).length, 8);
   assert.match(history.map(({ printed }) => printed).join(), /left, [\d.]+\/s, p95 .*, \d+ failed/);
 }
 
@@ -71,11 +76,11 @@ async function deployNext(
   const label = `revision-${earlier.length + 1}`;
   const [paths, addresses] = [await world.seenByPath(), await world.seenByTarget()];
   await stack.configure({ 'tutti:label': label });
-  const deployed = await deployer.outcomeOf(deployer.startRevision(`hidden-${label}`), exitCodes);
+  const deployed = await deployer.outcomeOf(deployer.startRevision(), exitCodes);
   const { printed, outputs, report } = deployed;
   assert.equal(report.run.label, label, printed);
   assert.ok(printed.includes(`echo stop | gcloud storage cp -`), printed);
-  assert.doesNotMatch(printed + JSON.stringify(report), /hidden-/);
+  assert.doesNotMatch(printed + JSON.stringify(report), /deployed-\d/);
 
   const { '/staging/own': received, ...others } = growthOf(paths, await world.seenByPath());
   assert.deepEqual(others, {});
@@ -90,6 +95,16 @@ async function deployNext(
   );
   if (report.verdict.kind !== 'valid') say(`verdict: ${JSON.stringify(report.verdict)}`);
   return deployed;
+}
+
+async function acceptRun(deployer: Deployer, slow: Deployed, say: Say): Promise<void> {
+  // A busy machine may send its load late, and nobody can accept such a run.
+  if (slow.report.verdict.kind !== 'valid')
+    return assert.match(slow.printed, /cannot be accepted: .* exit code 12[01]/);
+  await deployer.accept(slow);
+  const { outputs, report } = await deployer.outcomeOf(deployer.startUp(), [0]);
+  assert.equal(report.run.id, slow.report.run.id);
+  say(`gcloud storage, pulumi up: ${outputs.verdictSummary as string}`);
 }
 
 async function uploadOtherPages(deployer: Deployer, say: Say): Promise<void> {

@@ -1,0 +1,58 @@
+// The sentences beside the verdict of a stack's test. They contain labels, so the caller must escape them.
+import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { formatBound, isLowerBound } from '../../../../node/src/load/judge/figures/times.ts';
+import { headlineOf, headlineText } from '../../../../node/src/load/judge/findings/headline.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { objectOf } from '../../outputs.ts';
+import { acceptedFolder } from '../../plan/test-request.ts';
+import type { TestVersion } from '../uploads/stack-tests.ts';
+import { isBroken, type Judgement } from './judge-test.ts';
+
+export const dateOf = (time: string): string => `${time.slice(0, 16).replace('T', ' ')} UTC`;
+
+export const runNameOf = ({ run: { id, label } }: RunReport): string => (label === undefined ? id : `${label} (${id})`);
+
+/** Returns the outcome in one sentence. */
+export function testHeadline(report: RunReport, { reason, acceptedAt }: Judgement): string {
+  if (reason !== undefined) return `Failed: ${reason}`;
+  const headline = headlineOf(report);
+  return acceptedAt === undefined ? headlineText(headline) : `Accepted on ${dateOf(acceptedAt)}: ${headline.reason}`;
+}
+
+/** Says what the comparison is worth, and how to accept a run that has failed it. */
+export function comparisonLines(report: RunReport, version: TestVersion, judgement: Judgement): readonly string[] {
+  const kind = version.test?.comparison?.kind;
+  const hasPassed = judgement.exitCode === exitCodes.ok;
+  return [
+    kind === 'first' &&
+      'NOT COMPARED: there was no baseline yet; the first test that passes sets it, however slow it is',
+    kind === 'unused' && 'NOT COMPARED: the plan has no threshold on the baseline, such as "p95 < baseline + 20%"',
+    driftLine(report, version),
+    hasPassed &&
+      isBroken(report, version) &&
+      'this run does not replace its baseline, because far more of its requests failed',
+    !hasPassed && acceptanceLine(report, version, judgement),
+  ].filter((line) => typeof line === 'string');
+}
+
+/** Each revision may stay within the margin of the previous one while the service gets several times slower. */
+function driftLine({ totals: { response } }: RunReport, { test }: TestVersion): string | null {
+  const origin = test?.comparison?.origin;
+  if (origin === undefined || origin.p95 === 0 || response.count === 0) return null;
+  const percent = Math.round((response.p95 / origin.p95 - 1) * 100);
+  const now = formatBound(response.p95, isLowerBound(response, 'p95'));
+  const which = origin.isAccepted ? 'the last accepted run' : 'the first baseline';
+  return `p95 is ${now}: ${percent < 0 ? '' : '+'}${percent} % against ${formatBound(origin.p95, false)} in ${which}, ${origin.name}`;
+}
+
+function acceptanceLine(
+  { run }: RunReport,
+  version: TestVersion,
+  { exitCode, unacceptable }: Judgement,
+): string | null {
+  const record = `gs://${objectOf(version.submission).bucket}/${acceptedFolder}${run.id}`;
+  if (unacceptable === undefined) return `to accept this run: whoami | gcloud storage cp - ${record}`;
+  const mayTry =
+    version.acceptedRuns?.has(run.id) || (run.baseline !== undefined && exitCode === exitCodes.thresholdsFailed);
+  return mayTry ? `this run cannot be accepted: ${unacceptable}` : null;
+}

@@ -1,0 +1,93 @@
+import { type ExitCode, exitCodeMeanings, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { hashOfText } from '../../../../node/src/lib/text/hash.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import { worstFailures } from '../../../../node/src/load/judge/figures/undiluted.ts';
+import type { Plan } from '../../../../node/src/load/plan/plan.ts';
+import { describeThreshold } from '../../../../node/src/load/plan/thresholds.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { deviationOf } from '../uploads/deviation.ts';
+import type { TestVersion } from '../uploads/stack-tests.ts';
+
+/** Errors are often quick, so a sound revision would fail against a run with this much more of them. */
+const brokenFromPoints = 10;
+
+/** What the run of a stack's test means for the update (ADR 161). */
+export interface Judgement {
+  readonly exitCode: ExitCode;
+  /** Why the test fails although its result is a pass. */
+  readonly reason?: string;
+  /** When somebody accepted the run. Absent if that has no effect. */
+  readonly acceptedAt?: string;
+  /** Why accepting the run does not make it pass. */
+  readonly unacceptable?: string;
+}
+
+/** What only an update knows of its test. */
+interface Expected {
+  /** The `filesDigest`. */
+  readonly files?: string;
+  readonly isStrict?: boolean | undefined;
+}
+
+/** Judges a test by its own run. Updates, `tutti cloud result --test` and the choice of a baseline all use this. */
+export function judgeTest(report: RunReport, version: TestVersion, { files, isStrict }: Expected = {}): Judgement {
+  const exitCode = exitCodeOf(report);
+  const deviation = deviationOf(report, version, files);
+  if (deviation !== null)
+    return { ...(exitCode === exitCodes.ok ? deviation : { exitCode }), unacceptable: deviation.reason };
+  const unacceptable = failureBesideBaseline(report, version);
+  if (unacceptable !== null) return { exitCode, unacceptable };
+  const acceptedAt = version.acceptedRuns?.get(report.run.id);
+  if (acceptedAt !== undefined) return { exitCode: exitCodes.ok, acceptedAt };
+  const reason = exitCode === exitCodes.ok ? whyNotCompared(report, version, isStrict) : null;
+  return reason === null ? { exitCode } : { exitCode: exitCodes.thresholdsFailed, reason };
+}
+
+/** Leaves out which steps or regions a threshold is about, because a result has one row for each part of `each`. */
+const conditionHash = (text: string): number => hashOfText(text.replace(/ \(.*/s, ' (scoped)'));
+
+/** Identifies the thresholds with fixed limits. In a result, those on the baseline look just the same. */
+export const fixedConditions = ({ thresholds = [] }: Plan): number[] => [
+  ...new Set(thresholds.map((threshold) => conditionHash(describeThreshold(threshold)))),
+];
+
+const isFixed = (text: string, { test }: TestVersion): boolean =>
+  test?.comparison?.fixed.includes(conditionHash(text)) ?? true;
+
+/** A failed threshold decides the exit code, and so hides that the generators were overloaded or nodes were lost. */
+function failureBesideBaseline(report: RunReport, version: TestVersion): string | null {
+  const { thresholds: all = [] } = report;
+  const thresholds = all.filter(({ text }) => isFixed(text, version));
+  const exitCode = exitCodeOf({ ...report, thresholds });
+  if (exitCode === exitCodes.ok) return null;
+  if (version.test?.comparison === undefined && report.run.baseline !== undefined)
+    return 'an earlier release started it; repeat the test first';
+  const failed = thresholds.find(({ passed }) => passed === false);
+  if (failed !== undefined) return `it fails the fixed limit ${failed.text}`;
+  if (all.some(({ stoppedRun }) => stoppedRun)) return 'abortOnFail cut it short; test it without that key first';
+  return `even without its baseline, it has exit code ${exitCode}: ${exitCodeMeanings[exitCode]}`;
+}
+
+function whyNotCompared(report: RunReport, version: TestVersion, isStrict = false): string | null {
+  const comparison = version.test?.comparison;
+  if (!comparison?.isStrict)
+    return isStrict && version.followsStrictTest ? 'an update without strictBaseline started this test' : null;
+  if (comparison.kind === 'first') return null;
+  if (comparison.obstacle !== undefined) return `nothing was compared, because ${comparison.obstacle}`;
+  const { thresholds = [], skippedThresholds = [] } = report;
+  const empty =
+    skippedThresholds[0] ?? thresholds.find(({ passed, text }) => passed === null && !isFixed(text, version));
+  return empty === undefined ? null : `the threshold ${empty.text} compared nothing`;
+}
+
+export function failedShareOf({ totals }: RunReport): number {
+  const { failed, attempts } = worstFailures(totals);
+  return failed === 0 ? 0 : failed / attempts;
+}
+
+/** Returns whether a run has too many failures to replace its baseline. */
+export function isBroken(report: RunReport, { test }: TestVersion): boolean {
+  const before = test?.comparison?.failedShare;
+  // Decimal fractions are rarely exact.
+  return before !== undefined && Number(((failedShareOf(report) - before) * 100).toFixed(6)) >= brokenFromPoints;
+}

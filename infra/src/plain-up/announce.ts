@@ -1,0 +1,36 @@
+// Says whether an update starts a run, and why.
+import { dateOf } from '../cloud/gate/describe.ts';
+import { hasTextOf, latestTest, type StackVersions, type TestVersion } from '../cloud/uploads/stack-tests.ts';
+import { isUnknown } from '../config/unknown.ts';
+import { identityMetadata, type TestIdentity } from '../plan/test-request.ts';
+
+/** Says why this test needs a run, given what the bucket held before the update. Returns null if it needs none. */
+export function changeOf(before: StackVersions, identity: TestIdentity): string | null {
+  const last = before.requests.findLast(({ isLive }) => isLive) ?? before.tests.at(-1);
+  if (last === undefined) return "this is the stack's first test";
+  if ('test' in last && last.test !== undefined) return 'the stack has a plan again';
+  const { files, triggers } = identityMetadata(identity);
+  const changes = [
+    last.metadata.triggers !== triggers && 'a trigger has changed',
+    !hasTextOf(last, identity) && 'the plan or a variable has changed',
+    last.metadata.files !== files && 'a file of the plan has changed',
+  ].filter((change) => change !== false);
+  if (changes.length > 0) return changes.join(', and ');
+  return latestTest(before) === undefined ? 'the last update did not start its test' : null;
+}
+
+export const startsRun = (change: string | null): string =>
+  `this update starts a run, because ${change ?? 'it replaces the test'}`;
+
+export const startsNoRun = ({ uploadedAt }: TestVersion): string =>
+  `this update starts no new run, because the plan, its files and the triggers are the same as on ${dateOf(uploadedAt)}`;
+
+/** Returns the sentence of a preview. `identity` is null while a variable is unknown. */
+export function forecast(before: StackVersions | null, identity: TestIdentity | null, isReplaced: boolean): string {
+  if (before === null) return 'this update starts a run if the test has changed, which this preview could not check';
+  if (before.isNew) return startsRun("this is the stack's first test");
+  if (identity === null || identity.triggers.some(isUnknown))
+    return 'this update starts a run if a trigger or a variable changes; some of them are not known yet';
+  const change = changeOf(before, identity);
+  return change === null && !isReplaced ? startsNoRun(latestTest(before)!) : startsRun(change);
+}

@@ -1,0 +1,45 @@
+import { describeLoad } from '../../../node/src/load/parsing.ts';
+import type { LoadCurve, Plan } from '../../../node/src/load/plan/plan.ts';
+import { schedulesOf } from '../../../node/src/load/plan/schedules.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
+import { digestOf } from '../plan/test-request.ts';
+
+/** Identifies the rates, users, stages and lengths of all loads of a plan, if its run lasts `durationMs`. */
+export function loadDigest(plan: Plan, durationMs = plan.durationMs): string {
+  const loads = schedulesOf({ ...plan, durationMs }).map(({ load, workers, isClosed, startMs, endMs }) => {
+    const lengthMs = (load.untilMs ?? durationMs) - startMs;
+    const isStretched = durationMs !== plan.durationMs && 'random' in load;
+    return [isStretched ? { ...load, random: { ...load.random, lengthMs } } : load, isClosed && workers, endMs];
+  });
+  return digestOf(JSON.stringify(loads)).slice(0, 16);
+}
+
+/**
+ * Says why a plan cannot be compared with an earlier run, or returns null if at most their durations differ. `digest` is
+ * the `loadDigest` of that run, if it is known.
+ */
+export function loadObstacle(
+  plan: Plan,
+  run: Pick<RunReport['run'], 'load' | 'plannedDurationMs'>,
+  digest?: string,
+): string | null {
+  if (digest === loadDigest(plan)) return null;
+  const { plannedDurationMs: durationMs } = run;
+  const load = describeLoad(plan);
+  if (digest === undefined ? run.load !== load : digest !== loadDigest(plan, durationMs))
+    return `the load has changed${(run.load ?? load) === load ? '' : ` from ${run.load!} to ${load}`}`;
+  if (durationMs === plan.durationMs) return null;
+  const shorterMs = Math.min(durationMs, plan.durationMs);
+  const isCut = schedulesOf(plan).some(
+    ({ load: { curve, untilMs = Infinity }, startMs }) =>
+      curve && Math.min(untilMs, startMs + changesForMs(curve)) > shorterMs,
+  );
+  if (isCut) return 'the duration has changed, and the shorter test ends while its load still rises or falls';
+  const hasCount = plan.baselineThresholds?.some(({ statistic }) => statistic === 'count');
+  return hasCount ? 'the duration has changed, and a threshold compares a count' : null;
+}
+
+function changesForMs(curve: LoadCurve): number {
+  if (curve.model === 'timestamps') return ((curve.counts.length / curve.slotsPerSecond) * 1_000) / curve.speed;
+  return curve.points.findLast(({ value }, at) => value !== curve.points[at - 1]?.value)!.atMs;
+}

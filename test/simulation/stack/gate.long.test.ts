@@ -1,0 +1,100 @@
+// The cases that the histories of revisions.ts do not draw.
+import { expect, it } from 'vitest';
+import { result } from '../../../infra/src/cloud/commands/result.ts';
+import { settled } from '../cluster-run/simulated-client.ts';
+import { buckets } from './buckets.ts';
+import { Stack } from './test-stack.ts';
+
+const lenient = { baseline: 'lastPassed' };
+const keys = { ...lenient, strictBaseline: true };
+
+function accept(stack: Stack, { printed }: { readonly printed: string }): void {
+  stack.storage.put(buckets.config, /^to accept this run: .* gs:\/\/[^/]+\/(\S+)$/m.exec(printed)![1]!, '');
+}
+
+it('without strictBaseline, a broken run is no baseline either, and a slow one can be accepted', async () => {
+  const stack = new Stack({ keys: lenient, responseMs: 300 });
+  await stack.deploy();
+  expect((await stack.deploy({ revision: 2, responseMs: 5, isBroken: true })).printed).toContain('does not replace');
+  expect((await stack.deploy({ revision: 1, responseMs: 300, isBroken: false })).exitCode).toBe(0);
+  const slow = await stack.deploy({ revision: 3, responseMs: 600 });
+  stack.storage.put(buckets.config, 'plan.yaml.accepted/run-typo', '');
+  expect((await stack.deploy()).printed).toMatch(/"run-typo" was accepted, but[^]*exit code 99/);
+  accept(stack, slow);
+  expect((await stack.deploy()).summary).toMatch(/^Accepted on 1970-01-01/);
+  expect((await stack.deploy({ revision: 4 })).exitCode).toBe(0);
+});
+
+it('a stack that gains strictBaseline starts from the last pass with its load', async () => {
+  const stack = new Stack({ keys: lenient });
+  await stack.deploy();
+  await stack.deploy({ revision: 2, rate: 9, responseMs: 600 });
+  expect([(await stack.deploy({ keys })).exitCode, stack.runs]).toEqual([0, 2]);
+  expect((await stack.deploy({ revision: 3, rate: 5 })).printed).toMatch(/the baseline is revision-1[^]*exit code 99/);
+  expect((await stack.deploy({ revision: 4, rate: 9 })).summary).toContain('the load has changed');
+});
+
+it('a plan without a threshold on the baseline says so, and sets only the first baseline', async () => {
+  const stack = new Stack({ keys, threshold: 'metric: failedRequests, expect: share < 1%' });
+  await stack.deploy();
+  expect((await stack.deploy({ revision: 2, responseMs: 600 })).printed).toContain('NOT COMPARED: the plan has no');
+  for (const revision of [3, 4])
+    expect((await stack.deploy({ revision, threshold: undefined })).summary).toContain('must be below 150 ms');
+});
+
+it.for([
+  [{ regions: 4, each: 'region' }, 'region us-west1) compared nothing'],
+  [{ threshold: 'metric: responseTime, outcome: failed, expect: p50 < baseline + 1%' }, 'compared nothing'],
+  [{ threshold: 'metric: requests, expect: count >= baseline', seconds: 9 }, 'compares a count'],
+] as const)('%j fails until it is accepted, also for tutti cloud result', async ([changes, reason]) => {
+  const stack = new Stack({ keys });
+  await stack.deploy();
+  const failed = await stack.deploy({ revision: 2, ...changes });
+  expect([failed.exitCode, failed.summary]).toEqual([99, expect.stringContaining(reason)]);
+  const { context } = stack.command();
+  const engine = { ...context.engine, outputs: () => Promise.resolve(stack.outputs()) };
+  const follow = () =>
+    settled(stack.sim, result.run({ ...context, engine }, [], { wait: true, test: true, timeout: '60' }));
+  expect(await follow()).toBe(99);
+  accept(stack, failed);
+  expect([await follow(), (await stack.deploy()).exitCode, stack.runs]).toEqual([0, 0, 2]);
+});
+
+it('a test does not pass because a checkout without the keys has started it first', async () => {
+  const stack = new Stack({ keys });
+  await stack.deploy();
+  await stack.deploy({ revision: 2, responseMs: 600, keys: {} });
+  expect((await stack.deploy({ keys })).summary).toMatch(/^Failed: an update without strictBaseline/);
+});
+
+it('a run that its threshold on the baseline has cut short cannot be accepted', async () => {
+  const threshold = 'metric: responseTime, expect: max < baseline + 50%, abortOnFail: true';
+  const stack = new Stack({ keys, seconds: 60, threshold });
+  await stack.deploy();
+  expect((await stack.deploy({ revision: 2, responseMs: 600 })).printed).toContain('cannot be accepted: abortOnFail');
+});
+
+it('a clean-up is noticed even if no update has waited for the result', async () => {
+  const stack = new Stack({ keys, seconds: 20 });
+  (await stack.begin()).cancel();
+  await stack.pass(60_000);
+  for (const machine of stack.machines.all) stack.machines.powerOff(machine);
+  await stack.pass(900_000);
+  await stack.storage.removeAll(buckets.results, '');
+  expect([(await stack.deploy()).verdict, stack.machines.asked.start]).toEqual(['lost', 0]);
+  expect((await stack.deploy({ revision: 2, responseMs: 600 })).summary).toContain('the baseline is gone');
+});
+
+it('a preview and its update give the same reason for a run', async () => {
+  const stack = new Stack();
+  for (const [changes, replace, reason] of [
+    [{}, false, "a run, because this is the stack's first test"],
+    [{ regions: 4 }, false, 'no new run'],
+    [{}, true, 'a run, because it replaces the test'],
+    [{ revision: 2 }, false, 'a run, because a trigger'],
+    [{ path: 'other' }, false, 'a run, because the plan or a variable'],
+    [{ page: 'other' }, false, 'a run, because a file'],
+  ] as const)
+    for (const preview of [true, false])
+      expect((await stack.deploy(changes, { preview, replace })).printed).toContain(`this update starts ${reason}`);
+});
