@@ -73,11 +73,20 @@ const declared = {
       'e2e/{otlp-*,outputs,*-page,*pipeline*,reports,resources,site,sockets,true-figures,try,url,values,warnings}',
     ],
     covers: ['node/src/{cli,import,lib,load,outputs,report,web}/**', 'docs/guides/**', 'examples/**', 'test/apps/**'],
-    packages: [...browser, 'libxml2-utils', 'nginx', 'prometheus', 'python3-venv', 'tinyproxy-bin'],
+    packages: [
+      ...browser,
+      'apache2-bin',
+      'haproxy',
+      'libxml2-utils',
+      'nginx',
+      'prometheus',
+      'python3-venv',
+      'tinyproxy-bin',
+    ],
     tools: ['consul', 'fakeGcs', 'otlpDecoder', 'socketSite'],
     soak: {
       packages: [
-        ['apache2-bin', 'caddy', 'haproxy', 'nghttp2-server', 'postgresql'],
+        ['caddy', 'nghttp2-server', 'postgresql'],
         ['wordpress', 'wordpress-theme-twentytwentythree', 'mariadb-server-core', 'mariadb-client-core'],
         ['php-cli', 'php-mysql', 'php-mbstring', 'php-xml'],
         ['redmine-sqlite', 'redmine', 'puma'],
