@@ -3,6 +3,7 @@ import { run } from '../../e2e/support/tutti.ts';
 import { byDepth } from '../../support/depth.ts';
 import { editedSources } from '../../support/edited-sources.ts';
 import { runHistory } from './history.ts';
+import { runRevisions } from './revisions.ts';
 import { undoneFixes } from './undone-fixes.ts';
 
 it('generated histories send no load unasked, answer each request once, and pass only on their own traffic', async () => {
@@ -12,6 +13,14 @@ it('generated histories send no load unasked, answer each request once, and pass
   expect([...outcomes]).toEqual(
     expect.arrayContaining(['test result 0', 'test result 99', 'upload result 0', 'submit result 0']),
   );
+});
+
+it("under the README's settings, no slower revision passes unaccepted, and no sound one is stuck", async () => {
+  const events = new Set<string>();
+  for (let seed = 1; seed <= byDepth({ all: 3, soak: 60 }); seed++)
+    for (const event of await runRevisions(seed)) events.add(event);
+  const expected = ['compared 0', 'compared 99', 'not compared 99', 'other checkout', 'result gone'];
+  expect([...events]).toEqual(expect.arrayContaining(expected));
 });
 
 it('the edits that undo the fixes still fit the source', () => {

@@ -40,9 +40,26 @@ export const undoneAtNight: Faults = {
   'restart-cuts-run-off': fault(/cut off/, `${wake}/time-limit.ts`, 'await whyBusy(machines)', 'null'),
 };
 
+const judge = 'infra/src/cloud/gate/judge-test.ts';
+const past = 'infra/src/stack-test/past-tests.ts';
+
+/** The faults of the comparison with a baseline, which the histories of revisions find. */
+export const undoneInGate: Faults = {
+  'uncompared-test-passes': fault(/false pass/, judge, 'return reason === null', 'return true'),
+  'plain-up-sets-baseline': fault(/false pass|wrong drift/, past, 'isAccepted || wasGated(version)', 'true'),
+  'broken-run-sets-baseline': fault(/needless failure/, past, 'isBroken(report, version)', 'false'),
+  'failed-threshold-hides-lost-node': fault(
+    /a lost node/,
+    judge,
+    'exitCodeOf({ ...report, thresholds })',
+    'thresholds.every(({ passed }) => passed) ? 0 : 99',
+  ),
+};
+
 /** The faults that the histories must find, each with the edits that bring it back and the promise that it breaks. */
 export const undoneFixes: Faults = {
   ...undoneAtNight,
+  ...undoneInGate,
   'older-run-passes': {
     foundAs: /false pass/,
     edits: [joinsRun, [deviation, "versionOf(run.submission ?? '') === submission", 'true']],
