@@ -71,7 +71,7 @@ export async function rehearseIsolated(options: Options): Promise<void> {
       '--tutti',
       tutti,
     ];
-    if (scenario.startsWith('pulumi-')) {
+    if (/^(pulumi|revisions)-/.test(scenario)) {
       const { python, gcloud } = await findGooglePrograms();
       flags.push('--gcloud', python, '--gcloud', join(gcloud, 'gcloud.py'));
     }

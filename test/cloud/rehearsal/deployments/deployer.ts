@@ -51,7 +51,7 @@ export class Deployer {
     story: (deployer: Deployer) => Promise<void>,
   ): Promise<void> {
     const world = await SimulatedCloud.open(setup);
-    const machine = await UserMachine.open(world);
+    const machine = await UserMachine.open(world, setup.gcloud.length > 0 ? setup.gcloud : undefined);
     try {
       const stack = await Stack.init(machine.workspace, 'dev');
       await stack.configure({
