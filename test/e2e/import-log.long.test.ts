@@ -101,6 +101,8 @@ it.each([
   [`a.log ${options} --replay`, '--replay compares'],
   [`a.log ${options} --host a --host b`, 'give --host once'],
   [`a.log ./a.log ${options} --force`, 'given twice'],
+  [`a.log later.gz ${options} --force`, 'the same lines as a.log'],
+  ['a.log --base-url http://me:hunter2@127.0.0.1:1 --out new.yaml', '--base-url'],
   [`- ${options} --force <plan.csv`, 'plan.csv is the log itself'],
   [`a.log ${options} --force --out a.log`, 'a.log is the log itself'],
   [`a.log ${options} --out new.csv`, 'both the plan and its data file'],
@@ -113,11 +115,13 @@ it.each([
     'a.log': line(0, '/', 200, 'POST'),
     'plan.csv': line(0, '/'),
     'cut.gz': gzipSync(line(0, '/').repeat(9_000)).subarray(0, -9),
+    'later.gz': gzipSync(line(0, '/', 200, 'POST') + line(1, '/')),
     'a.curl': 'curl http://127.0.0.1:1/',
   });
   const before = contents();
   const { code, stderr } = await tutti(`import ${words}`);
   expect([code, stderr, contents()]).toEqual([104, expect.stringContaining(message), before]);
+  expect(stderr).not.toContain('hunter2');
 });
 
 it('Ctrl-C leaves no file behind', async () => {

@@ -39,6 +39,17 @@ it.each([
   expect(summary.includes('too gently')).toBe(warns);
 });
 
+it.each([' host=NAME', ' rt=0.001 host="NAME:443" upstream_host=x.test'])('takes the host from "%s"', async (field) => {
+  const lineTo = (host: string, path: string) => `${line(0, path).trim()}${field.replace('NAME', host)}\n`;
+  const text = (lineTo('A.test', '/a') + lineTo('b.test', '/b')).replaceAll('curl/8', 'x host=c.test y');
+  expect((await importLog(text, { host: ['a.test'] })).paths).toEqual(['/a']);
+});
+
+it('does not stretch a log back to the start of a WebSocket', async () => {
+  const { summary } = await importLog(`${two}${line(1, '/ws', 101).trim()} rt=600.000 msec=1773442801.000\n`);
+  expect(summary).toContain('2 of 3 requests, at 1 a second');
+});
+
 it('counts the lines that it cannot read, and names the first', async () => {
   const text = `${two}\nnoise\n${line(2, '/c').replace('14/Mar', '31/Apr')}${line(3, '/d').slice(0, 60)}`;
   const { summary } = await importLog(text.replaceAll('\n', '\r\n'), {}, { pieceLength: 1 });

@@ -50,7 +50,9 @@ const quoteCurl = `put the whole curl command in quotes, as in tutti import 'cur
 export function addFlagHints(command: Command): void {
   command.commands.forEach(addFlagHints);
   command.configureOutput({
-    outputError(message, write) {
+    outputError(refusal, write) {
+      // Commander quotes the wrong argument, which may be a URL with a password.
+      const message = refusal.replace(/(?<=:\/\/)[^\s/]+@/g, '***@');
       // A hint replaces the guess from the spelling.
       const withoutGuess = message.replace(/\(Did you mean.*\n/, '');
       if (command.name() === 'import' && /^curl(?:\.exe)?$/.test(command.args[0] ?? ''))

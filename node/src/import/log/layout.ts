@@ -14,18 +14,22 @@ export interface Layout {
   readonly encoding: 'latin1' | 'utf8';
   /** What the numbers of its readings count. */
   readonly unit: 'line' | 'entry';
+  /** Whether copies of a request can be recognized. */
+  readonly hasIds: boolean;
   splitter(take: (reading: Reading, number: number) => void, filtersHost: boolean): Splitter;
 }
 
 const serverLines: Layout = {
   encoding: 'latin1',
   unit: 'line',
+  hasIds: false,
   splitter: (take, filtersHost) => lineSplitter((line, number) => take(readServerLine(line, filtersHost), number)),
 };
 
 const cloudLines: Layout = {
   encoding: 'utf8',
   unit: 'line',
+  hasIds: true,
   splitter(take) {
     const parse = fieldParser(cloudKeys);
     return lineSplitter((line, number) => take(readCloudEntry(objectIn(line.trim(), parse)), number));
@@ -35,6 +39,7 @@ const cloudLines: Layout = {
 const cloudObjects: Layout = {
   encoding: 'utf8',
   unit: 'entry',
+  hasIds: true,
   splitter: (take) => objectSplitter((value, number) => take(readCloudEntry(value), number), fieldParser(cloudKeys)),
 };
 

@@ -22,16 +22,20 @@ export function readServerLine(line: string, usesUrlHost: boolean): Reading {
   const [, method = '', target = ''] = requestLine.exec(fields[2]!) ?? [];
   const { host, path } = splitTarget(target.includes('\\') ? unescaped(target) : target);
   const rest = line.slice(fields.index + fields[0].length);
-  const { timeMs, mayBeEnd } = startOf(time.clockMs - time.zoneMinutes * 60_000, rest);
+  const own = knownField.test(rest) ? rest.replace(quotedHeader, '') : '';
+  const [loggedMs, status] = [time.clockMs - time.zoneMinutes * 60_000, Number(fields[3])];
+  // A WebSocket is left out anyway, and may have begun hours before the rest of the log.
+  const { timeMs, mayBeEnd } = status === 101 ? { timeMs: loggedMs, mayBeEnd: false } : startOf(loggedMs, own);
+  const named = virtualHost.exec(line.slice(0, maxHostAndClient)) ?? hostField.exec(own);
   return {
     timeMs,
     mayBeEnd,
     zoneMinutes: time.zoneMinutes,
     layer: webServer,
-    host: virtualHost.exec(line.slice(0, maxHostAndClient))?.[1]!.toLowerCase() ?? (usesUrlHost ? host : ''),
+    host: named?.[1]!.toLowerCase() ?? (usesUrlHost ? host : ''),
     method,
     path,
-    status: Number(fields[3]),
+    status,
     id: '',
     isCacheHit: false,
   };
@@ -40,12 +44,13 @@ export function readServerLine(line: string, usesUrlHost: boolean): Reading {
 /** nginx writes both with three decimals. Apache's durations have none, and its time is the start already. */
 const durationField = /\s(?:rt|request_time)="?(\d{1,6})\.(\d{3})\b/;
 const endField = /\smsec="?(\d{10})\.(\d{3})\b/;
+const hostField = /\shost="?(\w[\w.-]*)/;
+const knownField = /\s(?:rt|request_time|host)=/;
 /** A client chooses what stands in these fields. */
 const quotedHeader = /\s"[^"\\]*(?:\\.[^"\\]*)*"/g;
 
 /** nginx logs when a request ended, which hides the bursts that queued. The fields after the status may tell its start. */
-function startOf(loggedMs: number, rest: string): Pick<LogEntry, 'timeMs' | 'mayBeEnd'> {
-  const own = durationField.test(rest) ? rest.replace(quotedHeader, '') : '';
+function startOf(loggedMs: number, own: string): Pick<LogEntry, 'timeMs' | 'mayBeEnd'> {
   const [durationMs, endMs] = [msOf(durationField.exec(own)), msOf(endField.exec(own))];
   if (durationMs !== null && endMs !== null) return { timeMs: endMs - durationMs, mayBeEnd: false };
   // With fractions, all slow requests of a second would come before its quick ones.

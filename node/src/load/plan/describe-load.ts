@@ -3,6 +3,7 @@ import type { LoadCurve } from './plan.ts';
 import { countsByLoad, followsTimestamps, type Schedule, schedulesOf } from './schedules.ts';
 import { sum } from '../../lib/sum.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
+import { hashOfText } from '../../lib/text/hash.ts';
 
 /** The parts of a plan, or of a changed load, that say how much load there is. */
 interface Amount {
@@ -78,10 +79,16 @@ const rounded = (ratePerSecond: number): number => Number(ratePerSecond.toFixed(
 export function describeAmount({ ratePerSecond, workers, curve }: Amount): string {
   if (curve === undefined) return String(ratePerSecond ?? workers);
   if (curve.model === 'timestamps')
-    return `${formatCounted(sum(curve.counts), 'timestamp')} at speed ${curve.speed}, up to ${rounded(ratePerSecond!)}`;
+    return `${formatCounted(sum(curve.counts), 'timestamp')} (pattern ${patternOf(curve.counts)}) at speed ${curve.speed}, up to ${rounded(ratePerSecond!)}`;
   const values = curve.points.map(({ value }) => value);
   const range = `from ${Math.min(...values)} to ${Math.max(...values)}`;
   return `${names[curve.model]} ${range}`;
 }
+
+/** Two logs can have the same rows, peak and length, and yet quite different bursts. */
+const patternOf = (counts: readonly number[]): string => hashOfText(counts.join()).toString(16);
+
+/** Returns what identifies the timestamps in the description of a load, if it follows any. */
+export const patternIn = (description = ''): string | undefined => /\(pattern (\w+)\)/.exec(description)?.[1];
 
 const names = { ramp: 'ramp', dailytraffic: 'daily traffic', stages: 'stages' } as const;

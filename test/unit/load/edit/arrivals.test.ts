@@ -6,6 +6,7 @@ import { describeLoad } from '../../../../node/src/load/parsing.ts';
 import { changedLoads } from '../../../../node/src/load/schedule/requested-change.ts';
 import { latestTerms } from '../../../../node/src/load/schedule/schedule-tables.ts';
 import { planOf } from '../plan/a-plan.ts';
+import { patternIn } from '../../../../node/src/load/plan/describe-load.ts';
 
 const [even, users, log] = ['rps, target: 5', 'concurrent, users: 2', 'timestamps, times: log.time'];
 const random = `${even}, arrivals: random`;
@@ -24,11 +25,20 @@ test.each<[string, PlanOverrides, string[]]>([
   ['7 iterations/s at random times', { rate: 7 }, [random]],
   ['7 iterations/s at random times', { rate: 7, arrivals: 'random' }, [users]],
   ['3 concurrent users', { users: 3 }, [random]],
-  ['3 timestamps at speed 1, up to 2 iterations/s (random within each second)', { arrivals: 'random' }, [log]],
-  ['only the first 2s of 3 timestamps at speed 1, up to 2 iterations/s', { duration: '2s' }, [log]],
+  [
+    '3 timestamps (pattern 2c719efe) at speed 1, up to 2 iterations/s (random within each second)',
+    { arrivals: 'random' },
+    [log],
+  ],
+  ['only the first 2s of 3 timestamps (pattern 2c719efe) at speed 1, up to 2 iterations/s', { duration: '2s' }, [log]],
   ['5 loads with 25 iterations/s in all, 1 of them at random times', {}, [even, even, even, even, random]],
 ])('the load is "%s" with %j', (expected, options, loads) => {
   expect(describeLoad(planWith(options, ...loads))).toBe(expected);
+});
+
+test('two logs with the same rows, peak and length are different loads', () => {
+  const loadOf = (time: number) => describeLoad(planOf(textOf(log).replace('{ time: 9', `{ time: ${time} }, $&`)));
+  expect(patternIn(loadOf(1))).not.toBe(patternIn(loadOf(5)));
 });
 
 test('only random arrivals need newer nodes, and users have none', () => {

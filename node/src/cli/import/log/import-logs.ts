@@ -14,7 +14,7 @@ import { formatCount } from '../../../lib/text/format-number.ts';
 import { printNote } from '../../output.ts';
 import { naming, sourceOf } from '../source.ts';
 import { checkFiles, openScratch, StagedFile } from './files.ts';
-import { type LogFile, openLogFile, readLogFile } from './log-text.ts';
+import { checkIsNoCopy, type LogFile, openLogFile, readLogFile } from './log-text.ts';
 import { leftOutLines, logSummary, skippedLines } from './log-summary.ts';
 
 interface Options extends ImportOptions {
@@ -46,9 +46,15 @@ export async function importLogs(first: LogFile, paths: readonly string[], optio
   try {
     const log = new AccessLog(new RequestSorter(scratch), options, progressNotes());
     await naming(first, () => readLogFile(first, log));
+    const files = [first];
     for (const path of paths.slice(1)) {
       const source = sourceOf(path);
-      await naming(source, async () => readLogFile((await openLogFile(source, true))!, log));
+      await naming(source, async () => {
+        const file = (await openLogFile(source, true))!;
+        checkIsNoCopy(file, files);
+        files.push(file);
+        await readLogFile(file, log);
+      });
     }
     await naming(paths.length === 1 ? first : { name: `the log in ${paths.length} files` }, async () => {
       if (log.sites.length === 0) throw nothingToImport('', skippedLines(log));

@@ -46,6 +46,18 @@ export async function openLogFile(source: Source, isOneOfSeveral: boolean): Prom
   return layout && { name, input, layout };
 }
 
+/** Throws PLAN_INVALID if a file repeats an earlier one, and has no ids by which each request would count once. */
+export function checkIsNoCopy({ input: { head }, layout }: LogFile, earlier: readonly LogFile[]): void {
+  if (layout === null || layout.hasIds) return;
+  const original = earlier
+    .filter((each) => each.layout !== null)
+    .find(({ input }) => input.head.subarray(0, head.length).equals(head.subarray(0, input.head.length)));
+  if (original !== undefined)
+    throw refuse(
+      `it begins with the same lines as ${original.name}, which would double their load; give only the longer file, or join them if they come from two servers`,
+    );
+}
+
 /** Adds a file to the log. Rejects with PLAN_INVALID if it is damaged. */
 export async function readLogFile({ name, input, layout }: LogFile, log: AccessLog): Promise<void> {
   if (layout === null) return;

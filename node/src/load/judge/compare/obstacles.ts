@@ -5,6 +5,7 @@ import { runTimeText, verdictText } from '../findings/verdict-text.ts';
 import type { Both } from './comparison.ts';
 import { differencesOfRules } from '../../result/compat/notes.ts';
 import { loadWords } from '../figures/names.ts';
+import { patternIn } from '../../plan/describe-load.ts';
 
 export const runNames = { before: 'the first run', after: 'the second run' } as const;
 export const sides = ['before', 'after'] as const;
@@ -30,8 +31,9 @@ export function hadNoMoreLoad(slower: RunReport, other: RunReport): boolean {
   if (!describesTarget(slower) || !describesTarget(other)) return false;
   const isSamePlan = loadDifference({ before: other, after: slower }) === null;
   if (isSamePlan && other.verdict.kind === 'valid') return true;
-  // A rate with bursts is neither more nor less load than another without.
+  // A rate with bursts is neither more nor less load than one with other bursts, or none.
   if ((slower.run.arrivals ?? 'even') !== (other.run.arrivals ?? 'even')) return false;
+  if (patternIn(slower.run.load) !== patternIn(other.run.load)) return false;
   // One of several loads may have grown while their sum fell.
   if (!isSamePlan && [slower, other].some(({ loads = [] }) => loads.length > 1)) return false;
   const isNoMore = (of: (report: RunReport) => number): boolean => of(slower) <= of(other) * (1 + loadTolerance);

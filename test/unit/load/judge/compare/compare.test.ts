@@ -86,6 +86,14 @@ describe('a comparison', () => {
       },
       'then 100 iterations/s at random times',
     ],
+    [
+      'the bursts of a log, although it was slower with the same mean and peak',
+      (): RunReport => {
+        const slower = run(2, { home: { factor: 3 } });
+        return { ...slower, run: { ...slower.run, load: '1,600 timestamps (pattern 1f) at speed 1' } };
+      },
+      'then 1,600 timestamps',
+    ],
     ['a lost node', reports.degraded, 'the second run is not valid (degraded)'],
     ['a run in progress', reports.running, 'the second run had not ended'],
     ['a run that never began', reports.aborted, 'the second run is not valid (aborted)'],
