@@ -117,7 +117,16 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
     opened.push(() => sleep.close());
   }
   const served = { ...runtime, runs: withOfferedFiles(runtime.runs, files) };
-  return createBackend({ consensus, runtime: served, state, replica, region: settings.region, delivery, admin });
+  return createBackend({
+    consensus,
+    runtime: served,
+    state,
+    replica,
+    region: settings.region,
+    delivery,
+    saving,
+    admin,
+  });
 }
 
 function openSaving(

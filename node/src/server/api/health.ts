@@ -48,7 +48,7 @@ export interface ClusterHealth {
   }[];
   /**
    * What needs an operator's attention: a peer with another id, cluster, address or disk than expected, too few
-   * reachable members for a leader, or a problem with this node's plan file.
+   * reachable members for a leader, a problem with this node's plan file, or a result that it cannot save.
    */
   readonly problems: readonly {
     readonly address: string;

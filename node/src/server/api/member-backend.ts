@@ -16,6 +16,7 @@ import type { NodeRuntime } from '../../cluster/node-runtime.ts';
 import type { PlanDelivery } from '../plan-source/source.ts';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { type FullReplica, type Pause, replicaResult } from '../../cluster/replica-result.ts';
+import type { Saving } from '../status/start-saving.ts';
 
 /** Probes of `/health` give up after a second, and a long log takes longer to read. */
 const replayWaitMs = 300;
@@ -29,6 +30,7 @@ export function createBackend(parts: {
   readonly region: string;
   /** Null if plans arrive only through the API. */
   readonly delivery: PlanDelivery | null;
+  readonly saving?: Pick<Saving, 'problem'> | null;
   readonly admin: AdminBackend;
   readonly clock?: Clock;
   readonly pause?: Pause;
@@ -45,8 +47,8 @@ export function createBackend(parts: {
     region,
     status() {
       const status = consensus.status();
-      const problem = delivery?.problem() ?? null;
-      return problem === null ? status : { ...status, problems: [...status.problems, problem] };
+      const own = [delivery, parts.saving].flatMap((part) => part?.problem() ?? []);
+      return { ...status, problems: [...status.problems, ...own] };
     },
     peers: () => consensus.peers(),
     timingsAdvice: () => timingsAdvice(consensus),

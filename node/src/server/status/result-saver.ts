@@ -31,19 +31,25 @@ export class ResultSaver {
   readonly #options: SavingOptions;
   readonly #closed = new AbortController();
   #saving: Promise<void> | null = null;
+  #failure: string | null = null;
 
   constructor(journal: LeaderJournal, options: SavingOptions) {
     this.#journal = journal;
-    this.#options = options;
+    this.#options = { ...options, writeResult: options.writeResult && this.#watched(options.writeResult) };
     const { journal: replicated, run } = options.state();
     // Without a replicated journal, nothing says whether the last leader has written every report.
     if (replicated === undefined && run !== null && isOver(run.phase))
-      this.#work(saveResult(options, run, this.#closed.signal));
+      this.#work(saveResult(this.#options, run, this.#closed.signal));
   }
 
   /** The work in progress, which never rejects. */
   get saving(): Promise<void> | null {
     return this.#saving;
+  }
+
+  /** Why the last attempt to write a result has failed, or null. */
+  get failure(): string | null {
+    return this.#failure;
   }
 
   poke(): void {
@@ -58,6 +64,19 @@ export class ResultSaver {
     this.#closed.abort();
   }
 
+  #watched(write: WriteResult): WriteResult {
+    return async (result, signal) => {
+      try {
+        const written = await write(result, signal);
+        this.#failure = null;
+        return written;
+      } catch (thrown) {
+        this.#failure = TuttiError.from(thrown).message;
+        throw thrown;
+      }
+    };
+  }
+
   #work(work: Promise<unknown>): void {
     this.#saving = work.catch(unlessDeposed).then(() => {
       this.#saving = null;
@@ -67,6 +86,8 @@ export class ResultSaver {
 
   async #save(run: Run | string): Promise<void> {
     const { signal } = this.#closed;
+    // Without a journal in the log, the next leader would take this run for saved.
+    this.#journal.replicate().catch(unlessDeposed);
     const records = await saveResult(this.#options, run, signal);
     if (!signal.aborted) await this.#journal.record(records, { savedRun: idOf(run) });
   }

@@ -10,6 +10,8 @@ export interface Saving {
   readonly journal: () => LeaderJournal | null;
   /** Returns the saving of a result, if this leader is busy with one. */
   readonly pendingResult: () => Promise<void> | null;
+  /** Says why this leader cannot save a result, if it cannot. */
+  readonly problem: () => { readonly address: string; readonly reason: string } | null;
   /** Call this before the node hands over its leadership. */
   readonly beginShutdown: Close;
   readonly unlessLast: ShutdownSaver['unlessLast'];
@@ -30,6 +32,12 @@ export function startSaving(options: Omit<ShutdownOptions, 'isSaving' | 'endSavi
   return {
     journal: journals.current,
     pendingResult,
+    problem() {
+      const failure = results.current()?.failure ?? null;
+      return failure === null
+        ? null
+        : { address: 'GCS_RESULTS_BUCKET', reason: `cannot save a result yet: ${failure}` };
+    },
     beginShutdown: () => shutdown.begin(),
     unlessLast: (handOver) => shutdown.unlessLast(handOver),
     close: () =>

@@ -21,6 +21,7 @@ class Keeper {
   readonly clock = new ManualClock();
   readonly bucket = new Map<string, { readonly text: string; readonly contentType: string }>();
   readonly logged: string[] = [];
+  readonly saving;
   leads = true;
   /** The number of attempts to write the JSON of a result. */
   attempts = 0;
@@ -52,7 +53,7 @@ class Keeper {
           ? Promise.reject(new TuttiError('UPGRADE_NEEDED', 'old'))
           : Promise.resolve(this.script.do(command)),
     };
-    startSaving({
+    this.saving = startSaving({
       ...context,
       consensus: { subscribe: (tell: () => void) => this.#events.add(tell), handle: () => undefined },
       runtime: { leading: () => (this.leads ? context : null) },
@@ -173,7 +174,7 @@ describe('the result of a run', () => {
     async () => {
       const keeper = new Keeper();
       keeper.ended('run-1');
-      await vi.waitFor(() => expect(keeper.script.state.journal).toBeDefined(), patient);
+      await vi.waitFor(() => expect(keeper.script.state.journal?.marks.savedRun).toBe('run-1'), patient);
       keeper.end();
       keeper.ended('run-2');
       const run = keeper.script.state.run!;
@@ -198,3 +199,22 @@ describe('the result of a run', () => {
     expect(keeper.attempts).toBe(1);
   });
 });
+
+it(
+  'a bucket that was away from the start is a problem, until the next leader has saved every run',
+  { tags: 'long' },
+  async () => {
+    const keeper = new Keeper();
+    keeper.failsWith = 'the bucket is away';
+    keeper.ended('first');
+    await vi.waitFor(() => expect(keeper.saving.problem()?.reason).toContain('the bucket is away'), patient);
+    const run = keeper.script.state.run!;
+    await keeper.history.keep(run.id, run.submittedAtUnixMs, () => buildReportInSlices(reportInput(run), nextTurn));
+    keeper.ended('second');
+    keeper.end();
+    [keeper.leads, keeper.failsWith] = [true, null];
+    keeper.changed();
+    await vi.waitFor(() => expect(runsIn(keeper)).toContain('second'), patient);
+    expect([runsIn(keeper), keeper.saving.problem()]).toEqual([['first', 'second'], null]);
+  },
+);
