@@ -16,6 +16,8 @@ config:
   duration: 20s
   # A request that takes longer counts as failed.
   timeout: 5s
+  # The test can still pass if lost nodes cost this much of the load. In a test of an hour, 1% is plenty.
+  allowLost: 15%
   # Sent with every request.
   customHeaders: 'Accept:application/json'
 
@@ -24,6 +26,11 @@ config:
 load:
   model: rps
   target: 60
+
+# The test fails unless these hold.
+thresholds:
+  - { metric: failedRequests, expect: share < 5% }
+  - { metric: responseTime, expect: p95 < 500ms }
 
 scenarios:
   - name: browse

@@ -25,7 +25,7 @@ Starts a small shop and three tutti nodes on 127.0.0.1, runs examples/checkout.y
 leader with SIGKILL half-way, and prints the merged result. Stops everything that it started, also on Ctrl-C.
 
   --keep   leave the shop and the nodes running, and print how to reach and stop them
-  --out    the file for the result: .json, .html, .csv, .xml or .md (default: demo-result.json)
+  --out    the file for the result: .json, .html, .csv, .xml or .md (default: demo-result.json and demo-result.html)
 `;
 const options = readOptions();
 if (options.help) {
@@ -33,12 +33,12 @@ if (options.help) {
   process.exit(0);
 }
 
-function readOptions(): { readonly keep?: boolean; readonly out: string; readonly help?: boolean } {
+function readOptions(): { readonly keep?: boolean; readonly out?: string; readonly help?: boolean } {
   try {
     return parseArgs({
       options: {
         keep: { type: 'boolean' },
-        out: { type: 'string', default: 'demo-result.json' },
+        out: { type: 'string' },
         help: { type: 'boolean', short: 'h' },
       },
     }).values;
@@ -48,6 +48,7 @@ function readOptions(): { readonly keep?: boolean; readonly out: string; readonl
   }
 }
 
+const out = options.out === undefined ? ['demo-result.json', 'demo-result.html'] : [options.out];
 const planFile = 'examples/checkout.yaml';
 const shopAddress = '127.0.0.1:18080';
 const members = ['a', 'b', 'c'].map((id, index) => ({
@@ -61,7 +62,7 @@ const patienceMs = 10 * 60_000;
 const remarkEveryMs = 10_000;
 
 try {
-  await checkOutputFiles([options.out]);
+  await checkOutputFiles(out);
 } catch (error) {
   fail(error);
 }
@@ -118,7 +119,7 @@ async function demo(): Promise<void> {
 
   const report = await client.get<RunReport>('/result');
   console.log('\n4. Result, merged over all nodes:\n');
-  await printReport(report, { out: [options.out], plan: { text } });
+  await printReport(report, { out, plan: { text } });
   summarize(report, killed);
   if (options.keep) await keepRunning(killed.leader);
 }

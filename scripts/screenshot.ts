@@ -24,11 +24,7 @@ async function downTo(page: Page, selector: string): Promise<Buffer> {
 /** Runs the demo's plan on three nodes, kills the leader, raises the load, and takes a picture of the page. */
 async function livePage(page: Page): Promise<Buffer> {
   const shop = `127.0.0.1:${(await freePorts(1))[0]!}`;
-  const plan = `${readFileSync('examples/checkout.yaml', 'utf8')}
-thresholds:
-  - { metric: responseTime, expect: p95 < 500ms }
-  - { metric: failedRequests, expect: share < 2% }
-`
+  const plan = readFileSync('examples/checkout.yaml', 'utf8')
     .replace('127.0.0.1:18080', shop)
     .replace('duration: 20s', 'duration: 90s');
 

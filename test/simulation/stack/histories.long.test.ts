@@ -19,7 +19,14 @@ it("under the README's settings, no slower revision passes unaccepted, and no so
   const events = new Set<string>();
   for (let seed = 1; seed <= byDepth({ all: 3, soak: 60 }); seed++)
     for (const event of await runRevisions(seed)) events.add(event);
-  const expected = ['compared 0', 'compared 99', 'not compared 99', 'other checkout', 'result gone'];
+  const expected = [
+    'compared 0',
+    'compared 99',
+    'not compared 99',
+    'other checkout',
+    'result gone',
+    'lost a node: degraded 0',
+  ];
   expect([...events]).toEqual(expect.arrayContaining(expected));
 });
 

@@ -60,6 +60,7 @@ class Pipeline {
       rate: random.chance(0.15) ? random.pick([5, 7, 9]) : (this.#baseline?.rate ?? 5),
       seconds: losesNode ? 60 : random.pick([8, 8, 9, 12]),
       isBroken: this.#baseline !== null && random.chance(0.1),
+      allowLost: random.chance(0.6) ? '60%' : undefined,
     };
     let told = await this.#up(changes, {}, losesNode);
     if (losesNode && changes.allowLost === undefined) {

@@ -26,6 +26,7 @@ import { choosesStep } from '../plan/step-classes.ts';
 import { withFindings } from '../result/findings.ts';
 import { withSent } from './build-sent.ts';
 import { stagesOf } from './stages/build-stages.ts';
+import { hasOnlyLostNodes } from '../judge/blame.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -52,7 +53,7 @@ export function buildReport(input: ReportInput): RunReport {
   const report: RunReport = {
     schema: 'tutti.report/1',
     run: input.run,
-    verdict,
+    verdict: input.lostLoad && hasOnlyLostNodes(findings) ? { ...verdict, lost: input.lostLoad } : verdict,
     findings: [],
     ...tooShortFor(input, scenarios),
     ...(input.setup && { setup: input.setup }),

@@ -11,6 +11,7 @@ import type { LoadTerms } from '../schedule/types.ts';
 import type { NodeReport, RunEvent, RunReport } from '../result/schema/report.ts';
 import { nodesOf } from '../plan/flow.ts';
 import type { TermsFrom } from './stages/planned-stages.ts';
+import type { LostLoad } from '../result/schema/verdict-shapes.ts';
 
 type Copied = 'missing' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | 'endedPerSecond';
 
@@ -26,6 +27,8 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
   readonly observedPlan?: Plan;
   /** The most connections that several nodes had open in the same second. */
   readonly mostConnections?: number;
+  /** Present if the run has finished, and its plan has `allowLost`. */
+  readonly lostLoad?: LostLoad;
   /** The regions that the report lists as missing if they should have sent load and sent none. */
   readonly expectedRegions?: readonly string[];
   /** The texts of the thresholds that got no limit from a baseline. */

@@ -21,6 +21,7 @@ import type { RunProgress } from '../result/progress.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { isResources } from '../plan/step-classes.ts';
+import { worstLoss } from './lost-load.ts';
 
 /** The state of a run, in the form that standalone runs and clusters share. Reports and progress are built from it. */
 export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'submission' | 'state' | 'ended'> {
@@ -100,6 +101,8 @@ export function reportInputOf(
   const planned = loads.map((load) => load.planned);
   const iterations = fixedIterations(plan);
   const arrivals = arrivalsOf(schedulesOf(plan));
+  const allowedShare = state === 'finished' ? plan.allowedLostShare : undefined;
+  const lostLoad = allowedShare !== undefined && { ...worstLoss(tally, loads, rest.nodes), allowedShare };
   const baseline = valueOfTag(plan, baselineTag);
   return {
     run: {
@@ -138,6 +141,7 @@ export function reportInputOf(
     ),
     ...(countsByLoad(plan) && { loads }),
     ...(stoppedBy !== undefined && { stoppedBy }),
+    ...(lostLoad && { lostLoad }),
     regions: tally.regions,
     termsOfLoads: loads.map(({ schedule }) =>
       tablesOf(plan, schedule, tables).map(({ fromMs }, at, all) => ({ fromMs, terms: termsAt(schedule, all, at) })),

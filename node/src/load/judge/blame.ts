@@ -23,6 +23,12 @@ export function limitOf(limiting: readonly Finding[]): Verdict['limitedBy'] {
   return limiting.some(isAtLimit) ? 'inFlight' : 'stall';
 }
 
+/** Returns whether a run has defects, and all of them come from lost nodes and their elections. */
+export function hasOnlyLostNodes(findings: readonly Finding[]): boolean {
+  const flaws = findings.filter(({ effect }) => effect !== 'note');
+  return flaws.length > 0 && flaws.every(hasCode('node_lost', 'no_majority', 'load_not_started'));
+}
+
 /** Returns the findings that count against the measurement, also for the result of an earlier release. */
 export function flawsOf(report: RunReport): readonly Finding[] {
   const flaws = findingsOf(report, 'measurement').filter(({ effect }) => effect !== 'note');

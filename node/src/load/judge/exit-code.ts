@@ -1,6 +1,9 @@
 import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
-import type { RunReport } from '../result/schema/report.ts';
+import type { RunReport, Verdict } from '../result/schema/report.ts';
 import { isTotalFailure } from './total-failure.ts';
+
+/** Returns whether the plan's `allowLost` covers all that is wrong with a run. */
+export const isLossAllowed = ({ lost }: Verdict): boolean => lost !== undefined && lost.share <= lost.allowedShare;
 
 /**
  * Returns the exit code of `tutti run` and `tutti submit --wait`. Failed requests are a finding, not a failure of the
@@ -14,7 +17,7 @@ export function exitCodeOf(
   if (run.ended === 'stopped' && !thresholds.some(({ stoppedRun }) => stoppedRun)) return exitCodes.stopped;
   if (run.state === 'aborted') return exitCodes.aborted;
   if (thresholds.some(({ passed }) => passed === false)) return exitCodes.thresholdsFailed;
-  switch (report.verdict.kind) {
+  switch (isLossAllowed(report.verdict) ? 'valid' : report.verdict.kind) {
     case 'valid':
       if (isTotalFailure(report)) return exitCodes.thresholdsFailed;
       // The figures are valid, but the target may not have been cleaned up.

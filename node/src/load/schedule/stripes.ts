@@ -36,6 +36,10 @@ export const partsOf = (table: ScheduleTable): readonly LoadPart[] => table.part
 export const rankIn = ({ hand }: Pick<LoadPart, 'hand'>, end: number): number =>
   hand === undefined ? end : hand.deck.countBefore(hand.position, end);
 
+/** Counts the items before `end` that belong to a slot. They are dealt out to the slots in turn. */
+export const countInSlot = (end: number, slot: number, slots: number): number =>
+  Math.floor(end / slots) + (end % slots > slot ? 1 : 0);
+
 export const isWithin = (residues: Residues, index: number): boolean =>
   residues.own.length > 0 && nextWithin(residues, index) === index;
 

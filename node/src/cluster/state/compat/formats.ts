@@ -157,7 +157,7 @@ export const laterFormats: readonly LogFormat[] = [
   {
     number: 27,
     feature:
-      'random arrivals, a load that follows timestamps, rawPath, whole rows of data, a large file of JSON Lines, a variable in :nth-child, or a logged status',
+      'random arrivals, a load that follows timestamps, rawPath, allowLost, whole rows of data, a large file of JSON Lines, a variable in :nth-child, or a logged status',
     isUsedBy: (command) =>
       command.kind === 'changeLoad' &&
       [command.terms, ...(command.otherTerms ?? [])].some(({ curve }) => curve?.model === 'timestamps'),

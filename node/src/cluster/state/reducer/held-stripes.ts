@@ -1,7 +1,7 @@
 import type { Schedule } from '../../../load/plan/schedules.ts';
 import { arrivalsBefore } from '../../../load/schedule/arrivals.ts';
 import { tablesOf } from '../../../load/schedule/schedule-tables.ts';
-import { partsOf, rankIn } from '../../../load/schedule/stripes.ts';
+import { countInSlot, partsOf, rankIn } from '../../../load/schedule/stripes.ts';
 import type { Run } from '../state.ts';
 
 /** The share of the load that the stripe tables gave to one agent. */
@@ -40,7 +40,7 @@ export function heldStripes(
         const ownUntilMs = Math.min(untilMs, brakes?.get(key) ?? Infinity);
         if (ownUntilMs <= fromMs) continue;
         const ownEnd = ownUntilMs === untilMs ? end : rankIn(part, arrivalsAt(ownUntilMs));
-        const arrivals = countBelow(ownEnd, slot, part.slots.length) - countBelow(first, slot, part.slots.length);
+        const arrivals = countInSlot(ownEnd, slot, part.slots.length) - countInSlot(first, slot, part.slots.length);
         const before = held.get(key);
         held.set(key, {
           fromMs: before?.fromMs ?? fromMs,
@@ -51,9 +51,4 @@ export function heldStripes(
     }
   }
   return held;
-}
-
-/** Counts the arrivals before `end` that belong to a slot. They are dealt out to the slots in turn. */
-function countBelow(end: number, slot: number, slots: number): number {
-  return Math.floor(end / slots) + (end % slots > slot ? 1 : 0);
 }

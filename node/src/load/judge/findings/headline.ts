@@ -5,7 +5,7 @@ import { findingsOf } from '../../result/findings.ts';
 import { isLimitedByTarget } from '../blame.ts';
 import { loadWords } from '../figures/names.ts';
 import { attemptNoun } from '../figures/steps.ts';
-import { exitCodeOf } from '../exit-code.ts';
+import { exitCodeOf, isLossAllowed } from '../exit-code.ts';
 import { deviationText } from './deviations.ts';
 import { endedEarly, failedRequests, failedResources, totalFailure } from './failed-requests.ts';
 import { clockTime, formatCounted } from '../../../lib/text/format-number.ts';
@@ -14,7 +14,7 @@ import { cappedIterations, iterationsText, teardownFailure } from './setup-teard
 import { slowdownTexts } from './slowdown-text.ts';
 import { stallsText } from './stalls.ts';
 import { flatteredThresholds, partlyJudged, thresholdCount, thresholdFailure } from './thresholds.ts';
-import { isDoubtful, runTimeText } from './verdict-text.ts';
+import { isDoubtful, lostLoadText, runTimeText } from './verdict-text.ts';
 import { outageTexts } from './outages.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller must escape them for its output format. */
@@ -188,7 +188,7 @@ function outcomeOf(report: RunReport): Headline {
   const isTooSlow = isLimitedByTarget(report);
   const doubt = isTooSlow
     ? 'the target did not take all of the planned load'
-    : 'the load was not sent or measured as planned';
+    : (lostLoadText(verdict) ?? 'the load was not sent or measured as planned');
 
   if (run.ended === null) {
     if (failures.length > 0) return headline('Failing', 'bad');
@@ -204,10 +204,12 @@ function outcomeOf(report: RunReport): Headline {
   if (code === exitCodes.aborted) return headline('Aborted', 'bad', run.ended);
   if (failures.length > 0) return headline('Failed', 'bad');
   if (isTooSlow) return headline('Too slow', 'bad', doubt);
-  if (isDoubtful(verdict)) return headline('Inconclusive', 'warning', doubt);
+  if (isDoubtful(verdict) && !isLossAllowed(verdict)) return headline('Inconclusive', 'warning', doubt);
   // Without thresholds, nothing has judged the target.
   const judged = thresholds.filter(({ passed }) => passed === true).length;
   const word = judged === 0 ? 'Completed' : 'Passed';
+  if (isLossAllowed(verdict))
+    return headline(`${word} with ${isWorrying ? 'failures and ' : ''}lost load`, 'warning', doubt);
   if (isWorrying) return headline(`${word} with failures`, 'warning');
   if (report.outages) return headline(`${word} with outages`, 'warning');
   if (stalled !== null)

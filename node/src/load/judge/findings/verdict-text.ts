@@ -1,9 +1,10 @@
 import type { NodeReport, RunReport, Verdict } from '../../result/schema/report.ts';
-import { clockTime, formatRunTime } from '../../../lib/text/format-number.ts';
+import { clockTime, formatNumber, formatRunTime, formatShare } from '../../../lib/text/format-number.ts';
 import { isLimitedByTarget } from '../blame.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { unansweredText } from './outages.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
+import { clip } from '../../../lib/text/clip.ts';
 
 /**
  * The verdict in words. It describes the measurements and not the target, so it has no colour of its own. The texts
@@ -86,4 +87,12 @@ export const isDoubtful = ({ kind }: Verdict): boolean => kind === 'degraded' ||
 export function lostTimeText({ fromMs, toMs }: NonNullable<NodeReport['lost']>): string {
   const [from, to] = [clockTime(fromMs), clockTime(toMs)];
   return from === to ? `no measurements after ${from}` : `no measurements from ${from} to ${to}`;
+}
+
+/** Compares what lost nodes have cost with the plan's `allowLost`. Null if that key does not apply. */
+export function lostLoadText({ lost }: Verdict): string | null {
+  if (lost === undefined) return null;
+  const load = lost.load === undefined ? 'the load' : `load "${clip(lost.load)}"`;
+  const where = lost.region === undefined ? '' : ` in region ${clip(lost.region)}`;
+  return `${formatShare(lost.share, 1)} of ${load}${where} is missing, and the plan allows ${formatNumber(lost.allowedShare * 100)} %`;
 }

@@ -78,6 +78,7 @@ export function buildPlan(
     ...(config.connections !== 'shared' && { connections: config.connections }),
     ...(config.showBodies && { showBodies: true }),
     ...(config.traceparent && { traceparent: true }),
+    ...(config.allowLost !== undefined && { allowedLostShare: config.allowLost }),
     ...(config.traceUrl !== undefined && { traceUrl: config.traceUrl }),
     load,
     ...(standby !== undefined &&

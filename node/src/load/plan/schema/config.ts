@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { formatDurationMs } from '../../../lib/text/units.ts';
+import { formatDurationMs, type ParseResult, refused } from '../../../lib/text/units.ts';
 import { baseUrlProblem, parseResolveTarget, proxyProblem, traceUrlProblem } from '../values/addresses.ts';
 import { parseCustomHeaders } from '../values/headers.ts';
 import { defaultGracefulStopMs } from '../graceful-stop.ts';
@@ -31,6 +31,14 @@ const pool = z
 export const cookieLifetime = (description: string): z.ZodEnum<{ perUser: 'perUser'; perIteration: 'perIteration' }> =>
   z.enum(['perUser', 'perIteration']).meta({ title: 'perUser or perIteration', description, mask: 'prose' });
 
+/** A bare 1 could mean all or a hundredth, so the percent sign is required. */
+function parseShare(text: string): ParseResult<number> {
+  const percent = /^\s*(\d\d?(?:\.\d+)?)\s*%\s*$/.exec(text)?.[1];
+  return percent === undefined
+    ? refused('expected a share below 100%, such as 1%')
+    : { ok: true, value: Number(`${percent}e-2`) };
+}
+
 export const configSchema = z
   .strictObject({
     baseUrl: checkedText(
@@ -56,6 +64,14 @@ export const configSchema = z
       minMs: 0,
       maxMs: planLimits.gracefulStopMs,
     }).prefault(formatDurationMs(defaultGracefulStopMs)),
+    allowLost: parsedText(
+      {
+        title: 'a share such as 1%',
+        description: 'How much of any load or region lost nodes may cost in a run that passes.',
+        mask: 'prose',
+      },
+      parseShare,
+    ).optional(),
     skipTlsVerify: z
       .boolean()
       .meta({ title: 'true or false', description: 'Accepts any certificate for any host name.', mask: 'prose' })

@@ -149,6 +149,8 @@ export const planShape = z.strictObject({
   traceparent: optionalSince(18, z.literal(true)),
   /** The address of a trace, with `${traceId}` in place of its id. */
   traceUrl: optionalSince(24, z.string()),
+  /** `config.allowLost`, as a fraction of 1. */
+  allowedLostShare: optionalSince(27, z.number()),
   /** At least one scenario runs under this load. If the text gives each scenario a load, this is the first of them. */
   load,
   /** Requests to baseUrl from the end of the run to the next plan, with at most `workers` in flight. */

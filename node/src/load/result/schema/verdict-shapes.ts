@@ -1,6 +1,14 @@
 import * as z from 'zod';
 import { amount, each, list, object, openEnum, optional, runMs, text, type TypeOf } from './values.ts';
 
+const lost = object({
+  /** The largest share that any load lacks in any region, and the plan's limit for it. Both are fractions of 1. */
+  ...each(amount, 'share', 'allowedShare'),
+  /** Where that share is missing. Each is present if the run has several. */
+  ...each(optional(text), 'load', 'region'),
+});
+export type LostLoad = TypeOf<typeof lost>;
+
 export const verdict = object({
   kind: z.enum(['valid', 'running', 'generator-limited', 'degraded', 'aborted']),
   reasons: list(text),
@@ -8,6 +16,8 @@ export const verdict = object({
   limitedBy: optional(openEnum<'inFlight' | 'stall'>()),
   /** Present with `limitedBy` if the outages of these regions are the cause, and not the target. */
   regions: optional(list(text)),
+  /** Present if the plan has `allowLost`, and lost nodes are the only defect of a finished run. */
+  lost: optional(lost),
   /** Delays that do not count against the run. Omitted if there are none. */
   notes: optional(list(text)),
 });
