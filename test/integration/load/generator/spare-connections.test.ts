@@ -66,14 +66,18 @@ describe('before the start, one of three generators', () => {
 it.each([
   ['is resent after idleness', 'GET', true, ['408 close', '200 close'], '200 , resent 1 times'],
   ['is resent only once', 'GET', true, ['408 close', '408 close'], '408 , resent 1 times'],
+  ['counts if the target took its time', 'GET', true, ['408 close 1600', '200 close'], '408 '],
   ['counts for a POST', 'POST', true, ['408 close'], '408 '],
   ['counts on a new connection', 'GET', false, ['408 close'], '408 '],
   ['counts if the connection stays open', 'GET', true, ['408 keep-alive'], '408 '],
 ])('a request with status 408 %s', async (_, method, wasIdle, answers, outcome) => {
   const port = await raw((socket, number) => {
-    const [status, connection] = (answers[number] ?? '500 close').split(' ');
+    const [status, connection, delayMs = 0] = (answers[number] ?? '500 close').split(' ');
     socket.on('data', () =>
-      socket.write(`HTTP/1.1 ${status} \r\nConnection: ${connection}\r\nContent-Length: 0\r\n\r\n`),
+      setTimeout(
+        () => socket.write(`HTTP/1.1 ${status} \r\nConnection: ${connection}\r\nContent-Length: 0\r\n\r\n`),
+        Number(delayMs),
+      ),
     );
   });
   const [client, url] = [aClient(), `http://127.0.0.1:${port}`];

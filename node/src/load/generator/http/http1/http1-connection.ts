@@ -16,6 +16,9 @@ import { evictedWithinMs, isRejection } from '../pool/spare-rule.ts';
 import { isIdempotent, joinedBodyOf, toHttp1, writeStreamed, type StreamedBody } from '../request.ts';
 import { ResponseParser } from './parser.ts';
 
+/** A 408 that crossed its request arrives within this time from any distance. A later one is the request's own timeout. */
+const crossedWithinMs = 1_500;
+
 /** A socket that serves one exchange at a time. */
 export class Http1Connection implements Connection {
   readonly origin: Origin;
@@ -214,7 +217,8 @@ export class Http1Connection implements Connection {
     if (this.#proxy !== null && parser.status === 407)
       return this.#fail('connect_error', this.#proxy.authenticationProblem);
     // The target gave up on the idle connection just as the request was on its way (RFC 9110, section 15.5.9).
-    if (parser.status === 408 && !parser.framing.persistent && this.isReused && isIdempotent(exchange.request!))
+    const isForIdleness = parser.status === 408 && this.#clock.nowMs() - this.#sentAtMs < crossedWithinMs;
+    if (isForIdleness && !parser.framing.persistent && this.isReused && isIdempotent(exchange.request!))
       return this.#fail('reset_error', 'status 408', true);
     this.#detach();
     this.#observer.onCompleted(exchange, parser);
