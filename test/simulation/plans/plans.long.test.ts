@@ -20,9 +20,6 @@ async function expectNoDifference(context: TestContext, from: number, seeds: num
   const notes = ['cluster: ran with timestamps', 'cluster: has the same random arrivals', 'warnings: true'];
   for (const note of [...notes, ...Object.keys(comparedReleases).map((version) => `${version}: sends the same`)])
     expect(stdout).toContain(note);
-  // Such differences are rare. More than a few would point to a change in what is drawn at random.
-  for (const [line, count] of stdout.matchAll(/(\d+) .*: differs by chance/g))
-    expect(Number(count), line).toBeLessThanOrEqual(seeds / 200);
 }
 
 it('a fixed sample of plans sends what the manual says', (context) => expectNoDifference(context, 1, sampleSize));

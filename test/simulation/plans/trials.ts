@@ -118,8 +118,6 @@ function release(version: Version): Trial {
       difference = await compare(new Runs(plan, runs.seed));
       if (difference === null) return [`corrected: ${reason}`];
     }
-    // Rounding can move a timer by a millisecond. Two users may then draw their random numbers in another order.
-    if ((await compare(new Runs(plan, runs.seed + 1))) === null) return ['differs by chance'];
     throw new Difference(`this build sends what ${version} sends`, difference ?? 'it refuses the corrected plan');
   };
 }

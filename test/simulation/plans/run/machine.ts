@@ -58,7 +58,8 @@ function connect({ onread }: { onread: OnReadOpts }): EventEmitter {
       if (onWritten) queueMicrotask(onWritten);
     },
   });
-  world!.after(0.001, () => isOpen && socket.emit('connect'));
+  // Releases connect at different moments. Any delay would shift their timers apart, and so decide ties between users.
+  world!.after(0, () => isOpen && socket.emit('connect'));
   return socket;
 }
 
