@@ -39,7 +39,10 @@ async function checkCommand(command: readonly string[], seed: number, directory:
   expect(() => checkRun(plan, outcome, Infinity, Infinity), `${command[0]!}, seed ${seed}`).not.toThrow();
 }
 
-it('the real command and a real cluster send what the model says for generated plans', async () => {
+/** The soak's plans take two minutes alone, and over five beside other clusters. */
+const timeout = 900_000;
+
+it('the real command and a real cluster send what the model says for generated plans', { timeout }, async () => {
   const cluster = await clusterForTest(3);
   for (const { id } of cluster.members) cluster.startNode(id);
   await cluster.formed();
