@@ -41,6 +41,8 @@ export interface Iteration {
   endMs: number;
 }
 
+export const startOf = ({ exchanges }: Iteration): number => exchanges[0]!.atMs;
+
 /** What the plan has done, according to the model. */
 export interface Replay {
   readonly plan: Plan;

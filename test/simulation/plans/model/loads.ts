@@ -13,10 +13,9 @@ import {
 } from '../plan.ts';
 import type { Exchange } from '../target.ts';
 import { checkArrivals, timedSetOf } from './arrivals.ts';
-import type { Iteration, Replay } from './iteration.ts';
+import { startOf, type Iteration, type Replay } from './iteration.ts';
 import { hasLastingUsers, usesOf } from './rows.ts';
 
-const startOf = ({ exchanges }: Iteration): number => exchanges[0]!.atMs;
 const lengthOf = (plan: Plan, { duration, stages, after }: Load): number =>
   millisecondsOf(duration) ||
   sum((stages ?? []).map((stage) => millisecondsOf(stage.duration))) ||

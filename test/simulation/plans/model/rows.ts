@@ -16,7 +16,7 @@ import {
   type Scenario,
   type Step,
 } from '../plan.ts';
-import type { Iteration, Replay } from './iteration.ts';
+import { startOf, type Iteration, type Replay } from './iteration.ts';
 
 export const isKeptByUser = (scenario: Scenario, set: DataSet): boolean =>
   set.per === 'user' || (set === scenario.dataFile && stepsOf(scenario).some(({ cache }) => cache));
@@ -183,16 +183,10 @@ function checkOrder(plan: Plan, { set, prefix, readers }: Use, all: readonly Ite
     if (readers.length === 1 && load.iterations !== undefined && isRegular && !onlyOnStart && !hasFailures)
       expect(isInOrder(rows), 'nextRow gives consecutive rows');
   } else if (onlyOnStart) {
+    // In a cluster, a user may later take over an iteration with a lower number than its first.
+    const firsts = ofUsers.map((each) => each.toSorted((one, other) => startOf(one) - startOf(other))[0]!);
     if (readers.length === 1 && (hasRowForEachUser || (isAlone && generators === 1 && !hasFailures)))
-      expect(
-        isSpread(
-          rowsOf(
-            ofUsers.map(([first]) => first!),
-            set,
-          ),
-        ),
-        'users log in with different rows',
-      );
+      expect(isSpread(rowsOf(firsts, set)), 'users log in with different rows');
   } else if (isTimed(load)) {
     if (hasRowForEachUser)
       expect(
