@@ -9,12 +9,17 @@ describe('watchNpmShell', () => {
   let status: ShellStatus | null;
   let resume: () => void;
   let stops: (string | null)[];
+  let beforeNextLook: (() => void) | null;
 
   beforeEach(() => {
     vi.useFakeTimers();
-    [parent, status, stops] = [shell, { parent: npm, sleeps: 1 }, []];
+    [parent, status, stops, beforeNextLook] = [shell, { parent: npm, sleeps: 1 }, [], null];
     watchNpmShell(shell, (signal) => stops.push(signal), {
-      parent: () => parent,
+      parent: () => {
+        beforeNextLook?.();
+        beforeNextLook = null;
+        return parent;
+      },
       readStatus: () => status,
       onResumed: (listener) => (resume = listener),
       nowMs: () => performance.now(),
@@ -58,6 +63,26 @@ describe('watchNpmShell', () => {
     vi.advanceTimersByTime(1_000);
     sleepAgain();
     resume();
+    vi.advanceTimersByTime(1_000);
+    expect(stops).toEqual([]);
+  });
+
+  // Node.js handles a signal only in the next turn of its event loop.
+  it('lets a hangup be handled first, even if it ended the shell just before a check', () => {
+    beforeNextLook = () => {
+      parent = 1;
+      setImmediate(() => stops.push('SIGHUP'));
+    };
+    vi.advanceTimersByTime(1_000);
+    expect(stops).toEqual(['SIGHUP', null]);
+  });
+
+  it('does not take a job that was continued just before a check for an interrupt', () => {
+    vi.advanceTimersByTime(1_100);
+    beforeNextLook = () => {
+      sleepAgain();
+      setImmediate(resume);
+    };
     vi.advanceTimersByTime(1_000);
     expect(stops).toEqual([]);
   });

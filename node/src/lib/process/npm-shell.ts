@@ -62,7 +62,8 @@ export function watchNpmShell(
   };
 
   const checks = setInterval(() => {
-    // Signals that reached this process earlier, above all SIGCONT and SIGHUP, are handled only after this timer.
+    if (stopRequest() === undefined) return;
+    // A SIGCONT or SIGHUP may explain what the shell did, but it is handled only in the next turn of the event loop.
     setImmediate(() => {
       const request = stopRequest();
       if (request === undefined) return;
