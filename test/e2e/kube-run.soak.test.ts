@@ -139,6 +139,16 @@ describe('tutti kube run', { timeout: kubeTimeoutMs }, () => {
     expect(command.stderr).toContain('you may not create secrets, get secrets; nothing was created');
   });
 
+  it('runs where objects may not hold back the deletion of their Job, as on OpenShift', async (context) => {
+    const user = await newUser(context);
+    await user.kubernetes.admin(['delete', 'rolebinding', 'finalizers', '-n', user.namespace.name]);
+    user.writePlan('5s');
+    const command = user.start([...smallPods, '--nodes=1']);
+    await command.closed;
+    await expect.poll(() => user.namespace.objects(), patiently).toEqual([]);
+    await user.expectResult(command);
+  });
+
   it.for([
     ['a quota', 'requests.cpu=100m', [], /exceeded quota.*lower --nodes/],
     ['a quota on limits', 'limits.cpu=4', [], /must specify limits.cpu.*set --cpu-limit/],

@@ -29,12 +29,21 @@ export async function createNamespace(kubernetes: Kubernetes, rules?: readonly R
   const apiGroup = 'rbac.authorization.k8s.io';
   const rbac = { apiVersion: `${apiGroup}/v1`, metadata };
   const roleRef = rules ? { apiGroup, kind: 'Role', name: 'user' } : { apiGroup, kind: 'ClusterRole', name: 'edit' };
+  const subjects = [{ kind: 'ServiceAccount', ...metadata }];
+  // Our cluster checks this right as OpenShift does. Most clusters do not, which is as if everybody had it.
+  const finalizers = { ...rbac, metadata: { name: 'finalizers', namespace: name } };
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   const objects = [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } },
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
     ...(rules ? [{ ...rbac, kind: 'Role', rules }] : []),
-    { ...rbac, kind: 'RoleBinding', roleRef, subjects: [{ kind: 'ServiceAccount', ...metadata }] },
+    { ...rbac, kind: 'RoleBinding', roleRef, subjects },
+    {
+      ...finalizers,
+      kind: 'Role',
+      rules: [{ apiGroups: ['batch'], resources: ['jobs/finalizers'], verbs: ['update'] }],
+    },
+    { ...finalizers, kind: 'RoleBinding', roleRef: { apiGroup, kind: 'Role', name: 'finalizers' }, subjects },
   ];
   await kubernetes.admin(['create', '--filename=-'], listOf(objects));
   const admin = (...args: string[]): Promise<string> => kubernetes.admin([...args, '--namespace', name]);

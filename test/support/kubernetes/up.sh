@@ -138,6 +138,7 @@ run_cluster() {
   # This etcd is too old to keep the API's cache current, so the cache is off.
   start kube-apiserver --etcd-servers http://127.0.0.1:2379 --watch-cache=false \
     --advertise-address $node_address --feature-gates PodTopologyLabelsAdmission=true \
+    --enable-admission-plugins OwnerReferencesPermissionEnforcement \
     --service-cluster-ip-range $service_range --authorization-mode RBAC --client-ca-file ca.pem \
     --tls-cert-file admin.pem --tls-private-key-file admin.key \
     --kubelet-client-certificate admin.pem --kubelet-client-key admin.key --kubelet-preferred-address-types InternalIP \

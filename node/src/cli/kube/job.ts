@@ -11,6 +11,7 @@ import {
   jobLabel,
   jobOf,
   type JobSpec,
+  type KubeObject,
   nodeIdsOf,
   secretTextsOf,
   type Texts,
@@ -102,7 +103,7 @@ export class Job {
       const args = [...createFromInput, '--output=jsonpath={.metadata.uid}'];
       this.#own(await this.#kubectl.run(args, { input: jobOf(spec, archive, 0) }));
       this.deadlineMs = this.#createdMs + spec.ttlMs;
-      const input = listOf(dependentsOf(spec, archive, credentials, this.#uid));
+      const input = listOf(await this.#dependents(archive, credentials, signal));
       await this.#kubectl.run(createFromInput, { input, signal, timeoutMs: uploadTimeoutMs });
       await this.#patch({ spec: { parallelism: spec.nodes } });
       return credentials;
@@ -171,6 +172,22 @@ export class Job {
 
   deletionCommand(name = this.#spec.name): string {
     return `kubectl delete job ${name} ${this.#kubectl.flags.join(' ')}`;
+  }
+
+  /**
+   * `delete` can only watch the Job, so its objects should hold it back until they are gone. Some clusters, such as
+   * OpenShift, allow that only with a further right. There, the objects may outlive the Job by a moment.
+   */
+  async #dependents(archive: Buffer, credentials: Credentials, signal: AbortSignal): Promise<readonly KubeObject[]> {
+    const uid = this.#uid;
+    const blocking = dependentsOf(this.#spec, archive, credentials, { uid, blockOwnerDeletion: true });
+    try {
+      await this.#kubectl.run([...createFromInput, '--dry-run=server'], { input: blocking[0]!, signal });
+      return blocking;
+    } catch (thrown) {
+      if (!(thrown instanceof CommandFailure && thrown.message.includes('blockOwnerDeletion'))) throw thrown;
+      return dependentsOf(this.#spec, archive, credentials, { uid });
+    }
   }
 
   /** Other values for the plan are only a warning, because a renewed token must not cost the user the result. */

@@ -243,18 +243,21 @@ function settingsOf(spec: JobSpec): Texts {
   };
 }
 
-/** Returns the objects that the pods need. They belong to the Job with this `uid`. */
+/**
+ * Returns the objects that the pods need, of which the Service is the first. They belong to the Job with this `uid`.
+ * With `blockOwnerDeletion`, a deleted Job stays until they are gone.
+ */
 export function dependentsOf(
   spec: JobSpec,
   archive: Buffer,
   credentials: Credentials,
-  uid: string,
+  owner: { readonly uid: string; readonly blockOwnerDeletion?: true },
 ): readonly KubeObject[] {
   const { name } = spec;
   const metadata = {
     name,
     labels: labelsOf(spec),
-    ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name, uid }],
+    ownerReferences: [{ apiVersion: 'batch/v1', kind: 'Job', name, ...owner }],
   };
   const pods = { [jobLabel]: name };
   const voters = { key: 'batch.kubernetes.io/job-completion-index', operator: 'In', values: ['0', '1', '2'] };
@@ -279,7 +282,8 @@ export function dependentsOf(
 
 /** Returns all objects for `--dry-run`, with empty values in the Secret and the ConfigMaps. */
 export function previewOf(spec: JobSpec, archive: Buffer, namespace: string | undefined): readonly KubeObject[] {
-  const objects = [jobOf(spec, archive, spec.nodes), ...dependentsOf(spec, archive, noCredentials, 'uid-of-the-job')];
+  const owner = { uid: 'uid-of-the-job', blockOwnerDeletion: true } as const;
+  const objects = [jobOf(spec, archive, spec.nodes), ...dependentsOf(spec, archive, noCredentials, owner)];
   return objects.map((object) => ({
     ...object,
     metadata: { ...object.metadata, namespace },

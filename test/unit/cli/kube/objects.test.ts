@@ -95,7 +95,7 @@ describe('the objects of tutti kube run', () => {
     const spec = await specOf('--env TOKEN', '/${env.TOKEN}');
     const hasSecret = (object: object): boolean =>
       new RegExp(`swordfish|${btoa('swordfish')}`).test(JSON.stringify(object));
-    const created = dependentsOf(spec, archive, { ca: '', cert: '', key: '', token: '' }, 'uid');
+    const created = dependentsOf(spec, archive, { ca: '', cert: '', key: '', token: '' }, { uid: 'uid' });
     expect(created.filter(hasSecret).map(({ kind }) => kind)).toEqual(['Secret']);
     expect(previewOf(spec, archive, undefined).filter(hasSecret)).toEqual([]);
   });
