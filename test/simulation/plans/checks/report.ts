@@ -40,7 +40,7 @@ export function checkRun(plan: Plan, { exchanges, report }: Outcome, generators:
   const isStopped = report.run.ended !== 'completed';
   checkStop(run, exchanges, isStopped);
   checkLoads(run, unseen, isStopped);
-  checkRows(run, { isStopped, generators, hasUnseen: [...unseen.values()].some((count) => count > 0) });
+  checkRows(run, { isStopped, generators, unseen });
   checkTotals(run, report);
   return run;
 }

@@ -88,8 +88,16 @@ function shareRow(groups: Iterable<readonly Iteration[]>, set: DataSet): boolean
   );
 }
 
+/** How many iterations of each scenario failed before their first request. */
+type Unseen = ReadonlyMap<Scenario, number>;
+
 /** If users keep their rows, a `concurrent` load needs one for each user at its peak. */
-function isUsedUp(plan: Plan, { set, readers }: Use, all: readonly Iteration[], generators: number): boolean {
+function isUsedUp(
+  { plan, iterations: all }: Replay,
+  { set, readers }: Use,
+  unseen: Unseen,
+  generators: number,
+): boolean {
   // A rate needs spare rows for each generator.
   if (generators > 1 && readers.some((each) => isKeptByUser(each, set) && loadOf(plan, each).model !== 'concurrent'))
     return true;
@@ -104,15 +112,20 @@ function isUsedUp(plan: Plan, { set, readers }: Use, all: readonly Iteration[], 
       .filter(({ model }) => model === 'concurrent'),
   );
   const others = all.filter(({ scenario }) => !loads.has(loadOf(plan, scenario)));
-  const needed = sum([...loads].map(peakUsers)) + rowsOf(others, set).length;
+  // All but the one that lacked a row of this set may have used one up, and lacked a row of another set.
+  const failed = sum(readers.filter((each) => !loads.has(loadOf(plan, each))).map((each) => unseen.get(each)!));
+  const hasOtherSet = usesOf(plan).some((use) => use.set !== set && use.set.strategy === 'unique');
+  const wasted = hasOtherSet ? Math.max(0, failed - 1) : 0;
+  const needed = sum([...loads].map(peakUsers)) + rowsOf(others, set).length + wasted;
   return readers.every((each) => loads.has(loadOf(plan, each))) ? needed > set.rows.length : needed >= set.rows.length;
 }
 
-/** `hasUnseen` says that iterations failed before their first request. */
 export function checkRows(
-  { plan, iterations: all, stops }: Replay,
-  { isStopped, hasUnseen, generators }: { isStopped: boolean; hasUnseen: boolean; generators: number },
+  run: Replay,
+  { isStopped, unseen, generators }: { isStopped: boolean; unseen: Unseen; generators: number },
 ): void {
+  const { plan, iterations: all, stops } = run;
+  const hasUnseen = [...unseen.values()].some((count) => count > 0);
   const uses = usesOf(plan);
   const unique = uses.filter(({ set }) => set.strategy === 'unique');
   for (const { set, prefix, readers } of unique) {
@@ -124,10 +137,9 @@ export function checkRows(
     check(!isShared, 'no unique row is used twice', `${prefix} gave ${rowsOf(all, set).join()}`);
   }
   if (isStopped) return;
-  // An iteration that lacks a row of one set may have used up a row of another.
   if (hasUnseen || all.some(({ exhausted }) => exhausted.length > 0))
     check(
-      unique.some((use) => isUsedUp(plan, use, all, generators)),
+      unique.some((use) => isUsedUp(run, use, unseen, generators)),
       'an iteration lacks a row only if none is left',
       unique.map(({ set, prefix }) => `${prefix} gave ${rowsOf(all, set).join()}`).join('; '),
     );
