@@ -30,7 +30,7 @@ export async function createNamespace(kubernetes: Kubernetes, rules?: readonly R
   const rbac = { apiVersion: `${apiGroup}/v1`, metadata };
   const roleRef = rules ? { apiGroup, kind: 'Role', name: 'user' } : { apiGroup, kind: 'ClusterRole', name: 'edit' };
   const subjects = [{ kind: 'ServiceAccount', ...metadata }];
-  // Our cluster checks this right as OpenShift does. Most clusters do not, which is as if everybody had it.
+  // Our cluster checks this right, as OpenShift does. Granting it makes the namespace behave as on most clusters.
   const finalizers = { ...rbac, metadata: { name: 'finalizers', namespace: name } };
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   const objects = [

@@ -112,7 +112,7 @@ function isUsedUp(
       .filter(({ model }) => model === 'concurrent'),
   );
   const others = all.filter(({ scenario }) => !loads.has(loadOf(plan, scenario)));
-  // All but the one that lacked a row of this set may have used one up, and lacked a row of another set.
+  // One failed iteration lacked a row of this set. The others may have taken one and then found another set empty.
   const failed = sum(readers.filter((each) => !loads.has(loadOf(plan, each))).map((each) => unseen.get(each)!));
   const hasOtherSet = usesOf(plan).some((use) => use.set !== set && use.set.strategy === 'unique');
   const wasted = hasOtherSet ? Math.max(0, failed - 1) : 0;
