@@ -128,6 +128,7 @@ export const trials: Readonly<Record<string, Trial>> = {
   cluster: spread('cluster'),
   warnings: unmarked,
   '0.7.0': release('0.7.0'),
+  '0.8.0': release('0.8.0'),
   '0.6.0': release('0.6.0'),
   '0.5.0': release('0.5.0'),
 };

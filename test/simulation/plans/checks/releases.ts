@@ -3,7 +3,7 @@ import { fromYaml, jsonOf } from '../model/values.ts';
 import { loadOf, mapValues, mentions, Plain, type Load, type Plan, type Step } from '../plan.ts';
 import { describe, type Exchange } from '../target.ts';
 
-export const comparedReleases = { '0.5.0': 'fifth', '0.6.0': 'sixth', '0.7.0': 'seventh' } as const;
+export const comparedReleases = { '0.5.0': 'fifth', '0.6.0': 'sixth', '0.7.0': 'seventh', '0.8.0': 'eighth' } as const;
 export type Version = keyof typeof comparedReleases;
 
 interface Correction {
