@@ -1,5 +1,5 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { withoutNewerFields } from '../../../load/measure/encoding/newer-fields.ts';
+import { formatOfMeasurements, withoutNewerFields } from '../../../load/measure/encoding/newer-fields.ts';
 import { withFileName } from '../../../load/plan/file-name.ts';
 import type { Plan } from '../../../load/plan/plan.ts';
 import { newestRules } from '../../../load/result/compat/counting-rules.ts';
@@ -72,21 +72,23 @@ export function proposeRun(
 }
 
 /**
- * Proposes a batch of intervals. If a member cannot read its newer fields, drops them rather than delay the rest. Every
- * member reads the format that the log already has.
+ * Proposes a batch of intervals. While a member cannot read its newest fields, drops them rather than delay the rest.
+ * Every member reads the format that the log already has.
  */
 export async function proposeIntervals(
-  { propose, state }: Proposer & { readonly state: () => { readonly format: number } },
+  proposer: Proposer & { readonly state: () => { readonly format: number } },
   command: Extract<CommandBody, { kind: 'countIntervals' }>,
 ): Promise<CommandResult> {
   try {
-    return await propose(command);
+    return await proposer.propose(command);
   } catch (thrown) {
     if (!needsUpgrade(thrown)) throw thrown;
+    const newest = formatOfMeasurements(command.regions.flatMap(({ measurements }) => measurements));
+    if (newest <= proposer.state().format) throw thrown;
     const regions = command.regions.map((region) => ({
       ...region,
-      measurements: withoutNewerFields(region.measurements, state().format),
+      measurements: withoutNewerFields(region.measurements, newest - 1),
     }));
-    return propose({ ...command, regions });
+    return proposeIntervals(proposer, { ...command, regions });
   }
 }
