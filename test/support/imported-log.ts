@@ -89,6 +89,7 @@ export function assertReplayed(
     ['completed', arrivals, logged.length, 0, true],
     counts,
   );
+  assert.equal(report.responseChanges, undefined, 'the responses of a sound replay are in doubt');
   // Unless a node was lost, both limits are the same.
   assert.ok(books.answered > 0 && books.answered <= received.length, counts);
   assert.ok(received.length <= books.fired + books.lost, counts);

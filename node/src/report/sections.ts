@@ -2,6 +2,7 @@ import type { RunReport } from '../load/result/schema/report.ts';
 import { lossList, lostRowList, warningList } from './content/problems.ts';
 import { episodeTable } from './tables/episodes.ts';
 import { assertionTable, classTable } from './tables/requests.ts';
+import { responseChangeTable } from './tables/response-changes.ts';
 import type { List, Table } from './tables/table.ts';
 import { dataTable, sentTable } from './tables/sent.ts';
 import { stageTable } from './tables/stages.ts';
@@ -36,6 +37,7 @@ const sections = {
   metrics:    [76,        102,          100,       150,        'kinds',   80],
   loads:      [78,        104,          70,        20,         10,        'metrics'],
   steps:      [50,        50,           110,       160,        'fixed',   40],
+  responses:  [53,        53,           null,      165,        null,      43,        responseChangeTable],
   classes:    [55,        55,           'steps',   'steps',    null,      45,        classTable],
   stages:     [57,        60,           75,        135,        null,      47,        stageTable],
   kinds:      ['steps',   70,           90,        130,        30,        'steps'],

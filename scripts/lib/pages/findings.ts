@@ -1,12 +1,13 @@
 import { measurementCodes } from '../../../node/src/load/judge/measurement-codes.ts';
 import { courseCodes } from '../../../node/src/load/judge/course/codes.ts';
+import { responseCodes } from '../../../node/src/load/judge/responses/sentences.ts';
 import { table } from './table.ts';
 
 const quoted = (...names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
 /** Returns the page of findings, made from the tables of their codes. */
 export function findingsPage(): string {
-  const ofTarget = Object.entries(courseCodes).map(([code, { meaning, figures }]) => [
+  const ofTarget = Object.entries({ ...courseCodes, ...responseCodes }).map(([code, { meaning, figures }]) => [
     quoted(code),
     meaning,
     quoted(...figures),

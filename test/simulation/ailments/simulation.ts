@@ -1,8 +1,10 @@
+import { getOrAdd } from '../../../node/src/lib/collections.ts';
 import { sum, sumBy } from '../../../node/src/lib/sum.ts';
 import type { ReportInput } from '../../../node/src/load/aggregate/report-input.ts';
 import { createTimes } from '../../../node/src/load/measure/answer-times.ts';
 import { tally } from '../../../node/src/load/measure/during-load.ts';
 import type { StepMeasurements } from '../../../node/src/load/measure/measurements.ts';
+import { recordInBin, sizeClassOf } from '../../../node/src/load/measure/response-bins.ts';
 import { recordAnswer } from '../../../node/src/load/measure/statuses.ts';
 import { gracefulStopMsOf } from '../../../node/src/load/plan/graceful-stop.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
@@ -26,9 +28,23 @@ export interface Sending extends Pick<
 
 /** Takes a request, and responds at most once. A null status means that the client's timeout has passed. */
 export type Serve = (
-  request: { readonly scenario: number; readonly position: number; readonly region: string },
-  respond: (status: number | null) => void,
+  request: {
+    readonly scenario: number;
+    readonly position: number;
+    readonly region: string;
+    readonly user: number | null;
+  },
+  respond: (status: number | null, page?: Page) => void,
 ) => void;
+
+/** What a response with status 200 was. The address is where redirects have led, if they did. */
+export interface Page {
+  readonly bytes: number;
+  readonly address?: string;
+  readonly isCompressed?: boolean;
+  /** What the request asked for, if the requests of its step vary. */
+  readonly url?: number;
+}
 
 /** Returns the plan with these keys, and throws if it is invalid. */
 export function parsed(keys: object): Plan {
@@ -53,6 +69,7 @@ export class Simulation {
   readonly #random: Random;
   readonly #recording: Recording;
   readonly #dealer: ScenarioDealer | null;
+  readonly #urls = new Map<StepMeasurements, Page['url'][]>();
   readonly #planned = [0, 0];
   /** How many iterations each scenario of the shared load has left in this round. */
   #cards: number[] = [];
@@ -137,7 +154,7 @@ export class Simulation {
       const node = this.#ownerOf(this.#planned[load]!++);
       const inFlight = sumBy(this.#recording.nodes, ({ recorder }) => recorder.loads[0]!.inFlight);
       if (load === 0 && inFlight >= this.#run.maxInFlight) node?.recorder.loads[0]!.dropped(1);
-      else if (node) this.#iterate(node, load, () => {});
+      else if (node) this.#iterate(node, load, null, () => {});
       this.#arrive(load);
     });
   }
@@ -148,7 +165,7 @@ export class Simulation {
     const node = user <= Math.max(0, users! * shareAt(this.#nowMs) - 0.5) ? this.#ownerOf(user) : null;
     if (node === null) return this.#at(this.#nowMs + 250, () => this.#visit(user));
     node.recorder.loads[0]!.users++;
-    this.#iterate(node, 0, () => {
+    this.#iterate(node, 0, user, () => {
       node.recorder.loads[0]!.users--;
       this.#visit(user);
     });
@@ -166,14 +183,14 @@ export class Simulation {
     return scenarios[picked]!;
   }
 
-  #iterate(node: SimulatedNode, load: number, done: () => void): void {
+  #iterate(node: SimulatedNode, load: number, user: number | null, done: () => void): void {
     const picked = this.#pickScenario(load);
     const [scenario, startMs] = [node.recorder.measurements.scenarios[picked]!, this.#nowMs];
     node.recorder.loads[load]!.fired();
     tally(scenario, 0, 'begun');
     const next = (step: number, isOk: boolean): void => {
       if (isOk && step < scenario.steps.length && this.#nowMs < node.lostAtMs)
-        return this.#request(node, picked, step, (hasSucceeded) =>
+        return this.#request(node, { scenario: picked, position: step, region: node.region, user }, (hasSucceeded) =>
           this.#at(this.#nowMs + this.#run.thinkMs * this.#random.between(0.5, 1.5), () =>
             next(step + 1, hasSucceeded),
           ),
@@ -187,21 +204,39 @@ export class Simulation {
     next(0, true);
   }
 
+  /** Follows `BinRecorder`. */
+  #urlChangesOf(step: StepMeasurements, { bytes, url }: Page): 0 | 1 {
+    const urls = getOrAdd(this.#urls, step, () => []);
+    const previous = urls[sizeClassOf(bytes)] ?? url;
+    urls[sizeClassOf(bytes)] = url;
+    return previous === url ? 0 : 1;
+  }
+
   #delayMs(isReading: boolean): number {
     const { late } = this.#run;
     return late?.isReading === isReading && late.fromMs < this.#nowMs && this.#nowMs <= late.toMs ? late.ms : 0.5;
   }
 
-  #request(node: SimulatedNode, scenario: number, position: number, done: (hasSucceeded: boolean) => void): void {
+  #request(node: SimulatedNode, sent: Parameters<Serve>[0], done: (hasSucceeded: boolean) => void): void {
+    const { scenario, position } = sent;
     const request = { step: node.recorder.measurements.scenarios[scenario]!.steps[position]!, plannedMs: this.#nowMs };
     const { step, plannedMs } = request;
     const segment = plannedMs < this.#loadEndMs ? 0 : null;
     const afterDelay = (isReading: boolean, action: () => void): void =>
       this.#at(this.#nowMs + this.#delayMs(isReading) * this.#random.between(0.5, 1.5), action);
-    const record = (sentMs: number, status: number | null): void => {
+    const record = (sentMs: number, status: number | null, page?: Page): void => {
       const [responseUs, serviceUs] = [(this.#nowMs - plannedMs) * 1_000, (this.#nowMs - sentMs) * 1_000];
       if (status === null) (step.unanswered ??= createTimes()).responseUs.record(responseUs);
       else recordAnswer(step, status, status !== 200, responseUs, serviceUs);
+      if (page)
+        recordInBin(
+          (step.responseBins ??= []),
+          page.bytes,
+          page.isCompressed ? 1 : 0,
+          page.address ?? '',
+          serviceUs,
+          this.#urlChangesOf(step, page),
+        );
       if (status === 200) tally(step, segment, 'succeeded');
       else countFailure(step, segment, status);
       tally(step, segment, 'ended');
@@ -216,9 +251,7 @@ export class Simulation {
       step.waiting++;
       node.open.add(request);
       tally(step, segment, 'begun');
-      this.#serve({ scenario, position, region: node.region }, (status) =>
-        afterDelay(true, () => record(sentMs, status)),
-      );
+      this.#serve(sent, (status, page) => afterDelay(true, () => record(sentMs, status, page)));
     });
   }
 }

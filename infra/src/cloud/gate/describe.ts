@@ -2,6 +2,7 @@
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { formatBound, isLowerBound } from '../../../../node/src/load/judge/figures/times.ts';
 import { headlineOf, headlineText } from '../../../../node/src/load/judge/findings/headline.ts';
+import { doubtText } from '../../../../node/src/load/judge/responses/names.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { objectOf } from '../../outputs.ts';
 import { acceptedFolder } from '../../plan/test-request.ts';
@@ -28,6 +29,7 @@ export function comparisonLines(report: RunReport, version: TestVersion, judgeme
     kind === 'first' &&
       'NOT COMPARED: there was no baseline for this load yet; the first test that passes sets it, however slow it is',
     kind === 'unused' && 'NOT COMPARED: the plan has no threshold on the baseline, such as "p95 < baseline + 20%"',
+    hasPassed && wrongPageLine(report, version),
     driftLine(report, version),
     keepsBaseline &&
       'this run replaces its baseline only if you accept it, because a threshold on the baseline has changed',
@@ -36,6 +38,14 @@ export function comparisonLines(report: RunReport, version: TestVersion, judgeme
       'this run does not replace its baseline, because far more of its requests failed',
     (!hasPassed || keepsBaseline) && acceptanceLine(report, version, judgement),
   ].filter((line) => typeof line === 'string');
+}
+
+function wrongPageLine(report: RunReport, { test }: TestVersion): string | null {
+  const doubt = doubtText(report);
+  if (doubt === null) return null;
+  const asBaseline = test?.comparison?.kind === 'first' || test?.comparison?.origin !== undefined;
+  const effect = asBaseline ? ', and as a baseline its times could fail a sound revision' : '';
+  return `WARNING: ${doubt}; the test passes all the same${effect}. The report has an assertion that settles the doubt`;
 }
 
 /** Each revision may stay within the margin of the previous one while the service gets several times slower. */

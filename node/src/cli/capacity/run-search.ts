@@ -16,7 +16,7 @@ import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { planOf } from '../../load/plan/schedules.ts';
 import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
 import { resultText } from '../../report/capacity/words.ts';
-import type { Overload } from '../../load/result/schema/report.ts';
+import type { Overload, RunReport } from '../../load/result/schema/report.ts';
 import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
@@ -37,6 +37,7 @@ export interface SearchEffects {
 /** Runs a search. Rejects if the first run cannot start. A later error ends the search with the results so far. */
 export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effects: SearchEffects): Promise<Capacity> {
   const runs: SearchRun[] = [];
+  const heldReports: RunReport[] = [];
   const fromMs = warmUpMs(planOf(loaded.plan, loaded.raised), limits.durationMs);
   let thresholds: readonly Threshold[] | undefined;
   const resultOf = (conclusion: Conclusion): Capacity => ({
@@ -61,6 +62,7 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
       warmUpMs: fromMs,
       longestMs: longestMsOf(limits),
       usual,
+      heldReports,
     };
     const overloaded = new AbortController();
     let overload: Overload | null = null;
@@ -73,7 +75,9 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     };
     const signal = AbortSignal.any([effects.signal, overloaded.signal]);
     const report = await effects.run(plan, { ...line, usesLive: true, show }, signal);
-    return judgeRun(planned, report, criteria, overload);
+    const judged = judgeRun(planned, report, criteria, overload);
+    if (judged.result === 'held') heldReports.push(report);
+    return judged;
   };
   for (;;) {
     const next = nextOf(limits, runs);

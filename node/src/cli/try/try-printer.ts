@@ -1,3 +1,4 @@
+import { doubtsAboutTrial } from '../../load/judge/responses/one-page.ts';
 import type { Scenario } from '../../load/plan/plan.ts';
 import { hidden } from '../../load/secrets/known-values.ts';
 import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
@@ -90,11 +91,18 @@ export class TryPrinter implements TrialListener {
     else if (!this.#isVerbose) this.#print(describeTraffic(this.#tried.get(row)!, this.#mask));
   }
 
+  /** Returns a sentence for each page at which steps ended although they asked for different ones. */
+  doubts(): readonly string[] {
+    return doubtsAboutTrial(this.#scenario, (row) => this.#tried.get(row)?.bins);
+  }
+
   /** Returns the line that ends the iteration. */
   summary({ failure }: EndedIteration): string {
     const { name, steps } = this.#scenario;
-    if (failure === null)
-      return `${name}: succeeded${this.#continued === 0 ? '' : `, with ${formatCounted(this.#continued, 'failed step')}`}`;
+    if (failure === null) {
+      const failed = this.#continued === 0 ? '' : `, with ${formatCounted(this.#continued, 'failed step')}`;
+      return `${name}: succeeded${failed}${this.doubts().length > 0 ? ', but may have got the wrong page' : ''}`;
+    }
     const rest = steps.filter(
       ({ kind }, row) => kind !== 'resources' && row >= failure.row && !this.#tried.has(row),
     ).length;

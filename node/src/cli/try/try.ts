@@ -93,6 +93,7 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
     printers.push(printer);
     const ended = await tryScenario(plan, scenario, printer, { ...inputs, values, seed: randomInt(2 ** 32) });
     printLine(printer.summary(ended));
+    for (const doubt of printer.doubts()) printNote(`warning: ${doubt}`);
     if (ended.failure !== null) process.exitCode = exitCodes.unexpected;
     return ended;
   };

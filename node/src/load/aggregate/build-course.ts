@@ -14,6 +14,7 @@ import {
 import { episodesOf } from '../judge/course/find-episodes.ts';
 import { findingOf, reportedEpisode } from '../judge/course/sentences.ts';
 import { incidentsOf } from '../judge/course/told.ts';
+import { responseFindings } from '../judge/responses/sentences.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { withFindings } from '../result/findings.ts';
 import type { RunReport, Stall } from '../result/schema/report.ts';
@@ -59,12 +60,13 @@ export function withCourse(report: RunReport, { subjects, episodes, outages }: C
   );
   const listed = episodes.filter(({ worst }) => gravest.has(worst));
   const stalls = joined(episodes.filter(isStall));
+  const told = incidents.map((incident) => findingOf(incident, report));
+  for (const finding of responseFindings(report.responseChanges ?? [], report, subjects[0]?.endMs ?? 0)) {
+    const next = told.findIndex(({ fromMs = 0, figures }) => (figures['firstFromMs'] ?? fromMs) > finding.fromMs!);
+    told.splice(next < 0 ? told.length : next, 0, finding);
+  }
   return {
-    ...withFindings(
-      report,
-      'target',
-      incidents.map((incident) => findingOf(incident, report)),
-    ),
+    ...withFindings(report, 'target', told),
     ...(listed.length > 0 && { episodes: listed.map(reportedEpisode) }),
     ...(stalls.length > 0 && { stalls }),
     ...(outages.length > 0 && { outages }),

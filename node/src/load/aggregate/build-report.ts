@@ -11,6 +11,7 @@ import { partsWithoutLimit } from '../judge/thresholds/applied-baseline.ts';
 import { judgeIncomplete, judgeThresholds } from '../judge/thresholds/judge.ts';
 import { withBatches, withTimelines } from './periods.ts';
 import { buildCourse, withCourse } from './build-course.ts';
+import { examineResponses, responsesOf, withResponses } from './build-responses.ts';
 import { subjectsOf } from './course-subjects.ts';
 import type { Subject } from '../judge/course/episode.ts';
 import { risesOf } from '../judge/course/backlogs.ts';
@@ -38,7 +39,8 @@ export function buildReport(input: ReportInput): RunReport {
   const seconds = shownSeconds(input);
   const timed = withTimelines(rated, input.timeline, seconds);
   const figures = { totals: rated.totals, scenarios: timed.scenarios };
-  const course = input.course ?? buildCourse(input, [...subjectsOf(input, rated, seconds)], seconds);
+  const responses = input.responses ?? responsesOf(input, seconds);
+  const course = input.course ?? buildCourse(input, [...subjectsOf(input, rated, seconds, responses)], seconds);
   const judge = input.run.incomplete ? judgeIncomplete : judgeThresholds;
   const thresholds = judge(input.plan, samples, { ...input, durationMs: input.run.durationMs });
   const { verdict, findings, ...accounts } = verdictsOf(
@@ -70,7 +72,7 @@ export function buildReport(input: ReportInput): RunReport {
         condition: conditionOf(threshold),
       })),
     }),
-    ...heldLoadOf(input, { ...timed, ...accounts, ...stages }, course),
+    ...heldLoadOf(input, { ...timed, ...accounts, ...stages }, course, responses.changes),
     ...(input.settled && slowdownsOf({ ...timed, ...accounts }, course.episodes)),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
@@ -93,7 +95,7 @@ export function buildReport(input: ReportInput): RunReport {
     events: input.events,
   };
   const measured = withSent(withSkipped(withFindings(report, 'measurement', findings), input), summary.whole, input);
-  return withWarnings(withCourse(measured, course), input);
+  return withWarnings(withCourse(withResponses(measured, responses, input.settled), course), input);
 }
 
 type Figures = Pick<RunReport, 'totals' | 'scenarios' | 'regions'>;
@@ -137,22 +139,26 @@ export async function prepareReport(input: ReportInput, pause: () => Promise<unk
   const subjects: Subject[] = [];
   const [{ rated }, seconds] = [figuresOf(input), shownSeconds(input)];
   let points = 0;
-  const countPass = async (subject: Subject): Promise<void> => {
-    points += pointsPerPass + subject.points.length;
+  const countPass = async (length: number): Promise<void> => {
+    points += pointsPerPass + length;
     if (points < pointsPerSlice) return;
     points = 0;
     await pause();
   };
-  for (const subject of subjectsOf(input, rated, seconds)) {
+  const work = examineResponses(input, seconds);
+  let piece = work.next();
+  for (; piece.done !== true; piece = work.next()) await countPass(piece.value);
+  const responses = piece.value;
+  for (const subject of subjectsOf(input, rated, seconds, responses)) {
     subjects.push(subject);
     const passes = examine(subject);
-    do await countPass(subject);
+    do await countPass(subject.points.length);
     while (!passes.next().done);
     risesOf(subject);
   }
   const course = buildCourse(input, subjects, seconds);
   if (course.episodes.length > 0) await pause();
-  return { ...input, course };
+  return { ...input, course, responses };
 }
 
 function conditionOf({

@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { mayIdle, workOf } from '../judge/course/open-work.ts';
-import type { Subject } from '../judge/course/episode.ts';
+import type { Doubt, Subject } from '../judge/course/episode.ts';
 import { countOf } from '../measure/histogram/log-histogram.ts';
 import { minProxyTimeoutUs, type Point, type Points, responsesOf } from '../judge/course/points.ts';
 import { type NamedStep, stepsOf } from '../judge/figures/steps.ts';
@@ -10,7 +10,7 @@ import { summaryOf } from './report-summary.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import type { TimeSpan } from '../result/rates.ts';
 import type { RunReport } from '../result/schema/report.ts';
-import { loadOf, type ReportInput } from './report-input.ts';
+import { loadOf, type ReportInput, type RunResponses } from './report-input.ts';
 import { isLeftToChance, surplusOf } from './expected-arrivals.ts';
 
 /** A load, and how many requests of a subject each of its iterations asks for. */
@@ -24,6 +24,8 @@ interface Source {
 
 interface Row {
   readonly step: NamedStep;
+  /** Its position among the steps of all scenarios. */
+  readonly position: number;
   readonly series: Series | undefined;
   readonly load: number;
   /** The requests of this step for each iteration of its load. */
@@ -38,6 +40,7 @@ export function* subjectsOf(
   input: ReportInput,
   report: Pick<RunReport, 'scenarios'>,
   until: number,
+  { changes }: Pick<RunResponses, 'changes'>,
 ): Generator<Subject> {
   const { timeline, run, loads = [], nodes } = input;
   const rows = rowsOf(input, report).filter(({ step }) => step.measured !== false);
@@ -69,6 +72,7 @@ export function* subjectsOf(
       requestsPerIteration: sumBy(sources, ({ requests }) => requests),
       points: points.filter(({ fromMs }) => fromMs < endMs),
       afterLoad: points.filter(({ fromMs }) => fromMs >= endMs),
+      doubts: doubtsAbout(own, changes),
     };
   };
   const { scenarios, regions } = timeline;
@@ -80,6 +84,16 @@ export function* subjectsOf(
   for (const row of rows)
     if (row.series) yield subject('step', `${row.step.scenario}/${row.step.name}`, [row], row.series);
   for (const { region, series } of regions.length > 1 ? regions : []) yield subject('region', region, rows, series);
+}
+
+function doubtsAbout(rows: readonly Row[], changes: RunResponses['changes']): readonly Doubt[] {
+  const requests = sumBy(rows, ({ step }) => step.requests);
+  return changes.flatMap((change) => {
+    const step = rows.find(({ position }) => position === change.position)?.step;
+    if (step === undefined) return [];
+    const share = (change.share * step.requests) / requests;
+    return (change.times ?? [change]).map(({ fromMs, toMs }) => ({ fromMs, toMs, share }));
+  });
 }
 
 /** Returns the requests of a load's measured scenarios, or of all its scenarios if none is measured. */
@@ -123,6 +137,7 @@ function rowsOf(input: ReportInput, report: Pick<RunReport, 'scenarios'>): reado
   });
   return stepsOf(report).map((step, at) => ({
     step,
+    position: at,
     series: (input.hiddenSteps ?? input.timeline.steps)[at],
     ...shares[at]!,
   }));

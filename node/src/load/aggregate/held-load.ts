@@ -1,6 +1,6 @@
 import { describeThreshold, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
 import { overlap, type TimeSpan } from '../result/rates.ts';
-import type { HeldLoad, Overload, Period, RunReport } from '../result/schema/report.ts';
+import type { HeldLoad, Overload, Period, ResponseChange, RunReport } from '../result/schema/report.ts';
 import type { ReportInput } from './report-input.ts';
 import { loadPeriodOf, periodOf } from './periods.ts';
 import { mergeSpans, type Series } from '../measure/timeline/timeline.ts';
@@ -30,6 +30,7 @@ import {
 import { type Course, idOf, minSeconds, type Subject } from '../judge/course/episode.ts';
 import { scheduleWords } from '../judge/figures/names.ts';
 import { subjectWords } from '../judge/findings/course-words.ts';
+import { wrongPageText } from '../judge/responses/names.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { choosesStep } from '../plan/step-classes.ts';
 import { choosesScenario, isMeasured } from '../plan/metrics.ts';
@@ -60,12 +61,17 @@ interface Judged extends TimeSpan {
 }
 
 /** Returns the highest rate that held, if the run has ended, its load grew, and it was long enough to tell. */
-export function heldLoadOf(input: ReportInput, timelines: Timelines, course: Course): Pick<RunReport, 'held'> {
+export function heldLoadOf(
+  input: ReportInput,
+  timelines: Timelines,
+  course: Course,
+  changes: readonly ResponseChange[],
+): Pick<RunReport, 'held'> {
   // Requests that got no response are the sign of overload.
   if (!input.settled || !rulesOf(input.run).timesUnanswered) return {};
   const load = growingLoadOf(input, timelines);
   if (load === null) return {};
-  const windows = judgeWindows(input, timelines, course, load);
+  const windows = judgeWindows(input, timelines, course, load).map((each) => withDoubt(each, changes, timelines));
   const [best] = windows
     .filter((each, at) => each.hasHeld && !givesWay(each, windows.slice(at + 1), load, course))
     .sort((one, other) => Number(isShort(one)) - Number(isShort(other)) || other.ratePerSecond - one.ratePerSecond);
@@ -81,6 +87,14 @@ export function heldLoadOf(input: ReportInput, timelines: Timelines, course: Cou
   return { held: { ...figuresOf(best, load), ...common } };
 }
 
+/** A quick wrong page does not show that the target can serve the right one. */
+function withDoubt(window: Judged, changes: readonly ResponseChange[], timelines: Timelines): Judged {
+  const met = changes.filter((change) => (change.times ?? [change]).some((time) => overlap(time, window)));
+  if (met.length === 0) return window;
+  const doubt: Overload = { cause: 'responses', text: wrongPageText(met, timelines) };
+  return { ...window, hasHeld: false, overload: window.overload ?? doubt };
+}
+
 /** A buffer can absorb a shorter burst, so it counts only if nothing else has held. */
 const isShort = (window: Judged): boolean => secondsOf(window) < minWindowSeconds;
 
@@ -90,7 +104,10 @@ function givesWay(window: Judged, later: readonly Judged[], load: GrowingLoad, {
   const last = later.findLastIndex((each) => each.hasHeld && sentIn(each) * sameLoad >= sentIn(window));
   const broken = later
     .slice(last + 1)
-    .find((each) => each.overload && episodes.some((episode) => overlap(episode, each)));
+    .find(
+      (each) =>
+        each.overload && (each.overload.cause === 'responses' || episodes.some((episode) => overlap(episode, each))),
+    );
   return (
     broken !== undefined &&
     sentIn(broken) <= sentIn(window) * sameLoad &&

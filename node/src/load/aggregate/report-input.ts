@@ -8,7 +8,7 @@ import type { Timeline } from '../measure/timeline/timeline.ts';
 import type { Assertion, DataSet, DataTable, FlowKey, Plan, Scenario, Step } from '../plan/plan.ts';
 import type { Schedule } from '../plan/schedules.ts';
 import type { LoadTerms } from '../schedule/types.ts';
-import type { NodeReport, RunEvent, RunReport } from '../result/schema/report.ts';
+import type { NodeReport, ResponseChange, RunEvent, RunReport, StepResponses } from '../result/schema/report.ts';
 import { nodesOf } from '../plan/flow.ts';
 import type { TermsFrom } from './stages/planned-stages.ts';
 import type { LostLoad } from '../result/schema/verdict-shapes.ts';
@@ -49,11 +49,20 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
   readonly timeline: Timeline;
   /** The steps' series, if `timeline` lacks them to keep the report small. The findings still need them. */
   readonly hiddenSteps?: Timeline['steps'];
-  /** Set by `prepareReport`, which has already examined the timelines. */
+  /** These two are set by `prepareReport`, which has already examined the timelines. */
   readonly course?: Course;
+  readonly responses?: RunResponses;
   /** How many seconds all nodes have reported. The report omits later seconds, which would look like a drop in load. */
   readonly reportedSeconds: number;
   readonly events: readonly RunEvent[];
+}
+
+/** What answered the steps of a run. */
+export interface RunResponses {
+  /** For each step of the plan. */
+  readonly steps: readonly (StepResponses | undefined)[];
+  /** In the order of the plan. */
+  readonly changes: readonly (ResponseChange & { readonly position: number })[];
 }
 
 export interface ReportedLoad {

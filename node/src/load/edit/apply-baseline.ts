@@ -2,6 +2,8 @@ import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap }
 import type { Progress } from '../../lib/progress.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
 import { describeActual } from '../judge/findings/thresholds.ts';
+import { responsesTagOf } from '../judge/responses/baseline-bins.ts';
+import { doubtText } from '../judge/responses/names.ts';
 import { baselineTag, originTagOf } from '../judge/thresholds/applied-baseline.ts';
 import { baselineValue, limitFrom } from '../judge/thresholds/baseline.ts';
 import { splitByPlan, splitByRegion } from '../judge/thresholds/each.ts';
@@ -16,6 +18,9 @@ import { checkPlanHere } from '../validate/check-plan.ts';
 import { withWarnings } from '../validate/warnings/plan-warnings.ts';
 import { withValue } from './apply-overrides.ts';
 import { type LoadedPlan, textToEdit } from './loaded-plan.ts';
+
+/** Enough for 500 steps with a few sizes each. */
+const maxResponsesTagLength = 200_000;
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see
@@ -40,8 +45,11 @@ export async function applyBaseline(loaded: LoadedPlan, baseline: RunReport, say
   const limited = parts.filter(({ condition }) => condition !== null);
   if (limited.length > 0) {
     const origin = originTagOf(loaded.plan, await checkPlanHere(text, loaded.displayName, loaded.files), limited);
-    const tags = [...loaded.plan.metadata.tags, origin, tagOf(baseline)].slice(-planLimits.itemsPerList);
-    text = withValue(text, ['metadata', 'tags'], tags);
+    // Quoting can double the length of a tag, and the plan must stay within its limit.
+    const room = Math.min(maxResponsesTagLength, (planLimits.textBytes - Buffer.byteLength(text + origin)) / 4);
+    const responses = responsesTagOf(baseline, loaded.plan, room) ?? [];
+    const tags = loaded.plan.metadata.tags.concat(responses, origin, tagOf(baseline));
+    text = withValue(text, ['metadata', 'tags'], tags.slice(-planLimits.itemsPerList));
   }
   const plan = await checkPlanHere(text, loaded.displayName, loaded.files);
   const located = largeFiles === undefined ? plan : withWarnings({ ...plan, largeFiles });
@@ -57,8 +65,10 @@ function doubtsAbout(baseline: RunReport, plan: Plan): readonly string[] {
   const load = describeLoad(plan);
   const earlier = baseline.run.load ?? load;
   const turnedOff = baseline.scenarios.filter((each) => isMeasured(each) && plan.turnedOff?.includes(each.name));
+  const wrongPages = doubtText(baseline);
   return [
     doubtAbout(baseline) ?? [],
+    wrongPages === null ? [] : `may be too quick, because ${wrongPages}; its report says why`,
     earlier === load ? [] : `had another load: ${earlier}, and not ${load}`,
     turnedOff.map(
       ({ name }) => `includes the scenario "${name}", which is turned off in this run; use a baseline without it`,

@@ -18,6 +18,8 @@ export interface Response {
   jsonText?(): string;
   /** Present for a message, and for an event of a stream. */
   readonly message?: { readonly data: Buffer; readonly type?: string | undefined; readonly id?: string | undefined };
+  /** The size of an HTTP response's whole body as it arrived, before decompression. A stream has none. */
+  readonly bodyBytes?: number;
   /** The size of an HTTP response's body before decompression, as far as it is kept. */
   readonly keptBytes?: number;
   /** Whether the body is longer than `bodyText()`. */
@@ -33,6 +35,7 @@ export interface ResponseCopy {
   /** The names and values of its headers in turn. */
   readonly fields: readonly string[];
   readonly body: Uint8Array;
+  readonly bodyBytes: number;
   readonly isCut: boolean;
 }
 

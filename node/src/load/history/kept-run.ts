@@ -62,7 +62,7 @@ export function summarize(report: RunReport, key: string, fallbackAt: string): K
     plan: (shortName(run.planName ?? run.target ?? null) ?? 'Unnamed plan') + (run.profile ? ` (${run.profile})` : ''),
     load: run.load ?? null,
     target: run.target ?? null,
-    series: isAsPlanned ? seriesOf(report) : null,
+    series: isAsPlanned && report.responseChanges === undefined ? seriesOf(report) : null,
     headline: { outcome, tone, reason },
     durationMs: run.durationMs,
     requestsPerSecond: totals.requestsPerSecond,

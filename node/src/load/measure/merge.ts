@@ -70,6 +70,7 @@ export function createStep(): StepMeasurements {
     slowest: noExamples,
     sent: null,
     readingUs: null,
+    responseBins: null,
     // These fields come last, so that V8 stores the fields that every request changes inside the object itself.
     ...noCounts,
     extras: undefined,

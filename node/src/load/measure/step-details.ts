@@ -11,6 +11,7 @@ import {
   times,
   timesByPhase,
 } from './field-types.ts';
+import { responseBins } from './response-bins.ts';
 import { sentValues } from './sent.ts';
 
 interface Declaration {
@@ -50,6 +51,8 @@ const details = {
   sent: { storedAs: 'sent', format: 25, type: optional(sentValues) },
   /** The processor time of reading responses, by `readerKeys`. It leaves out the responses that were cheap to read. */
   readingUs: { storedAs: 'reading', format: 25, type: optional(countsByNumber) },
+  /** Where the successful responses ended, and how large they were. */
+  responseBins: { storedAs: 'bins', format: 28, type: optional(responseBins) },
 } satisfies Record<string, Declaration>;
 
 export type StepDetails = { [Name in keyof typeof details]: ReturnType<(typeof details)[Name]['type']['create']> };

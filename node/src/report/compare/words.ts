@@ -76,6 +76,16 @@ function warning(outcome: string, reason: string, notes: readonly string[]): Hea
 }
 
 export function headlineOfComparison(comparison: Comparison): Headline {
+  const headline = outcomeOf(comparison);
+  const { outcome, doubts } = comparison;
+  if (doubts === undefined) return headline;
+  const notes = [...doubts, ...headline.notes];
+  return outcome === 'unclear'
+    ? warning('In doubt', 'the second run may have got the wrong pages, so it cannot count as better', notes)
+    : { ...headline, notes };
+}
+
+function outcomeOf(comparison: Comparison): Headline {
   const { outcome, obstacles, metrics = [] } = comparison;
   const changes = changesOf(comparison);
   const large = changes.find((each) => each.judgement !== 'worse' && isLargeRise(each.figure, each));

@@ -1,4 +1,4 @@
-import { formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
+import { formatBytes, formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
 import { roundRate, subjectWords } from '../../load/judge/findings/course-words.ts';
 import type { Finding, RunReport } from '../../load/result/schema/report.ts';
 
@@ -15,6 +15,7 @@ export function briefText(finding: Finding, report: RunReport): string {
 
 function wordsOf({ code, figures }: Finding): string | null {
   const { servedPerSecond = 0, failedShare = 0, usualMs = 0, slowMs = 0, users = 0, status } = figures;
+  const { bytes = 0, usualBytes = 0 } = figures;
   const rate = roundRate(servedPerSecond);
   const failed = status === undefined ? 'failed' : `failed with status ${status}`;
   switch (code) {
@@ -34,6 +35,12 @@ function wordsOf({ code, figures }: Finding): string | null {
       return `slow tail: p${figures['percentile']} ${formatMs(slowMs)} instead of ${formatMs(usualMs)}`;
     case 'target_slow_start':
       return `slow start: ${formatMs(slowMs)}`;
+    case 'response_size_changed':
+      return `other responses: ${formatBytes(bytes)} instead of ${formatBytes(usualBytes)}`;
+    case 'response_address_changed':
+      return 'ended at another address';
+    case 'steps_end_at_one_page':
+      return 'steps ended at one page';
     default:
       return null;
   }

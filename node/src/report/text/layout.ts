@@ -56,10 +56,7 @@ export function wrap(text: string, width: number, indent: string): readonly stri
   let line = / */.exec(text)![0];
   let empty = true;
   const longest = Math.max(minNameWidth, width - indent.length);
-  for (const word of text
-    .trim()
-    .split(' ')
-    .flatMap((each) => piecesOf(each, longest))) {
+  for (const word of wordsOf(text.trim(), longest).flatMap((each) => piecesOf(each, longest))) {
     if (!empty && widthOf(line) + 1 + widthOf(word) > width) {
       lines.push(line);
       line = indent;
@@ -69,6 +66,12 @@ export function wrap(text: string, width: number, indent: string): readonly stri
     empty = false;
   }
   return [...lines, line];
+}
+
+/** An assertion that people are meant to paste into a plan counts as one word, if it fits on a line. */
+function wordsOf(text: string, width: number): readonly string[] {
+  const [, before, assertion = ''] = /^(.*) (\{ type: .* \})$/s.exec(text) ?? [];
+  return before === undefined || widthOf(assertion) > width ? text.split(' ') : [...before.split(' '), assertion];
 }
 
 function piecesOf(word: string, width: number): readonly string[] {

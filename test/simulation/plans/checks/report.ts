@@ -42,6 +42,7 @@ export function checkRun(plan: Plan, { exchanges, report }: Outcome, generators:
   checkLoads(run, unseen, isStopped);
   checkRows(run, { isStopped, generators, unseen });
   checkTotals(run, report);
+  checkEqual(report.responseChanges, undefined, 'a sound target raises no doubt', 'responseChanges');
   return run;
 }
 

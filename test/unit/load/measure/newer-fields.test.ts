@@ -1,5 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
-import { newestFormat } from '../../../../node/src/cluster/state/compat/formats.ts';
+import type { CommandBody, CommandResult } from '../../../../node/src/cluster/state/commands.ts';
+import { formatOf, newestFormat } from '../../../../node/src/cluster/state/compat/formats.ts';
 import { proposeIntervals } from '../../../../node/src/cluster/state/compat/proposals.ts';
 import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { silentLog } from '../../../../node/src/lib/log.ts';
@@ -27,12 +28,21 @@ it('a field of a scenario needs its format, like a field of a step', () => {
   expect(formatOfMeasurements([{ ok: 1, failed: 0, cutShort: 1, duration: '', steps: [] }])).toBe(23);
 });
 
-it('a batch that a member cannot read loses only the fields that are newer than the log', async () => {
-  const propose = vi.fn().mockRejectedValueOnce(new TuttiError('UPGRADE_NEEDED', 'too old'));
-  const region = { region: 'eu', measurements: measured as unknown as EncodedMeasurements, windows: [] };
+it.each([
+  [27, { n: 2, redirects: 1, notBuilt: 1 }],
+  [15, { n: 2, redirects: 1 }],
+  [6, { n: 2 }],
+])('a batch loses only the fields that a member of format %i cannot read', async (readableFormat, kept) => {
+  const propose = vi.fn((proposed: CommandBody) =>
+    (formatOf(proposed)?.number ?? 0) > readableFormat
+      ? Promise.reject(new TuttiError('UPGRADE_NEEDED', 'too old'))
+      : Promise.resolve({ ok: true } as CommandResult),
+  );
+  const steps = [{ n: 2, redirects: 1, notBuilt: 1, bins: [] }];
+  const region = { region: 'eu', measurements: [{ ok: 1, steps }] as unknown as EncodedMeasurements };
   const command = { kind: 'countIntervals', runId: 'run', intervals: [], regions: [region] } as const;
-  await proposeIntervals({ log: silentLog, propose, state: () => ({ format: 15 }) }, command);
-  const measurements = [{ ok: 1, steps: [{ n: 2, redirects: 1 }] }];
+  await proposeIntervals({ log: silentLog, propose, state: () => ({ format: 6 }) }, command);
+  const measurements = [{ ok: 1, steps: [kept] }];
   expect(propose).toHaveBeenLastCalledWith({ ...command, regions: [{ ...region, measurements }] });
 });
 

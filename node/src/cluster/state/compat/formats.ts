@@ -162,7 +162,7 @@ export const laterFormats: readonly LogFormat[] = [
       command.kind === 'changeLoad' &&
       [command.terms, ...(command.otherTerms ?? [])].some(({ curve }) => curve?.model === 'timestamps'),
   },
-  { number: 28, feature: 'the sizes and final addresses of responses in the measurements' },
+  { number: 28, feature: 'response.bodyBytes, or the sizes and final addresses of responses' },
 ];
 
 /** With more than 10,000 workers, older nodes would give several iterations the same number. */

@@ -24,6 +24,7 @@ export function formatOfPlan(plan: Plan): number {
     functionsCalledIn(plan).some((name) => functionsOfFormat24.includes(name)) ? 24 : 0,
     sequencesOf(plan).some(({ steps }) => steps.flatMap(jsonPathsOf).some(isNewerJsonPath)) ? 25 : 0,
     sequencesOf(plan).some(selectsByVariablePosition) ? 27 : 0,
+    responseFieldsReadIn(plan).includes('bodyBytes') ? 28 : 0,
   );
 }
 

@@ -9,6 +9,7 @@ import type { ParseOptions } from './request.ts';
 /** The parts of a response that its request has asked for, in either version of HTTP. */
 export class KeptResponse implements Response {
   status = 0;
+  bodyBytes = 0;
   readonly httpVersion: 1 | 2;
   /** The kept headers as a flat list: name, value, name, value. */
   protected readonly fields: string[] = [];
@@ -22,9 +23,10 @@ export class KeptResponse implements Response {
   }
 
   /** Returns a response that shares its body with the copy. */
-  static from({ status, httpVersion, fields, body, isCut }: ResponseCopy): KeptResponse {
+  static from({ status, httpVersion, fields, body, bodyBytes, isCut }: ResponseCopy): KeptResponse {
     const response = new KeptResponse(httpVersion, { isHead: false, keepBody: true, keepHeaders: HeaderSelection.all });
     response.status = status;
+    response.bodyBytes = bodyBytes;
     for (const field of fields) response.fields.push(field);
     response.#body.adopt(body, isCut);
     return response;
@@ -38,6 +40,7 @@ export class KeptResponse implements Response {
       httpVersion,
       fields: [...fields],
       body: new Uint8Array(this.#body.bytes),
+      bodyBytes: this.bodyBytes,
       isCut: this.#body.isCut,
     };
   }
@@ -91,8 +94,9 @@ export class KeptResponse implements Response {
     return isAllowed;
   }
 
-  /** Keeps bytes[start..end) if the body is needed. `expected` is how much of the body is known to follow them. */
+  /** Counts bytes[start..end), and keeps them if the body is needed. `expected` is how much of the body is known to follow them. */
   addBody(bytes: Uint8Array, start: number, end: number, expected: number): void {
+    this.bodyBytes += end - start;
     if (this.keepsBody)
       this.#body.append(bytes, start, end, expected, this.options.keepBody ? keptBodyBytes : reusableBytes);
   }
@@ -121,6 +125,7 @@ export class KeptResponse implements Response {
 
   protected clearBody(): void {
     this.#body.clear();
+    this.bodyBytes = 0;
     this.#decoded = null;
   }
 

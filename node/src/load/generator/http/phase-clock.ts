@@ -32,6 +32,12 @@ export class PhaseClock {
     return ms;
   }
 
+  /** The time that the request has spent on an open connection. */
+  get connectedMs(): number {
+    const { ms } = this;
+    return Math.max(0, ms[phase.send]!) + Math.max(0, ms[phase.firstByte]!) + Math.max(0, ms[phase.download]!);
+  }
+
   stop(nowMs: number): void {
     this.enter(none, nowMs);
   }

@@ -45,7 +45,7 @@ export function followRedirect(
     path: url.pathname + url.search,
     headers: [{ name: 'Host', value: origin === request.origin ? host : origin.authority }, ...kept],
     body: keepsBody ? request.body : null,
-    parseOptions: request.parseOptions,
+    parseOptions: request.parseOptions.afterRedirect ?? request.parseOptions,
     http1: null,
   };
   return request.closesConnection === true || request.expectsContinue === true ? withClientBehaviour(next) : next;
@@ -70,8 +70,8 @@ export function correctsAddress(status: number, from: HttpRequest, to: HttpReque
   return `${before}/` === after || before === `${after}/`;
 }
 
-const pathOf = ({ path }: HttpRequest): string => path.split('?', 1)[0]!;
-const siteOf = ({ origin }: HttpRequest): string => origin.host.replace(/^www\./, '');
+export const pathOf = ({ path }: HttpRequest): string => path.split('?', 1)[0]!;
+export const siteOf = ({ origin }: HttpRequest): string => origin.host.replace(/^www\./, '');
 
 /** Returns whether `to` is the https origin of the same host as the http origin `from`. */
 function isSecureVersion(from: Origin, to: Origin): boolean {

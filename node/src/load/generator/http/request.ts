@@ -11,6 +11,8 @@ export interface ParseOptions {
   /** Without `keepBody`, keeps the start of the body if the status is 300 or more. */
   readonly keepErrorBody?: boolean;
   readonly keepHeaders: HeaderSelection;
+  /** Replaces these options for the requests that follow a redirect. */
+  readonly afterRedirect?: ParseOptions;
 }
 
 /** A body that is too large to hold in memory. */

@@ -48,6 +48,7 @@ export function madeUpResponses(format: Format): readonly ResponseCopy[] {
     status: 200,
     httpVersion: 1,
     fields: ['content-type', type, ...fields],
+    bodyBytes: bytes.length,
     body: new Uint8Array(bytes),
     isCut: false,
   });

@@ -11,6 +11,7 @@ import { chanceIn, growthIn, judgeGrowth } from '../course/open-work.ts';
 import { isMost, within } from '../course/division.ts';
 import { loadWords } from '../figures/names.ts';
 import { measuredSteps } from '../figures/steps.ts';
+import { doubtsSince } from '../responses/between-runs.ts';
 import { keepingUp, workIn } from './keeping-up.ts';
 import { allowedFailedShare, dropsIn, failuresIn, failuresOfSteps, growthOf, isSlowerThan } from './rule.ts';
 
@@ -25,6 +26,8 @@ export interface Criteria {
   readonly longestMs: number;
   /** The first run that held. It shows how the target responds when it is healthy. */
   readonly usual: SearchRun | undefined;
+  /** The results of the runs that held, which show what the right responses are. */
+  readonly heldReports?: readonly RunReport[];
 }
 
 /** A longer run also has a longer warm-up, in which the backlog of a slow target can settle. */
@@ -95,7 +98,11 @@ export function judgeRun(
   const totals = totalsOf(report, criteria);
   const [result, reason = null] =
     flawOf(report, stoppedFor) ??
-    (planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(planned, report, criteria, stoppedFor));
+    withDoubt(
+      planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(planned, report, criteria, stoppedFor),
+      report,
+      criteria,
+    );
   const { response, service } = totals;
   // This is the steady rate. The report's own rate is lower, because at the start few iterations have reached their
   // later steps.
@@ -105,6 +112,13 @@ export function judgeRun(
 }
 
 type Result = readonly [result: SearchRun['result'], reason?: string | undefined];
+
+/** A target that answers with another page has not shown that it holds the rate, however quick it was. */
+function withDoubt([result, reason]: Result, report: RunReport, { heldReports = [] }: Criteria): Result {
+  const [doubt] = doubtsSince(heldReports, report, 'the runs that held');
+  if (doubt === undefined) return [result, reason];
+  return ['failed', result === 'failed' ? `${reason}, and ${doubt}` : doubt];
+}
 
 function failedShareOf(totals: Totals): number {
   const { failed, attempts } = worstFailures(totals);

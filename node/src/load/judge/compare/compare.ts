@@ -2,6 +2,7 @@ import { requestRateOf } from '../../result/rates.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { longestOwnDelayMs } from '../blame.ts';
+import { isKeyedByScenario, stepsByKey } from '../figures/step-keys.ts';
 import { type NamedStep, stepsOf } from '../figures/steps.ts';
 import { attemptsOf } from '../figures/times.ts';
 import {
@@ -17,6 +18,8 @@ import { type Estimate, estimate, type Measured } from './judge-change.ts';
 import { circumstancesOf, hadNoMoreLoad, obstaclesOf, runNames, sides } from './obstacles.ts';
 import { mergeBuckets } from '../../measure/histogram/log-histogram.ts';
 import { isMeasured } from '../../plan/metrics.ts';
+import { doubtsSince } from '../responses/between-runs.ts';
+import { doubtText } from '../responses/names.ts';
 import { estimateMetrics } from './compare-metrics.ts';
 import { areRatesComparable, missingBatchesNote } from '../../result/compat/notes.ts';
 
@@ -56,8 +59,12 @@ function comparisonOf(runs: Both<RunReport>, differences: readonly string[], onl
   const deciding = [...estimates.flatMap((each) => Object.values(each)), ...ofMetrics.filter(({ decides }) => decides)];
   const tests = obstacles.length > 0 ? 0 : deciding.filter(({ judge }) => judge).length;
   const minChange = 2 * Math.max(longestOwnDelayMs(before), longestOwnDelayMs(after));
+  const doubts = doubtsSince([before], after, runNames.before).map((text) => `in ${runNames.after}, ${text}`);
+  const earlierDoubt = doubtText(before);
   const changeOf = ({ unjudged, judge }: Estimate): Change => {
     const change = judge === null || tests === 0 ? unjudged : judge(risk / tests);
+    // A wrong page is quick, and it also spares the target work, which makes the other steps quicker.
+    if (doubts.length > 0 && change.judgement === 'better') return unjudged;
     const isOfTarget = change.judgement === only && Math.abs(change.after! - change.before!) > minChange;
     return only === undefined || isOfTarget ? change : unjudged;
   };
@@ -75,12 +82,14 @@ function comparisonOf(runs: Both<RunReport>, differences: readonly string[], onl
   }));
   return {
     schema: 'tutti.comparison/1',
-    outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps, metrics),
+    outcome: obstacles.length > 0 ? 'notComparable' : outcomeOf(steps, metrics, doubts.length > 0 && tests > 0),
     before: before.run,
     after: after.run,
     obstacles,
+    ...(doubts.length > 0 && { doubts }),
     notes: [
       ...(obstacles.length === 0 && tests === 0 ? [whyNotJudged(runs)] : []),
+      ...(earlierDoubt === null ? [] : [`in ${runNames.before}, ${earlierDoubt}, so its times may be too good`]),
       ...circumstancesOf(runs),
       ...unmatched,
     ],
@@ -97,9 +106,14 @@ const both = <Value>(of: (side: keyof Both<Value>) => Value): Both<Value> => ({
 const byFigure = <Value>(of: (figure: ComparedFigure) => Value): Record<ComparedFigure, Value> =>
   Object.fromEntries(comparedFigures.map((figure) => [figure, of(figure)])) as Record<ComparedFigure, Value>;
 
-function outcomeOf(steps: readonly ComparedStep[], metrics: readonly Change[]): Comparison['outcome'] {
+function outcomeOf(
+  steps: readonly ComparedStep[],
+  metrics: readonly Change[],
+  isInDoubt = false,
+): Comparison['outcome'] {
   const changes = [...steps.flatMap((step) => comparedFigures.map((figure) => step[figure])), ...metrics];
   const judgements = new Set(changes.map(({ judgement }) => judgement));
+  if (isInDoubt) judgements.add('unclear');
   // A burst of failures may be no clear change, but a run that has one is not better.
   if (steps.some(({ failed }) => isLargeRise('failed', failed)) && judgements.delete('better'))
     judgements.add('unclear');
@@ -115,8 +129,7 @@ function whyNotJudged(runs: Both<RunReport>): string {
 
 /** Pairs the steps of both runs by name. `unmatched` has notes about the steps that only one run has. */
 function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; readonly unmatched: readonly string[] } {
-  // If both plans have only one scenario, its name is ignored, so renaming it keeps the runs comparable.
-  const isByScenario = sides.some((side) => runs[side].scenarios.filter(isMeasured).length > 1);
+  const isByScenario = isKeyedByScenario(runs.before, runs.after);
   const steps = both((side) => byName(runs[side], isByScenario));
   const measured = (side: keyof Both<unknown>, step: NamedStep): Measured => ({
     ...step,
@@ -146,14 +159,8 @@ function matchSteps(runs: Both<RunReport>): { readonly rows: readonly Row[]; rea
   return { rows: [...rows, { title: 'All steps', isTotal: true, ...all }], unmatched };
 }
 
-/** Steps of the same name are told apart by their order. */
 function byName(report: RunReport, isByScenario: boolean): ReadonlyMap<string, NamedStep> {
-  const seen = new Map<string, number>();
-  return new Map(
-    stepsOf({ scenarios: report.scenarios.filter(isMeasured) }).map((step) => {
-      const name = JSON.stringify([isByScenario && step.scenario, step.name]);
-      seen.set(name, (seen.get(name) ?? 0) + 1);
-      return [name + String(seen.get(name)), step];
-    }),
-  );
+  const scenarios = report.scenarios.filter(isMeasured);
+  const named = stepsOf({ scenarios });
+  return new Map([...stepsByKey(scenarios, isByScenario).keys()].map((key, at) => [key, named[at]!]));
 }

@@ -13,6 +13,11 @@ export interface Comparison {
   readonly after: RunReport['run'];
   /** Why the runs cannot be compared, as sentences without a full stop. */
   readonly obstacles: readonly string[];
+  /**
+   * How the responses of the second run became something else, in the same form. No figure is then `better`. Omitted if
+   * there is no such doubt.
+   */
+  readonly doubts?: readonly string[];
   /** Further remarks, in the same form as `obstacles`. */
   readonly notes: readonly string[];
   /** The steps that both runs have, in the order of the later plan. If there are several, "All steps" comes last. */

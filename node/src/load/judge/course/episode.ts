@@ -23,6 +23,13 @@ export interface Subject {
   readonly points: Points;
   /** The rest of the timeline, in which the last responses arrived. */
   readonly afterLoad: Points;
+  readonly doubts: readonly Doubt[];
+}
+
+/** A time in which the responses of a step were something else. It proves no good news. */
+export interface Doubt extends TimeSpan {
+  /** The part of the subject's requests that got such responses. */
+  readonly share: number;
 }
 
 /** A time in which the target behaved unusually, as one timeline shows it. */

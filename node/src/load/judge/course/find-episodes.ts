@@ -20,7 +20,7 @@ import {
   type Subject,
 } from './episode.ts';
 import { failuresIn, refusesIn } from './failures.ts';
-import { medianMs, percentileMs, type Points, slowestMs, upperQuartileMs } from './points.ts';
+import { medianMs, percentileMs, type Point, type Points, slowestMs, upperQuartileMs } from './points.ts';
 import { slowIfMoving, stallsIn } from './stalls.ts';
 import { saturationIn } from './saturation.ts';
 import { overloadsIn } from './throughput.ts';
@@ -58,7 +58,7 @@ function* findEpisodes(subject: Subject): Passes<readonly Episode[]> {
     : overloadsIn(subject, subject.kind !== 'step' && failures.length === 0 && refusesIn(subject.points, subject));
   const outages = failures.filter(({ figures }) => figures.failedShare! > maxFailedShare);
   yield;
-  const timed = timedPoints(subject);
+  const timed = withoutFlattered(timedPoints(subject), subject);
   const spellsBeside = (some: readonly Episode[]): Passes<readonly Episode[]> =>
     slowSpells(timed, [...limits, ...outages, ...some.map(reachOf)], failures, subject);
   const first = yield* spellsBeside([]);
@@ -142,6 +142,18 @@ function timedPoints({ points, afterLoad, steps }: Subject): Points {
   // A stream that is still open has no time yet, so the latest points would show only the shortest streams.
   const endMs = steps.some(mayIdle) && last.span.waiting > 0 ? last.toMs - slowestMs(points) : Infinity;
   return points.filter((each) => each.timed > 0 && !each.isDelayed && each.toMs <= endMs);
+}
+
+/** Beside the times of a quick wrong page, the healthy times of the right one would look slow. */
+function withoutFlattered(points: Points, { doubts }: Subject): Points {
+  if (doubts.length === 0) return points;
+  const isOfWrongPages = (point: Point): boolean =>
+    isMost(
+      sumBy(doubts, (doubt) => (overlap(doubt, point) ? doubt.share : 0)),
+      1,
+    );
+  const rightMs = medianMs(points.filter((point) => !isOfWrongPages(point)));
+  return points.filter((point) => !(isOfWrongPages(point) && medianMs([point]) < rightMs));
 }
 
 /** If requests spend this share of their time waiting for a connection, the queue is in tutti and not in the target. */

@@ -94,6 +94,7 @@ function isWell(subject: Subject, time: TimeSpan): boolean | null {
   const points = during(subject.points, time);
   if (episodesOf(subject).some((each) => overlap(each, time)) || !healthTest(subject, time.fromMs)(points))
     return false;
+  if (subject.doubts.some((each) => overlap(each, time))) return null;
   // The edges may lie outside the trouble.
   const inner = points.length > edgePoints ? points.slice(1, -1) : within(points, time);
   return total(inner, 'succeeded') >= minSuccesses ? true : null;
@@ -151,7 +152,8 @@ export function recoveryMs(episodes: readonly Episode[], untilMs: number, subjec
     .flatMap(episodesOf)
     .map(reachOf)
     .filter(({ fromMs }) => fromMs <= (later[0]?.fromMs ?? 0));
-  const troubleEndMs = others.reduce((ms, { toMs }) => Math.max(ms, toMs), 0);
+  const doubts = subjects.flatMap((each) => each.doubts).filter(({ fromMs }) => fromMs < untilMs);
+  const troubleEndMs = [...others, ...doubts].reduce((ms, { toMs }) => Math.max(ms, toMs), 0);
   const first = later.findIndex(
     ({ fromMs }, at) => fromMs >= troubleEndMs && settling.every((length) => isHealthy(later.slice(at, at + length))),
   );

@@ -162,7 +162,9 @@ export function* slowSpells(
         stretches.length <= minRecurrences &&
         stretch.at(-1) !== timed.at(-1) &&
         secondsIn(subject.points.filter((point) => !point.isDelayed && overlap(point, before))) <= 1;
-      const code = figures.percentile ? 'target_slow_tail' : isStart ? 'target_slow_start' : 'target_slow';
+      // A slow start says that the target was well afterwards.
+      const hasWarmedUp = isStart && subject.doubts.every(({ toMs }) => toMs <= worst.at(-1)!.toMs);
+      const code = figures.percentile ? 'target_slow_tail' : hasWarmedUp ? 'target_slow_start' : 'target_slow';
       return [{ code, subject, ...timeOf(worst), ...(isStart && { fromMs: before.fromMs }), worst, usual, figures }];
     });
   });

@@ -15,6 +15,7 @@ import { slowdownTexts } from './slowdown-text.ts';
 import { stallsText } from './stalls.ts';
 import { flatteredThresholds, partlyJudged, thresholdCount, thresholdFailure } from './thresholds.ts';
 import { isDoubtful, lostLoadText, runTimeText } from './verdict-text.ts';
+import { doubtText } from '../responses/names.ts';
 import { outageTexts } from './outages.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller must escape them for its output format. */
@@ -32,7 +33,7 @@ export interface Headline {
 /** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
 export function headlineOf(report: RunReport): Headline {
   const headline = withUnfinishedStops(
-    withLostConnections(withMissingValues(withDilution(outcomeOf(report), report), report), report),
+    withLostConnections(withMissingValues(withDilution(withDoubt(outcomeOf(report), report), report), report), report),
     report,
   );
   const { baseline } = report.run;
@@ -77,6 +78,19 @@ const unmeasuredFailures = ({ scenarios }: RunReport): readonly string[] =>
       ({ name, failed }) =>
         `"${clip(name)}" is not included in the totals, but failed ${formatCounted(failed, 'time')}`,
     );
+
+/**
+ * tutti cannot know that another page is wrong, so the exit code stays. The doubt is part of the reason, because lists
+ * and the outputs of a stack show no notes.
+ */
+function withDoubt(headline: Headline, report: RunReport): Headline {
+  const doubt = doubtText(report);
+  const { outcome, tone, reason } = headline;
+  if (doubt === null || tone === 'bad') return headline;
+  if (tone === 'warning') return { ...headline, reason: `${reason}; ${doubt}` };
+  const word = tone === 'good' ? `${outcome} with doubts` : outcome;
+  return { ...headline, outcome: word, tone: 'warning', reason: `${reason}, but ${doubt}` };
+}
 
 /** The exit code stays 0 if a threshold would fail with `only`, but the headline is not green. */
 function withDilution(headline: Headline, { thresholds = [] }: RunReport): Headline {

@@ -27,13 +27,16 @@ function throughputFinding({ load, toMs: heldUntilMs = 0 }: HeldLoad, report: Ru
   );
 }
 
-/** A threshold or failures may set another limit than the throughput does. A backlog and drops are the same limit. */
+/** A threshold, failures or wrong pages may set another limit than the throughput does. A backlog and drops are the same limit. */
 function otherLimitText(
   { ratePerSecond, requestsPerSecond, users, limit }: HeldLoad,
   { code }: Finding,
   ofLoad: string,
 ): string | null {
-  const isOther = limit?.cause === 'threshold' || (limit?.cause === 'failures' && code !== 'target_capped');
+  const isOther =
+    limit?.cause === 'threshold' ||
+    limit?.cause === 'responses' ||
+    (limit?.cause === 'failures' && code !== 'target_capped');
   if (!isOther || ratePerSecond === null) return null;
   const amount = users === undefined ? ratesText(ratePerSecond, requestsPerSecond) : formatCounted(users, 'user');
   return `above ${amount}${ofLoad}, ${limit.text}`;

@@ -7,11 +7,13 @@ import { baselineValue } from './baseline.ts';
 import { splitByPlan, splitByRegion } from './each.ts';
 import type { JudgedPlan } from './sample.ts';
 
-// Applying a baseline replaces thresholds in the text of a plan. Two tags keep what the text then no longer says,
+// Applying a baseline replaces thresholds in the text of a plan. Tags keep what the nodes must know of it,
 // because nodes of every release accept tags.
 
 /** Names the run of the baseline. */
 export const baselineTag = 'tutti.baseline=';
+/** Holds the responses of the baseline (judge/responses/baseline-bins.ts). */
+export const responsesTag = 'tutti.responses=';
 /** Holds an `Origin` as JSON. */
 const originTag = 'tutti.thresholds=';
 
@@ -81,7 +83,7 @@ function originOf(plan: TaggedPlan): Origin | null {
 export function withBaselineOf(running: Plan, plan: Plan): Plan {
   const origin = originOf(running);
   if (origin?.written !== (originOf(plan)?.written ?? hashOfAll(plan))) return plan;
-  const isAdded = (tag: string): boolean => tag.startsWith(baselineTag) || tag.startsWith(originTag);
+  const isAdded = (tag: string): boolean => [baselineTag, responsesTag, originTag].some((key) => tag.startsWith(key));
   const tags = [...plan.metadata.tags.filter((tag) => !isAdded(tag)), ...running.metadata.tags.filter(isAdded)];
   const used = ({ variables = [] }: Plan): string =>
     JSON.stringify(

@@ -10,6 +10,7 @@ import {
 import { coarsen, mergeHistograms } from '../histogram/log-histogram.ts';
 import { joinStalls, stallIn, type Waits } from './stalls.ts';
 import { gauges, timelineCounters, type TimelineCounter } from '../kinds/kinds.ts';
+import { mergeBins, type StoredBins } from '../response-bins.ts';
 import { sumOfMetrics } from '../metrics/series.ts';
 import type { MeasuredScenario } from '../../plan/metrics.ts';
 import type { Period } from '../../result/schema/report.ts';
@@ -39,6 +40,8 @@ export interface Span extends Waits, HasMetrics, Readonly<KindCounts> {
   /** An estimate of what the generators themselves added to the sum of the response times. Omitted if it is small. */
   readonly ownDelayUs?: number;
   readonly only?: NonNullable<Period['only']>;
+  /** Only in the series of a step, or in that of the run if the plan has a single step. */
+  readonly bins?: StoredBins;
   /** Only in the series of the whole run. */
   readonly iterations?: SpanIterations;
 }
@@ -96,7 +99,11 @@ export function withSecond(timeline: Timeline, measured: MeasuredSecond): Timeli
   const ownDelayOf = ownDelays(measurements, measured.usages ?? []);
   const plain = measurements.scenarios.map(({ steps }) => steps.map((step) => spanOf(step, second, ownDelayOf(step))));
   const ofSteps = measurements.scenarios.flatMap(({ steps }, at) =>
-    steps.map((step, row): Span => ({ ...plain[at]![row]!, ...metricSpansOf(metricsOf(step), false) })),
+    steps.map((step, row): Span => ({
+      ...plain[at]![row]!,
+      ...metricSpansOf(metricsOf(step), false),
+      ...binsIn([step.responseBins]),
+    })),
   );
   const isMixed = mixedClasses(scenarios.flatMap(({ steps = [] }) => steps)).length > 0;
   const classified = isMixed
@@ -106,7 +113,8 @@ export function withSecond(timeline: Timeline, measured: MeasuredSecond): Timeli
     spans.filter((_, row) => !isResources(scenarios[at]?.steps?.[row] ?? {})),
   );
   const whole = mergeSpans(byScenario.filter((_, at) => scenarios[at]?.measured !== false).flat());
-  const ofRun = { ...whole, iterations, ...metricSpansOf(sumOfMetrics(measurements, scenarios), true) };
+  const ofOnlyStep = binsIn(ofSteps.length === 1 ? [ofSteps[0]!.bins] : []);
+  const ofRun = { ...whole, ...ofOnlyStep, iterations, ...metricSpansOf(sumOfMetrics(measurements, scenarios), true) };
   const seconds = Math.max(second + 1, timeline.run.at(-1)?.to ?? 0);
   const regions = timeline.regions.some((each) => each.region === region)
     ? timeline.regions
@@ -213,7 +221,13 @@ export function mergeSpans(spans: readonly Span[]): Span {
     }),
     ...sumOfClasses(spans),
     ...mergeMetrics(spans),
+    ...binsIn(spans.map(({ bins }) => bins)),
   };
+}
+
+function binsIn(lists: readonly (StoredBins | null | undefined)[]): Pick<Span, 'bins'> {
+  const filled = lists.filter((bins): bins is StoredBins => Boolean(bins?.length));
+  return filled.length === 0 ? {} : { bins: mergeBins(filled) };
 }
 
 function spanOf(step: StepMeasurements, second: number, ownDelayUs: number): Span {

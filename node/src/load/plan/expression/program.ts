@@ -5,7 +5,8 @@ import type { Run, Scope } from './frame.ts';
 import { current, loadFaker } from './functions.ts';
 import { asBool, attempt, compileLoop } from './logic.ts';
 import { asText, asTyped, elementsOf, listOf, Spelled, spelledFunctionOf, withSpelling } from './spelled.ts';
-import { bodyFields, fieldReader, type Subject } from './subject.ts';
+import { bodyFields } from '../template/expression-text.ts';
+import { fieldReader, type Subject } from './subject.ts';
 import { environment, loopVariableOf, referenceOf, testOf, usesOf, variableOf, type Reference } from './parse-tree.ts';
 import {
   Boxed,

@@ -10,6 +10,7 @@ export interface Subject {
   readonly json: { readonly exactValue: unknown } | null;
   readonly response?: {
     readonly status: number;
+    readonly bodyBytes?: number;
     readonly bodyProblem?: string | null;
     headers(name: string): readonly string[];
   };
@@ -31,6 +32,7 @@ export const fieldTypes: Readonly<Record<Binding, Readonly<Record<string, string
     status: 'int',
     headers: 'map<string, string>',
     body: 'string',
+    bodyBytes: 'int',
     json: 'dyn',
     timeMs: 'double',
     path: 'string',
@@ -41,13 +43,16 @@ export const fieldTypes: Readonly<Record<Binding, Readonly<Record<string, string
   message: { text: 'string', json: 'dyn', bytes: 'bytes' },
 };
 
-export const bodyFields: readonly string[] = ['body', 'data', 'text', 'json', 'bytes'];
-
 /** Returns a function that reads a field other than the headers. */
 export function fieldReader(field: string): (subject: Subject) => unknown {
   switch (field) {
     case 'status':
       return ({ response }) => BigInt(response!.status);
+    case 'bodyBytes':
+      return ({ response }) => {
+        if (response!.bodyBytes === undefined) throw new ExpressionFailure('only a plain HTTP response has bodyBytes');
+        return BigInt(response!.bodyBytes);
+      };
     case 'timeMs':
       return ({ responseMs }) => (responseMs === undefined ? undefined : double(responseMs));
     case 'cookies':

@@ -103,6 +103,9 @@ const fieldsOf = (subject: string): ((condition: string) => readonly string[]) =
     [...condition.matchAll(fields)].flatMap(([, field, key]) => field ?? key?.replace(/^\w*["']+|["']+$/g, '') ?? []);
 };
 
+/** The fields of a response, an event or a message that have its content. */
+export const bodyFields: readonly string[] = ['body', 'data', 'text', 'json', 'bytes'];
+
 /** Lists the fields of `response` that a condition reads, such as `status`. */
 export const responseFieldsIn = fieldsOf('response');
 /** Lists the fields of `message` that a condition reads, such as `json`. */

@@ -11,7 +11,10 @@ export const keptRunShape = object({
   /** The name of the plan, or else its target, followed by any profile in brackets. */
   plan: text,
   ...each(text.nullable(), 'load', 'target'),
-  /** Equal for runs of the same plan, profile, target and load. Null if the run did not send its whole load as planned. */
+  /**
+   * Equal for runs of the same plan, profile, target and load. Null if the run did not send its whole load as planned, or
+   * may have got the wrong pages.
+   */
   series: text.nullable(),
   headline: z.object({ outcome: text, reason: text, tone: z.enum(['good', 'warning', 'bad', 'neutral']) }),
   ...each(amount, 'durationMs', 'requestsPerSecond'),

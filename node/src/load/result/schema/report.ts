@@ -4,9 +4,13 @@ export type { Bins, Percentiles, Rank } from './values.ts';
 export type * from './metric-shapes.ts';
 export type * from './node-shapes.ts';
 export type * from './request-shapes.ts';
+export type * from './response-shapes.ts';
 export type * from './result-shape.ts';
 export type * from './timeline-shapes.ts';
 export type * from './verdict-shapes.ts';
 
 /** Returns the shortest response time in a bin of `Bins`. The previous bin ends there. */
 export const binStartMs = (bin: number): number => 2 ** (bin / 4) / 1_000;
+
+/** The `address` of a `ResponseBin` that stands for all addresses to which redirects have led too seldom to be named. */
+export const otherAddresses = '*';

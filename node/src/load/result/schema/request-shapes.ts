@@ -20,6 +20,7 @@ import {
   type TypeOf,
 } from './values.ts';
 import { metric, metricPeriod } from './metric-shapes.ts';
+import { stepResponses } from './response-shapes.ts';
 import { sentFigures } from './sent-shapes.ts';
 
 // The parts of a result that describe requests: by period, by step, by scenario and by region.
@@ -236,6 +237,8 @@ const step = object({
   examples: optional(list(example)),
   /** The three slowest requests, slowest first. Omitted if there are none, and within a region. */
   slowest: optional(list(example)),
+  /** Only for plain HTTP requests, once the run has ended. Omitted within a region, and up to 0.8.0. */
+  responses: optional(stepResponses),
   /** The metrics that the step recorded. Omitted if there are none, as it is for a scenario and a region. */
   metrics: optional(list(metric)),
   /** The step over time. Omitted within a region, and if this is the only step: use the timeline of the run then. */

@@ -5,6 +5,7 @@ import { metric } from './metric-shapes.ts';
 import { connections, iterations, node, withoutMajority } from './node-shapes.ts';
 import { episode, event, loadPeriod, outage, runPeriod, slowdown, stage, stall } from './timeline-shapes.ts';
 import { finding, held, threshold, verdict } from './verdict-shapes.ts';
+import { responseChange } from './response-shapes.ts';
 import { dataUse } from './sent-shapes.ts';
 
 const run = object({
@@ -182,6 +183,8 @@ export const resultShape = object({
   events: optional(list(event)),
   /** The gravest troubles of the target, in the order in which they began. Omitted if there are none. */
   episodes: optional(list(episode)),
+  /** The steps whose responses became something else, in the order of the plan. Omitted if there are none. */
+  responseChanges: optional(list(responseChange)),
   /** In chronological order. Omitted if there are none. */
   stalls: optional(list(stall)),
   /** In chronological order. Omitted if there are none, and before version 4 of the rules. */

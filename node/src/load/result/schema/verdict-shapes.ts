@@ -97,7 +97,7 @@ export const threshold = object({
 export type ThresholdReport = TypeOf<typeof threshold>;
 
 const overload = object({
-  cause: openEnum<'failures' | 'growth' | 'drops' | 'threshold'>(),
+  cause: openEnum<'failures' | 'growth' | 'drops' | 'threshold' | 'responses'>(),
   /** A clause such as "requests piled up". */
   text,
 });

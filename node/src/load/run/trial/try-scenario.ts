@@ -12,6 +12,7 @@ import { describeAssertion } from '../../plan/describe-assertion.ts';
 import type { ErrorCategory, Status, StepMeasurements } from '../../measure/measurements.ts';
 import { allPhasesOf, createMeasurements } from '../../measure/merge.ts';
 import { phases, type Phase } from '../../measure/phases.ts';
+import type { StoredBins } from '../../measure/response-bins.ts';
 import { maskFailure } from '../../secrets/mask-assertion.ts';
 import { RunSecrets } from '../../secrets/run-secrets.ts';
 import { noMask } from '../../secrets/traffic-mask.ts';
@@ -37,6 +38,8 @@ export interface TriedStep {
   readonly ms?: number;
   /** The milliseconds of each phase that the step had, added up over its redirects. Absent if it has no times. */
   readonly phases?: Readonly<Partial<Record<Phase, number>>>;
+  /** Where a plain request that succeeded has ended, and the size of its response. */
+  readonly bins?: StoredBins;
   readonly extracted: ExtractedValue[];
   /** Its metrics and the server's timings. Absent if it has none. */
   readonly recorded?: readonly RecordedValue[];
@@ -160,9 +163,13 @@ function recordedIn(step: StepMeasurements, { metrics = [] }: Plan): Pick<TriedS
   return recorded.length === 0 ? {} : { recorded };
 }
 
-function answerOf({ statuses, serviceUs }: StepMeasurements): Pick<TriedStep, 'status' | 'ms'> {
+function answerOf({ statuses, serviceUs, responseBins }: StepMeasurements): Pick<TriedStep, 'status' | 'ms' | 'bins'> {
   const [status] = statuses.keys();
-  return { ...(status !== undefined && { status }), ...(serviceUs.count > 0 && { ms: serviceUs.sum / 1_000 }) };
+  return {
+    ...(status !== undefined && { status }),
+    ...(serviceUs.count > 0 && { ms: serviceUs.sum / 1_000 }),
+    ...(responseBins && { bins: responseBins }),
+  };
 }
 
 function phasesOf(step: StepMeasurements): Pick<TriedStep, 'phases'> {

@@ -10,6 +10,7 @@ import type { Response, ResponseCopy } from '../../response.ts';
 import type { ReceivedCookies } from '../../http/cookie-jar.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { cookieIn, type RequestChain } from '../../scenario/response/response-view.ts';
+import type { BinRecorder } from './bin-recorder.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import { owesFirstEvent } from '../stream/first-events.ts';
 import { correctsAddress, followRedirect, maxRedirects, redirectStatuses } from '../../http/redirect.ts';
@@ -50,6 +51,8 @@ export interface CallOptions {
   /** Whether a request is sent again without `Expect: 100-continue` if the target refuses that header. */
   readonly resendsAfter417?: boolean;
   readonly picker: ExamplePicker | null;
+  /** Only plain requests have one. */
+  readonly bins?: BinRecorder | undefined;
   /** The origin of `baseUrl`, the only one that gets the credentials of `auth`. */
   readonly baseOrigin: string;
   /** Whether the plan has `httpVersion`. Other plans do not count the versions of their responses. */
@@ -64,6 +67,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
   readonly #exchange = new Exchange(this);
   /** The latest request, without the cookies of the user and the credentials of `auth`. */
   #request!: HttpRequest;
+  #firstRequest!: HttpRequest;
   #options!: CallOptions;
   #reader: ResponseReader | null = null;
   /** The redirects that were followed, and the service time of the requests before the latest. */
@@ -109,6 +113,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     this.#exchange.timeoutMs = options.timeoutMs;
     this.#exchange.bodyReader = reader?.onData === undefined ? null : (reader as BodyReader);
     this.#options = options;
+    this.#firstRequest = request;
     this.#reader = reader;
     this.#redirects = 0;
     this.#earlierMs = 0;
@@ -232,6 +237,8 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     const { context } = this;
     const failure = known ?? context.judge(response, nowMs - context.plannedMs, this, nowMs);
     this.recordResponse(response, failure, nowMs);
+    if (failure === null)
+      this.#options.bins?.record(context, response, this.#firstRequest, this.#request, this.phases.connectedMs * 1000);
     if (this.#options.countsVersions) countExtra(context.measured, 'httpVersions', 1, this.#exchange.httpVersion);
     this.#end(failure, reason, nowMs);
   }

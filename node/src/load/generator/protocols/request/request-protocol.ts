@@ -2,11 +2,13 @@ import type { Plan } from '../../../plan/plan.ts';
 import { reusableBytes } from '../../http/body/kept-body.ts';
 import type { HttpClient } from '../../http/client.ts';
 import { HeaderSelection } from '../../http/header-selection.ts';
+import type { ParseOptions } from '../../http/request.ts';
 import { keptBodyBytes } from '../../response.ts';
 import type { Extractor } from '../../scenario/response/extractor.ts';
 import type { Protocol, QueueResources, StartStep, StepNeeds, StepContext } from '../../scenario/step-protocol.ts';
 import type { ResponseChecker } from '../../scenario/response/response-checker.ts';
 import { compileStream, streamHeaders, type StreamTranscript } from '../stream/stream-reader.ts';
+import { binHeaders, BinRecorder } from './bin-recorder.ts';
 import { Call, type ResponseReader } from './call.ts';
 import type { ExampleSource } from './example-picker.ts';
 import { redirectStatuses } from '../../http/redirect.ts';
@@ -60,7 +62,7 @@ export class RequestProtocol implements Protocol {
     const client = this.#client;
     const keptBytes = needs.body ? keptBodyBytes : this.#showsBodies ? reusableBytes : 0;
     const readerFor = ownReader ?? compileStream(step, keptBytes, this.#transcript);
-    const parseOptions = {
+    const keeping = (...headers: readonly string[]): ParseOptions => ({
       isHead: step.method === 'HEAD',
       keepBody: needs.body,
       keepErrorBody: this.#showsBodies,
@@ -68,16 +70,18 @@ export class RequestProtocol implements Protocol {
         'set-cookie',
         'location',
         ...needs.headers,
-        ...(readerFor === null ? [] : streamHeaders),
+        ...(readerFor === null ? headers : streamHeaders),
       ]),
-    };
+    });
+    const parseOptions = { ...keeping(...binHeaders.always), afterRedirect: keeping(...binHeaders.afterRedirect) };
     const template = new RequestTemplate(this.#plan, step, parseOptions, (url, dynamic) => client.origin(url, dynamic));
     const isLogged = step.assertions.some((each) => 'logged' in each);
     const isAboutRedirect =
       isLogged || extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
     const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
     const resendsAfter417 = !checker.expects(417);
-    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects, resendsAfter417 });
+    const bins = readerFor === null ? new BinRecorder(!isAboutRedirect) : undefined;
+    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects, resendsAfter417, bins });
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random, context.recorder);
       if (request === null) context.end('template_error', template.whyNot(context.variables), nowMs);

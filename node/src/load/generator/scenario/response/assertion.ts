@@ -123,19 +123,20 @@ function compileCheck(assertion: Assertion, binding: Binding): Check {
   }
 }
 
-/** Describes the path and the cookie names if the condition reads those `fields`, and otherwise its result. */
+/** Describes the path, the size and the cookie names if the condition reads those `fields`, and otherwise its result. */
 function describeCondition(value: boolean, fields: readonly string[], view: ResponseView, shorten: Shorten): string {
   const facts: string[] = [];
   // Java servers put the value of the session cookie into the path, as in /home;jsessionid=1A2B.
   if (fields.includes('path') || fields.includes('url'))
     facts.push(`the path ${shorten(view.path.replace(/(;[^;/=]*=)[^;/]*/g, '$1***'))}`);
+  if (fields.includes('bodyBytes')) facts.push(`a body of ${view.response.bodyBytes} bytes`);
   if (fields.includes('cookies')) {
     const names = [...view.cookies.keys()];
     const noun = names.length === 1 ? 'cookie' : 'cookies';
     facts.push(names.length === 0 ? 'no new cookie' : `the new ${noun} ${shorten(names.join(', '))}`);
   }
   if (facts.length === 0) return String(value);
-  const isComplete = fields.every((field) => ['path', 'url', 'cookies'].includes(field));
+  const isComplete = fields.every((field) => ['path', 'url', 'bodyBytes', 'cookies'].includes(field));
   return `${isComplete ? '' : `${value}, with `}${facts.join(' and ')}`;
 }
 

@@ -1,0 +1,121 @@
+import { getOrAdd } from '../../lib/collections.ts';
+import { timeOf } from '../judge/course/division.ts';
+import { mapSteps } from '../judge/figures/steps.ts';
+import { baselineBinsOf } from '../judge/responses/baseline-bins.ts';
+import { byAddress, readBins } from '../judge/responses/bins.ts';
+import { changesOf, type ObservedStep } from '../judge/responses/changes.ts';
+import { stepsAtOnePage } from '../judge/responses/one-page.ts';
+import { writtenStepsOf } from '../judge/responses/written-step.ts';
+import { sumOfBins } from '../measure/response-bins.ts';
+import { distinctCount, sentCount } from '../measure/sent.ts';
+import type { Series } from '../measure/timeline/timeline.ts';
+import { isMeasured } from '../plan/metrics.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { ResponseChange, RunReport, StepResponses } from '../result/schema/report.ts';
+import { loadOf, type ReportInput, type RunResponses } from './report-input.ts';
+import { summaryOf } from './report-summary.ts';
+
+interface PlacedStep extends ObservedStep {
+  readonly names: Pick<ResponseChange, 'scenario' | 'step'>;
+  /** Its position among the steps of all scenarios. */
+  readonly position: number;
+}
+
+/** A step that has ended at many addresses lists only the most frequent. */
+const maxAddresses = 8;
+
+const written = new WeakMap<Plan['scenarios'][number], ReturnType<typeof writtenStepsOf>>();
+
+/** Examines the responses before the second `until`. Yields how many periods it has read, whenever it could be paused. */
+export function* examineResponses(input: ReportInput, until: number): Generator<number, RunResponses> {
+  const plan = input.observedPlan;
+  if (plan === undefined) return { steps: [], changes: [] };
+  const steps: StepResponses[] = [];
+  const changes: RunResponses['changes'][number][] = [];
+  const journeys: (readonly PlacedStep[])[] = [];
+  let first = 0;
+  for (const [at, scenario] of plan.scenarios.entries()) {
+    const journey: PlacedStep[] = [];
+    for (const row of isMeasured(scenario) ? scenario.steps.keys() : []) {
+      const step = observe(input, plan, { at, row, position: first + row }, until);
+      if (step === null) continue;
+      const { bins, checked, isSubmission, names, position } = step;
+      steps[position] = { bins, ...(checked && { checked }), ...(isSubmission && { isSubmission }) };
+      changes.push(...changesOf(step).map((change) => ({ ...names, ...change, position })));
+      if (step.isOfIteration) journey.push(step);
+      yield step.periods.length * bins.length;
+    }
+    journeys.push(journey);
+    first += scenario.steps.length;
+  }
+  // Scenarios of one step each are a journey through a site too.
+  const singles = journeys.filter(({ length }) => length === 1).flat();
+  for (const [step, difference] of [...journeys, singles].flatMap((each) => [...stepsAtOnePage(each)])) {
+    const { names, position, periods } = step;
+    const isThere = ({ address }: { readonly address?: string }): boolean => address === difference.address;
+    if (changes.some((change) => change.position === position && isThere(change))) continue;
+    changes.push({ ...names, ...difference, ...timeOf(periods.filter(({ bins }) => bins.some(isThere))), position });
+  }
+  return { steps, changes: changes.sort((one, other) => one.position - other.position) };
+}
+
+/** Like `examineResponses`, without pauses. */
+export function responsesOf(input: ReportInput, until: number): RunResponses {
+  const work = examineResponses(input, until);
+  for (;;) {
+    const piece = work.next();
+    if (piece.done === true) return piece.value;
+  }
+}
+
+/** Returns null if the step has no recorded responses. */
+function observe(
+  input: ReportInput,
+  plan: Plan,
+  { at, row, position }: Readonly<Record<'at' | 'row' | 'position', number>>,
+  until: number,
+): PlacedStep | null {
+  const { timeline, hiddenSteps = timeline.steps, nodes } = input;
+  const scenario = plan.scenarios[at]!;
+  const step = getOrAdd(written, scenario, () => writtenStepsOf(scenario))[row];
+  const spans = (hiddenSteps[position] ?? timeline.run).filter(({ from, bins }) => bins && from < until);
+  if (!step || spans.length === 0) return null;
+  const { sent } = summaryOf(input).whole.scenarios[at]!.steps[row]!;
+  const roundTripsUs = nodes.flatMap(({ usage }) => usage?.total.roundTripUs ?? []);
+  return {
+    ...step,
+    names: { scenario: scenario.name, step: scenario.steps[row]!.name },
+    position,
+    bins: sumOf(spans),
+    periods: spans.map(({ from, to, bins }) => ({ fromMs: from * 1_000, toMs: to * 1_000, bins: readBins(bins!) })),
+    isAlwaysSame: distinctCount(sent, 'requests') === 1 && sentCount(sent, 'uncompared') === 0,
+    users: mostUsersOf(input, at),
+    baseline: baselineBinsOf(plan).get(scenario.steps[row]!),
+    roundTripMs: roundTripsUs.length === 0 ? 0 : Math.min(...roundTripsUs) / 1_000,
+  };
+}
+
+function sumOf(spans: Series): StepResponses['bins'] {
+  const all = sumOfBins(spans.map(({ bins }) => bins!));
+  const frequent = byAddress(readBins(all)).map(([first]) => first!.address);
+  if (frequent.length <= maxAddresses) return readBins(all);
+  return readBins(sumOfBins([all], (address) => frequent.indexOf(address) < maxAddresses));
+}
+
+function mostUsersOf(input: ReportInput, scenario: number): number {
+  const { users, schedule } = loadOf(input, scenario);
+  if (users === null) return 0;
+  const { loads, run } = input.timeline;
+  const series =
+    loads?.[schedule?.index ?? 0] ?? run.map((span) => ({ ...span, users: span.iterations?.inFlight ?? 0 }));
+  return Math.max(users, ...series.map((span) => span.users / (span.to - span.from)));
+}
+
+/** Adds the changes, and once the run has ended, the responses of each step. */
+export function withResponses(report: RunReport, { steps, changes }: RunResponses, isSettled: boolean): RunReport {
+  const scenarios = mapSteps(report.scenarios, (step, position) =>
+    isSettled && steps[position] ? { ...step, responses: steps[position] } : step,
+  );
+  const responseChanges = changes.map(({ position: _position, ...change }) => change);
+  return { ...report, scenarios, ...(changes.length > 0 && { responseChanges }) };
+}

@@ -1,0 +1,49 @@
+import { hidden } from '../../secrets/known-values.ts';
+import { type Bins, largestIn, smallestIn } from './bins.ts';
+
+// Writes the assertions that fail a suspect response, as YAML for a step's `assertions`.
+
+const expecting = (condition: string): string => `{ type: expression, expect: '${condition.replaceAll("'", "''")}' }`;
+
+/** A page may show an id or a date, so its size varies a little. */
+const margin = 1.25;
+
+/** Rounds to one digit, so that steps which got the same page get the same assertion. */
+function rounded(bytes: number, round: (value: number) => number): number {
+  const unit = 10 ** Math.floor(Math.log10(Math.max(1, bytes)));
+  return round(bytes / unit) * unit;
+}
+
+/** Returns an assertion that fails the sizes in `odd`, and passes those in `usual`. */
+export function sizeAssertion(odd: Bins, usual: Bins): string {
+  const [min, max] = [smallestIn(odd), largestIn(odd)];
+  const below = usual.filter(({ meanBytes }) => meanBytes < min);
+  const above = usual.filter(({ meanBytes }) => meanBytes >= min);
+  const [low, high] = [rounded(min / margin, Math.floor), rounded(max * margin, Math.ceil)];
+  const conditions = [
+    below.length > 0 && `response.bodyBytes < ${low > largestIn(below) ? low : min}`,
+    above.length > 0 && `response.bodyBytes > ${high < smallestIn(above) ? high : max}`,
+  ];
+  return expecting(conditions.filter(Boolean).join(' || '));
+}
+
+/** Returns the origin of an address, if it has one, and its path. */
+const partsOf = (address: string): readonly [string | undefined, string] => {
+  const [, origin, path = ''] = /^([^/]+\/\/[^/]*)?(.*)$/s.exec(address)!;
+  return [origin, path];
+};
+
+/** Returns whether no word is left of a path, so that it may stand for any page. */
+export const isWhollyMasked = (address: string): boolean => /^[^a-z]*\*[^a-z]*$/i.test(partsOf(address)[1]);
+
+/** Returns an assertion that demands a masked address, or that fails it. */
+export function addressAssertion(address: string, isWanted: boolean): string {
+  const not = isWanted ? '' : '!';
+  const [origin, path] = partsOf(address);
+  if (origin !== undefined && !origin.includes(hidden))
+    return expecting(`${not}response.url.startsWith("${origin}${path.split(hidden, 1)[0]!}")`);
+  if (!path.includes(hidden)) return expecting(`response.path ${isWanted ? '==' : '!='} "${path}"`);
+  if (isWhollyMasked(address)) return '{ type: bodyContains, text: WORDS OF THE RIGHT PAGE }';
+  const pattern = path.replaceAll('.', '[.]').replaceAll(hidden, '.*');
+  return expecting(`${not}response.path.matches("^${pattern}$")`);
+}

@@ -1,0 +1,205 @@
+import type { TimeSpan } from '../../result/rates.ts';
+import type { ResponseBin, ResponseChange, StepResponses } from '../../result/schema/report.ts';
+import { isMost, type Range, secondsIn, slices, timeOf } from '../course/division.ts';
+import { minResponses, minSeconds } from '../course/episode.ts';
+import { minBad, raisedRanges, type Share, sumOfShares, valueOf } from '../course/shares.ts';
+import { type Bins, countIn, largestIn, shareIn, smallestIn, typicalBytes, urlChangesIn } from './bins.ts';
+import {
+  type Difference,
+  differenceOf,
+  hasJumped,
+  isNewSince,
+  minShare,
+  samePageFactor,
+  shareOf,
+  sizeFactor,
+  type Suspect,
+  suspectsIn,
+  takeoverShare,
+  usualShare,
+} from './suspects.ts';
+import type { WrittenStep } from './written-step.ts';
+
+// Finds the times in which the responses of a step were something else (ADR 162).
+
+/** The successful responses of a step in one span of its timeline. */
+export interface BinPeriod extends TimeSpan {
+  readonly bins: Bins;
+}
+
+export interface ObservedStep extends WrittenStep, StepResponses {
+  /** The periods that have responses. `bins` is their sum. */
+  readonly periods: readonly BinPeriod[];
+  /** Whether all its requests were equal, including their cookies and credentials. */
+  readonly isAlwaysSame: boolean;
+  /** The most virtual users of its load. Zero for a rate. */
+  readonly users: number;
+  readonly baseline: Bins | undefined;
+  readonly roundTripMs: number;
+}
+
+export type StepChange = Omit<ResponseChange, 'scenario' | 'step'>;
+
+/** These limits bound the work and the result. */
+const maxChanges = 3;
+const maxTimes = 20;
+/** A change of size in a step whose requests vary needs this many requests, and this share of them. */
+const burst = { requests: 15, share: 0.05 };
+/** A list without items is shorter than this, and an error page longer. */
+const minPageBytes = 100;
+/** A page that each user gets once comes about as often as there are users. Some never reach it, and some move. */
+const oncePerUser = { min: 0.8, max: 1.25 };
+/** After a real change, one of the next few responses has about the usual size again. */
+const edge = { responses: minBad, sizeShare: 0.7 };
+
+/** Returns the changes of one step, at most `most` of them. */
+export function changesOf(step: ObservedStep, most = maxChanges): readonly StepChange[] {
+  for (const suspect of most > 0 ? suspectsIn(step) : []) {
+    const change = changeOf(suspect, step);
+    if (change === null) continue;
+    // Other responses must not be judged against those that were just found.
+    const rest = (bins: Bins): Bins => bins.filter((bin) => !suspect.has(bin));
+    const periods = step.periods
+      .map((period) => ({ ...period, bins: rest(period.bins) }))
+      .filter(({ bins }) => bins.length > 0);
+    return [change, ...changesOf({ ...step, bins: rest(step.bins), periods }, most - 1)];
+  }
+  return [];
+}
+
+function changeOf(suspect: Suspect, step: ObservedStep): StepChange | null {
+  const { bins, periods, baseline = [], roundTripMs } = step;
+  const isNew = isNewSince(baseline, suspect, bins) && differenceOf(suspect, bins, baseline, roundTripMs) !== null;
+  // Nearly all suspects end here, before the costly search of the timeline. Only an address may need its time first.
+  const overall = differenceOf(suspect, bins, bins, roundTripMs);
+  if (!isNew && overall === null && (suspect.code === 'response_size_changed' || bins.every(suspect.has))) return null;
+  const shares = periods.map((period) => shareOf(suspect, period.bins));
+  const presence = presenceIn(shares);
+  const during = (ranges: readonly Range[], reference: Bins): StepChange | null => {
+    const stretches = slices(periods, ranges);
+    const own = stretches.flat().flatMap((period) => period.bins);
+    const difference = differenceOf(suspect, own, reference, roundTripMs);
+    return difference && { ...difference, ...timesOf(stretches.map(timeOf)) };
+  };
+  if (isNew) {
+    const since = during(presence.everywhere, baseline);
+    if (since) return { ...since, isAgainstBaseline: true };
+  }
+  if (isOfFirstVisits(shares, step.users)) return null;
+  if (suspect.code === 'response_size_changed' && isGradual(suspect, step, presence.raised)) return null;
+  if (overall !== null && isOneOfTwoPages(suspect, step, overall)) return during(presence.everywhere, bins);
+  const change = presence.hasJumped ? during(presence.raised, bins) : null;
+  if (change === null || !isOddOneOut(change, step)) return null;
+  return change.code !== 'response_size_changed' || isMoreThanABurst(suspect, step, presence.raised) ? change : null;
+}
+
+/** When a suspect showed, as positions of a step's periods. */
+interface Presence {
+  /** The ranges in which it was clearly more frequent than in the rest. */
+  readonly raised: readonly Range[];
+  /** Whether it was far more frequent there. */
+  readonly hasJumped: boolean;
+  /** The ranges that leave out no more than a few strays. */
+  readonly everywhere: readonly Range[];
+}
+
+function presenceIn(shares: readonly Share[]): Presence {
+  const whole: Range = [shares.findIndex(({ bad }) => bad > 0), shares.findLastIndex(({ bad }) => bad > 0) + 1];
+  const all = sumOfShares(shares);
+  const within = (raised: readonly Range[]): Presence => {
+    const inside = sumOfShares(slices(shares, raised).flat());
+    const outside = { bad: all.bad - inside.bad, count: all.count - inside.count };
+    const everywhere = raised.length > 0 && valueOf(outside) < minShare ? raised : [whole];
+    return { raised, hasJumped: hasJumped(inside, outside), everywhere };
+  };
+  // A short run has too few responses for the search, but may still have had none of these for a long time.
+  const [searched, single] = [within(raisedRanges(shares)), within([whole])];
+  return !searched.hasJumped && single.hasJumped ? single : searched;
+}
+
+/**
+ * If requests vary, several in a row may well ask for small things, and some seconds may pass without any. Asking for one
+ * URL again is no further evidence.
+ */
+function isMoreThanABurst(
+  { has }: Suspect,
+  { isFixed, bins, periods }: ObservedStep,
+  raised: readonly Range[],
+): boolean {
+  const isLasting = (stretch: readonly BinPeriod[]): boolean => {
+    const all = stretch.flatMap((period) => period.bins);
+    const requests = urlChangesIn(bins) > 0 ? urlChangesIn(all.filter(has)) : countIn(all.filter(has));
+    const share = shareIn(all, has);
+    const isMissedOutside = share >= usualShare || requests * (countIn(bins) / countIn(all) - 1) >= minResponses;
+    return secondsIn(stretch) >= minSeconds && requests >= burst.requests && share >= burst.share && isMissedOutside;
+  };
+  return isFixed || slices(periods, raised).some(isLasting);
+}
+
+function timesOf(times: readonly TimeSpan[]): Pick<StepChange, 'fromMs' | 'toMs' | 'times'> {
+  const listed = times.length > maxTimes ? [...times.slice(0, maxTimes - 1), timeOf(times.slice(maxTimes - 1))] : times;
+  return { ...timeOf(times), ...(times.length > 1 && { times: listed }) };
+}
+
+/**
+ * What a step gets at first is usually what its author has seen, so the later responses are the odd ones. The
+ * exceptions must take over: a far smaller page, or a redirect away from a page that the step otherwise gets directly.
+ */
+function isOddOneOut(change: StepChange, { periods, isSubmission }: ObservedStep): boolean {
+  const secondsBefore = secondsIn(periods.filter(({ toMs }) => toMs <= change.fromMs));
+  if (secondsBefore >= minSeconds) return true;
+  if (change.share < takeoverShare) return false;
+  if (change.code === 'response_size_changed') return change.bytes < change.usualBytes!;
+  return secondsBefore > 0 || (change.usualAddress === undefined && !isSubmission);
+}
+
+/** A user's first visit often differs from the later ones: it leads to a sign-in page, or gets a full list. */
+function isOfFirstVisits(shares: readonly Share[], users: number): boolean {
+  const { bad, count } = sumOfShares(shares);
+  const isOnceEach = (responses: number): boolean => responses <= oncePerUser.max * users;
+  const others = count - bad;
+  return (shares[0]!.bad > 0 && isOnceEach(bad)) || (isOnceEach(others) && others >= oncePerUser.min * users);
+}
+
+const isGradual = (suspect: Suspect, step: ObservedStep, raised: readonly Range[]): boolean =>
+  raised.length > 0 && !isMost(raised.filter((range) => isSharp(suspect, step, range)).length, raised.length);
+
+/**
+ * Returns whether the size jumps at both ends of a range. A cart that fills passes through all sizes, and after an
+ * empty cart comes a small one.
+ */
+function isSharp({ has }: Suspect, { bins, periods }: ObservedStep, [from, to]: Range): boolean {
+  const usualFrom = (first: number, direction: 1 | -1): Bins => {
+    let found: Bins = [];
+    for (let at = first; at in periods && countIn(found) < edge.responses; at += direction)
+      found = [...found, ...periods[at]!.bins.filter((bin) => !has(bin))];
+    return found;
+  };
+  const [before, after] = [usualFrom(from - 1, -1), usualFrom(to, 1)];
+  const edges = [before, after].filter(({ length }) => length > 0);
+  const [oddBytes, usualBytes] = [typicalBytes(bins.filter(has)), typicalBytes(bins.filter((bin) => !has(bin)))];
+  if (oddBytes > usualBytes) return edges.every((each) => sizeFactor * smallestIn(each) <= oddBytes);
+  const growsLater = countIn(after) >= edge.responses && largestIn(after) < edge.sizeShare * usualBytes;
+  // One wrong page may follow a much smaller one.
+  const isFar = (each: Bins): boolean => Math.max(largestIn(each) / oddBytes, oddBytes / largestIn(each)) >= sizeFactor;
+  return !growsLater && edges.every(isFar);
+}
+
+/**
+ * Returns whether one request gets two pages of very different sizes, as from a pool of servers of which one is in
+ * maintenance. If the requests vary, the small page may be a search without results, and nothing can tell.
+ */
+function isOneOfTwoPages(
+  { has }: Suspect,
+  step: ObservedStep,
+  { code, share, bytes, usualBytes }: Difference,
+): boolean {
+  if (code !== 'response_size_changed' || !step.isFixed || share < minShare || bytes > usualBytes!) return false;
+  const others = step.bins.filter((bin) => !has(bin));
+  if (others.some(({ meanBytes }) => bytes < meanBytes && meanBytes < sizeFactor * bytes)) return false;
+  const hasUsualSize = ({ minBytes, maxBytes }: ResponseBin): boolean =>
+    Math.max(maxBytes / usualBytes!, usualBytes! / minBytes) <= samePageFactor;
+  // Different users may have empty lists.
+  const isNoList = step.isAlwaysSame || bytes === 0 || bytes >= minPageBytes;
+  return isNoList && shareIn(others, hasUsualSize) >= usualShare;
+}

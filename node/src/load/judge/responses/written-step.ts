@@ -1,0 +1,61 @@
+import { iterationFlowOf, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
+import type { Assertion, FlowNode, Scenario } from '../../plan/plan.ts';
+import { bodyFields, responseFieldsIn } from '../../plan/template/expression-text.ts';
+import { placeholdersOf } from '../../plan/template/template.ts';
+import { sentTemplates } from '../../plan/template/used-variables.ts';
+import type { StepResponses } from '../../result/schema/report.ts';
+import { maskPath } from '../../secrets/mask-path.ts';
+
+/** What the plan says about the responses that a step may get. */
+export interface WrittenStep extends Omit<StepResponses, 'bins'> {
+  /** The masked path that it asks for, without an origin. Null if the path has variables. */
+  readonly path: string | null;
+  /** Whether its URL and its body have no variables. */
+  readonly isFixed: boolean;
+  /** False for a step of `onStart` or `onStop`. */
+  readonly isOfIteration: boolean;
+}
+
+/** Describes each step of a scenario. A step that is no plain HTTP request gets null. */
+export function writtenStepsOf(scenario: Scenario): readonly (WrittenStep | null)[] {
+  // A step that is repeated until something is ready expects several kinds of response, and the plan tells them apart.
+  const polls = nodesOf(wholeFlowOf(scenario)).flatMap((node) =>
+    node.type === 'repeat' && node.until !== null ? rowsIn(node.steps) : [],
+  );
+  const ofIteration = rowsIn(iterationFlowOf(scenario));
+  return scenario.steps.map((step, row) => {
+    if (step.kind !== 'request' || step.stream !== undefined) return null;
+    const checks = step.assertions.flatMap(checksOf);
+    const checked = polls.includes(row) || checks.includes('body') ? 'body' : checks[0];
+    const path = step.path.split('?', 1)[0]!.replace(/^(?:https?:\/\/[^/]*)?\/*/i, '/');
+    return {
+      ...(checked && { checked }),
+      ...(step.method !== 'GET' && step.method !== 'HEAD' && { isSubmission: true }),
+      path: path.includes('${') ? null : maskPath(path),
+      isFixed: step.bodyBytes === null && sentTemplates({ ...step, headers: [] }).flatMap(placeholdersOf).length === 0,
+      isOfIteration: ofIteration.includes(row),
+    };
+  });
+}
+
+const rowsIn = (flow: readonly FlowNode[]): readonly number[] =>
+  nodesOf(flow).flatMap((node) => ('step' in node ? node.step : []));
+
+function checksOf(assertion: Assertion): readonly NonNullable<StepResponses['checked']>[] {
+  switch (assertion.type) {
+    case 'statusCode':
+    case 'responseTime':
+    case 'headerExists':
+      return [];
+    case 'bodyContains':
+    case 'bodyMatches':
+    case 'jsonPath':
+    case 'xpath':
+      return ['body'];
+    case 'expression':
+      return responseFieldsIn(assertion.expect).flatMap((field) => {
+        if (field === 'bodyBytes' || bodyFields.includes(field)) return 'body';
+        return field === 'path' || field === 'url' ? 'address' : [];
+      });
+  }
+}

@@ -1,0 +1,30 @@
+import { clockTime, formatBytes, formatMs, formatShare } from '../../lib/text/format-number.ts';
+import { withoutRepeat } from '../../load/judge/figures/names.ts';
+import { addressWords } from '../../load/judge/responses/names.ts';
+import type { ResponseChange, RunReport } from '../../load/result/schema/report.ts';
+import { figure, type Table, tableOf, text } from './table.ts';
+
+function responseText({ code }: ResponseChange, bytes: number, ms: number, address: string | undefined): string {
+  const figures = `${formatBytes(bytes)} in ${formatMs(ms)}`;
+  return code === 'response_size_changed' ? figures : `${addressWords(address)}, ${figures}`;
+}
+
+function usualText(change: ResponseChange): string {
+  const { usualBytes, usualTimeMs = 0, usualAddress, isAgainstBaseline } = change;
+  if (usualBytes === undefined) return '';
+  return responseText(change, usualBytes, usualTimeMs, usualAddress) + (isAgainstBaseline ? ' (baseline)' : '');
+}
+
+/** Lists each step whose responses became something else, with the assertion that would fail them. */
+export function responseChangeTable({ responseChanges = [], scenarios }: RunReport): Table {
+  return tableOf('Changed responses', responseChanges, [
+    text('Step', ({ scenario, step }) => (scenarios.length > 1 ? withoutRepeat(`${scenario} / ${step}`) : step)),
+    figure('From', ({ fromMs }) => clockTime(fromMs)),
+    figure('To', ({ toMs }) => clockTime(toMs)),
+    figure('Share', ({ share }) => formatShare(share, 1)),
+    text('Response', (change) => responseText(change, change.bytes, change.timeMs, change.address)),
+    text('Usually', usualText),
+    // A terminal would cut it off, and the sentences under the headline have it whole.
+    text('Assertion', ({ assertion }) => assertion, { minWidth: Infinity }),
+  ]);
+}

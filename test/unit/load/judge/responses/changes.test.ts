@@ -1,0 +1,274 @@
+import { describe, expect, it } from 'vitest';
+import { exitCodeOf } from '../../../../../node/src/load/judge/exit-code.ts';
+import { courseTexts, headlineOf } from '../../../../../node/src/load/judge/findings/headline.ts';
+import { resultShape } from '../../../../../node/src/load/result/schema/result-shape.ts';
+import {
+  type Answer,
+  type Answers,
+  apology,
+  get,
+  page,
+  planText,
+  post,
+  redirect,
+  reportOf,
+  runText,
+  signInPage,
+  type Step,
+  withPrinted,
+} from './a-site.ts';
+
+const from =
+  (ms: number, wrong: Answer, right = page): Answers =>
+  ({ atMs }) =>
+    atMs >= ms ? wrong : right;
+/** Sends every request from `ms` on to a sign-in page. */
+const signedOut =
+  (ms: number, location: () => string, right: Answers = () => page): Answers =>
+  (request) =>
+    /login|authorize/.test(request.path) ? signInPage : request.atMs >= ms ? redirect(location()) : right(request);
+const token = (): string => `9f${Math.random().toString(36).slice(2).padEnd(12, '7')}`;
+const users = (count: number): object => ({ load: { model: 'concurrent', users: count } });
+const thinking = (step: Step): object => ({ ...step, thinkTime: '1s' });
+const cookieOf = (text: string, name: string): string | undefined => new RegExp(`${name}=(\\w+)`).exec(text)?.[1];
+
+describe('responses that become something else', () => {
+  const byId = get('/item/${iteration}');
+  const ofNumber = (path: string): number => Number(/\d+/.exec(path)![0]);
+  const search: Answers = ({ path }) => (ofNumber(path) % 4 === 0 ? { bytes: 2, ms: 30 } : page);
+  const cases: Record<string, readonly [Answers, readonly Step[], RegExp]> = {
+    'an apology': [
+      from(8_000, apology),
+      [get('/')],
+      /^from 0:08, .* of step "\/" were far smaller and quicker: 49 B in 1.\d+ ms instead of 12.0 KB in [34]\d.\d ms; /,
+    ],
+    'empty pages for a while': [
+      ({ atMs }) => (atMs >= 5_000 && atMs < 11_000 ? { ...apology, bytes: 0 } : page),
+      [byId],
+      /^from 0:05 to 0:11, .* 0 B in /,
+    ],
+    'an apology at first': [({ atMs }) => (atMs < 6_000 ? apology : page), [get('/')], /^from the start to 0:06, /],
+    'an apology in waves': [
+      ({ atMs }) => (atMs % 8_000 >= 4_000 ? apology : page),
+      [get('/')],
+      /^from 0:04 to 0:16, at times, /,
+    ],
+    'a page in place of a small document': [
+      from(8_000, { ...apology, bytes: 9_000 }, { bytes: 300, ms: 40 }),
+      [byId],
+      /far larger and quicker: 9.00 KB in .* instead of 300 B/,
+    ],
+    'an apology among searches that may find nothing': [
+      (request) => (request.atMs >= 8_000 ? apology : search(request)),
+      [byId],
+      /^from 0:08, .* 49 B in .*bodyBytes < 30 \|\| response.bodyBytes > 70/,
+    ],
+    'one server of three in maintenance': [
+      ({ number }) => (number % 3 === 0 ? apology : page),
+      [get('/')],
+      /^from the start, 33.5 % of the responses/,
+    ],
+    'a redirect that is not followed': [
+      from(8_000, { ...redirect('/login'), isWrong: true }),
+      [{ ...get('/'), followRedirects: false }],
+      /^from 0:08, .* 0 B in /,
+    ],
+    'sessions that end': [
+      signedOut(8_000, () => '/login?next=/'),
+      [get('/orders')],
+      /^from 0:08, .* of step "\/orders" ended at \/login \(3.00 KB\) instead of the requested address \(12.0 KB\); /,
+    ],
+    'a sign-in page with a token in its path': [
+      signedOut(8_000, () => `/login/${token()};jsessionid=${token()}`),
+      [get('/orders')],
+      /ended at \/login\/\*\*\* \(/,
+    ],
+    'a sign-in page on another origin': [
+      signedOut(8_000, () => `https://127.0.0.1:8443/${token()}/authorize?state=${token()}`),
+      [byId],
+      /ended at https:\/\/127.0.0.1:8443\/\*\*\*\/authorize \(/,
+    ],
+    'a form that is refused': [
+      ({ atMs, method }) => (method === 'GET' ? page : atMs >= 8_000 ? { ...page, isWrong: true } : redirect('/list')),
+      [post('/save')],
+      /^from 0:08, .* ended at the requested address \(12.0 KB\) instead of \/list /,
+    ],
+    'a form that led to many pages': [
+      signedOut(
+        8_000,
+        () => '/login',
+        ({ method, number }) =>
+          method === 'GET' ? page : redirect(`/wiki/${'abcdefghijklm'[number % 13]!}a${'nopqrst'[number % 7]!}`),
+      ),
+      [post('/save')],
+      /^from 0:08, .* ended at \/login \(3.00 KB\) instead of various addresses/,
+    ],
+    'a journey that ends at one page': [
+      signedOut(0, () => `/login/${token()}`),
+      [get('/orders'), get('/account')],
+      /^from the start, all requests of steps "\/orders" and "\/account" were redirected to the same page, \/login\/\*\*\*;/,
+    ],
+    'private pages behind a public one': [
+      (request) => (request.path === '/' ? page : signedOut(0, () => '/login')(request)),
+      [get('/'), get('/orders'), get('/account'), get('/cart')],
+      /steps "\/orders", "\/account" and "\/cart" were redirected to the same page/,
+    ],
+    'a login that fails with status 200': [
+      ({ path }) => (path === '/account' ? redirect('/login?from') : { ...signInPage, isWrong: path.includes('from') }),
+      [get('/login'), post('/login'), get('/account')],
+      /all requests of step "\/account" were redirected to the same page, \/login;/,
+    ],
+  };
+
+  it.for(Object.entries(cases))(
+    'tells %s, and prints an assertion that fails just those',
+    ([, [site, steps, text]]) => {
+      const { report } = runText(site, planText(steps));
+      expect(courseTexts(report)).toEqual([expect.stringMatching(text)]);
+      expect(headlineOf(report)).toMatchObject({ outcome: 'Completed with doubts', tone: 'warning' });
+      expect([report.verdict.kind, exitCodeOf(report), report.totals.failedRequests]).toEqual(['valid', 0, 0]);
+      expect(JSON.stringify(report)).not.toMatch(/[/=]9f[a-z\d]{8}/);
+      expect(resultShape.parse(JSON.parse(JSON.stringify(report))).responseChanges).toEqual(report.responseChanges);
+
+      const checked = runText(site, planText(withPrinted(steps, report)));
+      expect(checked.wrong).toBeGreaterThan(0);
+      expect(checked.report.totals.errors).toEqual({ assertion_failed: checked.wrong });
+      expect(checked.report.responseChanges).toBeUndefined();
+    },
+  );
+
+  it('tells two different pages of one step', () => {
+    const site: Answers = ({ atMs }) => (atMs < 8_000 ? page : atMs < 14_000 ? apology : { ...apology, bytes: 700 });
+    expect(reportOf(site).responseChanges).toMatchObject([{ bytes: 700 }, { bytes: 49 }]);
+  });
+
+  it('tells many steps with one page in one sentence', () => {
+    const steps = Array.from({ length: 12 }, (_, at) => get(`/${at}`));
+    const report = reportOf(from(8_000, apology), steps);
+    expect(report.responseChanges).toHaveLength(12);
+    expect(courseTexts(report)).toEqual([expect.stringMatching(/ and 9 more were far smaller.* each of these steps/)]);
+  });
+
+  it('is not misled by a long round trip', () => {
+    const changesWith = (ms: number) =>
+      runText(from(8_000, { ...apology, ms }, { ...page, ms: 20 }), planText([get('/')]), 250).report.responseChanges;
+    expect(changesWith(1)).toHaveLength(1);
+    expect(changesWith(19)).toBeUndefined();
+  });
+
+  it('hides a word of a path that the run knows to be a secret', () => {
+    const steps = [get('/orders', { headers: { Authorization: 'Bearer opensesame' } })];
+    const { responseChanges } = reportOf(
+      signedOut(8_000, () => '/login/opensesame'),
+      steps,
+    );
+    expect(responseChanges).toMatchObject([{ address: '/login/***' }]);
+  });
+
+  it.for([
+    [{ type: 'bodyContains', text: 'x' }, false, false],
+    [{ type: 'expression', expect: 'size(response.body) >= 0' }, false, false],
+    [{ type: 'expression', expect: 'response.path != "/other"' }, true, false],
+    [{ type: 'statusCode', expected: 200 }, true, true],
+    [{ type: 'responseTime', max: '5s' }, true, true],
+  ] as const)('with the assertion %j, doubts sizes: %s, and addresses: %s', ([assertion, ofSizes, ofAddresses]) => {
+    const doubts = (site: Answers) => 'responseChanges' in reportOf(site, [{ ...get('/'), assertions: [assertion] }]);
+    expect([doubts(from(8_000, apology)), doubts(signedOut(8_000, () => '/login'))]).toEqual([ofSizes, ofAddresses]);
+  });
+});
+
+describe('normal responses', () => {
+  const html = ['Content-Type: text/html'];
+  const cases: Record<string, readonly [Answers, readonly object[], object?]> = {
+    'a smaller page that is no quicker': [from(8_000, { bytes: 49, ms: 40 }), [get('/')]],
+    'a smaller page that is slower': [from(8_000, { bytes: 49, ms: 400 }), [get('/')]],
+    'searches, a third of which find nothing': [
+      ({ number }) => (number % 3 === 0 ? { bytes: 400, ms: 1 } : page),
+      [get('/search?q=${iteration}')],
+    ],
+    'users, a third of whom have an empty list': [
+      ({ text }) => (Number(cookieOf(text, 'user')) % 3 === 0 ? { bytes: 52, ms: 1 } : page),
+      [thinking(get('/inbox', { headers: { Cookie: 'user=${user}' } }))],
+      users(9),
+    ],
+    'one small file that comes into demand': [
+      ({ path }) => (path === '/file/hot' ? { bytes: 300, ms: 1 } : page),
+      [get('/file/${iteration > 80 ? "hot" : string(iteration)}')],
+    ],
+    'carts that fill': [
+      ({ text }) => {
+        const items = Number(cookieOf(text, 'items') ?? 0);
+        return { bytes: 130 + 900 * items, ms: 2 + 3 * items, headers: [`Set-Cookie: items=${(items + 1) % 8}`] };
+      },
+      [thinking(get('/cart'))],
+      users(20),
+    ],
+    'status 304': [from(8_000, { status: 304, ms: 1 }), [get('/')]],
+    'status 204': [from(8_000, { status: 204, ms: 1 }), [get('/')]],
+    'a cache that compresses': [from(8_000, { bytes: 2_000, ms: 1, headers: ['Content-Encoding: gzip'] }), [get('/')]],
+    'a job that is polled': [
+      ({ atMs, number }) => (atMs > 8_000 && number % 9 > 0 ? { bytes: 200, ms: 1 } : page),
+      [{ ...get('/job'), repeat: { until: 'size(response.body) > 200', every: '10ms', max: 100 } }],
+    ],
+    'single sign-on that leads back': [
+      ({ atMs, path }) => {
+        if (path === '/authorize') return redirect('https://127.0.0.1/orders/?code=1');
+        return atMs < 8_000 || path.includes('code') ? page : redirect('https://127.0.0.1:8443/authorize');
+      },
+      [get('/orders')],
+    ],
+    'single sign-on, which each user sees once': [
+      ({ path, text }) => {
+        if (path === '/authorize') return { bytes: 900, ms: 2, headers: html };
+        return cookieOf(text, 'known') ? page : redirect('https://127.0.0.1:8443/authorize', 'Set-Cookie: known=1');
+      },
+      [thinking(get('/orders'))],
+      users(20),
+    ],
+    'a login form that each user gets once': [
+      ({ path, text }) => {
+        if (path !== '/login') return { bytes: 900, ms: 2, headers: html };
+        return redirect(cookieOf(text, 'known') ? '/home' : '/form', 'Set-Cookie: known=1');
+      },
+      [thinking(get('/login'))],
+      users(20),
+    ],
+    'downloads from a CDN that fails over': [
+      ({ atMs, path }) =>
+        path.startsWith('/blob')
+          ? { ...page, headers: ['Content-Type: application/pdf'] }
+          : redirect(`https://127.0.0.1:${atMs < 8_000 ? 8443 : 9443}/blob/${token()}`),
+      [get('/manual'), get('/prices')],
+    ],
+    'forms that all lead back to one list': [
+      ({ path }) => (path === '/list' ? { ...page, headers: html } : redirect('/list')),
+      [get('/'), post('/add'), post('/edit'), post('/delete'), get('/list')],
+    ],
+    'a login and a logout': [
+      ({ path }) => (['/', '/logout'].includes(path) ? redirect('/login') : page),
+      [get('/'), get('/orders'), get('/logout')],
+    ],
+    'redirects to different products': [
+      ({ path, number }) =>
+        path.startsWith('/product')
+          ? { bytes: 5_000 + 500 * (number % 17), headers: html }
+          : redirect(`/product/${number}`),
+      [get('/random'), get('/featured')],
+    ],
+    'redirects to pages that have only an id': [
+      ({ path, number }) => (/\d/.test(path) ? page : redirect(`/${number}`)),
+      [get('/random'), get('/featured')],
+    ],
+    'a language in front of each path': [
+      ({ atMs, path }) => (atMs < 8_000 || path.startsWith('/en') ? page : redirect(`/en${path}/`)),
+      [get('/orders'), get('/account')],
+    ],
+  };
+
+  it.for(Object.entries(cases))('%s', ([, [site, steps, keys]]) => {
+    const report = reportOf(site, steps, keys);
+    expect(report.responseChanges).toBeUndefined();
+    expect(report.scenarios[0]!.steps[0]!.responses!.bins).not.toEqual([]);
+    expect(headlineOf(report)).toMatchObject({ outcome: 'Completed', tone: 'good' });
+  });
+});
