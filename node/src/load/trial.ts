@@ -17,3 +17,4 @@ export {
   tryScenario,
   withDefinitions,
 } from './run/trial/try-scenario.ts';
+export { iapHeader } from './generator/http/iap.ts';

@@ -3,7 +3,7 @@ import type { Plan, Step } from '../../load/plan/plan.ts';
 import { type SecretValues, withBaseUrl } from '../../load/plan/secrets.ts';
 import { NodeTokens } from '../../load/running.ts';
 import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
-import { type TriedStep, tryScenario, withShortPauses } from '../../load/trial.ts';
+import { iapHeader, type TriedStep, tryScenario, withShortPauses } from '../../load/trial.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { headerOf } from '../http/request.ts';
 import type { Response } from '../http/response.ts';
@@ -118,7 +118,9 @@ function playedOf(
   if (step.message !== undefined && content !== undefined && failure === null)
     responses.push({ ...step.recorded!.responses[0]!, text: () => content, marks });
   if (failure === null) return { responses, failure };
-  const kind = kindOf(failure.category);
+  // No correction of the plan's steps gets past Identity-Aware Proxy.
+  const isTurnedAway = failure.category === 'client_error' && headerOf(responses.at(-1)?.headers ?? [], iapHeader);
+  const kind = isTurnedAway ? 'token' : kindOf(failure.category);
   const [assertion] = failedAssertions;
   const judged =
     assertion === undefined

@@ -4,6 +4,7 @@ import { decodeBody, type DecodedBody } from './body/decode-body.ts';
 import { KeptBody, reusableBytes } from './body/kept-body.ts';
 import { headOnlyHeaders } from './header-rules.ts';
 import { HeaderSelection } from './header-selection.ts';
+import { iapHeader } from './iap.ts';
 import type { ParseOptions } from './request.ts';
 
 /** The parts of a response that its request has asked for, in either version of HTTP. */
@@ -77,9 +78,11 @@ export class KeptResponse implements Response {
 
   /** Keeps the selected headers. Their names must be in lower case. */
   addHeaders(headers: readonly NameValue[]): void {
-    const { keepsBody, options } = this;
-    for (const { name, value } of headers)
-      if (options.keepHeaders.has(name) || (keepsBody && bodyHeaders.has(name))) this.fields.push(name, value);
+    const { keepsBody, options, status } = this;
+    for (const { name, value } of headers) {
+      const isNeeded = (keepsBody && bodyHeaders.has(name)) || (status >= 300 && refusalHeaders.has(name));
+      if (isNeeded || options.keepHeaders.has(name)) this.fields.push(name, value);
+    }
   }
 
   /** Keeps a selected trailer as a header, and returns whether it did. The name must be in lower case. */
@@ -138,3 +141,5 @@ export class KeptResponse implements Response {
 const noHeaders: readonly string[] = [];
 /** What `bodyText` needs besides the body. */
 export const bodyHeaders = HeaderSelection.of(['Content-Encoding', 'Content-Type']);
+/** What tells whether IAP has refused a request. Every response with a status of 300 or more keeps these. */
+export const refusalHeaders = HeaderSelection.of(['Location', iapHeader]);

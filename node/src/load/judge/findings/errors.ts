@@ -4,7 +4,7 @@ import { wordsOf, wordsOfKind } from '../../measure/kinds/kinds.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
 import { grpcStatuses, grpcStatusNames } from '../../plan/kinds/grpc/statuses.ts';
 import { httpStatuses } from '../../plan/kinds/request/statuses.ts';
-import type { RunReport, StepReport } from '../../result/schema/report.ts';
+import type { RequestExample, RunReport, StepReport } from '../../result/schema/report.ts';
 import { failedByClose, failedCalls } from '../figures/times.ts';
 
 /** Returns the causes of failed requests with their counts, the most frequent first. */
@@ -92,12 +92,19 @@ function commonStatuses(cause: ErrorCategory, steps: readonly StepReport[]): Rea
 const failureOf = (status: string): ErrorCategory | null =>
   /^\d/.test(status) ? httpStatuses.failureOf(Number(status)) : grpcStatuses.failureOf(grpcStatusNames.indexOf(status));
 
+const isRefusedRedirect = ({ error, status = 0 }: RequestExample): boolean =>
+  error === 'client_error' && status >= 300 && status < 400;
+
 /** Returns the statuses behind a step's failures of one category, with their counts, the most frequent first. */
 export function failingStatuses(step: StepReport, cause: ErrorCategory): readonly (readonly [string, number])[] {
-  const all = Object.entries(step.statuses)
-    .filter(([status]) => failureOf(status) === cause)
-    .sort(([, one], [, other]) => other - one);
   const failures = step.errors[cause] ?? 0;
+  const byStatus = Object.entries(step.statuses).filter(([status]) => failureOf(status) === cause);
+  // A redirect of Identity-Aware Proxy is the only client error with a status below 400.
+  const hasRedirects =
+    cause === 'client_error' &&
+    (sumBy(byStatus, ([, count]) => count) < failures || (step.examples ?? []).some(isRefusedRedirect));
+  const redirects = hasRedirects ? Object.entries(step.statuses).filter(([status]) => /^30[12378]$/.test(status)) : [];
+  const all = [...byStatus, ...redirects].sort(([, one], [, other]) => other - one);
   if (sumBy(all, ([, count]) => count) <= failures) return all;
   // The step expects some of these statuses, and only its examples tell which of them failed.
   const examples = (step.examples ?? []).filter(({ error }) => error === cause);

@@ -1,6 +1,6 @@
 import { describeHeader, headTooLong, unrequestedSwitch } from '../header-rules.ts';
 import { HeaderSelection } from '../header-selection.ts';
-import { bodyHeaders, KeptResponse } from '../kept-response.ts';
+import { bodyHeaders, KeptResponse, refusalHeaders } from '../kept-response.ts';
 import { httpLimits } from '../limits.ts';
 import type { ParseOptions } from '../request.ts';
 import { Framing, textOf, withFoldedLine } from './framing.ts';
@@ -169,6 +169,7 @@ export class ResponseParser extends KeptResponse {
     if (colon === -1) return whyMalformed(textOf(line, start, end));
     let name = this.options.keepHeaders.selected(line, start, colon);
     if (name === null && this.keepsBody) name = bodyHeaders.selected(line, start, colon);
+    if (name === null && this.status >= 300) name = refusalHeaders.selected(line, start, colon);
     this.#isHeaderKept = name !== null;
     if (name !== null) this.fields.push(name, textOf(line, colon + 1, end));
     return this.framing.header(line, start, colon, end);

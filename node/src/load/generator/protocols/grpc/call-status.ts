@@ -1,6 +1,7 @@
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { noStatus, statusCode } from '../../../measure/statuses.ts';
 import { errorCode } from '../../http/http2/framing/frames.ts';
+import { iapReason } from '../../http/iap.ts';
 import type { Response } from '../../response.ts';
 
 /** The gRPC status that clients derive from a response with only an HTTP status, such as a proxy sends. */
@@ -26,6 +27,9 @@ interface CallStatus {
  * the gRPC specification gives them.
  */
 export function statusOf(http: Response): CallStatus {
+  const refusal = http.status >= 300 ? iapReason(http) : null;
+  // A redirect would otherwise count as UNKNOWN, which blames the target.
+  if (refusal !== null) return { status: statusCode(codesOfHttp[http.status] ?? 'UNAUTHENTICATED'), reason: refusal };
   // A status in the trailers overrides one in the headers.
   const text = http.headers('grpc-status').at(-1);
   if (text !== undefined)

@@ -3,6 +3,7 @@ import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { HttpClient } from '../../http/client.ts';
 import { withoutExpectation } from '../../http/client-headers.ts';
 import { Exchange, type BodyReader, type ExchangeHandler } from '../../http/exchange.ts';
+import { iapRefusal, isFromIap, type SignInUse } from '../../http/iap.ts';
 import { KeptResponse } from '../../http/kept-response.ts';
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import { hostOf, type HttpRequest } from '../../http/request.ts';
@@ -10,6 +11,7 @@ import type { Response, ResponseCopy } from '../../response.ts';
 import type { ReceivedCookies } from '../../http/cookie-jar.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { cookieIn, type RequestChain } from '../../scenario/response/response-view.ts';
+import type { ResponseChecker } from '../../scenario/response/response-checker.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import { owesFirstEvent } from '../stream/first-events.ts';
 import { correctsAddress, followRedirect, maxRedirects, redirectStatuses } from '../../http/redirect.ts';
@@ -29,8 +31,8 @@ export interface Reading {
 
 /** Reads the response of one call, for a protocol on top of HTTP. */
 export interface ResponseReader extends Partial<BodyReader> {
-  /** Called with the last response, after any redirects. */
-  finish(response: Response, nowMs: number, exchange: Exchange): Reading;
+  /** Called with the last response, after any redirects. `isRefused` says that IAP has turned the request away. */
+  finish(response: Response, nowMs: number, exchange: Exchange, isRefused?: boolean): Reading;
   /** Called instead of `finish` after a timeout, or if the end of the run cuts the call off. */
   onUnanswered?(nowMs: number): void;
   /** When the latest event or message of a stream arrived. Null before the first. */
@@ -49,6 +51,8 @@ export interface CallOptions {
   readonly followsRedirects: boolean;
   /** Whether a request is sent again without `Expect: 100-continue` if the target refuses that header. */
   readonly resendsAfter417?: boolean;
+  /** Decides whether a response of IAP fails the step. Null if the protocol's reader recognizes IAP itself. */
+  readonly iap: { readonly signInUse: SignInUse; readonly checker: Pick<ResponseChecker, 'expects'> | null } | null;
   readonly picker: ExamplePicker | null;
   /** The origin of `baseUrl`, the only one that gets the credentials of `auth`. */
   readonly baseOrigin: string;
@@ -69,6 +73,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
   /** The redirects that were followed, and the service time of the requests before the latest. */
   #redirects = 0;
   #earlierMs = 0;
+  #hasFollowedIap = false;
 
   /** The call adds itself to `free` each time it has ended. */
   constructor(client: HttpClient, free: Call[], watch: ThresholdWatch | null) {
@@ -112,6 +117,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     this.#reader = reader;
     this.#redirects = 0;
     this.#earlierMs = 0;
+    this.#hasFollowedIap = false;
     if (this.receivedCookies.length > 0) this.receivedCookies = [];
     if (context.sample !== null) context.sample.request = request;
     this.#exchange.turn = context.user;
@@ -130,7 +136,13 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
       this.receivedCookies.push(received);
       measured.cookiesRefused += state.setCookies(received);
     }
-    if (status >= 300 && this.#options.followsRedirects && redirectStatuses.includes(status)) {
+    const refusal = status >= 300 ? this.#iapRefusal(response) : null;
+    if (refusal !== null) {
+      this.#reader?.finish(response, nowMs, exchange, true);
+      // A 401 or 403 is judged like any other, so that a refused token is replaced.
+      this.#complete(response, status < 400 ? 'client_error' : undefined, refusal, nowMs);
+    } else if (status >= 300 && this.#options.followsRedirects && redirectStatuses.includes(status)) {
+      this.#hasFollowedIap ||= isFromIap(response);
       const next = this.#afterRedirect(response);
       if (typeof next === 'string') this.#complete(response, 'protocol_error', next, nowMs);
       else this.#redirect(status, next, nowMs);
@@ -190,6 +202,12 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     this.context.sent = complete;
     if (isFirst) this.context.recorder?.request(complete);
     this.#client.send(this.#exchange, complete);
+  }
+
+  #iapRefusal(response: Response): string | null {
+    const { iap } = this.#options;
+    const refusal = iap && iapRefusal(this.#request, response, iap.signInUse, this.#hasFollowedIap);
+    return refusal !== null && iap!.checker?.expects(response.status, this.context.variables) ? null : refusal;
   }
 
   /** Returns the request that follows a redirect, or why there is none. */

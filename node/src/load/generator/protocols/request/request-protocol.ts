@@ -77,7 +77,9 @@ export class RequestProtocol implements Protocol {
       isLogged || extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
     const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
     const resendsAfter417 = !checker.expects(417);
-    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects, resendsAfter417 });
+    const readsPage = followsRedirects && !extractor.isEmpty;
+    const iap = { signInUse: extractor.takesLocation ? 'redirect' : readsPage ? 'page' : 'none', checker } as const;
+    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects, resendsAfter417, iap });
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random, context.recorder);
       if (request === null) context.end('template_error', template.whyNot(context.variables), nowMs);

@@ -31,7 +31,10 @@ export class RequestSender {
     this.#examples = examples;
   }
 
-  compile(step: Step, given: Pick<CallOptions, 'timeoutMs' | 'followsRedirects' | 'resendsAfter417'>): SendRequest {
+  compile(
+    step: Step,
+    given: Pick<CallOptions, 'timeoutMs' | 'followsRedirects' | 'resendsAfter417' | 'iap'>,
+  ): SendRequest {
     const options = {
       ...given,
       picker: this.#examples && new ExamplePicker(this.#examples),

@@ -38,8 +38,9 @@ class WebSocketProtocol extends ConversationProtocol {
     const template = new RequestTemplate(plan, step, parseOptions, (url, dynamic) =>
       client.origin(url, dynamic, 'upgrade'),
     );
+    const iap = { signInUse: 'none', checker } as const;
     // Browsers do not follow a redirect of the handshake either.
-    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false });
+    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false, iap });
     const keepAliveFor = compileKeepAlive(step, this.parts);
     const open = (context: StepContext, response: Response, exchange: Exchange, nowMs: number): Reading => {
       const [connection, request] = [exchange.upgraded!, exchange.request!];

@@ -40,7 +40,7 @@ export function compileResources(
   originOf: OriginOf,
 ): QueueResources {
   // A redirect goes through the queue, because its target may be cached, or on a host that the plan does not allow.
-  const callOptions = { timeoutMs, followsRedirects: false };
+  const callOptions = { timeoutMs, followsRedirects: false, iap: { signInUse: 'none', checker: null } } as const;
   const options = {
     hosts: page.resources!.hosts.map((text) => parseHostPattern(text)!),
     sendToOrigin: sender.compile(page, callOptions),
@@ -106,7 +106,8 @@ class PageVisit implements ResourceQueue {
     const shown = isOfPageOrigin ? url.pathname : url.origin + url.pathname;
     send(context, this.#requests.build(url, type, conditionsFor(stale)), {
       whyUnfinished: () => `GET ${shown}`,
-      finish: (response, nowMs, { request }) => {
+      finish: (response, nowMs, { request }, isRefused) => {
+        if (isRefused === true) return { response };
         const { status } = response;
         this.#user.httpCache.store(url.href, (name) => headerOf(request!, name), response, stale, nowMs);
         const problem = this.#follow(resource, status, response.headers('location')[0]);
