@@ -6,6 +6,8 @@ import { parsePlan } from '../../node/src/load/plan/parse.ts';
 import { Library, password } from '../integration/import/library.ts';
 import { type Exchange, har } from '../integration/import/recording.ts';
 import { openSite } from '../integration/import/site.ts';
+import { openServer } from '../integration/load/generator/run-iterations.ts';
+import { iapMark } from '../support/google-doors/iap.ts';
 import { tutti } from './support/tutti.ts';
 
 /** Opens a site, and writes a recording of it. Returns the arguments that replay it. */
@@ -30,6 +32,18 @@ describe('tutti import --replay', () => {
     );
     expect(stderr).toContain('Add --yes');
     expect(stderr).not.toContain(password);
+  });
+
+  it('names Identity-Aware Proxy, and tries no corrections against it', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'tutti-replay-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    let requests = 0;
+    const iap = await openServer((_, response) => response.writeHead(401, iapMark).end(String(++requests)));
+    onTestFinished(iap.close);
+    writeFileSync(join(folder, 'visit.har'), JSON.stringify(har(new Library().record(), iap.url)));
+    const { code, stderr } = await tutti(['import', join(folder, 'visit.har'), '--replay', '--yes']);
+    expect([code, requests], stderr).toEqual([1, 1]);
+    expect(stderr).toContain('Identity-Aware Proxy (IAP) got no valid token');
   });
 
   it('lists what it has not confirmed, and exits with 1 only if it has left out work', async () => {

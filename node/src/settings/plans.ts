@@ -89,6 +89,6 @@ export const planSecretsSettings = {
     'PLAN_GOOGLE_AUDIENCES',
     audiences.default([]),
     'none',
-    'The audiences for which plans may use this machine’s identity token (auth: google): URL,... If the target’s origin differs from its audience, write AUDIENCE=URL.',
+    'The audiences for which plans may use this machine’s identity token (auth: google): URL,... If the target’s origin differs from its audience, write AUDIENCE=URL. The audience of a self-signed token for IAP is the URL followed by `/*`.',
   ),
 } satisfies Record<string, Setting>;

@@ -13,7 +13,7 @@ const notGenerated: Record<string, string> = {
   'they do not change the requests of a run':
     'config.allowLost config.pool config.showBodies config.traceUrl metadata standby',
   'the model lacks them': `auth.audience auth.clientId auth.clientSecret auth.form auth.scope auth.tokenUrl config.workers
-    data.encoding load.cycleDuration load.eveningDeclineRatio load.mid load.midDeclineRatio load.midSustainRatio
+    auth.header auth.selfSigned data.encoding load.cycleDuration load.eveningDeclineRatio load.mid load.midDeclineRatio load.midSustainRatio
     load.morningRampRatio load.peakSustainRatio step.assertions.max step.assertions.xpath step.request.resources.hosts`,
   'the tests of imported logs check them': 'step.assertions.logged step.request.rawPath',
   'they choose what a threshold judges': `thresholds.each thresholds.error thresholds.from thresholds.only thresholds.outcome

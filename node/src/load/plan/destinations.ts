@@ -1,3 +1,4 @@
+import { authsOf } from './auth.ts';
 import { nodesOf, sequencesOf, variablesSetIn, wholeFlowOf } from './flow.ts';
 import { loadsResources, requestOf } from './kinds/kinds.ts';
 import type { Plan } from './plan.ts';
@@ -54,7 +55,7 @@ function destinationsOf(plan: Plan, values: SecretValues): readonly Destination[
       const own = ofUrl(path, host === null ? 'of a step' : `${host} of a step`, !optional.has(at));
       return loadsResources(step) ? [own, ...step.resources.hosts.map(ofResources)] : own;
     });
-    const auth = sequence.auth ?? plan.auth;
+    const auth = authsOf(plan, sequence).find(({ type }) => type === 'oauth2');
     return auth?.type === 'oauth2' ? [...ofSteps, ofUrl(auth.tokenUrl, 'in auth.tokenUrl', true)] : ofSteps;
   });
 }

@@ -1,9 +1,11 @@
 import { setTimeout } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/clock.ts';
-import { tokenOf, type TokenResult } from '../generator/auth/token-cache.ts';
+import { type GoogleTokenRequest, tokenOf, type TokenResult } from '../generator/auth/token-cache.ts';
+import { signedAudienceProblem } from '../plan/auth.ts';
 import { sequencesOf } from '../plan/flow.ts';
 import type { Plan } from '../plan/plan.ts';
 import { requestOf } from '../plan/kinds/kinds.ts';
+import { explainFailure, identityToken, selfSignedToken } from './google-credentials.ts';
 
 /** An audience for which plans may get an identity token, and the only origin to which they may send that token. */
 export interface GoogleAudience {
@@ -17,22 +19,22 @@ const maxLifetimeMs = 3_600_000;
 
 /** Gets this machine's identity token for the plan's target, if PLAN_GOOGLE_AUDIENCES allows it. Never rejects. */
 export async function fetchIdentityToken(
-  audience: string,
+  { audience, selfSigned }: GoogleTokenRequest,
   plan: Plan,
   allowed: readonly GoogleAudience[],
 ): Promise<TokenResult> {
-  const refusal = refusalOf(audience, plan, allowed);
+  const refusal = (selfSigned ? signedAudienceProblem(audience) : null) ?? refusalOf(audience, plan, allowed);
   if (refusal !== null) return { ok: false, reason: refusal };
   const askedMs = monotonicMs();
   try {
-    const token = await Promise.race([askGoogle(audience), setTimeout(plan.timeoutMs, null, { ref: false })]);
+    const asking = selfSigned ? selfSignedToken(audience) : identityToken(audience);
+    const token = await Promise.race([asking, setTimeout(plan.timeoutMs, null, { ref: false })]);
     if (token === null) throw new Error(`no response within ${plan.timeoutMs} ms`);
     const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as { exp: number };
     return tokenOf(token, askedMs, Math.min(maxLifetimeMs, Math.max(minLifetimeMs, exp * 1_000 - Date.now() || 0)));
   } catch (error) {
-    const cause = error instanceof SyntaxError ? 'the response is not a token' : (error as Error).message;
-    const remedy = 'run on Google Cloud with a service account, or set GOOGLE_APPLICATION_CREDENTIALS';
-    return { ok: false, reason: `no identity token from Google: ${cause}; ${remedy}` };
+    const failure = error instanceof SyntaxError ? new Error('the response is not a token') : (error as Error);
+    return { ok: false, reason: `no identity token from Google: ${explainFailure(failure)}` };
   }
 }
 
@@ -61,11 +63,4 @@ export function refusalOf(audience: string, plan: Plan, allowed: readonly Google
   return isDiverted && (protocol !== 'https:' || plan.skipTlsVerify)
     ? 'with config.resolveTargetAddr or a proxy, an identity token is sent only over https and without skipTlsVerify'
     : null;
-}
-
-async function askGoogle(audience: string): Promise<string> {
-  const { GoogleAuth } = await import('google-auth-library');
-  // Pass a dummy project, because the library would otherwise run `gcloud` to find one.
-  const client = await new GoogleAuth({ projectId: 'not-asked-for' }).getIdTokenClient(audience);
-  return client.idTokenProvider.fetchIdToken(audience);
 }

@@ -2,7 +2,8 @@ import { monotonicMs } from '../../lib/clock.ts';
 import type { OAuthClient } from '../generator/auth/oauth2.ts';
 import { TokenCache, type GetToken, type TokenRequest, type TokenResult } from '../generator/auth/token-cache.ts';
 import type { HttpPlatform } from '../generator/http/client.ts';
-import type { Plan } from '../plan/plan.ts';
+import { authHeaderOf } from '../plan/auth.ts';
+import type { NameValue, Plan } from '../plan/plan.ts';
 import { fetchIdentityToken, type GoogleAudience } from './google-token.ts';
 
 /** The settings of a machine that apply to tokens. */
@@ -41,16 +42,22 @@ export class NodeTokens {
   async #fetch(request: TokenRequest): Promise<TokenResult> {
     try {
       if (request.type === 'google')
-        return await fetchIdentityToken(request.audience, this.#plan, this.#settings.googleAudiences ?? []);
+        return await fetchIdentityToken(request, this.#plan, this.#settings.googleAudiences ?? []);
       const { baseUrl } = this.#plan;
       const { tokenUrl: given } = request;
       const url = new URL(
         /^https?:\/\//i.test(given) ? given : `${baseUrl.replace(/\/+$/, '')}/${given.replace(/^\/+/, '')}`,
       );
       const isTarget = url.origin === new URL(baseUrl).origin;
+      const headers: NameValue[] = [];
+      if (isTarget && request.google !== undefined) {
+        const token = await this.get(request.google);
+        if (!token.ok) return token;
+        headers.push({ name: authHeaderOf(request.google), value: `Bearer ${token.value}` });
+      }
       if (!this.#oauth.has(isTarget)) this.#oauth.set(isTarget, this.#openOAuth(isTarget));
       const oauth = await this.#oauth.get(isTarget)!;
-      return this.#isClosed ? { ok: false, reason: 'the run has ended' } : await oauth.fetch(url, request);
+      return this.#isClosed ? { ok: false, reason: 'the run has ended' } : await oauth.fetch(url, request, headers);
     } catch (error) {
       return { ok: false, reason: `no token: ${(error as Error).message}` };
     }

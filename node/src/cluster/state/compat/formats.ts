@@ -162,7 +162,10 @@ export const laterFormats: readonly LogFormat[] = [
       command.kind === 'changeLoad' &&
       [command.terms, ...(command.otherTerms ?? [])].some(({ curve }) => curve?.model === 'timestamps'),
   },
-  { number: 28, feature: 'the sizes and final addresses of responses in the measurements' },
+  {
+    number: 28,
+    feature: 'auth.selfSigned, auth.header, or the sizes and final addresses of responses in the measurements',
+  },
 ];
 
 /** With more than 10,000 workers, older nodes would give several iterations the same number. */

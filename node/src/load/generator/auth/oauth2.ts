@@ -1,14 +1,16 @@
 import { monotonicMs } from '../../../lib/clock.ts';
 import { orNull } from '../../../lib/or-null.ts';
 import { clip } from '../../../lib/text/clip.ts';
+import type { NameValue } from '../../plan/plan.ts';
 import { TrafficMask } from '../../secrets/traffic-mask.ts';
 import type { HttpClient } from '../http/client.ts';
 import { Exchange } from '../http/exchange.ts';
 import { HeaderSelection } from '../http/header-selection.ts';
+import { iapReason } from '../http/iap.ts';
 import { tokenOf, type TokenRequest, type TokenResult } from './token-cache.ts';
 
 type OAuthRequest = Extract<TokenRequest, { type: 'oauth2' }>;
-/** A status with the fields of its JSON body, or why there was no response. */
+/** A status with the fields of its JSON body, or why the token server did not respond. */
 type Outcome = { readonly status: number; readonly fields: Readonly<Record<string, unknown>> } | string;
 
 const expireEveryMs = 10;
@@ -27,14 +29,14 @@ export class OAuthClient {
     this.#client = client;
   }
 
-  /** Never rejects. */
-  async fetch(url: URL, request: OAuthRequest): Promise<TokenResult> {
+  /** Never rejects. `frontHeaders` are the credentials for a proxy in front of the token server. */
+  async fetch(url: URL, request: OAuthRequest, frontHeaders: readonly NameValue[] = []): Promise<TokenResult> {
     const requestedMs = monotonicMs();
     const inForm = request.clientSecret === null || this.#wantForm.has(url.href);
-    let outcome = await this.#post(url, request, inForm);
+    let outcome = await this.#post(url, request, inForm, frontHeaders);
     // The RFC requires servers to accept the header, but some know only the form.
     if (!inForm && refusesClient(outcome)) {
-      const second = await this.#post(url, request, true);
+      const second = await this.#post(url, request, true, frontHeaders);
       if (typeof second !== 'string' && !refusesClient(second)) {
         this.#wantForm.add(url.href);
         outcome = second;
@@ -44,6 +46,7 @@ export class OAuthClient {
     if (typeof result !== 'string') return result;
     const mask = new TrafficMask();
     for (const secret of [request.clientSecret, request.password]) mask.learn(secret ?? '');
+    for (const { value } of frontHeaders) mask.learn(value.slice('Bearer '.length));
     // Any of these values may have been computed from a secret, whatever its name.
     for (const { value } of request.form ?? []) mask.learn(value);
     const reason = mask.excerpt(result);
@@ -56,7 +59,7 @@ export class OAuthClient {
     this.#client.close();
   }
 
-  #post(url: URL, request: OAuthRequest, inForm: boolean): Promise<Outcome> {
+  #post(url: URL, request: OAuthRequest, inForm: boolean, frontHeaders: readonly NameValue[]): Promise<Outcome> {
     const { clientId, clientSecret, scope, user, password, form = [] } = request;
     const fields = Object.entries({
       grant_type: user === null ? 'client_credentials' : 'password',
@@ -76,10 +79,12 @@ export class OAuthClient {
       'Content-Length': String(body.length),
       ...(!inForm && { Authorization: `Basic ${basicCredentials(request)}` }),
     }).map(([name, value]) => ({ name, value }));
+    headers.push(...frontHeaders);
     const parseOptions = { isHead: false, keepBody: true, keepHeaders: HeaderSelection.none };
     return new Promise((resolve) => {
       const exchange = new Exchange({
-        onResponse: (_, response) => resolve({ status: response.status, fields: fieldsOf(response.bodyText()) }),
+        onResponse: (_, response) =>
+          resolve(iapReason(response) ?? { status: response.status, fields: fieldsOf(response.bodyText()) }),
         onError: ({ failureReason }, category) => resolve(failureReason === '' ? category : failureReason),
       });
       const path = url.pathname + url.search;

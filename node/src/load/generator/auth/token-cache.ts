@@ -1,4 +1,6 @@
-import type { NameValue } from '../../plan/plan.ts';
+import type { Auth, NameValue } from '../../plan/plan.ts';
+
+export type GoogleTokenRequest = Extract<Auth, { type: 'google' }>;
 
 /** The parameters of a token request, with the plan's variables filled in. */
 export type TokenRequest =
@@ -12,8 +14,10 @@ export type TokenRequest =
       readonly user: string | null;
       readonly password: string | null;
       readonly form?: readonly NameValue[];
+      /** The token that Google's front end requires, in case the token server is part of the target. */
+      readonly google?: GoogleTokenRequest;
     }
-  | { readonly type: 'google'; readonly audience: string };
+  | GoogleTokenRequest;
 
 /** A token. Its times are on the monotonic clock, which all processes of a machine share. */
 export interface Token {

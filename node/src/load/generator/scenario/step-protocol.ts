@@ -84,8 +84,8 @@ export interface StepContext {
   readonly retries: number;
   /** The segment of the load in which the attempt began. */
   readonly segment: Segment;
-  /** The Authorization header from `auth`, or null. It must go only to the origin of `baseUrl`. */
-  readonly authorization: string | null;
+  /** The headers from `auth`, or null. They must go only to the origin of `baseUrl`. */
+  readonly authHeaders: readonly NameValue[] | null;
   /** What the nearest enclosing step has opened. Null if there is none. */
   readonly scope: Scope | null;
   /** The latest request, whose credentials the target may repeat. The protocol sets it. */

@@ -47,7 +47,8 @@ export function compileHead(
     if (body !== null || expectsBody(spec.method)) add('content-length', String(bodyBytes));
     if (plan.traceparent) add('traceparent', variables.standIn(traceparentBytes).text);
     const credentials = variables.attempt(() => auth?.credentials(variables, 0));
-    if (typeof credentials === 'string' && origin.id === base.id) add('authorization', credentials);
+    if (credentials && 'length' in credentials && origin.id === base.id)
+      for (const { name, value } of credentials) add(name.toLowerCase(), value);
     return { origin, method: spec.method, path, headers, body: null, parseOptions, http1: null };
   };
 }

@@ -1,3 +1,4 @@
+import { authHeaderOf } from '../auth.ts';
 import { formatOf, type PlanTables } from '../files/read-tables.ts';
 import { TableRows } from '../files/table.ts';
 import type { DataTable, NameValue } from '../plan.ts';
@@ -61,7 +62,8 @@ export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariable
     const atEnd = scopeOf([...constants, ...ofSetup, ...columns, ...own], [], table);
     const { auth } = scenario;
     for (const template of textsIn(auth, ['scenarios', index, 'auth'])) checker.template(template, atEnd);
-    return { setters: [...columns, ...own], sets: checker.takeUsedSets(), hasAuth: auth !== undefined };
+    const replacesAuth = auth !== undefined && authHeaderOf(auth) === authHeaderOf(plan.config?.auth ?? null);
+    return { setters: [...columns, ...own], sets: checker.takeUsedSets(), replacesAuth };
   });
   const teardown = stepsAt(plan, 'teardown', []);
   checkSteps(teardown, { ...startAfterSetup([], settersIn(teardown)), part: 'hook' }, checker);
@@ -73,10 +75,10 @@ export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariable
   };
   const ofHeaders = checkGeneral(customHeaderTemplates(plan.config));
   const ofAuth = checkGeneral(textsIn(plan.config?.auth, ['config', 'auth']));
-  const setsOfScenario = scenarios.map(({ sets, hasAuth }, index) => {
+  const setsOfScenario = scenarios.map(({ sets, replacesAuth }, index) => {
     // Each iteration takes the row whose time has started it, even if it reads no column.
     const followed = timeColumnOf(plan.scenarios![index]!.load ?? plan.load)?.set;
-    const used = new Set([followed, ...sets, ...ofHeaders, ...(hasAuth ? [] : ofAuth)]);
+    const used = new Set([followed, ...sets, ...ofHeaders, ...(replacesAuth ? [] : ofAuth)]);
     return data.sets.flatMap(({ name }, position) => (used.has(name) ? [position] : []));
   });
   return {

@@ -1,5 +1,6 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { clip } from '../../../lib/text/clip.ts';
+import { authHeaderOf, signedAudienceProblem } from '../auth.ts';
 import { contradictions, isReversed } from './contradictions.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { regexProblem } from '../values/regex.ts';
@@ -41,8 +42,8 @@ export function ruleFindings(
   const scenarios = plan.scenarios ?? [];
   const steps = allSteps(plan);
   const generalHeaders = generalHeaderNames(config);
-  const hasAuth = [config, ...scenarios].some((each) => each?.auth !== undefined);
-  const addedHeaders = hasAuth ? [...generalHeaders, 'authorization'] : generalHeaders;
+  const auths = [config, ...scenarios].flatMap((each) => (each?.auth === undefined ? [] : [each.auth]));
+  const addedHeaders = [...generalHeaders, ...new Set(auths.map((auth) => authHeaderOf(auth).toLowerCase()))];
   return [
     ...duplicateNames(scenarios, ['scenarios']),
     ...regexFindings(steps),
@@ -131,8 +132,16 @@ function stepFindings({ step, path }: PlacedStep): readonly Finding[] {
 /** `path` leads to `config` or a scenario. */
 function authFindings(auth: ScenarioDraft['auth'], path: Path, generalHeaders: readonly string[]): readonly Finding[] {
   if (auth === undefined) return [];
-  if (generalHeaders.includes('authorization'))
-    return [atKey([...path, 'auth'], 'cannot be combined with Authorization in customHeaders; remove one of them')];
+  const header = authHeaderOf(auth);
+  if (generalHeaders.includes(header.toLowerCase())) {
+    const other = auth?.type === 'google' && header === 'Authorization' ? ', or give "auth" another "header"' : '';
+    return [atKey([...path, 'auth'], `cannot be combined with ${header} in customHeaders; remove one of them${other}`)];
+  }
+  if (auth?.type === 'google' && auth.selfSigned === true && typeof auth.audience === 'string') {
+    // The node checks an audience with variables once it knows their values.
+    const problem = auth.audience.includes('${') ? null : signedAudienceProblem(auth.audience);
+    return problem === null ? [] : [atKey([...path, 'auth', 'audience'], problem)];
+  }
   if (auth?.type !== 'oauth2') return [];
   const findings = Object.keys(auth.form ?? {}).flatMap((name): Finding[] => {
     const message = tokenFieldProblem(name);

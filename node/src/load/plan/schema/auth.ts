@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { googleHeaders } from '../auth.ts';
 import { pathProblem } from '../values/addresses.ts';
 import { checkedText, plainText, scalarText } from './fields.ts';
 import { fieldsSchema } from './form-fields.ts';
@@ -44,12 +45,28 @@ export const authSchema = z
           },
           () => null,
         ),
+        selfSigned: z.boolean().default(false).meta({
+          title: 'true or false',
+          description:
+            'Sends a JWT that the service account signs, as IAP requires with the client that Google manages.',
+        }),
+        header: z
+          .enum(['Authorization', ...googleHeaders])
+          .default('Authorization')
+          .meta({
+            title: 'Authorization, X-Serverless-Authorization or Proxy-Authorization',
+            mask: 'prose',
+            description:
+              'The header for the token. To leave `Authorization` to the application, use `X-Serverless-Authorization` for Cloud Run, and `Proxy-Authorization` for IAP.',
+          }),
       })
-      .meta({ description: 'An identity token of the node, for a private Cloud Run service.' }),
+      .meta({
+        description: 'An identity token of the node, for a private Cloud Run service or Identity-Aware Proxy (IAP).',
+      }),
   ])
   .meta({
     title: 'a mapping with a type',
-    description: 'The Authorization header of requests to the origin of `baseUrl`.',
+    description: 'The credentials of requests to the origin of `baseUrl`.',
     mask: 'prose',
   });
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { googleHeaders } from '../auth.ts';
 import { effectShapes } from '../effects.ts';
 import type { FlowNode } from '../flow-node.ts';
 import { load, pause } from './load-shape.ts';
@@ -39,7 +40,13 @@ const flowNode = z.discriminatedUnion('type', [
 export const auth = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('basic'), user: z.string(), password: z.string() }),
   z.strictObject({ type: z.literal('bearer'), token: z.string() }),
-  z.strictObject({ type: z.literal('google'), audience: z.string() }),
+  z.strictObject({
+    type: z.literal('google'),
+    audience: z.string(),
+    selfSigned: optionalSince(28, z.literal(true)),
+    /** Absent for Authorization. */
+    header: optionalSince(28, z.enum(googleHeaders)),
+  }),
   // The password grant if there is a user, and client credentials otherwise.
   z.strictObject({
     type: z.literal('oauth2'),
@@ -71,7 +78,7 @@ export const scenario = z.strictObject({
     z.array(z.strictObject({ name: z.string(), kind: z.enum(['group', 'parallel', 'repeat']) })),
   ),
   retry: optionalSince(20, z.strictObject({ count: z.number(), delayMs: z.number() })),
-  /** Takes precedence over `auth` of the plan. */
+  /** Takes precedence over `auth` of the plan, if both set the same header. */
   auth: optionalSince(20, auth),
   /** From the `config` of the scenario, or else of the plan. Absent if a virtual user keeps its cookies. */
   cookies: optionalSince(23, z.literal('perIteration')),

@@ -149,7 +149,7 @@ function nodeTemplates(node: FlowNode): readonly Template[] {
 const partsOf = (text: string): Template => scanTemplate(text).parts;
 
 const authTemplates = (auth: Auth | undefined): readonly Template[] =>
-  [...Object.values(auth ?? {}), ...formOf(auth).map(({ value }) => value)].flatMap((text) =>
+  [...Object.values<unknown>(auth ?? {}), ...formOf(auth).map(({ value }) => value)].flatMap((text) =>
     typeof text === 'string' ? [partsOf(text)] : [],
   );
 

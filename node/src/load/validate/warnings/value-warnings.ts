@@ -1,4 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
+import { authsOf } from '../../plan/auth.ts';
 import { plainValue, typedValue, type Value } from '../../plan/expression/values.ts';
 import { bodyOf, requestOf } from '../../plan/kinds/kinds.ts';
 import { formOf, type Plan } from '../../plan/plan.ts';
@@ -39,7 +40,7 @@ const shown = (name: string): string => clip(withWrittenNames(name));
 function listsAsText(plan: Plan, { sequence }: SequenceUses, types: ValueTypes): readonly Warning[] {
   const senders = [
     ...sequence.steps.map((step) => [`step:*/${step.name}`, step.name, textValuesAt(step)] as const),
-    ['field:auth', 'auth', textValuesOf(formOf(sequence.auth ?? plan.auth))] as const,
+    ['field:auth', 'auth', textValuesOf(authsOf(plan, sequence).flatMap(formOf))] as const,
   ];
   return senders.flatMap(([subject, sender, names]) =>
     names.filter((name) => types.get(name) === 'list').map((name) => listWarning(subject, sender, shown(name))),

@@ -1,4 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
+import { authsOf } from '../../plan/auth.ts';
 import { maxRandomLength } from '../../plan/expression/functions.ts';
 import { columnVariables, sharedVariables, hasNextRow } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -65,7 +66,7 @@ function forgottenChanges(plan: Plan, { sequence, onStart, iteration }: Sequence
   for (const name of onStart.flatMap(({ writes }) => writes)) unchanged.delete(name);
   const general = [
     ...plan.headers.map(({ value }) => value),
-    ...Object.values<unknown>(sequence.auth ?? plan.auth ?? {}),
+    ...authsOf(plan, sequence).flatMap((auth) => Object.values<unknown>(auth)),
   ];
   const ofEveryStep = general.flatMap((text) =>
     typeof text === 'string' ? variablesOf(scanTemplate(text).parts) : [],

@@ -110,6 +110,11 @@ it.each<[string, string, Respond]>([
     only({ ':status': 502 }),
   ],
   [
+    'client_error: Identity-Aware Proxy (IAP) asks for a sign-in; add "auth" with the type google and selfSigned',
+    'UNAUTHENTICATED',
+    only({ ':status': 302, 'x-goog-iap-generated-response': 'true' }),
+  ],
+  [
     'protocol_error: the response is not gRPC; check the URL',
     'UNKNOWN',
     answer([Buffer.from('<html>')], {}, { 'content-type': 'text/html' }),

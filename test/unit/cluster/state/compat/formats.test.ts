@@ -183,6 +183,15 @@ describe('the steps of a plan', () => {
 });
 
 it.each([
+  ['selfSigned: true', 28],
+  ['header: Proxy-Authorization', 28],
+  ['selfSigned: false, header: Authorization', 20],
+])('auth of the type google with %s needs format %d', (keys, format) => {
+  const auth = `auth: { type: google, audience: 'https://shop.example/*', ${keys} }`;
+  expect(formatOf(submission(planText.replace('config:', `config:\n  ${auth}`)))?.number).toBe(format);
+});
+
+it.each([
   ['{ audience: a }', 23],
   ['{}', 20],
 ])('auth with the form %s needs format %d', (form, format) => {

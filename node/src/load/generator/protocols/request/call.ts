@@ -191,14 +191,12 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
 
   #send(request: HttpRequest, isFirst = false): void {
     this.#request = request;
-    const { authorization, state } = this.context;
+    const { authHeaders, state } = this.context;
     const { origin, path } = request;
     let complete = request;
     if (state.cookies !== null) complete = withCookies(request, state.cookies.find(origin, path, hostOf(request)));
-    if (authorization !== null && origin.id === this.#options.baseOrigin) {
-      const headers = [...complete.headers, { name: 'Authorization', value: authorization }];
-      complete = { ...complete, headers, http1: null };
-    }
+    if (authHeaders !== null && origin.id === this.#options.baseOrigin)
+      complete = { ...complete, headers: [...complete.headers, ...authHeaders], http1: null };
     this.context.sent = complete;
     if (isFirst) this.context.recorder?.request(complete);
     this.#client.send(this.#exchange, complete);

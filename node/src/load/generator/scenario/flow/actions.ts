@@ -7,6 +7,8 @@ import type { ResponseChecker } from '../response/response-checker.ts';
 import type { StepCache } from '../users/session.ts';
 import type { Pause } from '../values/pause.ts';
 import type { Variables } from '../values/variables.ts';
+import type { NameValue } from '../../../plan/plan.ts';
+import type { Response } from '../../response.ts';
 import type { StatusCodes } from '../../../plan/error-categories.ts';
 import type { OnMessage, Records } from '../metrics/records.ts';
 import type { ServerTimings } from '../metrics/server-timings.ts';
@@ -14,15 +16,20 @@ import type { Call } from '../../../plan/flow-node.ts';
 import type { ReaderSource } from '../reading/read-response.ts';
 import type { ReadingCost } from '../reading/reading-cost.ts';
 
-/** The value of an Authorization header, or why there is none. */
-export type Credentials = string | { readonly category: ErrorCategory; readonly reason: string };
+export interface MissingCredentials {
+  readonly category: ErrorCategory;
+  readonly reason: string;
+}
 
-/** Provides the Authorization header of a step. */
+/** The headers of `auth`, or why one of them has no value. */
+export type Credentials = readonly NameValue[] | MissingCredentials;
+
+/** Provides the headers that `auth` gives a step. */
 export interface Authorizer {
   /** Returns a promise only if a token has to be fetched first. It never rejects. */
   credentials(variables: Variables, nowMs: number): Credentials | Promise<Credentials>;
-  /** Notes that the target has rejected the header, so that a fetched token is replaced. */
-  refused(variables: Variables, header: string): void;
+  /** Notes that the target has rejected these headers, so that a fetched token is replaced. */
+  refused(variables: Variables, headers: readonly NameValue[], response: Response): void;
 }
 
 export interface Condition extends CompiledCondition {

@@ -127,8 +127,8 @@ export class ResponseJudge {
 
   #noteFailure(response: Response): void {
     const { authorizer, retry, statuses } = this.#step;
-    const { authorization, retries, variables } = this.#context;
-    if (response.status === statuses?.unauthenticated) authorizer?.refused(variables, authorization!);
+    const { authHeaders, retries, variables } = this.#context;
+    if (response.status === statuses?.unauthenticated) authorizer?.refused(variables, authHeaders!, response);
     if (retry !== null && retries < retry.count && statuses?.transient.includes(response.status))
       this.retryAfterMs = waitAfterResponse(retry, response, () => variables.unixMs());
   }

@@ -28,7 +28,7 @@ export abstract class StepRunner implements StepContext {
   measured!: StepMeasurements;
   recorder: StepContext['recorder'] = null;
   segment: Segment = null;
-  authorization: string | null = null;
+  authHeaders: StepContext['authHeaders'] = null;
   scope: Scope | null = null;
   sent: Sent | null = null;
   sample: RequestSample | null = null;
@@ -242,9 +242,9 @@ export abstract class StepRunner implements StepContext {
     this.#judge.beginAttempt(step, this.#round);
     if (this.#retries > 0) this.#countRetry();
     host.observer?.attemptBegins(this, step.row);
-    if (credentials !== null && typeof credentials !== 'string')
+    if (credentials !== null && 'reason' in credentials)
       return this.end(credentials.category, credentials.reason, nowMs);
-    this.authorization = credentials;
+    this.authHeaders = credentials;
     if ((step.isNamedBySince || this.scope !== null) && step.part !== 'end') this.#noteStart(step, nowMs);
     const endedBefore = this.#endedAttempts;
     try {
@@ -306,7 +306,7 @@ export abstract class StepRunner implements StepContext {
   async #waitFor(fetching: Promise<Credentials>, sinceMs: number): Promise<void> {
     const { host, scenario } = this.iteration;
     const fetched = (this.#fetched = await fetching);
-    const untilMs = host.nowMs() + (typeof fetched !== 'string' && scenario.isClosedModel ? pauseBeforeGivingUpMs : 0);
+    const untilMs = host.nowMs() + ('reason' in fetched && scenario.isClosedModel ? pauseBeforeGivingUpMs : 0);
     this.leaveOut(sinceMs, untilMs);
     host.sleep(this, untilMs);
   }

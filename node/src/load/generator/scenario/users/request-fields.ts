@@ -1,3 +1,4 @@
+import { authsOf } from '../../../plan/auth.ts';
 import { parseExactly } from '../../../plan/expression/values.ts';
 import { columnVariables, variablesUnsetAt } from '../../../plan/flow.ts';
 import { bodiesOf, requestOf } from '../../../plan/kinds/kinds.ts';
@@ -26,13 +27,14 @@ export interface RequestFields {
 export const isRead = ({ method }: RequestFields): boolean => method === 'GET' || method === 'HEAD';
 
 /** Splits what a step sends into fields, so that the requests of two scenarios can be compared. */
-export function requestFieldsOf(plan: Plan, { auth = plan.auth }: Scenario, step: Step): RequestFields {
+export function requestFieldsOf(plan: Plan, scenario: Scenario, step: Step): RequestFields {
   const { method = 'GET', path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
   const [, location = path, query] = /^([^?]*)\?([\w.-]+=.*)$/s.exec(path) ?? [];
   const ofBodies = bodiesOf(step).flatMap(({ body, content }) => (content ? contentFields(content) : textFields(body)));
-  const ofAuth = Object.entries<unknown>(auth ?? {}).flatMap(([name, value]) =>
-    typeof value === 'string' && name !== 'type' ? [{ name, value }] : [],
-  );
+  const auths = authsOf(plan, scenario);
+  const ofAuth = auths
+    .flatMap((auth) => Object.entries<unknown>(auth))
+    .flatMap(([name, value]) => (typeof value === 'string' && name !== 'type' ? [{ name, value }] : []));
   const isSent = ({ value }: NameValue): boolean =>
     !variablesOf(scanTemplate(value).parts, columnVariables(plan)).some((name) =>
       variablesUnsetAt(plan, step).has(name),
@@ -41,7 +43,7 @@ export function requestFieldsOf(plan: Plan, { auth = plan.auth }: Scenario, step
     method,
     path: location,
     fields: [...textFields(query), ...queryParams, ...ofBodies],
-    headers: [...[...plan.headers, ...ofAuth, ...formOf(auth)].filter(isSent), ...headers],
+    headers: [...[...plan.headers, ...ofAuth, ...auths.flatMap(formOf)].filter(isSent), ...headers],
   };
 }
 

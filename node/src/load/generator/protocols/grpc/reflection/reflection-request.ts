@@ -44,13 +44,12 @@ export async function reflectionRequest(
     throw new Error(`reflection comes before the setup and the first iteration, when ${why}; ${addProto}`);
   }
   const auth = request.origin.id === new URL(plan.baseUrl).origin ? context.authOf(scenario, asking) : null;
-  const credentials = await auth?.credentials(variables, monotonicMs());
-  if (typeof credentials === 'string')
-    request = { ...request, headers: [...request.headers, { name: 'Authorization', value: credentials }] };
+  const credentials = (await auth?.credentials(variables, monotonicMs())) ?? [];
+  if (!('reason' in credentials)) request = { ...request, headers: [...request.headers, ...credentials] };
   return {
     request: asCall(request, asking, reflectionTimeoutMs),
     mask: maskFor(request.headers),
-    authProblem: typeof credentials === 'object' ? credentials.reason : null,
+    authProblem: 'reason' in credentials ? credentials.reason : null,
   };
 }
 

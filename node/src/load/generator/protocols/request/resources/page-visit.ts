@@ -1,6 +1,6 @@
 import { invariant } from '../../../../../lib/invariant.ts';
 import type { RequestStep } from '../../../../plan/kinds/request/request-step.ts';
-import type { Plan } from '../../../../plan/plan.ts';
+import type { NameValue, Plan } from '../../../../plan/plan.ts';
 import { type HostPattern, matchesHost, parseHostPattern } from '../../../../plan/values/host-patterns.ts';
 import { type CachedResponse, conditionsFor, type RequestHeader } from '../../../http/http-cache.ts';
 import type { OriginOf } from '../../../http/origin.ts';
@@ -61,13 +61,13 @@ class PageVisit implements ResourceQueue {
   /** The next resource is the last. */
   readonly #waiting: Resource[];
   readonly #user: UserState;
-  readonly #authorization: string | null;
+  readonly #authHeaders: readonly NameValue[];
   readonly #requests: ResourceRequests;
   readonly #options: VisitOptions;
 
   constructor(found: FoundResources, page: StepContext, requests: ResourceRequests, options: VisitOptions) {
     this.#user = page.state;
-    this.#authorization = page.authorization;
+    this.#authHeaders = page.authHeaders ?? [];
     this.#requests = requests;
     this.#options = options;
     const base = (URL.parse(found.base, requests.pageUrl.href) ?? requests.pageUrl).href;
@@ -131,13 +131,13 @@ class PageVisit implements ResourceQueue {
   #headersOf({ url, type }: Resource): RequestHeader {
     return (name) => {
       const request = this.#requests.build(url, type);
-      if (name === 'authorization' && this.#requests.isOfPageOrigin(url))
-        return this.#authorization ?? headerOf(request, name);
+      const ofAuth = this.#requests.isOfPageOrigin(url) ? headerOf({ headers: this.#authHeaders }, name) : undefined;
+      if (ofAuth !== undefined) return ofAuth;
       const cookies = name === 'cookie' && this.#user.cookies?.find(request.origin, request.path, hostOf(request));
       return headerOf(cookies ? withCookies(request, cookies) : request, name);
     };
   }
 }
 
-const headerOf = ({ headers }: HttpRequest, name: string): string | undefined =>
+const headerOf = ({ headers }: Pick<HttpRequest, 'headers'>, name: string): string | undefined =>
   headers.find((header) => header.name.toLowerCase() === name)?.value;
