@@ -8,6 +8,7 @@ const outputs = await new ConfiguredTest().stackOutputs();
 export const { project, stack, clusterNodes, plan, planValues, results, keepResults, keys, network } = outputs;
 export const { status, stop, profile, uploadProfile, idleMinutes = null, strictBaseline = false } = outputs;
 export const { verdict, verdictLink, verdictSummary, exitCode, reports } = outputs;
-export const { nodes, timings, cost, cloudRun, googleAudiences, allowsCode, serviceAccount, apiToken, next } = outputs;
+export const { nodes, timings, cost, cloudRun, serviceAccount, apiToken, next } = outputs;
+export const { googleAudiences, signsTokens, allowsCode } = outputs;
 
 if (!runtime.isDryRun() && (!isPlainUp() || keys === 'external')) void log.info(`next: ${next}`);

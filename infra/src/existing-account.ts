@@ -1,6 +1,7 @@
 import type { StackConfig } from './config/schema.ts';
 import { isUnknown } from './config/unknown.ts';
 import { metricsApis, nodeRoles, quotaRole } from './google-metrics.ts';
+import { signingRole } from './plan/apis.ts';
 import { registryOf } from './plan/registry.ts';
 import { withoutVersion } from './plan/secrets.ts';
 
@@ -17,6 +18,7 @@ export function existingAccountNotes(config: StackConfig, environment: NodeJS.Pr
   const lines = [
     `tutti grants ${serviceAccount} roles only on the stack's own resources; make sure that it also has:`,
     ...roles.map((role) => `  ${role} on the project ${project}`),
+    ...(config.signTokens === true ? [`  ${signingRole} on itself`] : []),
     ...[...secrets].map((secret) => `  roles/secretmanager.secretAccessor on ${secret}`),
     ...(registry === null ? [] : [`  roles/artifactregistry.reader on the repository ${registry.repository}`]),
   ];

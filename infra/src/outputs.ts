@@ -91,6 +91,8 @@ export const outputsSchema = z.object({
   planValues: z.array(z.string()).default([]),
   /** PLAN_GOOGLE_AUDIENCES of the nodes, if it is set. */
   googleAudiences: z.string().nullable().default(null),
+  /** Whether the nodes may sign tokens for IAP (tutti:signTokens). */
+  signsTokens: z.boolean().default(false),
   allowsCode: z.boolean().default(false),
   /** The existing network that the nodes have joined; null if the stack has its own. */
   network: network.nullable().default(null),

@@ -22,7 +22,7 @@ import type { StackConfig } from './config/schema.ts';
 import { isUnknown } from './config/unknown.ts';
 import { secretNamesOf, type SecretSources } from './config/values.ts';
 import type { StackOutputs } from './outputs.ts';
-import { identityProblems, regionProblems } from './plan-limits.ts';
+import { identityProblems, needsSigning, regionProblems } from './plan-limits.ts';
 import { type Egress, egressOf } from './plan/egress.ts';
 import type { GivenSettings } from './plan/node-settings.ts';
 import type { NetworkChoice } from './plan/network.ts';
@@ -46,6 +46,7 @@ export interface PlanValueSources extends GivenSettings, NetworkChoice, SecretSo
   /** The path of a file for each name. */
   readonly secrets: Readonly<Record<string, string>>;
   readonly env: readonly string[];
+  readonly signTokens?: boolean | undefined;
 }
 
 /** The objects that the stack itself keeps in the config bucket. */
@@ -54,16 +55,20 @@ const ownObjects = /^(plan\.yaml|founders\.txt|bundle-[0-9a-f]{64}\.tar\.gz)$/;
 const codeProblem =
   'the nodes do not allow code; if you trust the plan, create the stack with --allow-code (PLAN_ALLOW_CODE in tutti:settings)';
 
+const signingProblem =
+  'the nodes may not sign tokens (auth with selfSigned); create the stack with --set signTokens=true (tutti:signTokens)';
+
 const credentialsProblem =
   'the options contain a password or a token, which an upload would store in the bucket; create the stack with --env TOKEN ' +
   "and write ${env.TOKEN} in its place, as in -H 'Authorization: Bearer ${env.TOKEN}', or use tutti cloud run";
 
 /** What the nodes of a stack give plans. */
-export type Provisions = Pick<StackOutputs, 'planValues' | 'googleAudiences' | 'allowsCode'>;
+export type Provisions = Pick<StackOutputs, 'planValues' | 'googleAudiences' | 'signsTokens' | 'allowsCode'>;
 
 export const provisionsOf = ({ env, settings, ...sources }: PlanValueSources): Provisions => ({
   planValues: [...secretNamesOf(sources).map((name) => `secret.${name}`), ...env.map((name) => `env.${name}`)],
   googleAudiences: settings.PLAN_GOOGLE_AUDIENCES ?? null,
+  signsTokens: sources.signTokens === true,
   allowsCode: allowsCode(settings),
 });
 
@@ -97,6 +102,7 @@ export async function checkCloudPlan(
     ...Object.keys(files).flatMap(fileProblem),
     ...secretsIn(plan).flatMap((name) => (given.planValues.includes(name) ? [] : [valueProblem(name)])),
     ...(isUnknown(given.googleAudiences) ? [] : identityProblems(plan, given.googleAudiences)),
+    ...(needsSigning(plan) && !given.signsTokens ? [signingProblem] : []),
     ...(plan.code === undefined || given.allowsCode ? [] : [codeProblem]),
     ...regionProblems(plan, regions),
   ];

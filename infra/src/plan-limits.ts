@@ -58,7 +58,9 @@ export function identityProblems(plan: Plan, setting: string | null): readonly s
     );
     if (fitting !== undefined) return origin === null ? [] : (refusalOf(fitting.audience, plan, allowed) ?? []);
     const entry = audienceEntry(isKnown ? audience : 'AUDIENCE', origin ?? 'ORIGIN_OF_BASE_URL');
-    const value = [setting ?? [], entry].flat().join();
+    const entries = [setting ?? [], entry].flat().join();
+    // Some shells refuse a `*` that matches no file.
+    const value = entries.includes('*') ? `'${entries}'` : entries;
     return `the nodes would give this plan no identity token (auth: google); create the stack with --setting PLAN_GOOGLE_AUDIENCES=${value} (tutti:settings)`;
   });
   return [...new Set(problems)];
@@ -67,6 +69,10 @@ export function identityProblems(plan: Plan, setting: string | null): readonly s
 /** Lists the audiences for which a plan needs identity tokens. */
 export const googleAudiencesIn = (plan: Plan): readonly string[] =>
   [plan, ...sequencesOf(plan)].flatMap(({ auth }) => (auth?.type === 'google' ? auth.audience : []));
+
+/** Returns whether the nodes have to sign tokens for a plan. */
+export const needsSigning = (plan: Plan): boolean =>
+  [plan, ...sequencesOf(plan)].some(({ auth }) => auth?.type === 'google' && auth.selfSigned === true);
 
 /** Returns a problem for each region that the plan names, and in which the stack has no nodes. */
 export const regionProblems = (plan: Plan, regions: readonly string[]): readonly string[] =>

@@ -186,6 +186,7 @@ function layFoundation(
             accountId,
             displayName: `tutti node ${id}`,
             roles: [...nodeRoles, ...metrics.roles],
+            signsTokens: config.signTokens === true,
           }),
     ]),
   );

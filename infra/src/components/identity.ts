@@ -1,7 +1,9 @@
 import { IAMMember } from '@pulumi/gcp/projects/iammember.js';
 import { Account } from '@pulumi/gcp/serviceaccount/account.js';
+import { IAMMember as AccountMember } from '@pulumi/gcp/serviceaccount/iammember.js';
 import { all, ComponentResource, type ComponentResourceOptions, type Output } from '@pulumi/pulumi';
 import type { StackConfig } from '../config/schema.ts';
+import { signingRole } from '../plan/apis.ts';
 import type { PlannedNode } from '../plan/cluster-plan.ts';
 import { derived } from './derived.ts';
 
@@ -27,12 +29,15 @@ export interface IdentityArgs {
   readonly displayName: string;
   /** Its roles in the project. */
   readonly roles: readonly string[];
+  /** Whether it may sign tokens as itself. */
+  readonly signsTokens?: boolean;
 }
 
 /** A service account without keys, and its project roles. The buckets and secrets grant their own roles to it. */
 class Identity extends ComponentResource {
   readonly account: Account;
   readonly grants: readonly IAMMember[];
+  readonly signingGrant?: AccountMember;
 
   constructor(
     name: string,
@@ -46,6 +51,12 @@ class Identity extends ComponentResource {
     this.grants = roles.map(
       (role) => new IAMMember(`${name}-${role.split('.')[1]!}`, { project, role, member }, { parent: this }),
     );
+    if (args.signsTokens === true) {
+      // The role is granted on this account alone, because on the project it would let a node act as any account.
+      const signing = { serviceAccountId: this.account.name, role: signingRole, member };
+      // Google accepts the grants on the project only once the account has propagated.
+      this.signingGrant = new AccountMember(`${name}-signing`, signing, { parent: this, dependsOn: [...this.grants] });
+    }
     this.registerOutputs({ email });
   }
 }

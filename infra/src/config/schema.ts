@@ -136,6 +136,8 @@ export const stackSchema = z.strictObject({
   existingSecrets: existingSecrets.optional(),
   /** An existing account for all nodes, in place of a new account for each node. */
   serviceAccount: serviceAccount.optional(),
+  /** Lets each node sign tokens as its own service account, which plans with `selfSigned` need for IAP. */
+  signTokens: z.boolean({ error: 'must be true or false' }).optional(),
   /** The variables in the environment of `pulumi up` that plans may read as ${env.NAME}. */
   env: z.array(valueName, { error: 'must be a list of environment variable names' }).default([]),
   /** Settings of the nodes (../plan/node-settings.ts). A setting that names a file takes its path on this machine. */

@@ -23,6 +23,7 @@ const stacks = {
     'tutti:loadNodesPerRegion': '1',
     'tutti:runtime.idleMinutes': '20',
     'tutti:runtime.spot': 'true',
+    'tutti:signTokens': 'true',
     'tutti:runtime.machineType': 'c4-highcpu-48',
     ...Object.fromEntries(reserved.map(({ name }) => [`tutti:externalAddresses.${name}`, name])),
   },

@@ -36,6 +36,7 @@ export const stackOutputs: StackOutputs = {
   },
   planValues: [],
   googleAudiences: null,
+  signsTokens: false,
   allowsCode: false,
   network: null,
   cloudRun: null,

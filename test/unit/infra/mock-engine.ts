@@ -117,7 +117,7 @@ function computed({ type, name, inputs }: MockResourceArgs): object {
   switch (type) {
     case 'gcp:serviceaccount/account:Account': {
       const email = `${given.accountId!}@my-project.iam.gserviceaccount.com`;
-      return { email, member: `serviceAccount:${email}` };
+      return { email, member: `serviceAccount:${email}`, name: `projects/my-project/serviceAccounts/${email}` };
     }
     case 'gcp:compute/address:Address':
       return { address: given.address ?? `${given.addressType!.toLowerCase()} address of ${name}` };

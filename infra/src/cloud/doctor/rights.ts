@@ -11,6 +11,8 @@ export interface Role {
   readonly alsoOnCloudRun?: readonly string[];
   /** Likewise for a stack with idleMinutes. */
   readonly alsoForWaker?: readonly string[];
+  /** Likewise for a stack with signTokens that creates the accounts of its nodes. */
+  readonly alsoForSigning?: readonly string[];
   /** Other permissions that also count as having the role. */
   readonly otherwise?: readonly string[];
   readonly why: string;
@@ -68,6 +70,7 @@ export const operatorRoles: readonly Role[] = [
     permissions: ['iam.serviceAccounts.create'],
     // The account that stops the pools gets a role on the account of each node, which an Editor may not grant.
     alsoOnCloudRun: ['iam.serviceAccounts.setIamPolicy'],
+    alsoForSigning: ['iam.serviceAccounts.setIamPolicy'],
     why: 'to create a service account for each node',
     isNeeded: createsAccounts,
   },
@@ -139,7 +142,8 @@ export const rolesOf = (config: StackConfig): readonly Role[] =>
     .filter(({ isNeeded }) => isNeeded?.(config) ?? true)
     .map((role) => {
       const more = onCloudRun(config) ? role.alsoOnCloudRun : sleepsWhenIdle(config.runtime) ? role.alsoForWaker : [];
-      return { ...role, permissions: [...role.permissions, ...(more ?? [])] };
+      const forSigning = config.signTokens === true && config.serviceAccount === undefined ? role.alsoForSigning : [];
+      return { ...role, permissions: [...new Set([...role.permissions, ...(more ?? []), ...(forSigning ?? [])])] };
     });
 
 /** Returns the permissions that `checkRoles` needs to know about. */

@@ -12,13 +12,22 @@ export const nodeAccounts = (config: StackConfig): readonly string[] =>
     ? [config.serviceAccount]
     : planCluster(config).nodes.map(({ accountId }) => `${accountId}@${config.project}.iam.gserviceaccount.com`);
 
+/** Only the audience of a self-signed token ends with a star, and only IAP takes such a token. */
+const isBehindIap = ({ signTokens, settings }: StackConfig): boolean =>
+  signTokens === true && settings.PLAN_GOOGLE_AUDIENCES?.includes('/*') === true;
+
+/** Returns the role that admits the nodes to the target. */
+export const targetRole = (config: StackConfig): string =>
+  isBehindIap(config) ? 'roles/iap.httpsResourceAccessor' : 'roles/run.invoker';
+
 /** Says how to let the nodes call a private service of Cloud Run. */
 export const grantLines = (config: StackConfig): readonly string[] => [
-  'the accounts of the nodes need roles/run.invoker on the target, which may take some minutes to apply',
+  `the accounts of the nodes need ${targetRole(config)} on the target, which may take some minutes to apply`,
   'replace SERVICE, PROJECT and REGION with those of the target, and run:',
-  ...nodeAccounts(config).map(
-    (account) =>
-      `  gcloud run services add-iam-policy-binding SERVICE --project=PROJECT --region=REGION --member=serviceAccount:${account} --role=roles/run.invoker`,
+  ...nodeAccounts(config).map((account) =>
+    isBehindIap(config)
+      ? `  gcloud iap web add-iam-policy-binding --resource-type=cloud-run --service=SERVICE --project=PROJECT --region=REGION --member=serviceAccount:${account} --role=roles/iap.httpsResourceAccessor`
+      : `  gcloud run services add-iam-policy-binding SERVICE --project=PROJECT --region=REGION --member=serviceAccount:${account} --role=roles/run.invoker`,
   ),
 ];
 

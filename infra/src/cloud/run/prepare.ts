@@ -30,7 +30,7 @@ import { definitionOf } from '../stacks/flags.ts';
 import type { OwnStack, StackDefinition } from '../stacks/own-stacks.ts';
 import { withUploadProfile } from '../uploads/profiles.ts';
 import { forgottenSettings } from './forgotten-settings.ts';
-import { grantingMinutes, nodeAccounts } from './invokers.ts';
+import { grantingMinutes, nodeAccounts, targetRole } from './invokers.ts';
 
 /** How long the nodes may take to form a cluster, and the cluster to start the plan. */
 export const formingMinutes = 10;
@@ -145,7 +145,7 @@ export function describeRun(prepared: PreparedRun, isKept: boolean): readonly st
     `stack    ${stack} in ${project}: ${nodes} nodes (${kind}) in ${regions.join(', ')}`,
     `target   ${deployed.plan.baseUrl.replace(/\/\/[^/]*@/, '//')}`,
     ...(needsGrants
-      ? [`         needs roles/run.invoker for these accounts, once they exist: ${nodeAccounts(config).join(', ')}`]
+      ? [`         needs ${targetRole(config)} for these accounts, once they exist: ${nodeAccounts(config).join(', ')}`]
       : []),
     cost.usdPerHour === null
       ? `nodes    ${unknownPrice}`

@@ -93,7 +93,7 @@ describe('run', () => {
     expect(parse(config)).toMatchObject({ config: { 'tutti:env': ['TARGET_TOKEN'] } });
     expect([process.env.TARGET_TOKEN, config.includes('zebra')]).toEqual(['zebra', false]);
     expect(await storage.read('my-plans', 'plan.yaml')).toContain('"Bearer ${env.TARGET_TOKEN}"');
-    const stack = { planValues: ['env.TARGET_TOKEN'], googleAudiences: null, allowsCode: false };
+    const stack = { planValues: ['env.TARGET_TOKEN'], googleAudiences: null, signsTokens: false, allowsCode: false };
     await expect(loadCloudPlan('https://shop.example', stack, [], { ...request, rate: 1 })).rejects.toThrow(
       '--env TOKEN',
     );
