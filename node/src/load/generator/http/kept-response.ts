@@ -141,5 +141,5 @@ export class KeptResponse implements Response {
 const noHeaders: readonly string[] = [];
 /** What `bodyText` needs besides the body. */
 export const bodyHeaders = HeaderSelection.of(['Content-Encoding', 'Content-Type']);
-/** What tells whether IAP has refused a request. Every response with a status of 300 or more keeps these. */
-export const refusalHeaders = HeaderSelection.of(['Location', iapHeader]);
+/** Kept only from status 300 on, so that recognizing a refusal by IAP costs successful responses nothing. */
+export const refusalHeaders = HeaderSelection.of([iapHeader]);

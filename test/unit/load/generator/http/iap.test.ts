@@ -4,7 +4,7 @@ import { iapReason, iapRefusal, type SignInUse } from '../../../../../node/src/l
 import { KeptResponse } from '../../../../../node/src/load/generator/http/kept-response.ts';
 import { Origin } from '../../../../../node/src/load/generator/http/origin.ts';
 
-const parseOptions = { isHead: false, keepBody: false, keepHeaders: HeaderSelection.none };
+const parseOptions = { isHead: false, keepBody: false, keepHeaders: HeaderSelection.of(['location']) };
 const request = {
   origin: new Origin(new URL('https://shop.example')),
   method: 'GET',
@@ -53,6 +53,6 @@ it('gives a reason that fits the closing lines, and only for a refusal that IAP 
   expect(iapReason(responseOf(502, true))).toBeNull();
 });
 
-it('keeps no header of a successful response', () => {
-  expect(responseOf(200, true, '/').headerLines()).toEqual([]);
+it('does not keep the mark of a successful response', () => {
+  expect(responseOf(200, true).headerLines()).toEqual([]);
 });
