@@ -23,26 +23,24 @@ export function iapReason(response: Response): string | null {
   return response.status === 401 ? reasons.invalid : response.status === 403 ? reasons.denied : null;
 }
 
-/** What a step does with IAP's redirect to a sign-in page: fail, look at the redirect itself, or read that page. */
-export type SignInUse = 'none' | 'redirect' | 'page';
-
 /**
  * Returns why a response fails its step as a refusal by IAP, or null if the step treats it like any other response.
+ * `readsSignIn` says that the step extracts from the sign-in page, or takes its address for a later step.
  * `isAfterIap` says that the step has already followed a redirect of IAP, which may lead to Google in several hops.
  */
 export function iapRefusal(
   request: HttpRequest,
   response: Response,
-  use: SignInUse,
+  readsSignIn: boolean,
   isAfterIap: boolean,
 ): string | null {
   const { status } = response;
   if (!redirectStatuses.includes(status)) return iapReason(response);
   const isMarked = isFromIap(response);
-  if (use === 'redirect' || !(isMarked || isAfterIap)) return null;
+  if (!isMarked && !isAfterIap) return null;
   const { id, secure } = request.origin;
   const target = redirectTarget(id + request.path, status, response.headers('location')[0]);
-  const refusal = isMarked && use === 'none' ? reasons.signIn : null;
+  const refusal = isMarked && !readsSignIn ? reasons.signIn : null;
   if (typeof target === 'string') return refusal;
   // A load test must never reach Google's sign-in page, which no plan can pass anyway.
   if (/^accounts\.google\.com\.?$/.test(target.hostname)) return reasons.signIn;

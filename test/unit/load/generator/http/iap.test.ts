@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
-import { iapReason, iapRefusal, type SignInUse } from '../../../../../node/src/load/generator/http/iap.ts';
+import { iapReason, iapRefusal } from '../../../../../node/src/load/generator/http/iap.ts';
 import { KeptResponse } from '../../../../../node/src/load/generator/http/kept-response.ts';
 import { Origin } from '../../../../../node/src/load/generator/http/origin.ts';
 
@@ -23,26 +23,25 @@ function responseOf(status: number, isMarked: boolean, location?: string): KeptR
   return response;
 }
 
-it.each<[string | undefined, SignInUse, boolean]>([
-  ['https://login.example/', 'none', true],
-  ['https://shop.example:8443/', 'none', true],
-  [undefined, 'none', true],
-  ['/_gcp_iap/done', 'none', false],
-  ['https://www.shop.example/', 'none', false],
-  ['https://login.example/', 'page', false],
-  ['https://accounts.google.com.example/', 'page', false],
-  ['https://accounts.google.com/o/oauth2/v2/auth', 'page', true],
-  ['//ACCOUNTS.Google.com.:8443/', 'page', true],
-  ['https://accounts.google.com/o/oauth2/v2/auth', 'redirect', false],
-])('a marked redirect to %s, for a step that uses %s, is a refusal: %s', (location, use, isRefused) => {
-  expect(iapRefusal(request, responseOf(302, true, location), use, false) !== null).toBe(isRefused);
+it.each<[string | undefined, boolean, boolean]>([
+  ['https://login.example/', false, true],
+  ['https://shop.example:8443/', false, true],
+  [undefined, false, true],
+  ['/_gcp_iap/done', false, false],
+  ['https://www.shop.example/', false, false],
+  ['https://login.example/', true, false],
+  ['https://accounts.google.com.example/', true, false],
+  ['https://accounts.google.com/o/oauth2/v2/auth', true, true],
+  ['//ACCOUNTS.Google.com.:8443/', true, true],
+])('a marked redirect to %s, if the step extracts: %s, is a refusal: %s', (location, extracts, isRefused) => {
+  expect(iapRefusal(request, responseOf(302, true, location), extracts, false) !== null).toBe(isRefused);
 });
 
 it("an unmarked redirect is a refusal only if it leads from IAP on to Google's sign-in page", () => {
   const toGoogle = responseOf(302, false, 'https://accounts.google.com/');
-  expect(iapRefusal(request, toGoogle, 'page', true)).toContain('IAP');
-  expect(iapRefusal(request, toGoogle, 'none', false)).toBeNull();
-  expect(iapRefusal(request, responseOf(302, false, 'https://login.example/'), 'none', true)).toBeNull();
+  expect(iapRefusal(request, toGoogle, true, true)).toContain('IAP');
+  expect(iapRefusal(request, toGoogle, false, false)).toBeNull();
+  expect(iapRefusal(request, responseOf(302, false, 'https://login.example/'), false, true)).toBeNull();
 });
 
 it('gives a reason that fits the closing lines, and only for a refusal that IAP has marked', () => {

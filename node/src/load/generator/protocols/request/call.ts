@@ -3,7 +3,7 @@ import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { HttpClient } from '../../http/client.ts';
 import { withoutExpectation } from '../../http/client-headers.ts';
 import { Exchange, type BodyReader, type ExchangeHandler } from '../../http/exchange.ts';
-import { iapRefusal, isFromIap, type SignInUse } from '../../http/iap.ts';
+import { iapRefusal, isFromIap } from '../../http/iap.ts';
 import { KeptResponse } from '../../http/kept-response.ts';
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import { hostOf, type HttpRequest } from '../../http/request.ts';
@@ -52,7 +52,7 @@ export interface CallOptions {
   /** Whether a request is sent again without `Expect: 100-continue` if the target refuses that header. */
   readonly resendsAfter417?: boolean;
   /** Decides whether a response of IAP fails the step. Null if the protocol's reader recognizes IAP itself. */
-  readonly iap: { readonly signInUse: SignInUse; readonly checker: Pick<ResponseChecker, 'expects'> | null } | null;
+  readonly iap: { readonly readsSignIn: boolean; readonly checker: Pick<ResponseChecker, 'expects'> | null } | null;
   readonly picker: ExamplePicker | null;
   /** The origin of `baseUrl`, the only one that gets the credentials of `auth`. */
   readonly baseOrigin: string;
@@ -204,7 +204,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
 
   #iapRefusal(response: Response): string | null {
     const { iap } = this.#options;
-    const refusal = iap && iapRefusal(this.#request, response, iap.signInUse, this.#hasFollowedIap);
+    const refusal = iap && iapRefusal(this.#request, response, iap.readsSignIn, this.#hasFollowedIap);
     return refusal !== null && iap!.checker?.expects(response.status, this.context.variables) ? null : refusal;
   }
 

@@ -77,8 +77,7 @@ export class RequestProtocol implements Protocol {
       isLogged || extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
     const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
     const resendsAfter417 = !checker.expects(417);
-    const readsPage = followsRedirects && !extractor.isEmpty;
-    const iap = { signInUse: extractor.takesLocation ? 'redirect' : readsPage ? 'page' : 'none', checker } as const;
+    const iap = { readsSignIn: extractor.takesLocation || (followsRedirects && !extractor.isEmpty), checker };
     const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects, resendsAfter417, iap });
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random, context.recorder);

@@ -38,7 +38,7 @@ class WebSocketProtocol extends ConversationProtocol {
     const template = new RequestTemplate(plan, step, parseOptions, (url, dynamic) =>
       client.origin(url, dynamic, 'upgrade'),
     );
-    const iap = { signInUse: 'none', checker } as const;
+    const iap = { readsSignIn: false, checker };
     // Browsers do not follow a redirect of the handshake either.
     const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false, iap });
     const keepAliveFor = compileKeepAlive(step, this.parts);
