@@ -80,8 +80,10 @@ export class RequestProtocol implements Protocol {
       isLogged || extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
     const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
     const resendsAfter417 = !checker.expects(417);
+    const iap = { readsSignIn: extractor.takesLocation || (followsRedirects && !extractor.isEmpty), checker };
     const bins = readerFor === null ? new BinRecorder(!isAboutRedirect) : undefined;
-    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects, resendsAfter417, bins });
+    const { timeoutMs } = needs;
+    const send = this.#sender.compile(step, { timeoutMs, followsRedirects, resendsAfter417, iap, bins });
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random, context.recorder);
       if (request === null) context.end('template_error', template.whyNot(context.variables), nowMs);

@@ -1,6 +1,6 @@
 import { invariant } from '../../../../../lib/invariant.ts';
 import type { RequestStep } from '../../../../plan/kinds/request/request-step.ts';
-import type { Plan } from '../../../../plan/plan.ts';
+import type { NameValue, Plan } from '../../../../plan/plan.ts';
 import { type HostPattern, matchesHost, parseHostPattern } from '../../../../plan/values/host-patterns.ts';
 import { type CachedResponse, conditionsFor, type RequestHeader } from '../../../http/http-cache.ts';
 import type { OriginOf } from '../../../http/origin.ts';
@@ -40,7 +40,7 @@ export function compileResources(
   originOf: OriginOf,
 ): QueueResources {
   // A redirect goes through the queue, because its target may be cached, or on a host that the plan does not allow.
-  const callOptions = { timeoutMs, followsRedirects: false };
+  const callOptions = { timeoutMs, followsRedirects: false, iap: { readsSignIn: false, checker: null } };
   const options = {
     hosts: page.resources!.hosts.map((text) => parseHostPattern(text)!),
     sendToOrigin: sender.compile(page, callOptions),
@@ -61,13 +61,13 @@ class PageVisit implements ResourceQueue {
   /** The next resource is the last. */
   readonly #waiting: Resource[];
   readonly #user: UserState;
-  readonly #authorization: string | null;
+  readonly #authHeaders: readonly NameValue[];
   readonly #requests: ResourceRequests;
   readonly #options: VisitOptions;
 
   constructor(found: FoundResources, page: StepContext, requests: ResourceRequests, options: VisitOptions) {
     this.#user = page.state;
-    this.#authorization = page.authorization;
+    this.#authHeaders = page.authHeaders ?? [];
     this.#requests = requests;
     this.#options = options;
     const base = (URL.parse(found.base, requests.pageUrl.href) ?? requests.pageUrl).href;
@@ -106,7 +106,8 @@ class PageVisit implements ResourceQueue {
     const shown = isOfPageOrigin ? url.pathname : url.origin + url.pathname;
     send(context, this.#requests.build(url, type, conditionsFor(stale)), {
       whyUnfinished: () => `GET ${shown}`,
-      finish: (response, nowMs, { request }) => {
+      finish: (response, nowMs, { request }, isRefused) => {
+        if (isRefused === true) return { response };
         const { status } = response;
         this.#user.httpCache.store(url.href, (name) => headerOf(request!, name), response, stale, nowMs);
         const problem = this.#follow(resource, status, response.headers('location')[0]);
@@ -130,13 +131,13 @@ class PageVisit implements ResourceQueue {
   #headersOf({ url, type }: Resource): RequestHeader {
     return (name) => {
       const request = this.#requests.build(url, type);
-      if (name === 'authorization' && this.#requests.isOfPageOrigin(url))
-        return this.#authorization ?? headerOf(request, name);
+      const ofAuth = this.#requests.isOfPageOrigin(url) ? headerOf({ headers: this.#authHeaders }, name) : undefined;
+      if (ofAuth !== undefined) return ofAuth;
       const cookies = name === 'cookie' && this.#user.cookies?.find(request.origin, request.path, hostOf(request));
       return headerOf(cookies ? withCookies(request, cookies) : request, name);
     };
   }
 }
 
-const headerOf = ({ headers }: HttpRequest, name: string): string | undefined =>
+const headerOf = ({ headers }: Pick<HttpRequest, 'headers'>, name: string): string | undefined =>
   headers.find((header) => header.name.toLowerCase() === name)?.value;
