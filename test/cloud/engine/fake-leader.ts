@@ -1,4 +1,5 @@
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
+import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { input, node } from '../../unit/load/result/sample.ts';
 import { regions } from '../proof/stacks.ts';
 import type { PulumiSandbox } from './sandbox.ts';
@@ -13,6 +14,9 @@ export class FakeLeader {
   missingRegions: readonly string[] = [];
   /** The region under which the results list their measurements. A strict baseline needs one of the stack. */
   measuredRegion = regions[0]!;
+  /** Returns the parts of a result that the uploaded plan has measured, in place of the sample's. */
+  measure: (planText: string) => Partial<RunReport> = () => ({});
+  #planText = '';
   readonly #submissions: string[] = [];
   /** The results bucket may not exist yet when a plan arrives. */
   readonly #unwritten: [name: string, text: string][] = [];
@@ -23,6 +27,7 @@ export class FakeLeader {
     const answer = (): void => {
       if (waiting === null || google.machines.some(({ status }) => status === 'TERMINATED')) return;
       this.#submissions.push(waiting);
+      this.#planText = google.objects.get(/^gs:\/\/(.*)#/.exec(waiting)![1]!)?.text ?? '';
       waiting = null;
       this.#record(1, 'started');
       if (this.verdict !== null) this.end(this.verdict);
@@ -60,6 +65,7 @@ export class FakeLeader {
     const measured = input().regions.map((each) => ({ ...each, region: this.measuredRegion }));
     const report = {
       ...buildReport(input({ run, nodes, regions: measured, expectedRegions: this.missingRegions })),
+      ...this.measure(this.#planText),
       verdict: { kind, reasons: [] },
     };
     this.#unwritten.push([`${this.#time}-${run.id}.json`, JSON.stringify(report)]);

@@ -2,6 +2,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
 import { FakeLeader } from '../../cloud/engine/fake-leader.ts';
+import { type Answer, page, runText } from '../../unit/load/judge/responses/a-site.ts';
 import { useRelease } from '../../cloud/engine/release.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import type { Stack } from '../../cloud/engine/stack.ts';
@@ -115,6 +116,32 @@ it('a stack of 0.7.0 gains strictBaseline without a run, and keeps its baseline'
   await stack.configure({ 'tutti:triggers[0]': 'b' });
   expect(await stack.run('up', '--yes', '--skip-preview')).toContain('the baseline is run-2');
 });
+
+it(
+  'an update warns of a revision that serves empty pages, and the next one of its baseline',
+  { timeout },
+  async (test) => {
+    const { sandbox, stack, leader } = await open(test);
+    appendFileSync(
+      join(sandbox.directory, 'plan.yaml'),
+      'thresholds: [{ metric: responseTime, expect: p95 < baseline + 20% }]\n',
+    );
+    await stack.configure({ 'tutti:baseline': 'lastPassed' });
+    const deploy = async (revision: string, answer: Answer): Promise<string> => {
+      leader.measure = (text) => {
+        const { scenarios, findings = [], responseChanges } = runText(() => answer, text).report;
+        return { scenarios, findings, ...(responseChanges && { responseChanges }) };
+      };
+      await stack.configure({ 'tutti:triggers[0]': revision });
+      return (await stack.run('up', '--yes', '--skip-preview')).replaceAll(/\s+/g, ' ');
+    };
+    expect(await deploy('sound', page)).not.toContain('wrong page');
+    const empty = await deploy('empty', { bytes: 0, ms: 4 });
+    expect(empty).toMatch(/than in the baseline: 0 B in .* WARNING: step .* may have got the wrong page/);
+    expect((await stack.outputs()).verdictSummary).toContain('may have got the wrong page');
+    expect(await deploy('rollback', page)).toContain('the baseline may be too quick');
+  },
+);
 
 it('each test runs once while only the provider reaches the bucket', { timeout }, async (test) => {
   const { sandbox, stack, up } = await open(test);

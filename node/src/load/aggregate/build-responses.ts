@@ -26,37 +26,32 @@ const maxAddresses = 8;
 
 const written = new WeakMap<Plan['scenarios'][number], ReturnType<typeof writtenStepsOf>>();
 
-/** Examines the responses before the second `until`. Yields how many periods it has read, whenever it could be paused. */
+/** Examines the responses before the second `until`. Yields how many bins it has read, whenever it could be paused. */
 export function* examineResponses(input: ReportInput, until: number): Generator<number, RunResponses> {
-  const plan = input.observedPlan;
-  if (plan === undefined) return { steps: [], changes: [] };
-  const steps: StepResponses[] = [];
-  const changes: RunResponses['changes'][number][] = [];
-  const journeys: (readonly PlacedStep[])[] = [];
-  let first = 0;
-  for (const [at, scenario] of plan.scenarios.entries()) {
-    const journey: PlacedStep[] = [];
-    for (const row of isMeasured(scenario) ? scenario.steps.keys() : []) {
-      const step = observe(input, plan, { at, row, position: first + row }, until);
-      if (step === null) continue;
-      const { bins, checked, isSubmission, names, position } = step;
-      steps[position] = { bins, ...(checked && { checked }), ...(isSubmission && { isSubmission }) };
-      changes.push(...changesOf(step).map((change) => ({ ...names, ...change, position })));
-      if (step.isOfIteration) journey.push(step);
-      yield step.periods.length * bins.length;
-    }
-    journeys.push(journey);
-    first += scenario.steps.length;
+  const responses: StepResponses[] = [];
+  let changes: RunResponses['changes'] = [];
+  const journeys = new Map<string, PlacedStep[]>();
+  for (const step of observedSteps(input, until)) {
+    const { bins, checked, isSubmission, names, position } = step;
+    responses[position] = { bins, ...(checked && { checked }), ...(isSubmission && { isSubmission }) };
+    changes = changes.concat(changesOf(step).map((change) => ({ ...names, ...change, position })));
+    if (step.isOfIteration) getOrAdd(journeys, names.scenario, () => []).push(step);
+    yield step.periods.length * bins.length;
   }
   // Scenarios of one step each are a journey through a site too.
-  const singles = journeys.filter(({ length }) => length === 1).flat();
-  for (const [step, difference] of [...journeys, singles].flatMap((each) => [...stepsAtOnePage(each)])) {
+  const singles = [...journeys.values()].filter(({ length }) => length === 1).flat();
+  for (const [step, difference] of [...journeys.values(), singles].flatMap((each) => [...stepsAtOnePage(each)])) {
     const { names, position, periods } = step;
     const isThere = ({ address }: { readonly address?: string }): boolean => address === difference.address;
-    if (changes.some((change) => change.position === position && isThere(change))) continue;
-    changes.push({ ...names, ...difference, ...timeOf(periods.filter(({ bins }) => bins.some(isThere))), position });
+    const own = changes.filter((change) => change.position === position);
+    if (own.some(isThere)) continue;
+    // That page may also have been found by its size, which says less.
+    changes = [
+      ...changes.filter((change) => !own.includes(change) || change.bytes !== difference.bytes),
+      { ...names, ...difference, ...timeOf(periods.filter(({ bins }) => bins.some(isThere))), position },
+    ];
   }
-  return { steps, changes: changes.sort((one, other) => one.position - other.position) };
+  return { steps: responses, changes: changes.toSorted((one, other) => one.position - other.position) };
 }
 
 /** Like `examineResponses`, without pauses. */
@@ -68,31 +63,33 @@ export function responsesOf(input: ReportInput, until: number): RunResponses {
   }
 }
 
-/** Returns null if the step has no recorded responses. */
-function observe(
-  input: ReportInput,
-  plan: Plan,
-  { at, row, position }: Readonly<Record<'at' | 'row' | 'position', number>>,
-  until: number,
-): PlacedStep | null {
-  const { timeline, hiddenSteps = timeline.steps, nodes } = input;
-  const scenario = plan.scenarios[at]!;
-  const step = getOrAdd(written, scenario, () => writtenStepsOf(scenario))[row];
-  const spans = (hiddenSteps[position] ?? timeline.run).filter(({ from, bins }) => bins && from < until);
-  if (!step || spans.length === 0) return null;
-  const { sent } = summaryOf(input).whole.scenarios[at]!.steps[row]!;
+/** Lists the measured steps that have recorded responses. */
+function* observedSteps(input: ReportInput, until: number): Generator<PlacedStep> {
+  const { observedPlan: plan, timeline, hiddenSteps = timeline.steps, nodes } = input;
+  if (plan === undefined) return;
   const roundTripsUs = nodes.flatMap(({ usage }) => usage?.total.roundTripUs ?? []);
-  return {
-    ...step,
-    names: { scenario: scenario.name, step: scenario.steps[row]!.name },
-    position,
-    bins: sumOf(spans),
-    periods: spans.map(({ from, to, bins }) => ({ fromMs: from * 1_000, toMs: to * 1_000, bins: readBins(bins!) })),
-    isAlwaysSame: distinctCount(sent, 'requests') === 1 && sentCount(sent, 'uncompared') === 0,
-    users: mostUsersOf(input, at),
-    baseline: baselineBinsOf(plan).get(scenario.steps[row]!),
-    roundTripMs: roundTripsUs.length === 0 ? 0 : Math.min(...roundTripsUs) / 1_000,
-  };
+  const roundTripMs = roundTripsUs.length === 0 ? 0 : Math.min(...roundTripsUs) / 1_000;
+  let position = -1;
+  for (const [at, scenario] of plan.scenarios.entries()) {
+    const users = mostUsersOf(input, at);
+    for (const [row, step] of getOrAdd(written, scenario, () => writtenStepsOf(scenario)).entries()) {
+      position++;
+      const spans = (hiddenSteps[position] ?? timeline.run).filter(({ from, bins }) => bins && from < until);
+      if (step === null || spans.length === 0 || !isMeasured(scenario)) continue;
+      const { sent } = summaryOf(input).whole.scenarios[at]!.steps[row]!;
+      yield {
+        ...step,
+        names: { scenario: scenario.name, step: scenario.steps[row]!.name },
+        position,
+        bins: sumOf(spans),
+        periods: spans.map(({ from, to, bins }) => ({ fromMs: from * 1_000, toMs: to * 1_000, bins: readBins(bins!) })),
+        isAlwaysSame: distinctCount(sent, 'requests') === 1 && sentCount(sent, 'uncompared') === 0,
+        users,
+        baseline: baselineBinsOf(plan).get(scenario.steps[row]!),
+        roundTripMs,
+      };
+    }
+  }
 }
 
 function sumOf(spans: Series): StepResponses['bins'] {
@@ -106,9 +103,11 @@ function mostUsersOf(input: ReportInput, scenario: number): number {
   const { users, schedule } = loadOf(input, scenario);
   if (users === null) return 0;
   const { loads, run } = input.timeline;
-  const series =
-    loads?.[schedule?.index ?? 0] ?? run.map((span) => ({ ...span, users: span.iterations?.inFlight ?? 0 }));
-  return Math.max(users, ...series.map((span) => span.users / (span.to - span.from)));
+  const ofLoad = loads?.[schedule?.index ?? 0]?.map((span) => span.users / (span.to - span.from));
+  return Math.max(
+    users,
+    ...(ofLoad ?? run.map(({ from, to, iterations }) => (iterations?.inFlight ?? 0) / (to - from))),
+  );
 }
 
 /** Adds the changes, and once the run has ended, the responses of each step. */

@@ -142,6 +142,14 @@ describe('responses that become something else', () => {
     expect(reportOf(site).responseChanges).toMatchObject([{ bytes: 700 }, { bytes: 49 }]);
   });
 
+  it('tells the sign-in page of a server that knows no sessions once, although it is also smaller', () => {
+    const site: Answers = ({ path, atMs }) =>
+      path === '/login' ? { bytes: 900, ms: 1 } : atMs % 300 < 100 ? redirect('/login') : page;
+    expect(courseTexts(reportOf(site, [get('/orders'), get('/account')]))).toEqual([
+      expect.stringContaining('same page, /login'),
+    ]);
+  });
+
   it('tells many steps with one page in one sentence', () => {
     const steps = Array.from({ length: 12 }, (_, at) => get(`/${at}`));
     const report = reportOf(from(8_000, apology), steps);
