@@ -84,6 +84,13 @@ describe('a time with other responses', () => {
   });
 });
 
+it('one small file that only the second run has asked for raises no doubt', () => {
+  const site: Answers = ({ path }) => (path === '/file/hot' ? { bytes: 300, ms: 1 } : page);
+  const asking = (file: string) => reportOf(site, [{ name: 'file', request: { path: `/file/\${${file}}` } }]);
+  const comparison = compareRuns(asking('iteration'), asking('iteration % 2 == 0 ? "hot" : string(iteration)'));
+  expect(comparison.doubts).toBeUndefined();
+});
+
 describe('a revision that serves empty pages', () => {
   const steps = [get('/a'), get('/b')];
   const emptyAt = (wrongPath: string) =>
