@@ -68,7 +68,9 @@ describe('a request without a token', () => {
     const [measured] = (await iterate(planOf(textOf({ baseUrl: iap.url }, [step])))).steps;
     expect(measured).toMatchObject({ requests: 1, failed: 1, notBuilt: 0, redirects: 0 });
     expect([...measured!.statuses.keys()]).toEqual([302]);
-    expect([...measured!.errorReasons]).toEqual([['client_error', expect.stringMatching(/IAP.*selfSigned/)]]);
+    expect([...measured!.errorReasons]).toEqual([
+      ['client_error', expect.stringMatching(/IAP.*"auth" of type google/)],
+    ]);
     expect([iap.refused, elsewhere.seen]).toEqual([[302], []]);
   });
 
@@ -81,6 +83,13 @@ describe('a request without a token', () => {
     const [measured] = (await runIterations(textOf({ baseUrl: iap.url }, [{ ...get('/'), ...keys }]), [[0]])).steps;
     expect(measured).toMatchObject({ requests: 1, failed: 0, extractionsFailed: 0 });
     expect(elsewhere.seen).toHaveLength(visits);
+  });
+
+  it('fails if the sign-in page lacks what the step extracts', async () => {
+    const { iap } = await openIap();
+    const step = { ...get('/'), extract: [{ type: 'jsonPath', name: 'id', jsonPath: '$.id' }] };
+    const [measured] = (await iterate(planOf(textOf({ baseUrl: iap.url }, [step])))).steps;
+    expect([...measured!.errorReasons]).toEqual([['client_error', expect.stringContaining('IAP')]]);
   });
 
   it('fails as a resource, whose redirect is neither followed nor cached', async () => {

@@ -9,10 +9,13 @@ export const iapHeader = 'x-goog-iap-generated-response';
 
 /** Each has at most 100 characters, because the closing lines of a run cut a longer reason off. */
 const reasons = {
-  signIn: 'Identity-Aware Proxy (IAP) asks for a sign-in; add "auth" with the type google and selfSigned',
+  signIn: 'Identity-Aware Proxy (IAP) asks for a sign-in; use "auth" of type google, and check its "header"',
   invalid: 'Identity-Aware Proxy (IAP) got no valid token; use "auth" of type google, and check its audience',
   denied: 'Identity-Aware Proxy (IAP) denies access; grant the account roles/iap.httpsResourceAccessor',
 };
+
+/** Why a step fails that has followed IAP's redirect to extract from the page behind it, and has not found its values. */
+export const signInReason = reasons.signIn;
 
 export const isFromIap = (response: Response): boolean => response.headers(iapHeader).length > 0;
 

@@ -3,7 +3,7 @@ import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { HttpClient } from '../../http/client.ts';
 import { withoutExpectation } from '../../http/client-headers.ts';
 import { Exchange, type BodyReader, type ExchangeHandler } from '../../http/exchange.ts';
-import { iapRefusal, isFromIap } from '../../http/iap.ts';
+import { iapRefusal, isFromIap, signInReason } from '../../http/iap.ts';
 import { KeptResponse } from '../../http/kept-response.ts';
 import type { PhaseClock } from '../../http/phase-clock.ts';
 import { hostOf, type HttpRequest } from '../../http/request.ts';
@@ -251,7 +251,12 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
   /** Judges the response, unless the step is `known` to have failed. */
   #complete(response: Response, known: ErrorCategory | undefined, reason: string, nowMs: number): void {
     const { context } = this;
-    const failure = known ?? context.judge(response, nowMs - context.plannedMs, this, nowMs);
+    const missedBefore = context.measured.extractionsFailed;
+    let failure = known ?? context.judge(response, nowMs - context.plannedMs, this, nowMs);
+    // A step that does not find its values on the sign-in page has not meant that page.
+    const isAtSignIn = this.#hasFollowedIap && this.#request.origin !== this.#firstRequest.origin;
+    if (isAtSignIn && context.measured.extractionsFailed > missedBefore)
+      [failure, reason] = ['client_error', signInReason];
     this.recordResponse(response, failure, nowMs);
     if (failure === null)
       this.#options.bins?.record(context, response, this.#firstRequest, this.#request, this.phases.connectedMs * 1000);
