@@ -1,5 +1,6 @@
 import { hidden } from './known-values.ts';
 import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
+import { withoutTokens } from './mask-path.ts';
 import type { Assertion } from '../plan/plan.ts';
 import { describeAssertion, wantedSeparator } from '../plan/describe-assertion.ts';
 import type { AssertionFailure } from '../result/schema/report.ts';
@@ -26,7 +27,7 @@ export function maskFailure(assertion: Assertion, found: string): Pick<Assertion
     case 'expression':
       return {
         expected: describeAssertion({ ...assertion, expect: prose(maskExpression(assertion.expect)) }),
-        example: withPaths(found),
+        example: withPaths(found.replace(/(?<=the path )\/\S*/, withoutTokens)),
       };
     case 'jsonPath':
     case 'xpath':

@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { maskPath } from '../../../../node/src/load/secrets/mask-path.ts';
+import { maskPath, withoutTokens } from '../../../../node/src/load/secrets/mask-path.ts';
 
 it.for([
   '/',
@@ -24,6 +24,12 @@ it.for([
   ['/a/"><script>', '/a/***'],
   ['/a/b/c/d/e/f/g/h/i/j/k', '/a/b/c/d/e/f/g/h/***'],
 ])('turns %s into %s', ([path, masked]) => expect(maskPath(path!)).toBe(masked));
+
+it('a path in an example keeps its words and numbers, but no token', () => {
+  expect(withoutTokens('/orders/123456789/p-7/confirmation/Zq81SECRETPATH77x')).toBe(
+    '/orders/123456789/p-7/confirmation/***',
+  );
+});
 
 it('hides tokens in the usual spellings', () => {
   for (let round = 0; round < 1_000; round++)
