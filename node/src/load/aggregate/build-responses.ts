@@ -6,7 +6,7 @@ import { byAddress, readBins } from '../judge/responses/bins.ts';
 import { changesOf, type ObservedStep } from '../judge/responses/changes.ts';
 import { stepsAtOnePage } from '../judge/responses/one-page.ts';
 import { writtenStepsOf } from '../judge/responses/written-step.ts';
-import { sumOfBins } from '../measure/response-bins.ts';
+import { partialStatuses, sumOfBins } from '../measure/response-bins.ts';
 import { distinctCount, sentCount } from '../measure/sent.ts';
 import type { Series } from '../measure/timeline/timeline.ts';
 import { isMeasured } from '../plan/metrics.ts';
@@ -32,8 +32,13 @@ export function* examineResponses(input: ReportInput, until: number): Generator<
   let changes: RunResponses['changes'] = [];
   const journeys = new Map<string, PlacedStep[]>();
   for (const step of observedSteps(input, until)) {
-    const { bins, checked, isSubmission, names, position } = step;
-    responses[position] = { bins, ...(checked && { checked }), ...(isSubmission && { isSubmission }) };
+    const { bins, otherStatuses, checked, isSubmission, names, position } = step;
+    responses[position] = {
+      bins,
+      ...(otherStatuses && { otherStatuses }),
+      ...(checked && { checked }),
+      ...(isSubmission && { isSubmission }),
+    };
     changes = changes.concat(changesOf(step).map((change) => ({ ...names, ...change, position })));
     if (step.isOfIteration) getOrAdd(journeys, names.scenario, () => []).push(step);
     yield step.periods.length * bins.length;
@@ -76,13 +81,16 @@ function* observedSteps(input: ReportInput, until: number): Generator<PlacedStep
       position++;
       const spans = (hiddenSteps[position] ?? timeline.run).filter(({ from, bins }) => bins && from < until);
       if (step === null || spans.length === 0 || !isMeasured(scenario)) continue;
-      const { sent } = summaryOf(input).whole.scenarios[at]!.steps[row]!;
+      const { sent, statuses } = summaryOf(input).whole.scenarios[at]!.steps[row]!;
+      const otherStatuses = partialStatuses.filter((status) => statuses.has(status));
       yield {
         ...step,
         names: { scenario: scenario.name, step: scenario.steps[row]!.name },
         position,
         bins: sumOf(spans),
         periods: spans.map(({ from, to, bins }) => ({ fromMs: from * 1_000, toMs: to * 1_000, bins: readBins(bins!) })),
+        ...(otherStatuses.length > 0 && { otherStatuses }),
+        hasNoContent: statuses.has(204),
         isAlwaysSame: distinctCount(sent, 'requests') === 1 && sentCount(sent, 'uncompared') === 0,
         users,
         baseline: baselineBinsOf(plan).get(scenario.steps[row]!),

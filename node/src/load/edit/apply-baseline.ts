@@ -19,22 +19,20 @@ import { withWarnings } from '../validate/warnings/plan-warnings.ts';
 import { withValue } from './apply-overrides.ts';
 import { type LoadedPlan, textToEdit } from './loaded-plan.ts';
 
-/** Enough for 500 steps with a few sizes each. */
-const maxResponsesTagLength = 200_000;
+/** Enough for 500 steps with a few sizes each. The plan must stay within its limit, and quoting lengthens a tag. */
+const responsesTag = { maxLength: 200_000, shareOfRoom: 0.25 };
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see
- * ordinary thresholds. Prints each limit, and warns about the thresholds that it has to skip.
+ * ordinary thresholds. Adds the baseline's responses too. Prints each limit, and warns about the thresholds that it has to skip.
  */
 export async function applyBaseline(loaded: LoadedPlan, baseline: RunReport, say: Progress): Promise<LoadedPlan> {
   const { baselineThresholds = [], largeFiles, fileName } = loaded.plan;
-  if (baselineThresholds.length === 0) {
+  if (baselineThresholds.length === 0)
     say(
-      '--baseline has no effect, because no threshold refers to it; write, for example, "p95 < baseline + 10%"',
+      'no threshold refers to --baseline, so no time is compared with it; write, for example, "p95 < baseline + 10%"',
       'warning',
     );
-    return loaded;
-  }
   for (const doubt of doubtsAbout(baseline, loaded.plan)) say(`the baseline ${doubt}`, 'warning');
   const parts = baselineThresholds
     .flatMap((written) => splitByPlan(written, loaded.plan))
@@ -43,13 +41,14 @@ export async function applyBaseline(loaded: LoadedPlan, baseline: RunReport, say
   const hasEach = baselineThresholds.some(({ each }) => each !== undefined);
   let text = (hasEach ? withParts : withConditions)(textToEdit(loaded), parts);
   const limited = parts.filter(({ condition }) => condition !== null);
-  if (limited.length > 0) {
+  const room = (planLimits.textBytes - Buffer.byteLength(text)) * responsesTag.shareOfRoom;
+  const responses = responsesTagOf(baseline, loaded.plan, Math.min(responsesTag.maxLength, room)) ?? [];
+  const added = [responses, limited.length > 0 ? tagOf(baseline) : []].flat();
+  if (added.length === 0 && baselineThresholds.length === 0) return loaded;
+  if (added.length > 0) {
     const origin = originTagOf(loaded.plan, await checkPlanHere(text, loaded.displayName, loaded.files), limited);
-    // Quoting can double the length of a tag, and the plan must stay within its limit.
-    const room = Math.min(maxResponsesTagLength, (planLimits.textBytes - Buffer.byteLength(text + origin)) / 4);
-    const responses = responsesTagOf(baseline, loaded.plan, room) ?? [];
-    const tags = loaded.plan.metadata.tags.concat(responses, origin, tagOf(baseline));
-    text = withValue(text, ['metadata', 'tags'], tags.slice(-planLimits.itemsPerList));
+    const tags = [...loaded.plan.metadata.tags, origin, ...added].slice(-planLimits.itemsPerList);
+    text = withValue(text, ['metadata', 'tags'], tags);
   }
   const plan = await checkPlanHere(text, loaded.displayName, loaded.files);
   const located = largeFiles === undefined ? plan : withWarnings({ ...plan, largeFiles });

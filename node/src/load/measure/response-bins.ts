@@ -6,6 +6,8 @@ import type { FieldType } from './field-types.ts';
 
 /** The address of a response that came from where its request went. */
 export const ownAddress = '';
+/** These statuses say that the client has asked for less than the whole page, so no bin has their responses. */
+export const partialStatuses: readonly number[] = [206, 304];
 export const maxAddressLength = 200;
 /** Bounds the memory and the log, if each of many generators names other addresses. */
 const maxAddresses = 8;

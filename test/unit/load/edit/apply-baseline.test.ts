@@ -81,12 +81,14 @@ describe('--baseline', () => {
     );
   });
 
-  it('warns of a baseline that is doubtful or has no effect', async () => {
+  it('warns of a baseline that is doubtful or sets no limit', async () => {
     const degraded = buildReport({ ...degradedInput(), run: { ...valid.run, load: '5 iterations/s' } });
     const { said } = await resolve('  - { metric: responseTime, expect: p95 < baseline }', degraded);
     expect(said).toContain('warning: the baseline is not valid (degraded)');
     expect(said).toContain('warning: the baseline had another load: 5 iterations/s, and not 100 iterations/s');
-    expect((await resolve('  - { metric: responseTime, expect: p95 < 1s }')).said).toContain('has no effect');
+    expect((await resolve('  - { metric: responseTime, expect: p95 < 1s }')).said).toContain(
+      'no time is compared with it',
+    );
   });
 });
 

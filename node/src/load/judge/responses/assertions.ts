@@ -14,13 +14,14 @@ function rounded(bytes: number, round: (value: number) => number): number {
   return round(bytes / unit) * unit;
 }
 
-/** Returns an assertion that fails the sizes in `odd`, and passes those in `usual`. */
-export function sizeAssertion(odd: Bins, usual: Bins): string {
+/** Returns an assertion that fails the sizes in `odd`, and passes those in `usual` and these statuses. */
+export function sizeAssertion(odd: Bins, usual: Bins, statuses: readonly number[]): string {
   const [min, max] = [smallestIn(odd), largestIn(odd)];
   const below = usual.filter(({ meanBytes }) => meanBytes < min);
   const above = usual.filter(({ meanBytes }) => meanBytes >= min);
   const [low, high] = [rounded(min / margin, Math.floor), rounded(max * margin, Math.ceil)];
   const conditions = [
+    ...statuses.map((status) => `response.status == ${status}`),
     below.length > 0 && `response.bodyBytes < ${low > largestIn(below) ? low : min}`,
     above.length > 0 && `response.bodyBytes > ${high < smallestIn(above) ? high : max}`,
   ];

@@ -14,7 +14,7 @@ export function doubtsSince(earlier: readonly RunReport[], report: RunReport, re
   const roundTripMs = roundTripsMs.length === 0 ? 0 : Math.min(...roundTripsMs);
   const since = [...stepsByKey(report.scenarios, isByScenario)].flatMap(([key, step]): StepDifference[] => {
     const bins = before.flatMap((steps) => steps.get(key)?.responses?.bins ?? []);
-    const found = step.responses && differenceSince(bins, step.responses, roundTripMs);
+    const found = step.responses && differenceSince(bins, { ...step.responses, roundTripMs });
     if (!found) return [];
     return [{ ...found, scenario: report.scenarios.find(({ steps }) => steps.includes(step))!.name, step: step.name }];
   });

@@ -1,14 +1,15 @@
 import type { TimeSpan } from '../../result/rates.ts';
-import type { ResponseBin, ResponseChange, StepResponses } from '../../result/schema/report.ts';
+import type { ResponseBin, ResponseChange } from '../../result/schema/report.ts';
 import { isMost, type Range, secondsIn, slices, timeOf } from '../course/division.ts';
 import { minResponses, minSeconds } from '../course/episode.ts';
 import { minBad, raisedRanges, type Share, sumOfShares, valueOf } from '../course/shares.ts';
-import { type Bins, countIn, largestIn, shareIn, smallestIn, typicalBytes, urlChangesIn } from './bins.ts';
+import { type Bins, countIn, largestIn, shareIn, typicalBytes, urlChangesIn } from './bins.ts';
 import {
   type Difference,
   differenceOf,
   hasJumped,
   isNewSince,
+  type JudgedStep,
   minShare,
   samePageFactor,
   shareOf,
@@ -27,15 +28,16 @@ export interface BinPeriod extends TimeSpan {
   readonly bins: Bins;
 }
 
-export interface ObservedStep extends WrittenStep, StepResponses {
+export interface ObservedStep extends WrittenStep, JudgedStep {
   /** The periods that have responses. `bins` is their sum. */
   readonly periods: readonly BinPeriod[];
   /** Whether all its requests were equal, including their cookies and credentials. */
   readonly isAlwaysSame: boolean;
+  /** Whether some of its responses had status 204. */
+  readonly hasNoContent: boolean;
   /** The most virtual users of its load. Zero for a rate. */
   readonly users: number;
   readonly baseline: Bins | undefined;
-  readonly roundTripMs: number;
 }
 
 export type StepChange = Omit<ResponseChange, 'scenario' | 'step'>;
@@ -49,6 +51,7 @@ const burst = { requests: 15, share: 0.05 };
 const minPageBytes = 100;
 /** A page that each user gets once comes about as often as there are users. Some never reach it, and some move. */
 const oncePerUser = { min: 0.8, max: 1.25 };
+const signInWord = /log.?[io]n|sign.?[io]n|auth|sso|session|expire/i;
 /** After a real change, one of the next few responses has about the usual size again. */
 const edge = { responses: minBad, sizeShare: 0.7 };
 
@@ -68,26 +71,26 @@ export function changesOf(step: ObservedStep, most = maxChanges): readonly StepC
 }
 
 function changeOf(suspect: Suspect, step: ObservedStep): StepChange | null {
-  const { bins, periods, baseline = [], roundTripMs } = step;
-  const isNew = isNewSince(baseline, suspect, bins) && differenceOf(suspect, bins, baseline, roundTripMs) !== null;
+  const { bins, periods, baseline = [] } = step;
+  const isNew = isNewSince(baseline, suspect, bins) && differenceOf(suspect, bins, baseline, step) !== null;
   // Nearly all suspects end here, before the costly search of the timeline. Only an address may need its time first.
-  const overall = differenceOf(suspect, bins, bins, roundTripMs);
+  const overall = differenceOf(suspect, bins, bins, step);
   if (!isNew && overall === null && (suspect.code === 'response_size_changed' || bins.every(suspect.has))) return null;
   const shares = periods.map((period) => shareOf(suspect, period.bins));
   const presence = presenceIn(shares);
   const during = (ranges: readonly Range[], reference: Bins): StepChange | null => {
     const stretches = slices(periods, ranges);
     const own = stretches.flat().flatMap((period) => period.bins);
-    const difference = differenceOf(suspect, own, reference, roundTripMs);
+    const difference = differenceOf(suspect, own, reference, step);
     return difference && { ...difference, ...timesOf(stretches.map(timeOf)) };
   };
   if (isNew) {
     const since = during(presence.everywhere, baseline);
     if (since) return { ...since, isAgainstBaseline: true };
   }
-  if (isOfFirstVisits(shares, step.users)) return null;
+  if (isOfFirstVisits(shares, step.users, overall)) return null;
   if (suspect.code === 'response_size_changed' && isGradual(suspect, step, presence.raised)) return null;
-  if (overall !== null && isOneOfTwoPages(suspect, step, overall)) return during(presence.everywhere, bins);
+  if (overall !== null && isOneOfTwoPages(suspect, step, overall, presence)) return during(presence.everywhere, bins);
   const change = presence.hasJumped ? during(presence.raised, bins) : null;
   if (change === null || !isOddOneOut(change, step)) return null;
   return change.code !== 'response_size_changed' || isMoreThanABurst(suspect, step, presence.raised) ? change : null;
@@ -149,16 +152,21 @@ function isOddOneOut(change: StepChange, { periods, isSubmission }: ObservedStep
   const secondsBefore = secondsIn(periods.filter(({ toMs }) => toMs <= change.fromMs));
   if (secondsBefore >= minSeconds) return true;
   if (change.share < takeoverShare) return false;
+  if (secondsBefore > 0) return true;
   if (change.code === 'response_size_changed') return change.bytes < change.usualBytes!;
-  return secondsBefore > 0 || (change.usualAddress === undefined && !isSubmission);
+  return change.usualAddress === undefined && !isSubmission;
 }
 
-/** A user's first visit often differs from the later ones: it leads to a sign-in page, or gets a full list. */
-function isOfFirstVisits(shares: readonly Share[], users: number): boolean {
+/**
+ * A user's first visit often differs from the later ones. It leads to single sign-on, or it gets the login form, from
+ * which later visits are led on. If they are led to a sign-in page instead, the sessions have ended.
+ */
+function isOfFirstVisits(shares: readonly Share[], users: number, difference: Difference | null): boolean {
   const { bad, count } = sumOfShares(shares);
   const isOnceEach = (responses: number): boolean => responses <= oncePerUser.max * users;
-  const others = count - bad;
-  return (shares[0]!.bad > 0 && isOnceEach(bad)) || (isOnceEach(others) && others >= oncePerUser.min * users);
+  if (shares[0]!.bad > 0 && isOnceEach(bad)) return true;
+  const isLedOn = difference?.address !== undefined && !signInWord.test(difference.address);
+  return isLedOn && isOnceEach(count - bad) && count - bad >= oncePerUser.min * users;
 }
 
 const isGradual = (suspect: Suspect, step: ObservedStep, raised: readonly Range[]): boolean =>
@@ -178,7 +186,7 @@ function isSharp({ has }: Suspect, { bins, periods }: ObservedStep, [from, to]: 
   const [before, after] = [usualFrom(from - 1, -1), usualFrom(to, 1)];
   const edges = [before, after].filter(({ length }) => length > 0);
   const [oddBytes, usualBytes] = [typicalBytes(bins.filter(has)), typicalBytes(bins.filter((bin) => !has(bin)))];
-  if (oddBytes > usualBytes) return edges.every((each) => sizeFactor * smallestIn(each) <= oddBytes);
+  if (oddBytes > usualBytes) return edges.every((each) => sizeFactor * typicalBytes(each) <= oddBytes);
   const growsLater = countIn(after) >= edge.responses && largestIn(after) < edge.sizeShare * usualBytes;
   // One wrong page may follow a much smaller one.
   const isFar = (each: Bins): boolean => Math.max(largestIn(each) / oddBytes, oddBytes / largestIn(each)) >= sizeFactor;
@@ -189,17 +197,21 @@ function isSharp({ has }: Suspect, { bins, periods }: ObservedStep, [from, to]: 
  * Returns whether one request gets two pages of very different sizes, as from a pool of servers of which one is in
  * maintenance. If the requests vary, the small page may be a search without results, and nothing can tell.
  */
-function isOneOfTwoPages(
-  { has }: Suspect,
-  step: ObservedStep,
-  { code, share, bytes, usualBytes }: Difference,
-): boolean {
-  if (code !== 'response_size_changed' || !step.isFixed || share < minShare || bytes > usualBytes!) return false;
-  const others = step.bins.filter((bin) => !has(bin));
-  if (others.some(({ meanBytes }) => bytes < meanBytes && meanBytes < sizeFactor * bytes)) return false;
-  const hasUsualSize = ({ minBytes, maxBytes }: ResponseBin): boolean =>
-    Math.max(maxBytes / usualBytes!, usualBytes! / minBytes) <= samePageFactor;
-  // Different users may have empty lists.
-  const isNoList = step.isAlwaysSame || bytes === 0 || bytes >= minPageBytes;
-  return isNoList && shareIn(others, hasUsualSize) >= usualShare;
+function isOneOfTwoPages({ has }: Suspect, step: ObservedStep, difference: Difference, presence: Presence): boolean {
+  const { code, share, bytes, usualBytes = 0 } = difference;
+  if (code !== 'response_size_changed' || !step.isFixed || share < minShare) return false;
+  const [odd, others] = [step.bins.filter(has), step.bins.filter((bin) => !has(bin))];
+  const isRarer = !isMost(share, 1);
+  const isOdd = bytes < usualBytes ? isRarer || isOnePage(odd) : isRarer && isOnePage(odd) && !presence.hasJumped;
+  const isApart = others.every(({ meanBytes }) => meanBytes <= bytes / sizeFactor || meanBytes >= bytes * sizeFactor);
+  // Different users may have empty lists, and status 204 says that a queue is empty.
+  const isNoList = bytes === 0 ? !step.hasNoContent : step.isAlwaysSame || Math.min(bytes, usualBytes) >= minPageBytes;
+  return isOdd && isApart && isNoList && isOnePage(others);
+}
+
+function isOnePage(bins: Bins): boolean {
+  const bytes = typicalBytes(bins);
+  const isNear = ({ minBytes, maxBytes }: ResponseBin): boolean =>
+    maxBytes <= bytes * samePageFactor && minBytes >= bytes / samePageFactor;
+  return shareIn(bins, isNear) >= usualShare;
 }

@@ -8,7 +8,18 @@ import {
 import { minResponses } from '../course/episode.ts';
 import { lead, minBad, type Share, valueOf } from '../course/shares.ts';
 import { addressAssertion, sizeAssertion } from './assertions.ts';
-import { addressOf, type Bins, byAddress, countIn, shareIn, typicalBytes, typicalMs, urlChangesIn } from './bins.ts';
+import {
+  addressOf,
+  type Bins,
+  byAddress,
+  countIn,
+  largestIn,
+  shareIn,
+  smallestIn,
+  typicalBytes,
+  typicalMs,
+  urlChangesIn,
+} from './bins.ts';
 
 // Says which responses of a step could be another page than the rest, whenever they came (ADR 162).
 
@@ -16,6 +27,11 @@ import { addressOf, type Bins, byAddress, countIn, shareIn, typicalBytes, typica
 export interface Suspect {
   readonly code: 'response_address_changed' | 'response_size_changed';
   readonly has: (bin: ResponseBin) => boolean;
+}
+
+export interface JudgedStep extends StepResponses {
+  /** The part of each time that no page can save. */
+  readonly roundTripMs: number;
 }
 
 /** A change without its step and its time. */
@@ -27,12 +43,16 @@ export const sizeFactor = 3;
 const compressionFactor = 15;
 /** The sizes of one page may lie on both sides of the edge of a bin. */
 export const samePageFactor = 1.5;
-/** Responses are quicker if they save this much of the target's own time. Less is noise, and flatters little. */
-const saving = { share: 0.25, ms: 1 };
+/**
+ * Responses are quicker if they save this much of the target's own time. Less is noise, and flatters little. Larger ones
+ * must save more, because lists grow while a cold target gets quicker.
+ */
+const saving = { share: 0.1, shareIfLarger: 0.8, ms: 1 };
 /**
  * An error page answers any URL. If the URL changes this much less often than usual, one small thing is merely in demand.
  */
 const oneUrlFactor = 0.25;
+const moved = { factor: 1.02, minBytes: 1_000 };
 /** A step has one usual address, or one usual size, if this share of its other responses has it. */
 export const usualShare = 0.9;
 /** A page that may well belong to a step is suspect only if it takes over this share of the responses. */
@@ -64,14 +84,21 @@ export function suspectsIn({ bins, checked, isSubmission }: StepResponses): read
   ];
 }
 
+/** Groups the bins between clear gaps, and then those of one page each, because a wrong page may have many sizes or one. */
 function bySize(bins: Bins): readonly Bins[] {
-  const groups: ResponseBin[][] = [];
-  for (const bin of bins.toSorted((one, other) => one.minBytes - other.minBytes)) {
-    const last = groups.at(-1);
-    if (last && bin.maxBytes <= samePageFactor * last[0]!.minBytes) last.push(bin);
-    else groups.push([bin]);
-  }
-  return groups.sort((one, other) => countIn(other) - countIn(one));
+  const sorted = bins.toSorted((one, other) => one.minBytes - other.minBytes);
+  const groupedIf = (belongs: (bin: ResponseBin, group: Bins) => boolean): readonly Bins[] => {
+    const groups: ResponseBin[][] = [];
+    for (const bin of sorted) {
+      const last = groups.at(-1);
+      if (last && belongs(bin, last)) last.push(bin);
+      else groups.push([bin]);
+    }
+    return groups.sort((one, other) => countIn(other) - countIn(one));
+  };
+  const pages = groupedIf((bin, group) => bin.maxBytes <= samePageFactor * smallestIn(group));
+  const ranges = groupedIf((bin, group) => bin.minBytes <= sizeFactor * largestIn(group));
+  return [...ranges.filter((range) => largestIn(range) > samePageFactor * smallestIn(range)), ...pages];
 }
 
 export const shareOf = ({ has }: Suspect, bins: Bins): Share => ({
@@ -90,9 +117,10 @@ export const isNewSince = (baseline: Bins, suspect: Suspect, bins: Bins): boolea
 
 /**
  * Returns how the suspect's part of `bins` differs from the other responses in `reference`, or null if it does not differ
- * sharply. A part of each time is the round trip, which no page can save.
+ * sharply.
  */
-export function differenceOf(suspect: Suspect, bins: Bins, reference: Bins, roundTripMs: number): Difference | null {
+export function differenceOf(suspect: Suspect, bins: Bins, reference: Bins, step: JudgedStep): Difference | null {
+  const { roundTripMs, otherStatuses = [], isSubmission } = step;
   const [odd, usual] = [bins.filter(suspect.has), reference.filter((bin) => !suspect.has(bin))];
   if (countIn(odd) < minBad || countIn(usual) < minResponses) return null;
   const figures = {
@@ -106,12 +134,16 @@ export function differenceOf(suspect: Suspect, bins: Bins, reference: Bins, roun
   const factor = Math.max(figures.bytes, figures.usualBytes) / Math.min(figures.bytes, figures.usualBytes);
   if (suspect.code === 'response_size_changed') {
     const savedMs = figures.usualTimeMs - figures.timeMs;
-    if (savedMs < Math.max(saving.ms, saving.share * (figures.usualTimeMs - roundTripMs))) return null;
+    const isSmaller = figures.bytes < figures.usualBytes;
+    const share = isSmaller ? saving.share : saving.shareIfLarger;
+    if (savedMs < Math.max(saving.ms, share * (figures.usualTimeMs - roundTripMs))) return null;
     if (urlChangeShare(odd) < oneUrlFactor * urlChangeShare(usual)) return null;
-    const [smaller, larger] = figures.bytes < figures.usualBytes ? [odd, usual] : [usual, odd];
+    const [smaller, larger] = isSmaller ? [odd, usual] : [usual, odd];
     const isEnough = factor >= (isCompressed(smaller) && !isCompressed(larger) ? compressionFactor : sizeFactor);
-    return isEnough ? { ...figures, assertion: sizeAssertion(odd, usual) } : null;
+    return isEnough ? { ...figures, assertion: sizeAssertion(odd, usual, otherStatuses) } : null;
   }
+  // A page of the very same size has only moved. Two short texts may have the same length by chance.
+  if (factor <= moved.factor && figures.bytes >= moved.minBytes && !isSubmission) return null;
   const [main] = byAddress(usual);
   const [address, mainAddress] = [addressOf(odd[0]!), addressOf(main![0]!)];
   const usualAddress = countIn(main!) >= usualShare * countIn(usual) ? mainAddress : otherAddresses;
@@ -131,9 +163,9 @@ const urlChangeShare = (bins: Bins): number => urlChangesIn(bins) / countIn(bins
 const isCompressed = (bins: Bins): boolean => shareIn(bins, (bin) => bin.isCompressed === true) > 0.5;
 
 /** Compares the responses of a step with those of an earlier run. Returns the gravest difference, or null. */
-export function differenceSince(baseline: Bins, now: StepResponses, roundTripMs: number): Difference | null {
+export function differenceSince(baseline: Bins, now: JudgedStep): Difference | null {
   for (const suspect of suspectsIn(now)) {
-    const found = isNewSince(baseline, suspect, now.bins) && differenceOf(suspect, now.bins, baseline, roundTripMs);
+    const found = isNewSince(baseline, suspect, now.bins) && differenceOf(suspect, now.bins, baseline, now);
     if (found) return { ...found, isAgainstBaseline: true };
   }
   return null;

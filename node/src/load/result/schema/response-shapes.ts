@@ -22,6 +22,8 @@ export type ResponseBin = TypeOf<typeof responseBin>;
 
 export const stepResponses = object({
   bins: list(responseBin),
+  /** The statuses of the successful responses that no bin has, such as 304. Omitted if there are none. */
+  otherStatuses: optional(list(amount)),
   /** What the plan checks of these responses. Omitted if it checks neither their body nor their address. */
   checked: optional(openEnum<'body' | 'address'>()),
   /** Present unless the method is GET or HEAD. */

@@ -68,6 +68,47 @@ describe('responses that become something else', () => {
       [get('/')],
       /^from the start, 33.5 % of the responses/,
     ],
+    'an apology of many sizes': [
+      ({ atMs, number }) => (atMs >= 8_000 ? { ...apology, bytes: 100 + ((number * 37) % 900) } : page),
+      [byId],
+      /instead of 12.0 KB in 4\d.\d ms; .*'response.bodyBytes > 2000'/,
+    ],
+    'an apology among responses with status 304': [
+      ({ atMs, number }) => (number % 3 === 0 ? { status: 304, ms: 1 } : atMs >= 8_000 ? apology : page),
+      [get('/')],
+      /'response.status == 304 \|\| response.bodyBytes > 70'/,
+    ],
+    'an apology from behind a distant proxy': [
+      from(8_000, { ...apology, ms: 152 }, { ...page, ms: 190 }),
+      [get('/')],
+      /49 B/,
+    ],
+    'status 204 in place of a page': [
+      from(8_000, { status: 204, ms: 1, isWrong: true }),
+      [get('/')],
+      /^from 0:08, .* 0 B /,
+    ],
+    'a larger page from one server of three': [
+      ({ number }) => (number % 3 === 1 ? { ...apology, bytes: 6_000 } : { bytes: 400, ms: 100 }),
+      [get('/')],
+      /33.5 % .* far larger/,
+    ],
+    'a larger page soon after the start': [
+      from(2_000, { ...apology, bytes: 6_000 }, { bytes: 400, ms: 100 }),
+      [get('/')],
+      /^from 0:02, .* far larger/,
+    ],
+    'the same path on another origin': [
+      ({ atMs, text }) =>
+        text.includes(':8443') ? signInPage : atMs >= 8_000 ? redirect('https://127.0.0.1:8443/orders') : page,
+      [get('/orders')],
+      /ended at https:\/\/127.0.0.1:8443\/orders /,
+    ],
+    'a sign-in page with the requested path at its end': [
+      signedOut(8_000, () => '/login/orders'),
+      [get('/orders')],
+      /ended at \/login\/orders /,
+    ],
     'a redirect that is not followed': [
       from(8_000, { ...redirect('/login'), isWrong: true }),
       [{ ...get('/'), followRedirects: false }],
@@ -134,6 +175,7 @@ describe('responses that become something else', () => {
       expect(checked.wrong).toBeGreaterThan(0);
       expect(checked.report.totals.errors).toEqual({ assertion_failed: checked.wrong });
       expect(checked.report.responseChanges).toBeUndefined();
+      expect(JSON.stringify(checked.report)).not.toMatch(/[/=]9f[a-z\d]{8}/);
     },
   );
 
@@ -147,6 +189,16 @@ describe('responses that become something else', () => {
       path === '/login' ? { bytes: 900, ms: 1 } : atMs % 300 < 100 ? redirect('/login') : page;
     expect(courseTexts(reportOf(site, [get('/orders'), get('/account')]))).toEqual([
       expect.stringContaining('same page, /login'),
+    ]);
+  });
+
+  it("tells sessions that end after each user's first visit", () => {
+    const site: Answers = ({ path, text }) => {
+      if (path === '/login') return signInPage;
+      return cookieOf(text, 'seen') ? redirect('/login') : { ...page, headers: ['Set-Cookie: seen=1'] };
+    };
+    expect(reportOf(site, [thinking(get('/orders'))], users(20)).responseChanges).toMatchObject([
+      { address: '/login' },
     ]);
   });
 
@@ -212,7 +264,18 @@ describe('normal responses', () => {
       users(20),
     ],
     'status 304': [from(8_000, { status: 304, ms: 1 }), [get('/')]],
-    'status 204': [from(8_000, { status: 204, ms: 1 }), [get('/')]],
+    'a queue that is often empty': [({ number }) => (number % 3 ? { status: 204, ms: 1 } : page), [get('/next')]],
+    'documents in JSON from a CDN': [
+      ({ path }) =>
+        path.startsWith('/blob')
+          ? { ...page, headers: ['Content-Type: application/json'] }
+          : redirect(`https://127.0.0.1:8443/blob/${token()}`),
+      [get('/manual'), get('/prices')],
+    ],
+    'a page that moves': [
+      ({ atMs, path }) => (path === '/' ? redirect(atMs < 8_000 ? '/east/start' : '/west/start') : page),
+      [get('/')],
+    ],
     'a cache that compresses': [from(8_000, { bytes: 2_000, ms: 1, headers: ['Content-Encoding: gzip'] }), [get('/')]],
     'a job that is polled': [
       ({ atMs, number }) => (atMs > 8_000 && number % 9 > 0 ? { bytes: 200, ms: 1 } : page),
@@ -235,7 +298,7 @@ describe('normal responses', () => {
     ],
     'a login form that each user gets once': [
       ({ path, text }) => {
-        if (path !== '/login') return { bytes: 900, ms: 2, headers: html };
+        if (path !== '/login') return { bytes: path === '/form' ? 900 : 1_500, ms: 2, headers: html };
         return redirect(cookieOf(text, 'known') ? '/home' : '/form', 'Set-Cookie: known=1');
       },
       [thinking(get('/login'))],

@@ -165,6 +165,13 @@ describe('a revision that serves empty pages', () => {
     expect(rollback.said).toContainEqual(expect.stringMatching(/^the baseline may be too quick, because steps/));
   });
 
+  it('is told against a baseline to which no threshold refers', async () => {
+    const plain = planText(steps);
+    const limited = await applyBaseline({ text: plain, displayName: 'plan', plan: planOf(plain) }, sound, () => {});
+    expect(runText(() => apology, limited.text).report.responseChanges).toHaveLength(2);
+    expect(withBaselineOf(limited.plan, planOf(plain)).metadata.tags).toEqual(limited.plan.metadata.tags);
+  });
+
   it('gets no doubt from a sound revision, or from a baseline of an earlier release', async () => {
     expect((await against(sound, () => ({ bytes: 9_000, ms: 4 }))).report.responseChanges).toBeUndefined();
     expect((await against(ofEarlierRelease(sound), () => apology)).report.responseChanges).toBeUndefined();

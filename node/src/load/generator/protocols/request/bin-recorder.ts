@@ -1,4 +1,10 @@
-import { maxAddressLength, ownAddress, recordInBin, sizeClassOf } from '../../../measure/response-bins.ts';
+import {
+  maxAddressLength,
+  ownAddress,
+  partialStatuses,
+  recordInBin,
+  sizeClassOf,
+} from '../../../measure/response-bins.ts';
 import { otherAddresses } from '../../../result/schema/report.ts';
 import { maskPath } from '../../../secrets/mask-path.ts';
 import { pathOf, siteOf } from '../../http/redirect.ts';
@@ -11,8 +17,11 @@ const maxCounted = 4;
 /** Among many addresses, one is named once its count has risen to `named`. The limit lets another take its place soon. */
 const counts = { named: 6, max: 16 };
 const maxNames = 32;
-/** Matches the types in which a site answers a person or a program. Anything else is a file. */
-const pageType = /^\s*(?:text\/(?:html|plain)|application\/(?:xhtml\+xml|(?:problem\+)?json))\b/i;
+const pageType = /^\s*(?:text\/html|application\/xhtml\+xml)\b/i;
+/** A service answers in these types too, but on another origin they are files. */
+const textType = /^\s*(?:text\/plain|application\/(?:problem\+)?json)\b/i;
+/** Matches the start of a path such as `/en/` or `/pt-BR/`. */
+const language = /^\/[a-z]{2}(?:[-_][a-z]{2})?(?=\/|$)/i;
 
 /** The headers that the recorder reads. Keeping a header costs time, so most responses keep only one. */
 export const binHeaders = {
@@ -39,8 +48,8 @@ export class BinRecorder {
   /** `first` is the request of the step, and `last` the one that got the response. */
   record(context: StepContext, response: Response, first: HttpRequest, last: HttpRequest, timeUs: number): void {
     const { status, bodyBytes = 0 } = response;
-    // Statuses such as 204, 206 and 304 say themselves why their body is small.
-    if (status >= 204 && !(this.#countsRedirects && status >= 300 && status < 400 && status !== 304)) return;
+    // A step that expects an error or a redirect knows what it gets.
+    if (status > 200 && (status >= (this.#countsRedirects ? 400 : 300) || partialStatuses.includes(status))) return;
     const address =
       first === last || isAsAsked(first, last, response) ? ownAddress : this.#nameOf(context, first, last);
     const isCompressed = response.headers('content-encoding').length > 0 ? 1 : 0;
@@ -80,14 +89,17 @@ export class BinRecorder {
 }
 
 /**
- * Returns whether redirects have only led to what the step asked for: back to its own path after single sign-on, to
- * that path under a prefix or on another host, or to a file, wherever that is stored.
+ * Returns whether redirects have only led to what the step asked for: to a file, wherever that is stored, or back to
+ * its own path, as after single sign-on. That path may have gained a language or a slash, and the origin https or www.
  */
 function isAsAsked(first: HttpRequest, last: HttpRequest, response: Response): boolean {
+  const [from, to] = [first.origin, last.origin];
+  const isSameSite = siteOf(first) === siteOf(last) && (from.port === to.port || (from.port === 80 && to.port === 443));
   const [type] = response.headers('content-type');
-  if ((type !== undefined && !pageType.test(type)) || response.headers('content-disposition').length > 0) return true;
+  const isPage = type === undefined || pageType.test(type) || (isSameSite && textType.test(type));
+  if (!isPage || response.headers('content-disposition').length > 0) return true;
   const [asked, final] = [barePathOf(first), barePathOf(last)];
-  return asked === '' ? final === '' && siteOf(first) === siteOf(last) : final.endsWith(asked);
+  return isSameSite && (final === asked || final.replace(language, '') === asked);
 }
 
 const barePathOf = (request: HttpRequest): string => pathOf(request).replace(/\/$/, '');
