@@ -51,6 +51,7 @@ const burst = { requests: 15, share: 0.05 };
 const minPageBytes = 100;
 /** A page that each user gets once comes about as often as there are users. Some never reach it, and some move. */
 const oncePerUser = { min: 0.8, max: 1.25 };
+/** Matches the usual paths of sign-in pages. */
 const signInWord = /log.?[io]n|sign.?[io]n|auth|sso|session|expire/i;
 /** After a real change, one of the next few responses has about the usual size again. */
 const edge = { responses: minBad, sizeShare: 0.7 };
