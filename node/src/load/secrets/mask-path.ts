@@ -33,6 +33,6 @@ export function maskPath(path: string): string {
 
 /** Like `maskPath`, but keeps what is too short for a token, and numbers, which help to find an order. */
 export const withoutTokens = (path: string): string =>
-  path.replace(/(?<=\/)[^/;]{8,}/g, (name) =>
+  path.replace(/(?<=[/*])[^/;*]{8,}/g, (name) =>
     readsAsWords(name.replace(/%[\dA-F]{2}/g, 'e')) || /^\d+$/.test(name) ? name : hidden,
   );
