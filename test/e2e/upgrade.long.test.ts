@@ -125,7 +125,7 @@ it('reads the data of the first release, which can read it again until an upgrad
   expect((await runWhole('two')).run.rules).toBe(5);
   await cluster.processes.kill('a', 'SIGTERM');
   cluster.startNode('a', { nodes }, {}, released);
-  expect(await cluster.endOfNode()).toContain('a snapshot of version 25 cannot be read by version 6');
+  expect(await cluster.endOfNode()).toContain('a snapshot of version 28 cannot be read by version 6');
 });
 
 it('nodes of the second release run plans with upgraded ones, whichever leads, and can come back after such a run', async (context) => {
