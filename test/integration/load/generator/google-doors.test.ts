@@ -68,9 +68,7 @@ describe('a request without a token', () => {
     const [measured] = (await iterate(planOf(textOf({ baseUrl: iap.url }, [step])))).steps;
     expect(measured).toMatchObject({ requests: 1, failed: 1, notBuilt: 0, redirects: 0 });
     expect([...measured!.statuses.keys()]).toEqual([302]);
-    expect([...measured!.errorReasons]).toEqual([
-      ['client_error', expect.stringMatching(/IAP.*"auth" of type google/)],
-    ]);
+    expect([...measured!.errorReasons]).toEqual([['client_error', expect.stringMatching(/IAP.*selfSigned/)]]);
     expect([iap.refused, elsewhere.seen]).toEqual([[302], []]);
   });
 

@@ -9,7 +9,7 @@ export const iapHeader = 'x-goog-iap-generated-response';
 
 /** Each has at most 100 characters, because the closing lines of a run cut a longer reason off. */
 const reasons = {
-  signIn: 'Identity-Aware Proxy (IAP) asks for a sign-in; use "auth" of type google, and check its "header"',
+  signIn: 'Identity-Aware Proxy (IAP) wants a sign-in; use google auth with selfSigned, and check its header',
   invalid: 'Identity-Aware Proxy (IAP) got no valid token; use "auth" of type google, and check its audience',
   denied: 'Identity-Aware Proxy (IAP) denies access; grant the account roles/iap.httpsResourceAccessor',
 };

@@ -110,7 +110,7 @@ it.each<[string, string, Respond]>([
     only({ ':status': 502 }),
   ],
   [
-    'client_error: Identity-Aware Proxy (IAP) asks for a sign-in; use "auth" of type google, and check its "header"',
+    'client_error: Identity-Aware Proxy (IAP) wants a sign-in; use google auth with selfSigned, and check its header',
     'UNAUTHENTICATED',
     only({ ':status': 302, 'x-goog-iap-generated-response': 'true' }),
   ],
