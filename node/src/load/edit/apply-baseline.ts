@@ -24,7 +24,8 @@ const responsesTag = { maxLength: 200_000, shareOfRoom: 0.25 };
 
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see
- * ordinary thresholds. Adds the baseline's responses too. Prints each limit, and warns about the thresholds that it has to skip.
+ * ordinary thresholds. Adds the baseline's responses too. Prints each limit, and warns about the thresholds that it has
+ * to skip.
  */
 export async function applyBaseline(loaded: LoadedPlan, baseline: RunReport, say: Progress): Promise<LoadedPlan> {
   const { baselineThresholds = [], largeFiles, fileName } = loaded.plan;

@@ -1,3 +1,4 @@
+import { getOrAdd } from '../../lib/collections.ts';
 import { otherAddresses } from '../result/schema/report.ts';
 import { count, list, unreadable } from './encoding/unchecked.ts';
 import type { FieldType } from './field-types.ts';
@@ -76,7 +77,7 @@ export function sumOfBins(lists: readonly StoredBins[], keeps: (address: string)
   for (const bins of lists) {
     for (const [number, minBytes, maxBytes, sumBytes, sumLogUs, urlChanges, isCompressed, given] of bins) {
       const address = !isNamed(given) || keeps(given) ? given : otherAddresses;
-      const sums = byAddress.get(address) ?? byAddress.set(address, []).get(address)!;
+      const sums = getOrAdd(byAddress, address, () => []);
       const sum = findBin(sums, minBytes, isCompressed, address);
       if (sum === null) sums.push([number, minBytes, maxBytes, sumBytes, sumLogUs, urlChanges, isCompressed, address]);
       else {

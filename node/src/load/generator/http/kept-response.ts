@@ -97,7 +97,10 @@ export class KeptResponse implements Response {
     return isAllowed;
   }
 
-  /** Counts bytes[start..end), and keeps them if the body is needed. `expected` is how much of the body is known to follow them. */
+  /**
+   * Counts bytes[start..end), and keeps them if the body is needed. `expected` is how much of the body is known to
+   * follow them.
+   */
   addBody(bytes: Uint8Array, start: number, end: number, expected: number): void {
     this.bodyBytes += end - start;
     if (this.keepsBody)

@@ -27,7 +27,10 @@ function throughputFinding({ load, toMs: heldUntilMs = 0 }: HeldLoad, report: Ru
   );
 }
 
-/** A threshold, failures or wrong pages may set another limit than the throughput does. A backlog and drops are the same limit. */
+/**
+ * A threshold, failures or wrong pages may set a different limit from the throughput's. A backlog and drops are the
+ * same limit.
+ */
 function otherLimitText(
   { ratePerSecond, requestsPerSecond, users, limit }: HeldLoad,
   { code }: Finding,
