@@ -1,5 +1,6 @@
 import type { Response } from '../response.ts';
-import { redirectStatuses, redirectTarget } from './redirect.ts';
+import { redirectStatuses } from '../../plan/kinds/request/statuses.ts';
+import { redirectTarget } from './redirect.ts';
 import { hostOf, type HttpRequest } from './request.ts';
 
 // Recognizes the responses that Google's Identity-Aware Proxy (IAP) sends in place of the service behind it.

@@ -6,9 +6,6 @@ import { hostOf, type HttpRequest } from './request.ts';
 /** Fetch allows 20 redirects and the Rust tool 10. A longer chain is probably a loop. */
 export const maxRedirects = 10;
 
-/** The statuses that send the client elsewhere (RFC 9110, section 15.4). */
-export const redirectStatuses: readonly number[] = [301, 302, 303, 307, 308];
-
 /**
  * Returns the request that follows a redirect, or the reason why there is none. `location` is the value of the Location
  * header, one character for each byte.

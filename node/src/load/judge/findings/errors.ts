@@ -3,7 +3,7 @@ import { formatCounted } from '../../../lib/text/format-number.ts';
 import { wordsOf, wordsOfKind } from '../../measure/kinds/kinds.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
 import { grpcStatuses, grpcStatusNames } from '../../plan/kinds/grpc/statuses.ts';
-import { httpStatuses } from '../../plan/kinds/request/statuses.ts';
+import { httpStatuses, redirectStatuses } from '../../plan/kinds/request/statuses.ts';
 import type { RequestExample, RunReport, StepReport } from '../../result/schema/report.ts';
 import { failedByClose, failedCalls } from '../figures/times.ts';
 
@@ -103,7 +103,9 @@ export function failingStatuses(step: StepReport, cause: ErrorCategory): readonl
   const hasRedirects =
     cause === 'client_error' &&
     (sumBy(byStatus, ([, count]) => count) < failures || (step.examples ?? []).some(isRefusedRedirect));
-  const redirects = hasRedirects ? Object.entries(step.statuses).filter(([status]) => /^30[12378]$/.test(status)) : [];
+  const redirects = hasRedirects
+    ? Object.entries(step.statuses).filter(([status]) => redirectStatuses.includes(Number(status)))
+    : [];
   const all = [...byStatus, ...redirects].sort(([, one], [, other]) => other - one);
   if (sumBy(all, ([, count]) => count) <= failures) return all;
   // The step expects some of these statuses, and only its examples tell which of them failed.

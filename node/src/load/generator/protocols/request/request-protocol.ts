@@ -11,7 +11,7 @@ import { compileStream, streamHeaders, type StreamTranscript } from '../stream/s
 import { binHeaders, BinRecorder } from './bin-recorder.ts';
 import { Call, type ResponseReader } from './call.ts';
 import type { ExampleSource } from './example-picker.ts';
-import { redirectStatuses } from '../../http/redirect.ts';
+import { redirectStatuses } from '../../../plan/kinds/request/statuses.ts';
 import { RequestSender } from './request-sender.ts';
 import { RequestTemplate } from './request-template.ts';
 import { longWaitMs } from './timed-step.ts';
