@@ -43,6 +43,16 @@ export const redirect = (location: string, ...headers: string[]): Answer => ({
 export const get = (path: string, more: object = {}): Step => ({ name: path, request: { path, ...more } });
 export const post = (path: string): Step => ({ name: `POST ${path}`, request: { method: 'POST', path } });
 
+export const from =
+  (ms: number, wrong: Answer, right = page): Answers =>
+  ({ atMs }) =>
+    atMs >= ms ? wrong : right;
+export const token = (): string => `9f${Math.random().toString(36).slice(2).padEnd(12, '7')}`;
+export const users = (count: number): object => ({ load: { model: 'concurrent', users: count } });
+export const thinking = (step: Step): object => ({ ...step, thinkTime: '1s' });
+export const cookieOf = (text: string, name: string): string | undefined =>
+  new RegExp(`${name}=(\\w+)`).exec(text)?.[1];
+
 export const planText = (steps: readonly object[], keys: object = {}): string =>
   JSON.stringify({
     config: { baseUrl: 'https://127.0.0.1', duration: '20s' },

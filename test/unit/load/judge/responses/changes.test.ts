@@ -3,10 +3,14 @@ import { exitCodeOf } from '../../../../../node/src/load/judge/exit-code.ts';
 import { courseTexts, headlineOf } from '../../../../../node/src/load/judge/findings/headline.ts';
 import { resultShape } from '../../../../../node/src/load/result/schema/result-shape.ts';
 import {
-  type Answer,
   type Answers,
   apology,
   get,
+  from,
+  token,
+  users,
+  thinking,
+  cookieOf,
   page,
   planText,
   post,
@@ -18,19 +22,11 @@ import {
   withPrinted,
 } from './a-site.ts';
 
-const from =
-  (ms: number, wrong: Answer, right = page): Answers =>
-  ({ atMs }) =>
-    atMs >= ms ? wrong : right;
 /** Sends every request from `ms` on to a sign-in page. */
 const signedOut =
   (ms: number, location: () => string, right: Answers = () => page): Answers =>
   (request) =>
     /login|authorize/.test(request.path) ? signInPage : request.atMs >= ms ? redirect(location()) : right(request);
-const token = (): string => `9f${Math.random().toString(36).slice(2).padEnd(12, '7')}`;
-const users = (count: number): object => ({ load: { model: 'concurrent', users: count } });
-const thinking = (step: Step): object => ({ ...step, thinkTime: '1s' });
-const cookieOf = (text: string, name: string): string | undefined => new RegExp(`${name}=(\\w+)`).exec(text)?.[1];
 
 describe('responses that become something else', () => {
   const byId = get('/item/${iteration}');
@@ -234,112 +230,5 @@ describe('responses that become something else', () => {
   ] as const)('with the assertion %j, doubts sizes: %s, and addresses: %s', ([assertion, ofSizes, ofAddresses]) => {
     const doubts = (site: Answers) => 'responseChanges' in reportOf(site, [{ ...get('/'), assertions: [assertion] }]);
     expect([doubts(from(8_000, apology)), doubts(signedOut(8_000, () => '/login'))]).toEqual([ofSizes, ofAddresses]);
-  });
-});
-
-describe('normal responses', () => {
-  const html = ['Content-Type: text/html'];
-  const cases: Record<string, readonly [Answers, readonly object[], object?]> = {
-    'a smaller page that is no quicker': [from(8_000, { bytes: 49, ms: 40 }), [get('/')]],
-    'a smaller page that is slower': [from(8_000, { bytes: 49, ms: 400 }), [get('/')]],
-    'searches, a third of which find nothing': [
-      ({ number }) => (number % 3 === 0 ? { bytes: 400, ms: 1 } : page),
-      [get('/search?q=${iteration}')],
-    ],
-    'users, a third of whom have an empty list': [
-      ({ text }) => (Number(cookieOf(text, 'user')) % 3 === 0 ? { bytes: 52, ms: 1 } : page),
-      [thinking(get('/inbox', { headers: { Cookie: 'user=${user}' } }))],
-      users(9),
-    ],
-    'one small file that comes into demand': [
-      ({ path }) => (path === '/file/hot' ? { bytes: 300, ms: 1 } : page),
-      [get('/file/${iteration > 80 ? "hot" : string(iteration)}')],
-    ],
-    'carts that fill': [
-      ({ text }) => {
-        const items = Number(cookieOf(text, 'items') ?? 0);
-        return { bytes: 130 + 900 * items, ms: 2 + 3 * items, headers: [`Set-Cookie: items=${(items + 1) % 8}`] };
-      },
-      [thinking(get('/cart'))],
-      users(20),
-    ],
-    'status 304': [from(8_000, { status: 304, ms: 1 }), [get('/')]],
-    'a queue that is often empty': [({ number }) => (number % 3 ? { status: 204, ms: 1 } : page), [get('/next')]],
-    'documents in JSON from a CDN': [
-      ({ path }) =>
-        path.startsWith('/blob')
-          ? { ...page, headers: ['Content-Type: application/json'] }
-          : redirect(`https://127.0.0.1:8443/blob/${token()}`),
-      [get('/manual'), get('/prices')],
-    ],
-    'a page that moves': [
-      ({ atMs, path }) => (path === '/' ? redirect(atMs < 8_000 ? '/east/start' : '/west/start') : page),
-      [get('/')],
-    ],
-    'a cache that compresses': [from(8_000, { bytes: 2_000, ms: 1, headers: ['Content-Encoding: gzip'] }), [get('/')]],
-    'a job that is polled': [
-      ({ atMs, number }) => (atMs > 8_000 && number % 9 > 0 ? { bytes: 200, ms: 1 } : page),
-      [{ ...get('/job'), repeat: { until: 'size(response.body) > 200', every: '10ms', max: 100 } }],
-    ],
-    'single sign-on that leads back': [
-      ({ atMs, path }) => {
-        if (path === '/authorize') return redirect('https://127.0.0.1/orders/?code=1');
-        return atMs < 8_000 || path.includes('code') ? page : redirect('https://127.0.0.1:8443/authorize');
-      },
-      [get('/orders')],
-    ],
-    'single sign-on, which each user sees once': [
-      ({ path, text }) => {
-        if (path === '/authorize') return { bytes: 900, ms: 2, headers: html };
-        return cookieOf(text, 'known') ? page : redirect('https://127.0.0.1:8443/authorize', 'Set-Cookie: known=1');
-      },
-      [thinking(get('/orders'))],
-      users(20),
-    ],
-    'a login form that each user gets once': [
-      ({ path, text }) => {
-        if (path !== '/login') return { bytes: path === '/form' ? 900 : 1_500, ms: 2, headers: html };
-        return redirect(cookieOf(text, 'known') ? '/home' : '/form', 'Set-Cookie: known=1');
-      },
-      [thinking(get('/login'))],
-      users(20),
-    ],
-    'downloads from a CDN that fails over': [
-      ({ atMs, path }) =>
-        path.startsWith('/blob')
-          ? { ...page, headers: ['Content-Type: application/pdf'] }
-          : redirect(`https://127.0.0.1:${atMs < 8_000 ? 8443 : 9443}/blob/${token()}`),
-      [get('/manual'), get('/prices')],
-    ],
-    'forms that all lead back to one list': [
-      ({ path }) => (path === '/list' ? { ...page, headers: html } : redirect('/list')),
-      [get('/'), post('/add'), post('/edit'), post('/delete'), get('/list')],
-    ],
-    'a login and a logout': [
-      ({ path }) => (['/', '/logout'].includes(path) ? redirect('/login') : page),
-      [get('/'), get('/orders'), get('/logout')],
-    ],
-    'redirects to different products': [
-      ({ path, number }) =>
-        path.startsWith('/product')
-          ? { bytes: 5_000 + 500 * (number % 17), headers: html }
-          : redirect(`/product/${number}`),
-      [get('/random'), get('/featured')],
-    ],
-    'redirects to pages that have only an id': [
-      ({ path, number }) => (/\d/.test(path) ? page : redirect(`/${number}`)),
-      [get('/random'), get('/featured')],
-    ],
-    'a language in front of each path': [
-      ({ atMs, path }) => (atMs < 8_000 || path.startsWith('/en') ? page : redirect(`/en${path}/`)),
-      [get('/orders'), get('/account')],
-    ],
-  };
-
-  it.for(Object.entries(cases))('%s', ([, [site, steps, keys]]) => {
-    const report = reportOf(site, steps, keys);
-    expect(report.responseChanges).toBeUndefined();
-    expect(report.scenarios[0]!.steps[0]!.responses!.bins).not.toEqual([]);
-    expect(headlineOf(report)).toMatchObject({ outcome: 'Completed', tone: 'good' });
   });
 });
