@@ -44,7 +44,7 @@ const declared = {
   containers: {
     files: [
       'integration/{api-server/under-init,deploy/compose-config,deploy/manifests,deploy/offline,deploy/systemd}',
-      'e2e/{compose-consul,helm-chart,kube-*,rehearse-compose}',
+      'e2e/{compose-*,helm-chart,kube-*,rehearse-compose}',
     ],
     covers: [
       '{Dockerfile,docker-compose.yml,.dockerignore,.env}',

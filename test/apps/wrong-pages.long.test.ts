@@ -10,6 +10,7 @@ import { planFile } from '../e2e/support/plan-file.ts';
 import { tutti } from '../e2e/support/tutti.ts';
 import { makeTlsIdentity } from '../integration/consensus/transport/support/certificates.ts';
 import { availableOrSkip } from '../support/available.ts';
+import { byDepth } from '../support/depth.ts';
 import { exists, findDebianProgram } from '../support/find-program.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
 import { freePorts } from '../support/ports.ts';
@@ -18,8 +19,9 @@ import { startDjango } from './support/django.ts';
 
 const sorryPage =
   '<!doctype html><title>Back soon</title><h1>We are doing some maintenance</h1><p>Please try again in a few minutes.</p>';
+const size = byDepth({ all: 1, soak: 10 });
 /** The target turns bad once a run has had this many pages, which is about a third of them. */
-const soundPages = 50;
+const soundPages = 50 * size;
 
 async function startSite(context: TestContext) {
   const nginx = await availableOrSkip(context, () => findDebianProgram('nginx', 'nginx'));
@@ -116,7 +118,7 @@ it.for(['alone', 'on three nodes'])(
     }
 
     const librarians = {
-      load: { model: 'concurrent', users: 3, iterations: 75, pacing: '500ms' },
+      load: { model: 'concurrent', users: 3, iterations: 75 * size, pacing: byDepth({ all: '500ms', soak: '200ms' }) },
       scenarios: [{ name: 'librarian', onStart: logIn(account.password), steps: privatePages }],
     };
     const signedOut = await expectTold('sessions', librarians, () => {
@@ -132,7 +134,7 @@ it.for(['alone', 'on three nodes'])(
     );
 
     const visits = {
-      load: { model: 'rps', target: 12, iterations: 160 },
+      load: { model: 'rps', target: byDepth({ all: 12, soak: 40 }), iterations: 160 * size },
       scenarios: [{ name: 'visitor', steps: [{ name: 'form', request: { path: '/admin/login/' } }] }],
     };
     for (const name of ['maintenance', 'outage']) {

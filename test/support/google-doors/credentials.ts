@@ -13,6 +13,13 @@ import { account } from './iap.ts';
 
 const accountUrl = `https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/${account.email}`;
 
+export const keyFile = {
+  type: 'service_account',
+  client_email: account.email,
+  private_key_id: account.keyId,
+  private_key: account.privateKey.export({ type: 'pkcs8', format: 'pem' }),
+};
+
 /** The kinds of Application Default Credentials. A `machine` has only its metadata server. */
 export type CredentialKind = 'machine' | 'key file' | 'impersonation' | 'federation' | 'bare federation' | 'user';
 
@@ -88,12 +95,7 @@ function credentialsOf(kind: CredentialKind, tokenFile: string): object | null {
   };
   return {
     machine: null,
-    'key file': {
-      type: 'service_account',
-      client_email: account.email,
-      private_key_id: account.keyId,
-      private_key: account.privateKey.export({ type: 'pkcs8', format: 'pem' }),
-    },
+    'key file': keyFile,
     impersonation: { type: 'impersonated_service_account', source_credentials: user, ...asAccount },
     federation: { ...federation, ...asAccount },
     'bare federation': federation,

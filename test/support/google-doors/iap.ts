@@ -18,6 +18,8 @@ export const iapMark = { 'x-goog-iap-generated-response': 'true' };
 export interface IapOptions {
   /** With a certificate, it speaks HTTPS, in both versions of HTTP. */
   readonly tls?: { readonly cert: string; readonly key: string };
+  /** Defaults to a free port of 127.0.0.1. */
+  readonly at?: { readonly host: string; readonly port: number };
   /** Where it sends a request without a token. */
   readonly signInUrl: string;
   /** The service behind it. */
@@ -42,6 +44,7 @@ export interface Iap {
  */
 export async function startIap({
   tls,
+  at = { host: '127.0.0.1', port: 0 },
   signInUrl,
   respond = (_, response) => response.end(),
 }: IapOptions): Promise<Iap> {
@@ -63,12 +66,12 @@ export async function startIap({
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => sockets.add(socket));
   server.on('request', (request: IncomingMessage, response: ServerResponse) => void handle(request, response));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(server.listen(at), 'listening');
   onTestFinished(() => {
     server.close();
     for (const socket of sockets) socket.destroy();
   });
-  const url = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const url = `${tls === undefined ? 'http' : 'https'}://${at.host}:${(server.address() as AddressInfo).port}`;
   const iap: Iap = { url, admitted: [], refused: [], revoked: new Set(), hasRole: true };
   return iap;
 }
