@@ -3,7 +3,7 @@ import { StackConfigError } from '../../config/parse.ts';
 import type { StackConfig } from '../../config/schema.ts';
 import type { CloudCommand, CloudContext, CommandOptions } from '../command.ts';
 import { examineProject, findingLines, localFindings } from '../doctor/examine.ts';
-import { type Finding, missing, ok } from '../doctor/finding.ts';
+import { type Diagnosis, missing, ok } from '../doctor/diagnosis.ts';
 import { CloudFailure } from '../failure.ts';
 import { checkPlanFlags, definesStack, definitionOf, planFlags, stackFlags } from '../stacks/flags.ts';
 
@@ -46,7 +46,7 @@ async function examine(context: CloudContext, options: CommandOptions): ReturnTy
   return { findings: [...local, ...findings], areQuotasChecked };
 }
 
-async function planFinding({ engine, own }: CloudContext, config: StackConfig): Promise<Finding> {
+async function planFinding({ engine, own }: CloudContext, config: StackConfig): Promise<Diagnosis> {
   try {
     await engine.checkPlan(config);
     return ok('plan', typeof config.plan === 'string' ? `${config.plan} is valid` : 'none; the cluster waits for one');

@@ -6,7 +6,7 @@ import { type CloudRunRuntime, usesScheduler } from '../../plan/runtime.ts';
 import type { CloudContext } from '../command.ts';
 import type { QuotaLimit } from '../google/project.ts';
 import { unlessRefused } from '../google/requests.ts';
-import { checked, type Finding, missing, ok, unknown, warning } from './finding.ts';
+import { checked, type Diagnosis, missing, ok, unknown, warning } from './diagnosis.ts';
 import { quotaCommand } from './quotas.ts';
 
 /** Google counts thousandths of a vCPU, and bytes. The relay has the default size of a service. */
@@ -29,7 +29,7 @@ const pageOf = (project: string): string =>
 export async function cloudRunFindings(
   { facts, pools }: CloudContext,
   config: StackConfig,
-): Promise<readonly Finding[]> {
+): Promise<readonly Diagnosis[]> {
   const { bucketLocation, project, runtime, stack } = config;
   if (!usesScheduler(runtime)) return [];
   const hasPools = runtime.kind === 'cloudrun';
@@ -60,7 +60,7 @@ function checkRegions(
   { project, regions, runtime }: StackConfig,
   limit: number | null,
   used: readonly string[],
-): Finding {
+): Diagnosis {
   const what = 'regions of Cloud Run';
   const others = regions.filter((region) => !used.includes(region));
   if (others.length === 0) return ok(what, 'the project uses all of them already');
@@ -90,7 +90,7 @@ function checkCapacity(
   config: StackConfig,
   runtime: CloudRunRuntime,
   limits: readonly QuotaLimit[],
-): readonly Finding[] {
+): readonly Diagnosis[] {
   const { project, regions } = config;
   const what = 'quotas of Cloud Run';
   const { nodes } = planCluster(config);

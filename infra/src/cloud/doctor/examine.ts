@@ -8,7 +8,7 @@ import type { Inventory } from '../google/inventory.ts';
 import { isProjectDenied } from '../google/project.ts';
 import type { Printer } from '../printer.ts';
 import { cloudRunFindings } from './cloud-run-quotas.ts';
-import { checked, explained, type Finding, missing, ok, unknown } from './finding.ts';
+import { checked, explained, type Diagnosis, missing, ok, unknown } from './diagnosis.ts';
 import { networkFindings } from './network.ts';
 import { checkPolicies, constraintNames } from './policies.ts';
 import { checkQuotas, hasSpotQuota, type QuotaNeeds, quotaNeedsOf, unlistedQuotas } from './quotas.ts';
@@ -19,7 +19,7 @@ import { metricsApis } from '../../google-metrics.ts';
 import { isListed } from '../../plan/regions.ts';
 
 /** Checks both logins on this machine: gcloud's own, and the Application Default Credentials for everything else. */
-export async function localFindings({ facts, tunnels }: CloudContext): Promise<Record<'gcloud' | 'login', Finding>> {
+export async function localFindings({ facts, tunnels }: CloudContext): Promise<Record<'gcloud' | 'login', Diagnosis>> {
   const [gcloud, login] = await Promise.all([tunnels.unavailableReason(), facts.loginProblem()]);
   return {
     gcloud:
@@ -32,7 +32,7 @@ export async function localFindings({ facts, tunnels }: CloudContext): Promise<R
 }
 
 interface Examined {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly Diagnosis[];
   readonly areQuotasChecked: boolean;
 }
 
@@ -71,7 +71,7 @@ export const neededApis = (config: StackConfig): readonly string[] =>
   full([...firstApis, ...apisOf(config), ...metricsApis(config, process.env)]);
 
 /** Reports the APIs that the user has to enable as missing. `up` enables the others itself. */
-export function checkApis(config: StackConfig, enabled: readonly string[] | null): Finding {
+export function checkApis(config: StackConfig, enabled: readonly string[] | null): Diagnosis {
   const { project } = config;
   const enable = (names: readonly string[]): string => `gcloud services enable ${names.join(' ')} --project=${project}`;
   if (enabled === null) return unknown('APIs', 'cannot tell which are enabled', enable(full(firstApis)));
@@ -89,7 +89,7 @@ export function checkApis(config: StackConfig, enabled: readonly string[] | null
 }
 
 /** Rejects if Google refuses for a reason that makes all other checks pointless, such as an expired login. */
-async function projectFindings({ facts }: CloudContext, { project }: StackConfig): Promise<readonly Finding[]> {
+async function projectFindings({ facts }: CloudContext, { project }: StackConfig): Promise<readonly Diagnosis[]> {
   const link = `gcloud billing projects link ${project} --billing-account=ACCOUNT`;
   const findings = await Promise.all([
     facts.state(project).then(
@@ -115,7 +115,7 @@ async function projectFindings({ facts }: CloudContext, { project }: StackConfig
   return findings.flat();
 }
 
-async function policyFindings({ facts }: CloudContext, config: StackConfig): Promise<readonly Finding[]> {
+async function policyFindings({ facts }: CloudContext, config: StackConfig): Promise<readonly Diagnosis[]> {
   const names = constraintNames(config);
   const asked = names.map((name) => facts.policy(config.project, name));
   const policies = await Promise.all(asked.map(unlessRefused));
@@ -129,9 +129,9 @@ async function policyFindings({ facts }: CloudContext, config: StackConfig): Pro
 export function regionFindings(
   { compute }: CloudContext,
   { project, regions }: StackConfig,
-): Promise<readonly Finding[]> {
+): Promise<readonly Diagnosis[]> {
   const list = `gcloud compute regions list --project=${project}`;
-  const check = async (region: string): Promise<Finding> => {
+  const check = async (region: string): Promise<Diagnosis> => {
     try {
       await compute.quotas(project, region);
       return ok('region', `${region} exists`);
@@ -146,7 +146,7 @@ export function regionFindings(
 }
 
 /** Checks the quotas only for nodes that do not exist yet, because Google already counts existing nodes as usage. */
-async function quotaFindings({ compute, pools }: CloudContext, config: StackConfig): Promise<readonly Finding[]> {
+async function quotaFindings({ compute, pools }: CloudContext, config: StackConfig): Promise<readonly Diagnosis[]> {
   const { project, regions, runtime, stack } = config;
   const listed: Promise<Inventory<Machine>> =
     runtime.kind === 'gce'
@@ -189,7 +189,7 @@ const marks = {
   warning: ['yellow', 'warning'],
 } as const;
 
-export function findingLines({ command, detail, state, what }: Finding, paint: Printer['paint']): readonly string[] {
+export function findingLines({ command, detail, state, what }: Diagnosis, paint: Printer['paint']): readonly string[] {
   const [colour, mark] = marks[state];
   return [`${paint(colour, mark)}  ${what}: ${detail}`, ...(command === null ? [] : [`           ${command}`])];
 }

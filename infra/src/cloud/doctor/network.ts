@@ -15,7 +15,7 @@ import type { CloudContext } from '../command.ts';
 import { lastPart } from '../google/inventory.ts';
 import type { NatGateway, Subnet } from '../google/network-facts.ts';
 import { isDenied, isErrorResponse } from '../google/requests.ts';
-import { type Finding, missing, ok, unknown, warning } from './finding.ts';
+import { type Diagnosis, missing, ok, unknown, warning } from './diagnosis.ts';
 import { grantCommand } from './rights.ts';
 
 type Context = Pick<CloudContext, 'compute' | 'facts' | 'networkFacts'>;
@@ -25,8 +25,8 @@ type KnownSubnet = Reference & Subnet;
 const amplePorts = 4096;
 
 /** Checks the subnets, firewall rules and reserved addresses that a stack takes from the user. */
-export async function networkFindings(context: Context, config: StackConfig): Promise<readonly Finding[]> {
-  const findings: Finding[] = [];
+export async function networkFindings(context: Context, config: StackConfig): Promise<readonly Diagnosis[]> {
+  const findings: Diagnosis[] = [];
   const subnets: KnownSubnet[] = [];
   for (const subnet of subnetsOf(config)) {
     const found = await orRefusal(context.networkFacts.subnet(subnet));
@@ -54,7 +54,7 @@ const listCommand = ({ project }: Reference): string =>
 const useCommand = ({ name, region, project }: Reference): string =>
   `gcloud compute networks subnets add-iam-policy-binding ${name} --region=${region} --project=${project} --member="user:$(gcloud config get account)" --role=roles/compute.networkUser`;
 
-function unreadSubnet(subnet: Reference, failure: GoogleFailure): Finding {
+function unreadSubnet(subnet: Reference, failure: GoogleFailure): Diagnosis {
   const what = nameOf(subnet);
   if (failure.status === 404)
     return missing(what, `${failure.message}; for a subnet of a Shared VPC, give its id`, listCommand(subnet));
@@ -64,7 +64,11 @@ function unreadSubnet(subnet: Reference, failure: GoogleFailure): Finding {
     : unknown(what, `cannot read it: ${failure.message}`, listCommand(subnet));
 }
 
-async function checkRoom({ compute }: Context, config: StackConfig, subnet: KnownSubnet): Promise<readonly Finding[]> {
+async function checkRoom(
+  { compute }: Context,
+  config: StackConfig,
+  subnet: KnownSubnet,
+): Promise<readonly Diagnosis[]> {
   const { freeAddresses, region, reservedFor } = subnet;
   const what = nameOf(subnet);
   if (reservedFor !== null)
@@ -81,7 +85,7 @@ async function checkRoom({ compute }: Context, config: StackConfig, subnet: Know
 }
 
 /** Within the stack's own project, the roles that every stack needs include the use of subnets. */
-async function checkUse(context: Context, config: StackConfig, subnet: KnownSubnet): Promise<readonly Finding[]> {
+async function checkUse(context: Context, config: StackConfig, subnet: KnownSubnet): Promise<readonly Diagnosis[]> {
   if (subnet.project === config.project) return [];
   const needed = ['compute.subnetworks.use'];
   if (config.externalAddresses !== false) needed.push('compute.subnetworks.useExternalIp');
@@ -94,7 +98,7 @@ async function checkUse(context: Context, config: StackConfig, subnet: KnownSubn
 }
 
 /** Checks how nodes without external addresses reach Google, their image and the internet. */
-async function checkWayOut(context: Context, config: StackConfig, subnet: KnownSubnet): Promise<readonly Finding[]> {
+async function checkWayOut(context: Context, config: StackConfig, subnet: KnownSubnet): Promise<readonly Diagnosis[]> {
   if (config.externalAddresses !== false) return [];
   const what = nameOf(subnet);
   const nat = await orRefusal(context.networkFacts.natOf(subnet, subnet.network));
@@ -117,7 +121,7 @@ async function checkWayOut(context: Context, config: StackConfig, subnet: KnownS
   return [ok(what, 'has Private Google Access; without Cloud NAT, targets on the internet need a route of your own')];
 }
 
-function checkNat({ project, region }: Reference, { name, router, ports, isScarce }: NatGateway): Finding {
+function checkNat({ project, region }: Reference, { name, router, ports, isScarce }: NatGateway): Diagnosis {
   const what = `Cloud NAT ${name} in ${region}`;
   const problems = [
     ports < amplePorts &&
@@ -136,7 +140,7 @@ async function checkFirewall(
   { facts, networkFacts }: Context,
   config: StackConfig,
   subnets: readonly KnownSubnet[],
-): Promise<readonly Finding[]> {
+): Promise<readonly Diagnosis[]> {
   const [first] = subnets;
   if (first === undefined) return [];
   const problem = networksProblem(
@@ -171,7 +175,7 @@ async function checkFirewall(
   ];
 }
 
-async function checkAddress(context: Context, config: StackConfig, node: PlannedNode): Promise<readonly Finding[]> {
+async function checkAddress(context: Context, config: StackConfig, node: PlannedNode): Promise<readonly Diagnosis[]> {
   const reserved = reservedAddressOf(config, node);
   if (reserved === null) return [];
   const { name, region, project } = reserved;

@@ -3,7 +3,7 @@ import { type Reference, subnetsOf } from '../../plan/network.ts';
 import { schedulerRegionOf } from '../../plan/regions.ts';
 import { usesScheduler } from '../../plan/runtime.ts';
 import type { OrganizationPolicy } from '../google/project.ts';
-import { type Finding, missing, ok, unknown } from './finding.ts';
+import { type Diagnosis, missing, ok, unknown } from './diagnosis.ts';
 
 type Rules = OrganizationPolicy['rules'];
 
@@ -125,7 +125,7 @@ export const constraintNames = (config: StackConfig): readonly string[] => [
 export function checkPolicies(
   config: StackConfig,
   policies: ReadonlyMap<string, OrganizationPolicy | null>,
-): readonly Finding[] {
+): readonly Diagnosis[] {
   const { project } = config;
   const what = 'organization policies';
   if ([...policies.values()].every((policy) => policy === null))
@@ -136,7 +136,7 @@ export function checkPolicies(
         `gcloud services enable orgpolicy.googleapis.com --project=${project}`,
       ),
     ];
-  const found = constraintsOf(config).flatMap(({ name, blocks, why }): readonly Finding[] => {
+  const found = constraintsOf(config).flatMap(({ name, blocks, why }): readonly Diagnosis[] => {
     const match = blocks(policies.get(name)?.rules ?? []);
     if (match === false) return [];
     return match === 'perhaps'

@@ -3,7 +3,7 @@ import { bootDiskGib } from '../../plan/cost.ts';
 import { machineSpecOf } from '../../plan/machines.ts';
 import { createsAddresses } from '../../plan/network.ts';
 import type { Quota } from '../google/compute.ts';
-import { type Finding, missing, ok, unknown, warning } from './finding.ts';
+import { type Diagnosis, missing, ok, unknown, warning } from './diagnosis.ts';
 
 export type QuotaNeeds = Readonly<Record<string, number>>;
 
@@ -38,7 +38,7 @@ export function quotaNeedsOf(
 }
 
 /** Warns if Compute Engine does not list the quota for the CPUs of the stack's machines. Pure. */
-export function unlistedQuotas({ project, runtime }: StackConfig): readonly Finding[] {
+export function unlistedQuotas({ project, runtime }: StackConfig): readonly Diagnosis[] {
   if (runtime.kind !== 'gce') return [];
   const { cpuQuota, diskType } = machineSpecOf(runtime.machineType);
   if (cpuQuota !== null) return [];
@@ -71,7 +71,7 @@ export function checkQuotas(
   region: string | null,
   quotas: readonly Quota[] | null,
   need: QuotaNeeds,
-): readonly Finding[] {
+): readonly Diagnosis[] {
   const what = `quotas of ${region ?? 'the project'}`;
   if (quotas === null)
     return [

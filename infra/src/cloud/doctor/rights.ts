@@ -1,7 +1,7 @@
 import type { StackConfig } from '../../config/schema.ts';
 import { needsMirror, registryOf } from '../../plan/registry.ts';
 import { sleepsWhenIdle, usesScheduler } from '../../plan/runtime.ts';
-import { type Finding, missing, ok, unknown } from './finding.ts';
+import { type Diagnosis, missing, ok, unknown } from './diagnosis.ts';
 
 export interface Role {
   readonly role: string;
@@ -155,7 +155,7 @@ export const grantCommand = (project: string, role: string): string =>
   `gcloud projects add-iam-policy-binding ${project} --member="user:$(gcloud config get account)" --role=${role}`;
 
 /** Without this permission Google answers no question about the project, not even which other permissions are missing. */
-export const deniedProject = (project: string): Finding =>
+export const deniedProject = (project: string): Diagnosis =>
   missing(
     'project',
     `${project} does not exist, or you lack serviceusage.services.use in it; check its id, or get the role`,
@@ -167,7 +167,7 @@ export function checkRoles(
   project: string,
   roles: readonly Role[],
   granted: readonly string[] | null,
-): readonly Finding[] {
+): readonly Diagnosis[] {
   if (granted === null)
     return [unknown('roles', 'cannot tell which you have', `gcloud projects get-iam-policy ${project}`)];
   const has = new Set(granted);

@@ -1,6 +1,6 @@
 import { changesSomething, type Request } from '../http/request.ts';
 import { type ResponseSummary, summarize } from '../http/response-summary.ts';
-import { type DraftStep, type Findings, isMessage, type RecordedResponse } from '../plan/draft-plan.ts';
+import { type DraftStep, type Correlation, isMessage, type RecordedResponse } from '../plan/draft-plan.ts';
 import type { ReaderParts } from '../reader.ts';
 import { addAssertions, type Evidence } from './assertions.ts';
 import type { Correlator } from './correlation/correlator.ts';
@@ -18,7 +18,7 @@ export interface Recording extends ReaderParts {
   readonly base: string | undefined;
   readonly correlator: Correlator;
   /** The findings for each chain of redirects, keyed by the chain's first step. */
-  readonly findings: ReadonlyMap<DraftStep, Findings>;
+  readonly findings: ReadonlyMap<DraftStep, Correlation>;
 }
 
 /** Turns chains of redirects into finished steps. It must get them in the order of the recording. */
@@ -61,7 +61,7 @@ export class ItemBuilder {
   }
 
   /** Completes the step of the first hop, which follows the other hops as redirects. `request` began the chain. */
-  #finish(hops: readonly Hop[], request: Request, findings: Findings): DraftStep {
+  #finish(hops: readonly Hop[], request: Request, findings: Correlation): DraftStep {
     const { omissions, lessons, entries } = this.#recording;
     const [{ step }, { entry }] = [hops[0]!, hops.at(-1)!];
     const responses = hops.map((hop) => hop.entry.response);

@@ -2,7 +2,7 @@ import { planLimits } from '../../load/plan/limits.ts';
 import { mostFrequent } from '../../lib/collections.ts';
 import { type Request } from '../http/request.ts';
 import { tooLarge } from '../omissions.ts';
-import { createStep, type DraftStep, type Findings } from '../plan/draft-plan.ts';
+import { createStep, type DraftStep, type Correlation } from '../plan/draft-plan.ts';
 import type { Reader } from '../reader.ts';
 import { recordOf } from '../text/json.ts';
 import { withSocketStep } from '../websocket/socket-step.ts';
@@ -43,7 +43,7 @@ export const readHar: Reader = (content, parts) => {
   const sent = everyHop.map(({ step }) => step.request);
   const correlator = new Correlator(sent, logins, all, parts);
   const firsts = new Set(chains.map(([first]) => first));
-  const findings = new Map<DraftStep, Findings>();
+  const findings = new Map<DraftStep, Correlation>();
   const keptCookies = new Set<string>();
   for (const hop of everyHop) {
     const { entry, step } = hop;

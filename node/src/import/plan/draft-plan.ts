@@ -108,7 +108,7 @@ export interface SentValue {
 }
 
 /** What the correlator has found out about a request. */
-export interface Findings {
+export interface Correlation {
   /** The steps whose responses the request takes values from. */
   readonly needs: Set<DraftStep>;
   /** The values in the request that came from a response, so the user did not type them. */
@@ -120,7 +120,7 @@ export interface Findings {
 }
 
 /** What a replay needs to know about a recorded step. */
-export interface Recorded extends Findings {
+export interface Recorded extends Correlation {
   /** The response to the step's request, then the responses to the redirects that it follows. */
   readonly responses: readonly RecordedResponse[];
   /** Whether the step changes something on the site, or follows the redirect of a step that does. */

@@ -18,7 +18,7 @@ export interface Watcher {
   readonly onStep: (step: DraftStep, played: PlayedStep) => boolean;
 }
 
-export interface Finding {
+export interface DifferingStep {
   readonly step: DraftStep;
   readonly difference: Difference;
   /** Whether all steps have responded as expected, but the iteration has not done its own work. */
@@ -32,7 +32,7 @@ export interface PlayResult {
   readonly same: number;
   readonly total: number;
   /** The first step that got another response. */
-  readonly differing: Finding | null;
+  readonly differing: DifferingStep | null;
 }
 
 /** What all attempts have seen. */
@@ -59,7 +59,7 @@ export async function attempt(
 ): Promise<PlayResult> {
   const steps = stepsOf(imported.scenarios);
   const recorded = steps.flatMap((step) => step.recorded?.responses ?? []);
-  const failures: { readonly same: number; readonly differing: Finding }[] = [];
+  const failures: { readonly same: number; readonly differing: DifferingStep }[] = [];
   /** The variables of each user. */
   const variables = new Set<PlayedStep['values']>();
   const marksExcept = (own: PlayedStep['values'] | null): readonly GivenMark[] =>
@@ -67,7 +67,7 @@ export async function attempt(
   const visitOnce = async (): Promise<Visit> => {
     const visit = new Map<DraftStep, PlayedStep>();
     const skipped = new Set<DraftStep | undefined>();
-    const fail = (differing: Finding): void => void failures.push({ same: countOf(visit.keys()), differing });
+    const fail = (differing: DifferingStep): void => void failures.push({ same: countOf(visit.keys()), differing });
     await run({
       skips(step, values) {
         variables.add(values);
@@ -154,7 +154,7 @@ function lostResults(
 }
 
 /** Finds a typed text that the recording saw again, and that no step of the iteration did. */
-function unreadMark(visit: Visit, { marks }: Imported): Finding | null {
+function unreadMark(visit: Visit, { marks }: Imported): DifferingStep | null {
   for (const mark of marks.all.filter(({ isFree, isOn }) => isFree || isOn)) {
     const showing = [...visit].filter(([step]) => step.recorded?.shows.includes(mark));
     // A site may repeat a text without storing it, so a later read counts for more.
@@ -197,7 +197,7 @@ function foreignItem(step: DraftStep, { responses }: PlayedStep, { marks }: Impo
 }
 
 /** Finds a change for which two users have taken the same new id. */
-function sharedItem([one, other]: readonly Visit[], seen: Observations): Finding | null {
+function sharedItem([one, other]: readonly Visit[], seen: Observations): DifferingStep | null {
   for (const [step, { values }] of one!) {
     if (!changesSomething(step.request)) continue;
     const ownIds = ownIdsOf(step);

@@ -5,7 +5,7 @@ import { type DraftStep, stepsOf } from '../plan/draft-plan.ts';
 import type { Lessons } from '../reader.ts';
 import { percentDecoded } from '../text/templates.ts';
 import { type TypedText, typedTextsOf } from '../values/typed-texts.ts';
-import type { Finding } from './attempt.ts';
+import type { DifferingStep } from './attempt.ts';
 import { writersFor } from './other-users.ts';
 
 /** What the replay has changed in the plan, besides what earlier responses have shown. */
@@ -25,7 +25,7 @@ const newId = 'generates a new id, or takes it from a response';
 
 /** Lists the corrections that may make a step work, the most likely first. */
 export function correctionsFor(
-  { step, difference, isLate }: Finding,
+  { step, difference, isLate }: DifferingStep,
   { scenarios, marks }: Imported,
   base: Changes,
 ): readonly Correction[] {

@@ -55,11 +55,11 @@ export function withValue(text: string, path: Path, value?: Change['value']): st
 }
 
 function checkVariables(
-  { value: root, inclusionFindings }: ResolvedDocument,
+  { value: root, inclusionViolations }: ResolvedDocument,
   variables: NonNullable<PlanOverrides['var']>,
 ): void {
   // The parser reports a file that cannot be included, which may be the one that uses a variable.
-  if (inclusionFindings.length > 0) return;
+  if (inclusionViolations.length > 0) return;
   // A minus counts as a word boundary, because an expression may have one next to a name: `${count-1}`.
   const unused = variables.find(([name]) => !new RegExp(`(?<!\\w)${name}(?!\\w)`).test(textsOf(root)));
   if (unused !== undefined)

@@ -5,14 +5,14 @@ import { withVariablesUsedAsText } from './compat/spelled-variables.ts';
 import { withLiteralText } from './template/literal-text.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from './yaml/look-alikes.ts';
-import { type Finding, toProblems, atKey } from './problems.ts';
-import { findingsOf, withoutConsequences } from './schema/issues.ts';
+import { type Violation, toProblems, atKey } from './problems.ts';
+import { violationsOf, withoutConsequences } from './schema/issues.ts';
 import { filesNamedBy } from './files/named-files.ts';
 import { noFiles, type PlanFiles, withoutNamesakes } from './files/plan-files.ts';
 import { readPlanData } from './files/read-plan-data.ts';
 import type { Plan, PlanParseResult } from './plan.ts';
 import { ResolvedDocument } from './resolve/resolve.ts';
-import { ruleFindings } from './rules/rules.ts';
+import { ruleViolations } from './rules/rules.ts';
 import { planSchema } from './schema/schema.ts';
 import { followVariables } from './rules/plan-variables.ts';
 import { withUsedColumns, withUsedRows } from './files/read-tables.ts';
@@ -56,7 +56,7 @@ function parseAsWritten(
   files: PlanFiles,
   isPasted: boolean,
 ): { readonly result: PlanParseResult; readonly hasPastedFiles: boolean } {
-  const { lines, document: written, findings } = readDocument(text);
+  const { lines, document: written, violations } = readDocument(text);
   const message = otherFormatProblem(text, written?.value);
   if (message !== null)
     return { result: { ok: false, problems: [{ line: 1, column: 1, field: '', message }] }, hasPastedFiles: false };
@@ -69,9 +69,9 @@ function parseAsWritten(
   if (unambiguous !== files) return parseAsWritten(text, unambiguous, isPasted);
   // Without the steps of an included file, the rules would only report what follows from that.
   const checked =
-    document?.inclusionFindings.length === 0
-      ? check(document, files, findings)
-      : [...findings, ...(document?.inclusionFindings ?? [])];
+    document?.inclusionViolations.length === 0
+      ? check(document, files, violations)
+      : [...violations, ...(document?.inclusionViolations ?? [])];
   const result: PlanParseResult =
     'scenarios' in checked
       ? { ok: true, plan: checked }
@@ -79,8 +79,12 @@ function parseAsWritten(
   return { result, hasPastedFiles: document?.files.hasLookAlikes === true };
 }
 
-/** Builds the plan, or returns what is wrong with it, including the findings `ofYaml`. */
-function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Finding[]): Plan | readonly Finding[] {
+/** Builds the plan, or returns what is wrong with it, including the violations `ofYaml`. */
+function check(
+  document: ResolvedDocument,
+  files: PlanFiles,
+  ofYaml: readonly Violation[],
+): Plan | readonly Violation[] {
   const data = readPlanData(document, files);
   const { tables, ofScenario } = data.tables;
   document.fillFigures(ofScenario.flatMap((table) => (typeof table === 'number' ? tables[table]!.columns : [])));
@@ -89,11 +93,11 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Fi
   document.fillIn(timestamps.durations);
   // For a single document, generating a faster parser takes longer than it saves.
   const parsed = planSchema.safeParse(document.value, { reportInput: true, jitless: true });
-  const issues = (parsed.error?.issues ?? []).flatMap((issue) => findingsOf(issue, document.value));
+  const issues = (parsed.error?.issues ?? []).flatMap((issue) => violationsOf(issue, document.value));
   const variables = followVariables(document.draft, data.tables);
-  const rules = ruleFindings(document, data.tables, variables);
-  const findings = withoutConsequences([...issues, ...data.findings, ...timestamps.findings, ...rules]);
-  const all = [...ofYaml, ...document.place(findings)];
+  const rules = ruleViolations(document, data.tables, variables);
+  const violations = withoutConsequences([...issues, ...data.violations, ...timestamps.violations, ...rules]);
+  const all = [...ofYaml, ...document.place(violations)];
   if (!parsed.success || all.length > 0) return all;
   const used = withUsedRows(withUsedColumns(data.tables, variables.usedColumns), variables.usedRows);
   const complete = { ...data, counts: timestamps.counts, tables: used };

@@ -9,7 +9,7 @@ import { nearest } from '../../lib/text/nearest.ts';
 export type Path = readonly (string | number)[];
 
 /** A problem in a plan that has no line and column yet. */
-export interface Finding {
+export interface Violation {
   readonly path: Path;
   /** The path to show, if the last key of `path` may be part of a secret. */
   readonly shownPath?: Path;
@@ -41,32 +41,32 @@ export function fieldOf(path: Path): string {
 }
 
 /**
- * Converts findings to problems with line and column. The result is in the order of the text, has no duplicates, and
+ * Converts violations to problems with line and column. The result is in the order of the text, has no duplicates, and
  * lists at most `planLimits.problems`.
  */
 export function toProblems(
   text: string,
   lines: LineIndex,
-  findings: readonly Finding[],
-  offsetOf: (finding: Finding) => number,
+  violations: readonly Violation[],
+  offsetOf: (violation: Violation) => number,
 ): readonly PlanProblem[] {
-  const lineIn = ({ included }: Finding): number => included?.line ?? 0;
-  const placed = findings
-    .map((finding) => ({ finding, offset: Math.min(text.length, finding.offset ?? offsetOf(finding)) }))
-    .sort((left, right) => left.offset - right.offset || lineIn(left.finding) - lineIn(right.finding));
+  const lineIn = ({ included }: Violation): number => included?.line ?? 0;
+  const placed = violations
+    .map((violation) => ({ violation, offset: Math.min(text.length, violation.offset ?? offsetOf(violation)) }))
+    .sort((left, right) => left.offset - right.offset || lineIn(left.violation) - lineIn(right.violation));
   const problems = new Map<string, PlanProblem>();
   let rest = placed.length;
-  for (const { finding, offset } of placed) {
+  for (const { violation, offset } of placed) {
     if (problems.size === planLimits.problems) break;
     const problem = {
       ...lines.positionOf(offset),
-      field: clip(fieldOf(finding.shownPath ?? finding.path), 300),
-      message: finding.message,
-      ...(finding.included !== undefined && { included: finding.included }),
-      ...(finding.code !== undefined && { code: finding.code }),
+      field: clip(fieldOf(violation.shownPath ?? violation.path), 300),
+      message: violation.message,
+      ...(violation.included !== undefined && { included: violation.included }),
+      ...(violation.code !== undefined && { code: violation.code }),
     };
     // A problem of a file is listed once, however often the plan includes that file.
-    const key = JSON.stringify({ ...problem, ...finding.included });
+    const key = JSON.stringify({ ...problem, ...violation.included });
     if (!problems.has(key)) problems.set(key, problem);
     rest--;
   }
@@ -104,7 +104,11 @@ export function didYouMean(name: string, known: readonly string[]): string | nul
   return near === null ? null : `did you mean "${clip(near)}"?`;
 }
 
-/** Returns a finding that points at the last key of the path, rather than at its value. */
-export const atKey = (path: Path, message: string): Finding => ({ path, at: 'key', message });
+/** Returns a violation that points at the last key of the path, rather than at its value. */
+export const atKey = (path: Path, message: string): Violation => ({ path, at: 'key', message });
 
-export const missing = (path: Path, hint: string): Finding => ({ path, at: 'parent', message: `is missing; ${hint}` });
+export const missing = (path: Path, hint: string): Violation => ({
+  path,
+  at: 'parent',
+  message: `is missing; ${hint}`,
+});

@@ -57,7 +57,7 @@ const planShape = shapeOf(annotatedSchema(), 'value');
  * text that is not a YAML document within the limits of a plan becomes `***` as a whole. A large plan takes seconds.
  */
 export function maskPlan(text: string): string {
-  const readable = [withoutLookAlikes(text), text].find((each) => readDocument(each).findings.length === 0);
+  const readable = [withoutLookAlikes(text), text].find((each) => readDocument(each).violations.length === 0);
   if (readable === undefined) return `${hidden}\n`;
   // With this schema every value is a string, so numbers stay as they were written.
   const document = parseDocument(readable, { schema: 'failsafe', uniqueKeys: false, logLevel: 'silent' });

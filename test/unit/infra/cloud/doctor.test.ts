@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { doctor } from '../../../../infra/src/cloud/commands/doctor.ts';
 import { checkApis, neededApis } from '../../../../infra/src/cloud/doctor/examine.ts';
-import type { Finding } from '../../../../infra/src/cloud/doctor/finding.ts';
+import type { Diagnosis } from '../../../../infra/src/cloud/doctor/diagnosis.ts';
 import { checkPolicies } from '../../../../infra/src/cloud/doctor/policies.ts';
 import { checkQuotas, quotaNeedsOf } from '../../../../infra/src/cloud/doctor/quotas.ts';
 import { checkRoles, rolesOf } from '../../../../infra/src/cloud/doctor/rights.ts';
@@ -23,12 +23,12 @@ import {
 } from '../../../support/cloud/fake-context.ts';
 
 const inP = { ...config, project: 'p' };
-const findingsOf = async (parts: Parts): Promise<{ findings: readonly Finding[]; code: number }> => {
+const findingsOf = async (parts: Parts): Promise<{ findings: readonly Diagnosis[]; code: number }> => {
   const { context, results } = fakeContext(parts);
   const code = await doctor.run(context, [], {});
-  return { code, findings: (results[0]!.value as { findings: readonly Finding[] }).findings };
+  return { code, findings: (results[0]!.value as { findings: readonly Diagnosis[] }).findings };
 };
-const missingOf = (findings: readonly Finding[]): readonly (readonly [string, string | null])[] =>
+const missingOf = (findings: readonly Diagnosis[]): readonly (readonly [string, string | null])[] =>
   findings.filter(({ state }) => state === 'missing').map(({ what, command }) => [what, command]);
 
 describe('doctor', () => {
@@ -265,10 +265,10 @@ describe('the quotas', () => {
 });
 
 describe('the organization policies', () => {
-  const judged = (name: string, rules: OrganizationPolicy['rules']): Finding =>
+  const judged = (name: string, rules: OrganizationPolicy['rules']): Diagnosis =>
     checkPolicies(inP, new Map([[name, { rules }]]))[0]!;
 
-  it.each<[string, OrganizationPolicy['rules'], Finding['state']]>([
+  it.each<[string, OrganizationPolicy['rules'], Diagnosis['state']]>([
     ['compute.vmExternalIpAccess', [{ allowAll: true }], 'ok'],
     ['compute.vmExternalIpAccess', [{ denyAll: true }], 'missing'],
     ['compute.vmExternalIpAccess', [{ values: { allowedValues: ['projects/p/zones/z/instances/i'] } }], 'missing'],

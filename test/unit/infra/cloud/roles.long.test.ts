@@ -5,7 +5,7 @@ import { result } from '../../../../infra/src/cloud/commands/result.ts';
 import { stop } from '../../../../infra/src/cloud/commands/stop.ts';
 import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
 import { examineProject } from '../../../../infra/src/cloud/doctor/examine.ts';
-import type { Finding } from '../../../../infra/src/cloud/doctor/finding.ts';
+import type { Diagnosis } from '../../../../infra/src/cloud/doctor/diagnosis.ts';
 import { operatorRoles } from '../../../../infra/src/cloud/doctor/rights.ts';
 import { computeOf } from '../../../../infra/src/cloud/google/compute.ts';
 import { endpointsOf } from '../../../../infra/src/cloud/google/endpoints.ts';
@@ -51,7 +51,7 @@ function contextOf(stack: StackConfig, outputs: typeof stackOutputs | null = nul
   });
 }
 
-const findingsOf = async (stack: StackConfig): Promise<readonly Finding[]> =>
+const findingsOf = async (stack: StackConfig): Promise<readonly Diagnosis[]> =>
   (await examineProject(contextOf(stack).context, stack)).findings;
 const missingOf = async (stack: StackConfig): Promise<readonly string[]> =>
   (await findingsOf(stack)).filter(({ state }) => state === 'missing').map(({ what }) => what);
@@ -171,10 +171,10 @@ describe("Cloud Run's quotas", () => {
     const quotaBuckets = [{ effectiveLimit: `${limit}` }, ...own];
     return { metric: `run.googleapis.com/${metric}`, consumerQuotaLimits: [{ quotaBuckets }] };
   };
-  const found = async (name: string): Promise<readonly Finding[]> =>
+  const found = async (name: string): Promise<readonly Diagnosis[]> =>
     (await findingsOf(cloudRunConfig)).filter(({ what }) => what === `${name} of Cloud Run`);
 
-  it.each<[number | null, readonly string[], Finding['state'], RegExp]>([
+  it.each<[number | null, readonly string[], Diagnosis['state'], RegExp]>([
     [null, [], 'warning', /as few as 3; a first deployment to asia-east1, europe-west1, us-east1 may count/],
     [3, ['us-east1'], 'warning', /only 3 and uses us-east1; a first deployment to asia-east1, europe-west1 may/],
     [3, ['us-east1', 'us-west1'], 'missing', /cannot add asia-east1, europe-west1;.*MaxRegionsPerProject --\S+=4/],

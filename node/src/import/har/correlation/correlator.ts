@@ -6,7 +6,7 @@ import {
   type Place,
   type Request,
 } from '../../http/request.ts';
-import type { DraftStep, Findings } from '../../plan/draft-plan.ts';
+import type { DraftStep, Correlation } from '../../plan/draft-plan.ts';
 import type { ReaderParts } from '../../reader.ts';
 import { Names } from '../../text/names.ts';
 import {
@@ -42,7 +42,7 @@ import { type Variable, Variables } from './variables.ts';
 /** The browser sets these headers itself, so their values never come from a response. */
 const browserHeader = /^(?:accept.*|content-.*|user-agent|origin|host|sec-.*|if-none-match|if-modified-since)$/i;
 
-interface Context extends Findings {
+interface Context extends Correlation {
   readonly entry: Entry;
   readonly step: DraftStep;
   readonly subject: string;
@@ -75,9 +75,9 @@ export class Correlator {
   }
 
   /** Gives the step a request with templates, and adds the extractions that it needs to earlier steps. */
-  correlate(entry: Entry, step: DraftStep): Findings {
+  correlate(entry: Entry, step: DraftStep): Correlation {
     const { request } = step;
-    const findings: Findings = { needs: new Set(), offered: new Set(), guesses: new Map(), values: new Map() };
+    const findings: Correlation = { needs: new Set(), offered: new Set(), guesses: new Map(), values: new Map() };
     const context = { ...findings, entry, step, subject: subjectOfRequest(request) };
     step.request = mapValues(
       request,
@@ -264,7 +264,7 @@ export class Correlator {
   }
 
   /** Records the guess whether a value varies. Returns the guess, or its opposite if a replay has reversed it. */
-  #guess(varies: boolean, key: string, guesses: Findings['guesses']): boolean {
+  #guess(varies: boolean, key: string, guesses: Correlation['guesses']): boolean {
     guesses.set(key, varies);
     return varies !== this.#parts.lessons.reversed.has(key);
   }

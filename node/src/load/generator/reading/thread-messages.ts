@@ -1,6 +1,6 @@
 import type { Boxed } from '../../plan/expression/types.ts';
 import type { ResponseCopy } from '../response.ts';
-import type { TimedFindings } from '../scenario/reading/background-reader.ts';
+import type { TimedCheck } from '../scenario/reading/background-reader.ts';
 import type { ReaderSource } from '../scenario/reading/read-response.ts';
 import type { VariableChanges, VariablesCopy } from '../scenario/reading/variables-copy.ts';
 import type { RequestChain } from '../scenario/response/response-view.ts';
@@ -21,7 +21,7 @@ export interface ReadingJob extends Omit<RequestChain, 'cookie'> {
   readonly variables: VariablesCopy;
 }
 
-export interface ReadingResult extends TimedFindings {
+export interface ReadingResult extends TimedCheck {
   readonly changes: VariableChanges;
   /** The value of each `record`, or why it has none. `boxedAs` is the type of a value that was `Boxed`. */
   readonly recorded: readonly (

@@ -4,7 +4,7 @@ import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { fileAt, missingFileAt, normalized, type PlanFiles } from '../files/plan-files.ts';
 import { planLimits } from '../limits.ts';
-import type { Finding } from '../problems.ts';
+import type { Violation } from '../problems.ts';
 import { type Import, type ParsedModule, parseModule, type Position } from './parse-module.ts';
 
 const maxModules = 100;
@@ -24,11 +24,11 @@ interface Module extends ParsedModule {
 
 /** The file that `code` names, and all files that it imports. Reading them runs nothing and never throws. */
 export class ModuleGraph {
-  /** By path, beginning with the file of `code`. It is complete only if there are no findings. */
+  /** By path, beginning with the file of `code`. It is complete only if there are no violations. */
   readonly modules = new Map<string, Module>();
   /** Every path at which a file was looked for. */
   readonly named = new Set<string>();
-  readonly findings: Finding[] = [];
+  readonly violations: Violation[] = [];
   readonly #files: PlanFiles;
   readonly #givenPaths: ReadonlySet<string>;
   readonly #found = new Set<string>();
@@ -37,10 +37,10 @@ export class ModuleGraph {
   constructor(entry: string, files: PlanFiles) {
     this.#files = files;
     this.#givenPaths = new Set(Object.keys(files).map(normalized));
-    if (this.#find([entry]) === undefined) this.findings.push(missingFileAt(['code']));
+    if (this.#find([entry]) === undefined) this.violations.push(missingFileAt(['code']));
     // The set grows while its files are read.
     for (const path of this.#found) this.#read(path);
-    if (this.findings.length === 0) for (const module of this.modules.values()) this.#checkImportedNames(module);
+    if (this.violations.length === 0) for (const module of this.modules.values()) this.#checkImportedNames(module);
   }
 
   /** Returns why a module does not export a name, or null if it does. */
@@ -88,7 +88,7 @@ export class ModuleGraph {
     if ('message' in parsed) return this.#refuse(path, parsed, parsed.message);
     const module = { ...parsed, path, resolved: new Map<string, string>() };
     this.modules.set(path, module);
-    for (const each of parsed.imports) if (this.findings.length < planLimits.problems) this.#resolve(module, each);
+    for (const each of parsed.imports) if (this.violations.length < planLimits.problems) this.#resolve(module, each);
   }
 
   #resolve({ path, resolved }: Module, imported: Import): void {
@@ -106,7 +106,7 @@ export class ModuleGraph {
       );
     }
     const found = this.#find(candidatesFor(normalized(`${path}/../${specifier}`)));
-    if (found === undefined) this.findings.push({ ...missingFileAt(['code']), ...placeIn(path, imported) });
+    if (found === undefined) this.violations.push({ ...missingFileAt(['code']), ...placeIn(path, imported) });
     else resolved.set(specifier, found);
     if (this.#found.size > maxModules)
       this.#refuse(path, imported, `the code has more than ${maxModules} files; bundle it`);
@@ -115,7 +115,7 @@ export class ModuleGraph {
   #checkImportedNames({ path, imports, resolved }: Module): void {
     for (const each of imports.filter(({ specifier }) => resolved.has(specifier))) {
       for (const name of each.names) {
-        if (this.findings.length >= planLimits.problems) return;
+        if (this.violations.length >= planLimits.problems) return;
         const problem = this.exportProblem(resolved.get(each.specifier)!, name);
         if (problem !== null) this.#refuse(path, each, problem);
       }
@@ -123,11 +123,11 @@ export class ModuleGraph {
   }
 
   #refuse(file: string, position: Position, message: string): void {
-    this.findings.push({ path: ['code'], message, ...placeIn(file, position) });
+    this.violations.push({ path: ['code'], message, ...placeIn(file, position) });
   }
 }
 
-const placeIn = (file: string, { line, column }: Position): Pick<Finding, 'included'> => ({
+const placeIn = (file: string, { line, column }: Position): Pick<Violation, 'included'> => ({
   included: { file, line, column },
 });
 

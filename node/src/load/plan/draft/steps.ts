@@ -1,5 +1,5 @@
 import { stepKinds, type WrittenKind } from '../kinds/kinds.ts';
-import { type Finding, type Path, atKey } from '../problems.ts';
+import { type Violation, type Path, atKey } from '../problems.ts';
 import { type PlanDraft, type ScenarioDraft, type StepDraft, type StepKey, type Placed, placedItems } from './draft.ts';
 import { valueAt } from '../raw-values.ts';
 import { resourcesRowOf } from '../kinds/request/resources-step.ts';
@@ -46,8 +46,8 @@ export type KeyInStep =
   | StepKey
   | { [Key in StepKey]: readonly [Key, keyof NonNullable<StepDraft[Key]> & string] }[StepKey];
 
-/** Returns a finding if the step has this key. */
-export const refuseKey = ({ step, path }: PlacedStep, key: KeyInStep, message: string): readonly Finding[] =>
+/** Returns a violation if the step has this key. */
+export const refuseKey = ({ step, path }: PlacedStep, key: KeyInStep, message: string): readonly Violation[] =>
   valueAt(step, [key].flat()) === undefined ? [] : [atKey([...path, key].flat(), message)];
 
 /** The keys of a step that hold steps, in the order in which their steps become rows. */

@@ -22,7 +22,7 @@ export function filesNamedIn(planText: string, files: PlanFiles = noFiles): read
   const written = readDocument(planText).document ?? readDocument(withoutLookAlikes(planText)).document;
   if (written === null) return [];
   const repaired = new ResolvedDocument(written, files, true);
-  const isHarmed = repaired.files.hasLookAlikes && repaired.inclusionFindings.some(({ code }) => code === undefined);
+  const isHarmed = repaired.files.hasLookAlikes && repaired.inclusionViolations.some(({ code }) => code === undefined);
   const document = isHarmed ? new ResolvedDocument(written, files) : repaired;
   return document.isTooLarge ? [] : filesNamedBy(document, moduleGraphOf(document.draft, files)?.named);
 }

@@ -2,7 +2,7 @@ import { sumBy } from '../../../lib/sum.ts';
 import type { ParseResult } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import type { DataFormat, LargeFile } from '../plan.ts';
-import type { Finding, Path } from '../problems.ts';
+import type { Violation, Path } from '../problems.ts';
 import type { RowCounts } from './row-times.ts';
 
 /**
@@ -43,7 +43,7 @@ export interface NamedFile {
 
 export const noFiles: PlanFiles = {};
 
-export const missingFileAt = (path: Path): Finding => ({
+export const missingFileAt = (path: Path): Violation => ({
   path,
   code: 'missingFile',
   message:

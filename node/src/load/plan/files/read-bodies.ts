@@ -1,7 +1,7 @@
 import { pack } from '../../../lib/packed.ts';
 import { planLimits } from '../limits.ts';
 import type { BodyFile } from '../plan.ts';
-import type { Finding, Path } from '../problems.ts';
+import type { Violation, Path } from '../problems.ts';
 import { allSteps, automaticMessages } from '../draft/steps.ts';
 import { type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
 import { type PlanDraft, placedItems, textsAt } from '../draft/draft.ts';
@@ -12,19 +12,19 @@ export interface PlanBodies {
   readonly files: readonly BodyFile[];
   /** The position in `files`, by the path in the plan. */
   readonly positions: ReadonlyMap<string, number>;
-  readonly findings: readonly Finding[];
+  readonly violations: readonly Violation[];
 }
 
 export function readBodies(plan: PlanDraft, given: GivenFiles): PlanBodies {
   const files: BodyFile[] = [];
   const positions = new Map<string, number>();
-  const findings: Finding[] = [];
+  const violations: Violation[] = [];
   const named = namedFiles(plan);
   for (const { file, path } of named) {
     if (positions.has(file)) continue;
     const content = given.at(file);
     if (content === null) {
-      findings.push(missingFileAt(path));
+      violations.push(missingFileAt(path));
       continue;
     }
     positions.set(file, files.length);
@@ -35,9 +35,9 @@ export function readBodies(plan: PlanDraft, given: GivenFiles): PlanBodies {
   }
   for (const { file, path, isMessage } of named) {
     const isLarge = files[positions.get(file) ?? -1]?.large !== undefined;
-    if (isMessage && isLarge) findings.push({ path, message: tooLargeForMessage });
+    if (isMessage && isLarge) violations.push({ path, message: tooLargeForMessage });
   }
-  return { files, positions, findings };
+  return { files, positions, violations };
 }
 
 const tooLargeForMessage =

@@ -1,6 +1,6 @@
 import { readProtos, type PlanProtos } from '../grpc/read-protos.ts';
 import type { LargeFile, Plan } from '../plan.ts';
-import type { Finding } from '../problems.ts';
+import type { Violation } from '../problems.ts';
 import { grpcSteps } from '../draft/steps.ts';
 import { filesSizeProblem, GivenFiles, travellingBytes, type PlanFiles } from './plan-files.ts';
 import { readBodies, type PlanBodies } from './read-bodies.ts';
@@ -14,7 +14,7 @@ export interface PlanData extends Pick<Plan, 'code'> {
   readonly bodies: PlanBodies;
   readonly protos: PlanProtos;
   readonly largeFiles: readonly LargeFile[];
-  readonly findings: readonly Finding[];
+  readonly violations: readonly Violation[];
 }
 
 export function readPlanData(document: DraftedDocument, files: PlanFiles): PlanData {
@@ -24,13 +24,13 @@ export function readPlanData(document: DraftedDocument, files: PlanFiles): PlanD
   const protos = readProtos(grpcSteps(document.draft), document, files);
   const code = readCode(document.draft, files);
   const tooLarge = filesSizeProblem(travellingBytes(files));
-  const size: readonly Finding[] = tooLarge === null ? [] : [{ path: ['scenarios'], at: 'key', message: tooLarge }];
+  const size: readonly Violation[] = tooLarge === null ? [] : [{ path: ['scenarios'], at: 'key', message: tooLarge }];
   return {
     tables,
     bodies,
     protos,
     ...code,
     largeFiles: given.large,
-    findings: [...tables.findings, ...bodies.findings, ...protos.findings, ...code.findings, ...size],
+    violations: [...tables.violations, ...bodies.violations, ...protos.violations, ...code.violations, ...size],
   };
 }

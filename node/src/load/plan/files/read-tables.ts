@@ -2,7 +2,7 @@ import { clipWord } from '../../../lib/text/clip.ts';
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import type { DataFormat, DataTable, Scenario } from '../plan.ts';
-import { type Finding, type Path, atKey } from '../problems.ts';
+import { type Violation, type Path, atKey } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { columnsOf, columnsOfKeys, gapsIn, packTable, withWholeRows, type Cell, type ReadTable } from './table.ts';
@@ -21,11 +21,11 @@ export interface PlanTables {
   readonly contents: readonly (ReadTable | undefined)[];
   /**
    * The position in `tables` for each scenario. It is undefined if the scenario has no data, and null if its data
-   * cannot be read, in which case `findings` says why.
+   * cannot be read, in which case `violations` says why.
    */
   readonly ofScenario: readonly (number | null | undefined)[];
   readonly sets: readonly NamedSet[];
-  readonly findings: readonly Finding[];
+  readonly violations: readonly Violation[];
 }
 
 /** An entry of `data`. */
@@ -50,7 +50,7 @@ const sources = ['path', 'rows', 'content', 'from'] as const;
 export function readTables(document: DraftedDocument, files: GivenFiles): PlanTables {
   const tables: DataTable[] = [];
   const contents: (ReadTable | undefined)[] = [];
-  const findings: Finding[] = [];
+  const violations: Violation[] = [];
   const known = new Map<string, number | null>();
   const positionOf = (data: ScenarioDraft['dataFile'], path: Path): number | null => {
     const file = data?.path;
@@ -64,7 +64,7 @@ export function readTables(document: DraftedDocument, files: GivenFiles): PlanTa
     if ('table' in read) {
       tables.push(read.table);
       contents.push(read.content);
-    } else findings.push(...read.findings);
+    } else violations.push(...read.violations);
     const position = 'table' in read ? tables.length - 1 : null;
     known.set(key, position);
     return position;
@@ -80,7 +80,7 @@ export function readTables(document: DraftedDocument, files: GivenFiles): PlanTa
       const table = written ? positionOf(written, ['data', name]) : null;
       return { name, table, isPerUser: written?.per === 'user', written };
     });
-  return { tables, contents, ofScenario, sets, findings };
+  return { tables, contents, ofScenario, sets, violations };
 }
 
 /** Returns the part of the plan that says which data a scenario uses. */
@@ -98,7 +98,7 @@ function readTable(
   path: Path,
   document: PlanDocument,
   files: GivenFiles,
-): Loaded | { readonly findings: readonly Finding[] } {
+): Loaded | { readonly violations: readonly Violation[] } {
   const given = keysIn(data, sources);
   const [source] = given;
   if (source === undefined || given.length > 1) {
@@ -106,42 +106,42 @@ function readTable(
       source === undefined
         ? 'needs a "path", or the data itself in "rows" or "content"'
         : `has both ${given.join(' and ')}; remove one of them`;
-    return { findings: [atKey(path, message)] };
+    return { violations: [atKey(path, message)] };
   }
   const place = [...path, source];
   const inlineName =
     path[0] === 'data' ? `the set "${clipWord(String(path[1]))}"` : `the data of scenario ${Number(path[1]) + 1}`;
   const declared = declaredColumns(data);
-  if (declared?.ok === false) return { findings: [atKey([...path, 'columns'], declared.message)] };
+  if (declared?.ok === false) return { violations: [atKey([...path, 'columns'], declared.message)] };
   if (source === 'from') {
-    if (data?.from == null) return { findings: [] };
+    if (data?.from == null) return { violations: [] };
     const from = data.from.trim().replace(/^\$\{(.*)\}$/, '$1');
     return { table: { name: inlineName, columns: declared?.value ?? [], rowCount: 0, rows: '', from } };
   }
   if (declared !== null && (source === 'rows' || (formatOf(data)?.format ?? 'csv') !== 'csv'))
     return {
-      findings: [atKey([...path, 'columns'], 'is only for CSV, because these rows name their columns; remove it')],
+      violations: [atKey([...path, 'columns'], 'is only for CSV, because these rows name their columns; remove it')],
     };
   if (source === 'rows') {
     // Read only a list of mappings. The schema reports any other value.
-    if (data?.rows == null || data.rows.includes(notAMapping)) return { findings: [] };
+    if (data?.rows == null || data.rows.includes(notAMapping)) return { violations: [] };
     const read = rowsOf(data.rows, place, document);
     return read.ok
       ? { table: packTable(inlineName, read.value), content: read.value }
-      : { findings: [atKey(place, read.message)] };
+      : { violations: [atKey(place, read.message)] };
   }
   const value = data?.[source];
-  if (value == null || value.trim() === '') return { findings: [] };
+  if (value == null || value.trim() === '') return { violations: [] };
   const isPath = source === 'path';
   const content = isPath ? files.at(value) : Buffer.from(value);
-  if (content === null) return { findings: [missingFileAt(place)] };
+  if (content === null) return { violations: [missingFileAt(place)] };
   const format = formatOf(data);
-  if (format === null) return { findings: [] };
+  if (format === null) return { violations: [] };
   const name = isPath ? value : inlineName;
   const read = Buffer.isBuffer(content) ? packedTable(name, content, format) : largeTable(name, content, format);
   if (read.ok) return read.value;
   const message = isPath ? `the file ${read.message}` : read.message;
-  return { findings: [{ path: place, at: isPath ? 'value' : 'key', message }] };
+  return { violations: [{ path: place, at: isPath ? 'value' : 'key', message }] };
 }
 
 /** Returns how a `dataFile` or a set is read, or null if it names an unknown encoding, which the schema reports. */

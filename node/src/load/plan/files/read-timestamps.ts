@@ -3,7 +3,7 @@ import { formatDurationMs, type ParseResult, refused } from '../../../lib/text/u
 import { timeColumnOf } from '../build/load-times.ts';
 import type { LoadDraft, PlanDraft } from '../draft/draft.ts';
 import { planLimits } from '../limits.ts';
-import { didYouMean, type Finding, type Path } from '../problems.ts';
+import { didYouMean, type Violation, type Path } from '../problems.ts';
 import { loadsIn } from '../rules/load-rules.ts';
 import { fileAt, type FileSummary, isSameFormat, type PlanFiles } from './plan-files.ts';
 import type { PlanTables } from './read-tables.ts';
@@ -17,7 +17,7 @@ export interface PlanTimestamps {
   readonly counts: ReadonlyMap<string, RowCounts>;
   /** The `duration` of each load that ends with its data. */
   readonly durations: readonly { readonly path: Path; readonly value: string }[];
-  readonly findings: readonly Finding[];
+  readonly violations: readonly Violation[];
 }
 
 /** Lists the columns of a set whose times any load follows. */
@@ -31,25 +31,25 @@ export const timeColumnsIn = (plan: PlanDraft, set: string): readonly string[] =
 export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFiles): PlanTimestamps {
   const counts = new Map<string, RowCounts>();
   const durations: PlanTimestamps['durations'][number][] = [];
-  const findings: Finding[] = [];
+  const violations: Violation[] = [];
   for (const { load, owner } of loadsIn(plan)) {
     if (load.model !== 'timestamps' || load.times == null) continue;
     const at = (key: string): Path => [...owner, 'load', key];
     const read = countsOf(load, data, files);
-    if (read?.ok === false) findings.push({ path: at('times'), message: read.message });
+    if (read?.ok === false) violations.push({ path: at('times'), message: read.message });
     const { speed = 1, duration = Infinity } = load;
     // The schema reports a wrong speed or duration.
     if (!read?.ok || speed === null || !(speed >= planLimits.speedMin) || duration === null) continue;
     counts.set(load.times, read.value);
     const lengthMs = Math.ceil(((read.value.counts.length / read.value.slotsPerSecond) * 1_000) / speed);
     const message = speedProblem(read.value, speed, Math.min(duration, lengthMs));
-    if (message !== null) findings.push({ path: at('speed'), message });
+    if (message !== null) violations.push({ path: at('speed'), message });
     else if (lengthMs < duration) durations.push({ path: at('duration'), value: `${lengthMs}ms` });
   }
-  return { counts, durations, findings };
+  return { counts, durations, violations };
 }
 
-/** Returns null if the set cannot be read, which has its own finding. */
+/** Returns null if the set cannot be read, which has its own violation. */
 function countsOf(load: LoadDraft, { sets, tables }: PlanTables, files: PlanFiles): ParseResult<RowCounts> | null {
   const named = timeColumnOf(load);
   if (named === null) return refused('expected a set under "data" and its column of times, such as log.time');

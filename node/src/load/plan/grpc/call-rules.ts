@@ -2,22 +2,23 @@ import type { Method, Type } from 'protobufjs';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { LimitExceeded, withWorkLimit } from '../../../lib/work-limit.ts';
 import { stepsInScope, type PlacedStep, refuseKey, type KeyInStep } from '../draft/steps.ts';
-import { type Finding, type Path, atKey } from '../problems.ts';
-import { messageFindings, type Spellings } from './message-rules.ts';
+import { type Violation, type Path, atKey } from '../problems.ts';
+import { messageViolations, type Spellings } from './message-rules.ts';
 import { nameOf } from './protobuf.ts';
 
 /** Checks the messages and the inner steps of a gRPC step against its method. */
-export function callFindings(method: Method, placed: PlacedStep, document: Spellings): readonly Finding[] {
+export function callViolations(method: Method, placed: PlacedStep, document: Spellings): readonly Violation[] {
   const [value, path] = [placed.step.grpc, [...placed.path, 'grpc']];
   const name = `${nameOf(method.parent!)}/${method.name}`;
-  const check = (message: unknown, place: Path): readonly Finding[] =>
-    message == null ? [] : limitedFindings(method.resolvedRequestType!, message, place, document);
+  const check = (message: unknown, place: Path): readonly Violation[] =>
+    message == null ? [] : limitedViolations(method.resolvedRequestType!, message, place, document);
   const inner = stepsInScope(placed);
-  const findings = [
+  const violations = [
     ...check(value?.message, [...path, 'message']),
     ...inner.flatMap((each) => check(each.step.send?.json, [...each.path, 'send', 'json'])),
   ];
-  const refuse = (step: PlacedStep, key: KeyInStep, why: string): number => findings.push(...refuseKey(step, key, why));
+  const refuse = (step: PlacedStep, key: KeyInStep, why: string): number =>
+    violations.push(...refuseKey(step, key, why));
   const [takesStream, returnsStream] = [method.requestStream === true, method.responseStream === true];
   if (!returnsStream) refuse(placed, ['grpc', 'until'], `${name} returns no stream; remove "until"`);
   if (takesStream)
@@ -25,7 +26,7 @@ export function callFindings(method: Method, placed: PlacedStep, document: Spell
   if (placed.step.steps === undefined) {
     if (takesStream)
       refuse(placed, ['grpc', 'method'], 'takes a stream of messages; add "steps" with a "send" for each');
-    return findings;
+    return violations;
   }
   if (!takesStream && !returnsStream) refuse(placed, 'steps', `${name} has no stream; move these steps after the call`);
   for (const key of returnsStream && !takesStream ? (['extract', 'assertions'] as const) : [])
@@ -37,15 +38,15 @@ export function callFindings(method: Method, placed: PlacedStep, document: Spell
     for (const key of ['text', 'base64', 'file'] as const)
       refuse(each, ['send', key], 'is not a gRPC message; write "json"');
   }
-  return findings;
+  return violations;
 }
 
 /** Each value is checked as part of its message, so the work is the number of values times the number of fields. */
 const maxCheckUnits = 30_000_000;
 
-function limitedFindings(type: Type, message: unknown, path: Path, document: Spellings): readonly Finding[] {
+function limitedViolations(type: Type, message: unknown, path: Path, document: Spellings): readonly Violation[] {
   try {
-    return withWorkLimit(() => messageFindings(type, message, path, document), maxCheckUnits);
+    return withWorkLimit(() => messageViolations(type, message, path, document), maxCheckUnits);
   } catch (error) {
     if (!(error instanceof LimitExceeded)) throw error;
     return [atKey(path, 'has too many values for a type with so many fields; set fewer of them')];

@@ -3,7 +3,7 @@ import type { Field, MapField, Type } from 'protobufjs';
 import { clip } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { LimitExceeded, spendWork } from '../../../lib/work-limit.ts';
-import type { Finding, Path } from '../problems.ts';
+import type { Violation, Path } from '../problems.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import {
   encodeMessage,
@@ -20,19 +20,19 @@ import { nameOf, protobuf } from './protobuf.ts';
 export type Spellings = Pick<PlanDocument, 'sourceOf'>;
 
 /** Checks a message in a plan against its type. Values with variables can only be checked when they are sent. */
-export function messageFindings(type: Type, value: unknown, path: Path, document: Spellings): readonly Finding[] {
+export function messageViolations(type: Type, value: unknown, path: Path, document: Spellings): readonly Violation[] {
   const packed = isJsonObject(value) ? typeInAny(type, value) : null;
   if (packed !== null) {
     const { '@type': _, ...fields } = value as Record<string, unknown>;
-    if (hasFieldsInJson(packed)) return messageFindings(packed, fields, path, document);
-    if ('value' in fields) return messageFindings(packed, fields['value'], [...path, 'value'], document);
+    if (hasFieldsInJson(packed)) return messageViolations(packed, fields, path, document);
+    if ('value' in fields) return messageViolations(packed, fields['value'], [...path, 'value'], document);
   }
   if (!hasFieldsInJson(type) || !isJsonObject(value)) {
     const fits = hasVariables(value) || isEncodable(type, exact(value, path, document));
     return fits ? [] : [{ path, message: `must be ${describeType(type)}` }];
   }
   const keysInUse = new Map<object, string>();
-  return Object.entries(value).flatMap(([key, each]): readonly Finding[] => {
+  return Object.entries(value).flatMap(([key, each]): readonly Violation[] => {
     const place = [...path, key];
     if (hasVariables(key) || key.startsWith('[')) return [];
     const field = fieldNamed(type, key);
@@ -40,18 +40,18 @@ export function messageFindings(type: Type, value: unknown, path: Path, document
     if (each === null) return [];
     const other = keysInUse.get(field.partOf ?? field);
     keysInUse.set(field.partOf ?? field, key);
-    if (other === undefined) return fieldFindings(field, each, place, document);
+    if (other === undefined) return fieldViolations(field, each, place, document);
     const why = fieldNamed(type, other) === field ? 'are the same field' : `belong to the oneof ${field.partOf!.name}`;
     return [{ path: place, at: 'key', message: `"${other}" and "${key}" ${why}; remove one of them` }];
   });
 }
 
-function fieldFindings(field: Field, value: unknown, path: Path, document: Spellings): readonly Finding[] {
+function fieldViolations(field: Field, value: unknown, path: Path, document: Spellings): readonly Violation[] {
   const owner = field.parent as Type;
   const type = messageTypeOf(field);
   // `asField` puts the item into its list or map.
-  const check = (item: unknown, place: Path, asField: (item: unknown) => unknown): readonly Finding[] => {
-    if (type !== null && (hasFieldsInJson(type) || isAny(type))) return messageFindings(type, item, place, document);
+  const check = (item: unknown, place: Path, asField: (item: unknown) => unknown): readonly Violation[] => {
+    if (type !== null && (hasFieldsInJson(type) || isAny(type))) return messageViolations(type, item, place, document);
     if (hasVariables(item) || isEncodable(owner, { [field.name]: asField(exact(item, place, document)) })) return [];
     return [{ path: place, message: `must be ${describeField(field)}` }];
   };
@@ -64,7 +64,7 @@ function fieldFindings(field: Field, value: unknown, path: Path, document: Spell
   if (!isJsonObject(value)) return [{ path, message: `must be a mapping, because ${field.name} is a map` }];
   const { keyType } = field as Field & MapField;
   const keys = keyType === 'string' ? /^/ : keyType === 'bool' ? /^(?:true|false)$/ : /^-?\d+$/;
-  return Object.entries(value).flatMap(([key, item]): readonly Finding[] => {
+  return Object.entries(value).flatMap(([key, item]): readonly Violation[] => {
     if (hasVariables(key)) return [];
     if (keys.test(key)) return check(item, [...path, key], (each) => ({ [key]: each }));
     return [{ path: [...path, key], at: 'key', message: `the keys of this map have the type ${keyType}` }];

@@ -4,10 +4,10 @@ import { clip } from '../../../lib/text/clip.ts';
 import type { ParseResult } from '../../../lib/text/units.ts';
 import { fileAt, missingFileAt, type NamedFile, normalized, type PlanFiles } from '../files/plan-files.ts';
 import { planLimits } from '../limits.ts';
-import type { Finding } from '../problems.ts';
+import type { Violation } from '../problems.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { rpcOf } from '../kinds/grpc/grpc-step.ts';
-import { callFindings, similarMethod } from './call-rules.ts';
+import { callViolations, similarMethod } from './call-rules.ts';
 import { methodsOf, packDefinitions } from './protobuf.ts';
 import { readDefinitions } from './read-definitions.ts';
 import type { PlacedStep } from '../draft/steps.ts';
@@ -22,7 +22,7 @@ export interface PlanProtos {
   readonly protos: readonly string[];
   /** Returns the position in `protos` for the key `grpc` of a valid plan. */
   positionOf(grpc: StepDraft['grpc']): number;
-  readonly findings: readonly Finding[];
+  readonly violations: readonly Violation[];
 }
 
 type ProtoFile = NamedFile & { readonly importPaths: readonly string[] };
@@ -39,7 +39,7 @@ const identityOf = ({ path, importPaths }: ProtoFile): string => [path, ...impor
 /** Reads the .proto files of a plan, and checks the method and the message of each gRPC step. */
 export function readProtos(steps: readonly PlacedStep[], document: PlanDocument, files: PlanFiles): PlanProtos {
   const read = new Map<string, ParseResult<Root>>();
-  const findings = steps.flatMap((placed): readonly Finding[] => {
+  const violations = steps.flatMap((placed): readonly Violation[] => {
     const file = protoFileOf(placed.step.grpc);
     if (file === null) return [];
     const path = [...placed.path, 'grpc', 'proto'];
@@ -47,7 +47,7 @@ export function readProtos(steps: readonly PlacedStep[], document: PlanDocument,
     const known = read.get(identityOf(file));
     const root = known ?? readDefinitions(file.path, file.importPaths, files);
     read.set(identityOf(file), root);
-    if (root.ok) return stepFindings(root.value, placed, document);
+    if (root.ok) return stepViolations(root.value, placed, document);
     return known === undefined ? [{ path, message: root.message }] : [];
   });
   const protos = [...read.values()].map((root) => (root.ok ? packDefinitions(root.value) : ''));
@@ -55,22 +55,22 @@ export function readProtos(steps: readonly PlacedStep[], document: PlanDocument,
     const message =
       `the definitions are too large, with more than ${planLimits.textBytes / 1024 ** 2} MiB once packed; ` +
       'import all services in one .proto file, and name that in every step';
-    findings.push({ path: [...steps[0]!.path, 'grpc', 'proto'], message });
+    violations.push({ path: [...steps[0]!.path, 'grpc', 'proto'], message });
   }
   const servers = [...new Set(steps.flatMap(({ step: { grpc } }) => (protoFileOf(grpc) ? [] : [grpc?.url])))];
   const positionOf: PlanProtos['positionOf'] = (grpc) => {
     const file = protoFileOf(grpc);
     return file === null ? read.size + servers.indexOf(grpc?.url) : [...read.keys()].indexOf(identityOf(file));
   };
-  return { protos: [...protos, ...servers.map(() => '')], findings, positionOf };
+  return { protos: [...protos, ...servers.map(() => '')], violations, positionOf };
 }
 
-function stepFindings(root: Root, placed: PlacedStep, document: PlanDocument): readonly Finding[] {
+function stepViolations(root: Root, placed: PlacedStep, document: PlanDocument): readonly Violation[] {
   const written = placed.step.grpc?.method;
   if (typeof written !== 'string') return [];
   const methods = methodsOf(root);
   const method = methods.get(rpcOf(written));
-  if (method !== undefined) return callFindings(method, placed, document);
+  if (method !== undefined) return callViolations(method, placed, document);
   return [{ path: [...placed.path, 'grpc', 'method'], message: unknownMethod(rpcOf(written), [...methods.keys()]) }];
 }
 

@@ -6,7 +6,7 @@ import { bodyOf } from '../kinds/kinds.ts';
 import type { FlowNode, Step } from '../plan.ts';
 import { fieldOf } from '../problems.ts';
 import { jsonTemplateToken } from '../template/used-variables.ts';
-import { callFindings } from './call-rules.ts';
+import { callViolations } from './call-rules.ts';
 import { isJsonObject } from './json-mapping.ts';
 import type { ReflectedCall } from './reflected-calls.ts';
 
@@ -23,7 +23,7 @@ export function callProblems(method: Method, call: ReflectedCall): readonly stri
     ...(step.extract.length > 0 && { extract: [] }),
     ...(step.assertions.length > 0 && { assertions: [] }),
   };
-  return callFindings(method, { step: draft, path: [] }, { sourceOf: () => null }).map(({ path, message }) => {
+  return callViolations(method, { step: draft, path: [] }, { sourceOf: () => null }).map(({ path, message }) => {
     const owner = path[0] === 'steps' ? inner[path[1] as number] : undefined;
     return `step "${(owner ?? step).name}", ${fieldOf(owner ? path.slice(2) : path)}: ${message}`;
   });

@@ -1,5 +1,5 @@
 import type { PlanData } from '../files/read-plan-data.ts';
-import type { Finding, Path } from '../problems.ts';
+import type { Violation, Path } from '../problems.ts';
 import { type PlacedStep, refuseKey } from '../draft/steps.ts';
 import type { PlacedTemplate } from '../raw-values.ts';
 import type { ExpectedStatus } from '../values/statuses.ts';
@@ -34,7 +34,7 @@ export interface StepSyntax<Step> {
   /** Lists the conditions of a step, apart from its assertions. They see the events or messages that it gets. */
   conditions(placed: PlacedStep): readonly PlacedTemplate[];
   /** `generalHeaders` are the names of the headers that `config` adds to each request, in lower case. */
-  findings(placed: PlacedStep, scope: OpenScope | null, generalHeaders: readonly string[]): readonly Finding[];
+  violations(placed: PlacedStep, scope: OpenScope | null, generalHeaders: readonly string[]): readonly Violation[];
   /** Returns why a step of this kind can never have the expected status, or null. */
   statusProblem(expected: ExpectedStatus): string | null;
   /** Lists the texts under the kind's own key that can contain variables. */
@@ -50,7 +50,7 @@ export const bindingIn = (opener: StepDraft | undefined): Binding =>
   opener?.request === undefined ? 'message' : 'event';
 
 /** Finds the keys of a step that have no meaning if its stream or call stays open for inner steps. */
-export function withStepsFindings(placed: PlacedStep, keyOfUntil: 'stream' | 'grpc'): readonly Finding[] {
+export function withStepsViolations(placed: PlacedStep, keyOfUntil: 'stream' | 'grpc'): readonly Violation[] {
   if (placed.step.steps === undefined) return [];
   return [
     ...refuseKey(placed, [keyOfUntil, 'until'], 'cannot be combined with "steps"; wait in one of them, with "receive"'),
@@ -60,7 +60,7 @@ export function withStepsFindings(placed: PlacedStep, keyOfUntil: 'stream' | 'gr
 }
 
 /** Refuses the assertions on a status or a header, for a step that gets neither. */
-export const headFindings = ({ step, path }: PlacedStep, message: string): readonly Finding[] =>
+export const headViolations = ({ step, path }: PlacedStep, message: string): readonly Violation[] =>
   (step.assertions ?? []).flatMap(({ type }, index) =>
     type === 'statusCode' || type === 'headerExists' ? [{ path: [...path, 'assertions', index], message }] : [],
   );

@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { planLimits } from '../limits.ts';
-import type { Finding } from '../problems.ts';
+import type { Violation } from '../problems.ts';
 import { at, entriesAt } from '../raw-values.ts';
 import { annotatedSchema, type JsonSchema } from '../schema/json-schema.ts';
 import { isVariableName, variableNameSyntax } from '../template/template.ts';
@@ -36,7 +36,7 @@ const reservedNames = ['env', 'secret', 'vars', 'response', 'true', 'false', 'nu
  * values of its `EarlyFields`.
  */
 export class Expander {
-  readonly findings: Finding[] = [];
+  readonly violations: Violation[] = [];
   /** The mappings under `set` that stand for a `with`. */
   readonly arguments = new WeakSet<object>();
   /** Whether the plan exceeds its limits. Files that are still missing could only make it larger. */
@@ -261,16 +261,16 @@ export class Expander {
     if (this.#values <= values && this.#length <= expandedLength) return true;
     this.isTooLarge = true;
     const limits = `${values} values or ${expandedLength / 1024 ** 2} MiB`;
-    if (this.findings.length === 0) this.#refuse(by, `with its files, the plan exceeds ${limits}; include less`);
+    if (this.violations.length === 0) this.#refuse(by, `with its files, the plan exceeds ${limits}; include less`);
     return false;
   }
 
   #failures(): number {
-    return this.findings.length + this.#files.findings.length;
+    return this.violations.length + this.#files.violations.length;
   }
 
   #refuse(origin: Origin, message: string, place: 'key' | 'value' = 'value'): null {
-    this.findings.push(placedAt(origin, { message, at: place }));
+    this.violations.push(placedAt(origin, { message, at: place }));
     return null;
   }
 }

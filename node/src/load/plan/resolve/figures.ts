@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { variableValue } from '../build/values.ts';
-import { fieldOf, type Finding, type Path } from '../problems.ts';
+import { fieldOf, type Violation, type Path } from '../problems.ts';
 import { allSteps } from '../draft/steps.ts';
 import { valueAt } from '../raw-values.ts';
 import { annotatedSchema, isFigure, type JsonSchema, typesOf } from '../schema/json-schema.ts';
@@ -23,7 +23,7 @@ const traceId = '${traceId}';
 
 /** Replaces the variables and expressions in numeric fields, durations, thresholds and addresses by their values. */
 export class FigureFiller {
-  readonly findings: Finding[] = [];
+  readonly violations: Violation[] = [];
   /** For each field in which a division has dropped a remainder, how to keep it. */
   readonly remainders = new Map<string, Warning>();
   /** The variables that these fields use, and those that the run itself reads. */
@@ -99,7 +99,7 @@ export class FigureFiller {
     if (computed.ok) return asTypeOf(field, computed.value.text);
     const ofMachine =
       addresses.includes(place) && computed.needsRun ? ' (${env.TARGET} reads an environment variable)' : '';
-    this.findings.push({ path, message: computed.message + ofMachine });
+    this.violations.push({ path, message: computed.message + ofMachine });
     return text;
   }
 
@@ -111,7 +111,7 @@ export class FigureFiller {
     const isWhole = typesOf(field).includes('integer');
     // Keeping the remainder is no remedy for a number of users.
     if (isWhole) this.remainders.delete(fieldOf(path));
-    this.findings.push({ path, message: isWhole ? `${message}; round up, as in \${(n + 9) / 10}` : message });
+    this.violations.push({ path, message: isWhole ? `${message}; round up, as in \${(n + 9) / 10}` : message });
   }
 
   #noteRemainder(text: string, path: Path): void {

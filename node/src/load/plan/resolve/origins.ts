@@ -1,5 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { fieldOf, type Finding, type IncludedPlace, type Path } from '../problems.ts';
+import { fieldOf, type Violation, type IncludedPlace, type Path } from '../problems.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import type { LineIndex } from '../yaml/line-index.ts';
 import { isContainer } from './fields.ts';
@@ -53,10 +53,10 @@ export function fieldSeenFrom(from: Source, { source, path }: Origin): string {
   return `${fieldOf(path)} in ${other}${clip(source.file.name, 300)}`;
 }
 
-/** Gives a finding its position. In the text of the plan, that of another file is at the key that leads to the file. */
-export function placedAt({ source, path }: Origin, finding: Omit<Finding, 'path'>): Finding {
-  const offset = finding.offset ?? source.document.offsetOf({ ...finding, path });
-  if (source.file === undefined) return { ...finding, path, offset };
+/** Gives a violation its position. In the text of the plan, that of another file is at the key that leads to the file. */
+export function placedAt({ source, path }: Origin, violation: Omit<Violation, 'path'>): Violation {
+  const offset = violation.offset ?? source.document.offsetOf({ ...violation, path });
+  if (source.file === undefined) return { ...violation, path, offset };
   const included: IncludedPlace = { file: source.file.name, ...source.file.lines.positionOf(offset) };
-  return { ...finding, path, included, offset: placedAt(source.file.by, { message: '' }).offset! };
+  return { ...violation, path, included, offset: placedAt(source.file.by, { message: '' }).offset! };
 }

@@ -1,7 +1,7 @@
 import { clip, clipWord } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { planLimits } from '../limits.ts';
-import type { Finding } from '../problems.ts';
+import type { Violation } from '../problems.ts';
 import { at, entriesAt } from '../raw-values.ts';
 import { type Container, isMapping } from './fields.ts';
 import type { Origins } from './origins.ts';
@@ -46,14 +46,14 @@ function strayNames(
 }
 
 /** Finds a `profile` that does not exist, and misspelled variables in any profile. */
-export function profileFindings(written: unknown, isUsed: (variable: string) => boolean): readonly Finding[] {
+export function profileViolations(written: unknown, isUsed: (variable: string) => boolean): readonly Violation[] {
   const profiles = entriesAt(written, 'profiles').map(([name]) => name);
   const declared = entriesAt(written, 'variables')
     .slice(0, planLimits.itemsPerList)
     .map(([name]) => clipWord(name));
-  const findings: Finding[] = [];
+  const violations: Violation[] = [];
   const refuse = (keys: readonly string[], message: string): number =>
-    findings.push({ path: ['profiles', ...keys], at: 'key', message });
+    violations.push({ path: ['profiles', ...keys], at: 'key', message });
   for (const profile of profiles)
     if (profile.trim() === '' || profile.length > planLimits.nameLength)
       refuse([profile], `expected a name of 1 to ${planLimits.nameLength} characters`);
@@ -62,10 +62,10 @@ export function profileFindings(written: unknown, isUsed: (variable: string) => 
     if (meant !== null) refuse([profile, name], `the plan has no such variable; did you mean "${meant}"?`);
   }
   const chosen = at(written, 'profile');
-  if (typeof chosen !== 'string' || profiles.includes(chosen)) return findings;
+  if (typeof chosen !== 'string' || profiles.includes(chosen)) return violations;
   const listed = profiles.slice(0, planLimits.itemsPerList).map((name) => clip(name));
   const near = nearest(clip(chosen), listed);
   const choice = near === null ? `choose one of ${listed.join(', ')}` : `did you mean "${near}"?`;
   const remedy = profiles.length === 0 ? 'add it under "profiles"' : choice;
-  return [{ path: ['profile'], message: `the plan has no profile "${clip(chosen)}"; ${remedy}` }, ...findings];
+  return [{ path: ['profile'], message: `the plan has no profile "${clip(chosen)}"; ${remedy}` }, ...violations];
 }

@@ -1,13 +1,13 @@
 import type { PlanFiles } from '../files/plan-files.ts';
 import type { Plan } from '../plan.ts';
-import { fieldOf, type Finding, type Path } from '../problems.ts';
+import { fieldOf, type Violation, type Path } from '../problems.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { Expander } from './expand.ts';
 import { type Container, isContainer, isMapping } from './fields.ts';
 import { FigureFiller } from './figures.ts';
 import { fieldSeenFrom, type Origin, Origins, placedAt } from './origins.ts';
 import { withoutLocalNames, withWrittenNames } from './parameters.ts';
-import { applyProfile, profileFindings, profileWarnings } from './profiles.ts';
+import { applyProfile, profileViolations, profileWarnings } from './profiles.ts';
 import { TextFiles } from './text-files.ts';
 import type { PlanDraft, DraftedDocument } from '../draft/draft.ts';
 import { draftOf } from '../draft/read-draft.ts';
@@ -46,10 +46,10 @@ export class ResolvedDocument implements DraftedDocument {
     return this.#expander?.isTooLarge === true;
   }
 
-  /** Says why files could not be included. These findings have their places already. */
-  get inclusionFindings(): readonly Finding[] {
-    const ofFiles = this.files.findings.filter(({ code }) => !this.isTooLarge || code !== 'missingFile');
-    return [...ofFiles, ...(this.#expander?.findings ?? [])];
+  /** Says why files could not be included. These violations have their places already. */
+  get inclusionViolations(): readonly Violation[] {
+    const ofFiles = this.files.violations.filter(({ code }) => !this.isTooLarge || code !== 'missingFile');
+    return [...ofFiles, ...(this.#expander?.violations ?? [])];
   }
 
   /** Fills in the figures. `columns` are those of the scenarios' data, which hide variables of the same name. */
@@ -66,14 +66,14 @@ export class ResolvedDocument implements DraftedDocument {
     if (keys.length > 0) this.draft = draftOf(this.value);
   }
 
-  /** Adds the findings of profiles and figures to those of the resolved plan, and places all where they were written. */
-  place(findings: readonly Finding[]): readonly Finding[] {
-    if (this.#figures === null) return findings;
-    const own = [...profileFindings(this.#written.value, this.#figures.uses), ...this.#figures.findings];
+  /** Adds the violations of profiles and figures to those of the resolved plan, and places all where they were written. */
+  place(violations: readonly Violation[]): readonly Violation[] {
+    if (this.#figures === null) return violations;
+    const own = [...profileViolations(this.#written.value, this.#figures.uses), ...this.#figures.violations];
     // A figure without a value does not fit the schema either, which need not be said as well.
     const explained = new Set(own.map(({ path }) => fieldOf(path)));
     const { remainders } = this.#figures;
-    return [...own, ...findings.filter(({ path }) => !explained.has(fieldOf(path)))].map((each) => {
+    return [...own, ...violations.filter(({ path }) => !explained.has(fieldOf(path)))].map((each) => {
       const hint = remainders.get(fieldOf(each.path));
       return this.#placed(hint === undefined ? each : { ...each, message: `${each.message}; ${hint.text}` });
     });
@@ -104,7 +104,7 @@ export class ResolvedDocument implements DraftedDocument {
     return variables.length === 0 ? rest : { ...plan, variables };
   }
 
-  readonly offsetOf = (finding: Finding): number => this.#placed(finding).offset!;
+  readonly offsetOf = (violation: Violation): number => this.#placed(violation).offset!;
 
   sourceOf(path: Path): string | null {
     const origin = this.#originOf(path);
@@ -120,15 +120,15 @@ export class ResolvedDocument implements DraftedDocument {
     return this.#origins.of(this.value, path);
   }
 
-  #placed(finding: Finding): Finding {
-    const { path, shownPath, mentions, fragment } = finding;
+  #placed(violation: Violation): Violation {
+    const { path, shownPath, mentions, fragment } = violation;
     const origin = this.#originOf(path);
     const message =
       mentions === undefined
-        ? finding.message
-        : finding.message.replace(fieldOf(mentions), () => fieldSeenFrom(origin.source, this.#originOf(mentions)));
+        ? violation.message
+        : violation.message.replace(fieldOf(mentions), () => fieldSeenFrom(origin.source, this.#originOf(mentions)));
     return placedAt(origin, {
-      ...finding,
+      ...violation,
       message: withWrittenNames(origin.source.file === undefined ? withoutLocalNames(message) : message),
       ...(fragment !== undefined && { fragment: withWrittenNames(fragment) }),
       ...(shownPath !== undefined && { shownPath: this.#originOf(shownPath).path }),

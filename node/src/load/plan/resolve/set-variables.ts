@@ -112,7 +112,7 @@ export function textsOf(value: unknown): string {
 
 /** The text goes into the plan as it is, so it must be one complete value on one line. */
 function checkContainer({ name, text, setter }: GivenVariable, isList: boolean): void {
-  const isComplete = [text, `[${text}]`].every((each) => readDocument(each).findings.length === 0);
+  const isComplete = [text, `[${text}]`].every((each) => readDocument(each).violations.length === 0);
   if (isComplete && (isList ? /^\[.*\]$/ : /^\{.*\}$/).test(text.trim())) return;
   const kind = isList ? "list; write it like 'NAME=[a, b]'" : "mapping; write it like 'NAME={ a: 1 }'";
   throw new TuttiError('SETTINGS_INVALID', `${setter}: the variable is a ${kind.replace('NAME', name)}, on one line`);

@@ -3,7 +3,7 @@ import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { decodeText, encodingProblem } from '../files/decode-text.ts';
 import { fileAt, missingFileAt, normalized, type PlanFiles } from '../files/plan-files.ts';
 import { planLimits } from '../limits.ts';
-import type { Finding } from '../problems.ts';
+import type { Violation } from '../problems.ts';
 import { type DocumentResult, type PlanDocument, readDocument } from '../yaml/document.ts';
 import { LineIndex } from '../yaml/line-index.ts';
 import { withoutLookAlikes } from '../yaml/look-alikes.ts';
@@ -21,7 +21,7 @@ type Format = 'steps' | 'template';
 export class TextFiles {
   /** The paths of all files that were asked for, including the missing ones. */
   readonly named = new Set<string>();
-  readonly findings: Finding[] = [];
+  readonly violations: Violation[] = [];
   /** Whether an included file may have been pasted from a web page or a word processor. */
   hasLookAlikes = false;
   readonly #files: PlanFiles;
@@ -40,7 +40,7 @@ export class TextFiles {
     return fileAt(this.#files, name) !== null;
   }
 
-  /** Reads the file that the key `by` names. Returns null, and adds to `findings`, if it cannot be used. */
+  /** Reads the file that the key `by` names. Returns null, and adds to `violations`, if it cannot be used. */
   open(name: string, format: Format, by: Origin): Source | null {
     this.named.add(name);
     const content = fileAt(this.#files, name);
@@ -49,9 +49,9 @@ export class TextFiles {
     const read = this.#read.get(key) ?? this.#parse(content, format);
     this.#read.set(key, read);
     if (!read.ok) return this.#refuse(by, [{ path: [], message: `the file ${read.message}` }]);
-    const { lines, document, findings } = read.value;
+    const { lines, document, violations } = read.value;
     const source = { document: document ?? textDocument(''), file: { name, lines, by } };
-    return findings.length === 0 ? source : this.#refuse({ source, path: [] }, findings);
+    return violations.length === 0 ? source : this.#refuse({ source, path: [] }, violations);
   }
 
   #parse(content: PlanFiles[string], format: Format): ParseResult<DocumentResult> {
@@ -64,7 +64,7 @@ export class TextFiles {
     if (!decoded.ok) return decoded;
     const text = decoded.value;
     if (format === 'template')
-      return { ok: true, value: { lines: new LineIndex(text), document: textDocument(text), findings: [] } };
+      return { ok: true, value: { lines: new LineIndex(text), document: textDocument(text), violations: [] } };
     const typed = withoutLookAlikes(text);
     this.hasLookAlikes ||= typed !== text;
     return {
@@ -73,9 +73,9 @@ export class TextFiles {
     };
   }
 
-  #refuse({ source, path }: Origin, findings: readonly Finding[]): null {
-    for (const finding of findings.slice(0, planLimits.problems))
-      this.findings.push(placedAt({ source, path: [...path, ...finding.path] }, finding));
+  #refuse({ source, path }: Origin, violations: readonly Violation[]): null {
+    for (const violation of violations.slice(0, planLimits.problems))
+      this.violations.push(placedAt({ source, path: [...path, ...violation.path] }, violation));
     return null;
   }
 }

@@ -3,13 +3,13 @@ import { formatDurationMs } from '../../../lib/text/units.ts';
 import { earliestStartMs, isOn, leastLengthMs, lengthMsOf, loadsBefore } from '../build/load-times.ts';
 import type { LoadDraft, PlanDraft } from '../draft/draft.ts';
 import { planLimits } from '../limits.ts';
-import type { Finding, Path } from '../problems.ts';
+import type { Violation, Path } from '../problems.ts';
 
 /** More names than this would hide the remedy. */
 const maxNames = 8;
 
 /** Checks that the load at this path can begin after its `afterScenario`, and then fits into the run. */
-export function chainFindings(load: LoadDraft, path: Path, plan: PlanDraft): readonly Finding[] {
+export function chainViolations(load: LoadDraft, path: Path, plan: PlanDraft): readonly Violation[] {
   const name = load.afterScenario;
   if (name == null) return [];
   const message = nameProblem(name, load, plan) ?? orderProblem(name, load, plan) ?? timeProblem(load, plan);

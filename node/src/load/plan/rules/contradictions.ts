@@ -1,11 +1,11 @@
 import { isSameNumber } from '../values/numbers.ts';
-import type { Finding, Path } from '../problems.ts';
+import type { Violation, Path } from '../problems.ts';
 import { canBothAccept, describeStatus } from '../values/statuses.ts';
 import { type StepDraft, type AssertionDraft, isOneOf } from '../draft/draft.ts';
 
 /** Finds assertions of a step that no response can meet, so that the step would always fail. `path` leads to the step. */
-export function contradictions(step: StepDraft, path: Path): readonly Finding[] {
-  return (step.assertions ?? []).flatMap((assertion, index, all): readonly Finding[] => {
+export function contradictions(step: StepDraft, path: Path): readonly Violation[] {
+  return (step.assertions ?? []).flatMap((assertion, index, all): readonly Violation[] => {
     if (assertion.not === true) return [];
     if (
       step.request?.method === 'HEAD' &&

@@ -1,7 +1,7 @@
 import { clipWord, clip } from '../../../lib/text/clip.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { planLimits } from '../limits.ts';
-import { type Finding, atKey, didYouMean } from '../problems.ts';
+import { type Violation, atKey, didYouMean } from '../problems.ts';
 import { allSteps, scenarioSteps, withInnerSteps, stepsAt } from '../draft/steps.ts';
 import { isIdentifier } from '../template/expression-text.ts';
 import type { PlanVariables, UsedSets } from './plan-variables.ts';
@@ -11,29 +11,29 @@ import { settersIn } from './step-variables.ts';
 import { timeColumnOf } from '../build/load-times.ts';
 
 /** Checks the names of the data sets, their `from`, and the loads that take each row once. */
-export function dataFindings(
+export function dataViolations(
   plan: PlanDraft,
   data: PlanTables,
   { names, setsOfScenario }: PlanVariables,
-): readonly Finding[] {
+): readonly Violation[] {
   const sets = Object.keys(plan.data ?? {});
   if (sets.length > planLimits.itemsPerList)
     return [atKey(['data'], `has more than ${planLimits.itemsPerList} sets; remove some`)];
-  const ofNames = sets.flatMap((name): readonly Finding[] => {
+  const ofNames = sets.flatMap((name): readonly Violation[] => {
     const problem = setNameProblem(name, names);
     return problem === null ? [] : [atKey(['data', name], `"${clipWord(name)}" ${problem}`)];
   });
   return [
     ...ofNames,
-    ...fromFindings(plan, data),
-    ...rowFindings(plan, data, setsOfScenario),
-    ...timestampFindings(plan, data, setsOfScenario),
+    ...fromViolations(plan, data),
+    ...rowViolations(plan, data, setsOfScenario),
+    ...timestampViolations(plan, data, setsOfScenario),
   ];
 }
 
-function fromFindings(plan: PlanDraft, { sets, tables }: PlanTables): readonly Finding[] {
+function fromViolations(plan: PlanDraft, { sets, tables }: PlanTables): readonly Violation[] {
   const ofSetup = settersIn(stepsAt(plan, 'setup', [])).map(({ name }) => name);
-  return sets.flatMap(({ name, table }): readonly Finding[] => {
+  return sets.flatMap(({ name, table }): readonly Violation[] => {
     const from = tables[table ?? -1]?.from;
     if (from === undefined || ofSetup.includes(from)) return [];
     const remedy = Object.hasOwn(plan.variables ?? {}, from)
@@ -52,18 +52,18 @@ function setNameProblem(name: string, variables: ReadonlySet<string>): string | 
 }
 
 /** Checks that each load with `iterations: rows` can use each row exactly once. */
-function rowFindings(plan: PlanDraft, data: PlanTables, setsOfScenario: UsedSets): readonly Finding[] {
+function rowViolations(plan: PlanDraft, data: PlanTables, setsOfScenario: UsedSets): readonly Violation[] {
   if (data.ofScenario.includes(null) || data.sets.some(({ table }) => table === null)) return [];
   const scenarios = (plan.scenarios ?? []).map((scenario, index) => ({
     scenario,
     load: scenario.load === undefined ? plan.load : scenario.load,
     sources: iterationSources(plan, data, index, setsOfScenario[index]!),
   }));
-  return loadsIn(plan).flatMap(({ load, owner }): readonly Finding[] => {
+  return loadsIn(plan).flatMap(({ load, owner }): readonly Violation[] => {
     const own = scenarios.filter((each) => each.load === load);
     if (load.iterations !== 'rows' || own.length === 0) return [];
     const [source] = own[0]!.sources;
-    const refuse = (message: string): readonly Finding[] => [
+    const refuse = (message: string): readonly Violation[] => [
       { path: [...owner, 'load', 'iterations'], message: `${message}, or write a number` },
     ];
     const takesSource = ({ sources }: (typeof own)[number]): boolean => sources.some(({ id }) => id === source?.id);
@@ -91,8 +91,8 @@ function rowFindings(plan: PlanDraft, data: PlanTables, setsOfScenario: UsedSets
 }
 
 /** Checks that each iteration of a load with `times` gets the row whose time has started it. */
-function timestampFindings(plan: PlanDraft, { sets }: PlanTables, setsOfScenario: UsedSets): readonly Finding[] {
-  return loadsIn(plan).flatMap(({ load, owner }): readonly Finding[] => {
+function timestampViolations(plan: PlanDraft, { sets }: PlanTables, setsOfScenario: UsedSets): readonly Violation[] {
+  return loadsIn(plan).flatMap(({ load, owner }): readonly Violation[] => {
     const position = sets.findIndex(({ name }) => name === timeColumnOf(load)?.set);
     if (position < 0) return [];
     const { name, isPerUser, written } = sets[position]!;

@@ -3,7 +3,7 @@ import { durationSyntax, formatDurationMs } from '../../../lib/text/units.ts';
 import { curveOf, highestOf, usersOf, type LoadInput } from '../build/build-load.ts';
 import { lengthMsOf, stagesMs } from '../build/load-times.ts';
 import { planLimits } from '../limits.ts';
-import { type Finding, type Path, atKey, missing } from '../problems.ts';
+import { type Violation, type Path, atKey, missing } from '../problems.ts';
 import { loadSchema } from '../schema/load.ts';
 import {
   type Absent,
@@ -14,7 +14,7 @@ import {
   keysIn,
 } from '../draft/draft.ts';
 import { valueAt } from '../raw-values.ts';
-import { chainFindings } from './chain-rules.ts';
+import { chainViolations } from './chain-rules.ts';
 import { isReversed } from './contradictions.ts';
 
 /** A `load` of a draft. */
@@ -33,25 +33,25 @@ export function loadsIn(plan: PlanDraft): readonly PlacedLoad[] {
 }
 
 /** Checks the rules for loads that involve several fields. */
-export function loadFindings({ draft: plan, value }: DraftedDocument): readonly Finding[] {
+export function loadViolations({ draft: plan, value }: DraftedDocument): readonly Violation[] {
   if (plan === notAMapping) return [];
   const loads = loadsIn(plan);
   const ofLoads = loads.flatMap(({ load, owner }) => {
-    const ofKeys = keyFindings(load, owner.length === 0 && plan.config?.workers !== undefined);
+    const ofKeys = keyViolations(load, owner.length === 0 && plan.config?.workers !== undefined);
     // The builder can draw the curve of a load only if all its values are valid.
     const { data: valid } = loadSchema.safeParse(valueAt(value, [...owner, 'load']));
-    const findings = valid && ofKeys.length === 0 ? valueFindings(valid, plan.config, owner.length === 0) : ofKeys;
-    return findings.map((each) => (each.path[0] === 'load' ? { ...each, path: [...owner, ...each.path] } : each));
+    const violations = valid && ofKeys.length === 0 ? valueViolations(valid, plan.config, owner.length === 0) : ofKeys;
+    return violations.map((each) => (each.path[0] === 'load' ? { ...each, path: [...owner, ...each.path] } : each));
   });
-  const ofChains = loads.flatMap(({ load, owner }) => chainFindings(load, [...owner, 'load'], plan));
-  return [...sharingFindings(plan), ...endlessFindings(plan.config, loads), ...ofLoads, ...ofChains];
+  const ofChains = loads.flatMap(({ load, owner }) => chainViolations(load, [...owner, 'load'], plan));
+  return [...sharingViolations(plan), ...endlessViolations(plan.config, loads), ...ofLoads, ...ofChains];
 }
 
 /** Checks that each scenario has a load, and that the keys of the shared load have a scenario to apply to. */
-function sharingFindings(plan: PlanDraft): readonly Finding[] {
+function sharingViolations(plan: PlanDraft): readonly Violation[] {
   const scenarios = plan.scenarios ?? [];
   const noEffect = 'has no effect in a scenario with a load of its own; remove it';
-  const weights = scenarios.flatMap(({ load, weight }, index): Finding[] =>
+  const weights = scenarios.flatMap(({ load, weight }, index): Violation[] =>
     load === undefined || weight === undefined || weight === 0 ? [] : [atKey(['scenarios', index, 'weight'], noEffect)],
   );
   if (scenarios.length === 0 || scenarios.some((each) => each.load === undefined)) {
@@ -68,7 +68,7 @@ function sharingFindings(plan: PlanDraft): readonly Finding[] {
 
 const lengthKeys = ['duration', 'stages', 'times', 'iterations', 'iterationsPerUser'] as const;
 
-function endlessFindings(config: PlanDraft['config'], loads: readonly PlacedLoad[]): readonly Finding[] {
+function endlessViolations(config: PlanDraft['config'], loads: readonly PlacedLoad[]): readonly Violation[] {
   const allEnd = loads.length > 0 && loads.every(({ load }) => lengthKeys.some((key) => load[key] !== undefined));
   if (allEnd || config == null || config.duration !== undefined) return [];
   const where = loads.length > 1 ? ' here or to each load without a length' : '';
@@ -76,12 +76,12 @@ function endlessFindings(config: PlanDraft['config'], loads: readonly PlacedLoad
 }
 
 /** The paths begin with `load` or `config`, also for the load of a scenario. */
-function valueFindings(load: LoadInput, config: PlanDraft['config'], isShared: boolean): readonly Finding[] {
+function valueViolations(load: LoadInput, config: PlanDraft['config'], isShared: boolean): readonly Violation[] {
   const wrong = [
-    ...orderFindings(load),
-    ...userFindings(load),
-    ...perUserFindings(load, isShared ? config?.workers : null),
-    ...regionFindings(load),
+    ...orderViolations(load),
+    ...userViolations(load),
+    ...perUserViolations(load, isShared ? config?.workers : null),
+    ...regionViolations(load),
   ];
   if (wrong.length > 0) return wrong;
   const curve = curveOf(load);
@@ -102,22 +102,22 @@ function valueFindings(load: LoadInput, config: PlanDraft['config'], isShared: b
     const message = `the load is 0 all the time; set one of its values to ${planLimits.ratePerSecondMin} or more`;
     return [atKey(['load'], message)];
   }
-  return lengthFindings(load, config?.duration ?? null, isShared);
+  return lengthViolations(load, config?.duration ?? null, isShared);
 }
 
 /** Finds keys that are missing, or that would have no effect. */
-function keyFindings(load: LoadDraft, hasWorkers: boolean): readonly Finding[] {
+function keyViolations(load: LoadDraft, hasWorkers: boolean): readonly Violation[] {
   const { model, pacing } = load;
   const has = (key: keyof LoadDraft): boolean => load[key] !== undefined;
-  const findings: Finding[] = [];
-  const refuse = (path: Path, message: string): void => void findings.push(atKey(path, message));
+  const violations: Violation[] = [];
+  const refuse = (path: Path, message: string): void => void violations.push(atKey(path, message));
   const sameAsWorkers = model === 'concurrent' ? 'users' : 'maxInFlight';
   if (hasWorkers && has(sameAsWorkers))
     refuse(['config', 'workers'], `cannot be combined with load.${sameAsWorkers}; remove one of them`);
-  if (model !== 'rps' && model !== 'concurrent') return findings;
+  if (model !== 'rps' && model !== 'concurrent') return violations;
   if (model === 'rps' && !has('target') && !has('stages')) {
     const range = `${planLimits.ratePerSecondMin} to ${planLimits.ratePerSecond}`;
-    findings.push(missing(['load', 'target'], `add "target", a number from ${range}, or "stages"`));
+    violations.push(missing(['load', 'target'], `add "target", a number from ${range}, or "stages"`));
   }
   const amount = model === 'rps' ? 'target' : 'users';
   if (has('stages') && has(amount)) refuse(['load', amount], 'cannot be combined with stages; remove one of them');
@@ -127,10 +127,10 @@ function keyFindings(load: LoadDraft, hasWorkers: boolean): readonly Finding[] {
   if (has('iterations') && has('iterationsPerUser'))
     refuse(['load', 'iterations'], 'cannot be combined with iterationsPerUser; remove one of them');
   if (isReversed(pacing)) refuse(['load', 'pacing', 'min'], 'is greater than max; swap them');
-  return findings;
+  return violations;
 }
 
-function perUserFindings(load: LoadInput, workers: number | Absent): readonly Finding[] {
+function perUserViolations(load: LoadInput, workers: number | Absent): readonly Violation[] {
   if (load.model !== 'concurrent' || load.iterationsPerUser === undefined) return [];
   const users = usersOf(load, workers);
   const { iterations, usersWithIterations } = planLimits;
@@ -139,7 +139,7 @@ function perUserFindings(load: LoadInput, workers: number | Absent): readonly Fi
   return [{ path: ['load', 'iterationsPerUser'], message }];
 }
 
-function regionFindings({ regions }: LoadInput): readonly Finding[] {
+function regionViolations({ regions }: LoadInput): readonly Violation[] {
   if (regions === undefined) return [];
   const count = Object.keys(regions).length;
   if (count > 0 && count <= planLimits.itemsPerList) return [];
@@ -147,7 +147,7 @@ function regionFindings({ regions }: LoadInput): readonly Finding[] {
 }
 
 /** Checks that the values of a schema 1.0 model have the order that their names promise. */
-function orderFindings(load: LoadInput): readonly Finding[] {
+function orderViolations(load: LoadInput): readonly Violation[] {
   if (load.model === 'ramp' && load.min > load.max)
     return [
       { path: ['load', 'min'], message: 'is greater than max; swap them, or use stages for a load that falls first' },
@@ -173,13 +173,13 @@ function orderFindings(load: LoadInput): readonly Finding[] {
  * Checks that numbers of users are whole and within the limit. The schema cannot do that, because the same fields also
  * hold rates, which may have fractions.
  */
-function userFindings(load: LoadInput): readonly Finding[] {
+function userViolations(load: LoadInput): readonly Violation[] {
   if (load.model !== 'concurrent') return [];
   const written: readonly (readonly [Path, number | undefined])[] = [
     [['load', 'start'], load.start],
     ...(load.stages ?? []).map(({ target }, index) => [['load', 'stages', index, 'target'], target] as const),
   ];
-  return written.flatMap(([path, users]): Finding[] => {
+  return written.flatMap(([path, users]): Violation[] => {
     if (users === undefined || (Number.isInteger(users) && users <= planLimits.workers)) return [];
     const message = `expected a whole number of users from 0 to ${planLimits.workers}, found ${users}`;
     return [{ path, message }];
@@ -187,7 +187,7 @@ function userFindings(load: LoadInput): readonly Finding[] {
 }
 
 /** Checks that the stages fit into their load, and the load into the run. */
-function lengthFindings(load: LoadInput, runMs: number | null, isShared: boolean): readonly Finding[] {
+function lengthViolations(load: LoadInput, runMs: number | null, isShared: boolean): readonly Violation[] {
   const { after: afterMs = 0, duration: ownMs } = load;
   const takesMs = stagesMs(load);
   const holdsLastStage = isShared && runMs !== null;
@@ -201,7 +201,7 @@ function lengthFindings(load: LoadInput, runMs: number | null, isShared: boolean
     if (ownMs !== undefined && ownMs < takesMs) return [{ path: ['load', 'duration'], message }];
     if (holdsLastStage && runMs < takesMs) return [{ path: ['config', 'duration'], message }];
   }
-  // The start of such a load depends on other loads, so `chainFindings` checks it.
+  // The start of such a load depends on other loads, so `chainViolations` checks it.
   if (load.afterScenario !== undefined) return [];
   const limitMs = runMs ?? planLimits.durationMs;
   const limit = `${runMs === null ? 'the longest run' : 'config.duration'} (${formatDurationMs(limitMs)})`;

@@ -1,7 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { planLimits } from '../limits.ts';
 import { isServerTiming, isTimingName, serverTimingPrefix, type MetricType } from '../metrics.ts';
-import { type Finding, didYouMean, atKey } from '../problems.ts';
+import { type Violation, didYouMean, atKey } from '../problems.ts';
 import { allSteps, opensScope, type PlacedStep } from '../draft/steps.ts';
 import { ourMetricFor } from '../other-tools/thresholds.ts';
 import { builtinMetrics } from '../thresholds.ts';
@@ -43,7 +43,7 @@ export const isDeclared = (plan: PlanDraft, metric: string | Absent): boolean =>
   metric != null && Object.hasOwn(plan.metrics ?? {}, metric);
 
 /** Checks `metrics`, `record`, `onMessage` and `measured`, except for the content of expressions. */
-export function ownMetricFindings(plan: PlanDraft): readonly Finding[] {
+export function ownMetricViolations(plan: PlanDraft): readonly Violation[] {
   const declared = declaredIn(plan);
   const steps = allSteps(plan);
   const records = steps.flatMap((placed) =>
@@ -56,15 +56,15 @@ export function ownMetricFindings(plan: PlanDraft): readonly Finding[] {
     return [atKey(['scenarios'], message)];
   }
   return [
-    ...declared.flatMap(nameFindings),
-    ...records.flatMap((each) => recordFindings(each, declared)),
-    ...steps.flatMap(conversationFindings),
-    ...unmeasuredFindings(plan.scenarios ?? []),
+    ...declared.flatMap(nameViolations),
+    ...records.flatMap((each) => recordViolations(each, declared)),
+    ...steps.flatMap(conversationViolations),
+    ...unmeasuredViolations(plan.scenarios ?? []),
   ];
 }
 
-function nameFindings(name: string): readonly Finding[] {
-  const refuse = (message: string): readonly Finding[] => [atKey(['metrics', name], message)];
+function nameViolations(name: string): readonly Violation[] {
+  const refuse = (message: string): readonly Violation[] => [atKey(['metrics', name], message)];
   if (builtinMetrics.includes(name) || name === 'serverTiming')
     return refuse('is the name of a built-in metric; choose another name');
   // Results have objects with these names as their keys.
@@ -73,7 +73,10 @@ function nameFindings(name: string): readonly Finding[] {
   return refuse('is not a name for a metric; begin with a letter, and use up to 64 letters, digits, _ and -');
 }
 
-function recordFindings({ value, path }: Placed<string | undefined>, declared: readonly string[]): readonly Finding[] {
+function recordViolations(
+  { value, path }: Placed<string | undefined>,
+  declared: readonly string[],
+): readonly Violation[] {
   const name = String(path.at(-1));
   if (!declared.includes(name)) {
     const hint = didYouMean(name, declared) ?? `add it there, as in "${clip(name)}: { type: count }"`;
@@ -82,23 +85,23 @@ function recordFindings({ value, path }: Placed<string | undefined>, declared: r
   return value?.trim() === '' ? [{ path, message: 'must not be empty' }] : [];
 }
 
-function conversationFindings(placed: PlacedStep): readonly Finding[] {
+function conversationViolations(placed: PlacedStep): readonly Violation[] {
   const entries = messageEntries(placed);
   if (entries.length > 0 && !opensScope(placed.step)) {
     const message = 'needs a conversation; add "steps" to this step, such as a "receive" for the last message';
     return [{ path: entries[0]!.path.slice(0, -1), at: 'key', message }];
   }
   const idle = entries.filter((entry) => recordsAt(entry).length === 0 && entry.value.fail === undefined);
-  const findings = idle.map(({ path }): Finding => ({ path, message: 'has no effect; add "record" or "fail"' }));
-  if (placed.step.stream === undefined || !opensScope(placed.step)) return findings;
+  const violations = idle.map(({ path }): Violation => ({ path, message: 'has no effect; add "record" or "fail"' }));
+  if (placed.step.stream === undefined || !opensScope(placed.step)) return violations;
   const message = 'looks at the body, but the events go to the inner steps; move it to "onMessage" or to a "receive"';
   const ofBody = Object.entries(placed.step.record ?? {}).filter(
     ([, source]) => typeof source === 'string' && /\bresponse\.(?:body|json)\b/.test(source),
   );
-  return [...findings, ...ofBody.map(([name]) => atKey([...placed.path, 'record', name], message))];
+  return [...violations, ...ofBody.map(([name]) => atKey([...placed.path, 'record', name], message))];
 }
 
-function unmeasuredFindings(scenarios: readonly ScenarioDraft[]): readonly Finding[] {
+function unmeasuredViolations(scenarios: readonly ScenarioDraft[]): readonly Violation[] {
   if (scenarios.length === 0 || scenarios.some((each) => each.measured !== false)) return [];
   const message = 'leaves nothing to measure; remove it, or add a scenario that is measured';
   return [{ path: ['scenarios', 0, 'measured'], message }];

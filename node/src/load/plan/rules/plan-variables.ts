@@ -2,7 +2,7 @@ import { authHeaderOf } from '../auth.ts';
 import { formatOf, type PlanTables } from '../files/read-tables.ts';
 import { TableRows } from '../files/table.ts';
 import type { DataTable, NameValue } from '../plan.ts';
-import type { Finding } from '../problems.ts';
+import type { Violation } from '../problems.ts';
 import { scenarioSteps, sequencesIn, stepsAt, type StepListKey } from '../draft/steps.ts';
 import { textsIn, type PlacedTemplate } from '../raw-values.ts';
 import { builtinVariables } from '../template/template.ts';
@@ -17,7 +17,7 @@ import { timeColumnOf } from '../build/load-times.ts';
 export type UsedSets = readonly (readonly number[])[];
 
 export interface PlanVariables {
-  readonly findings: readonly Finding[];
+  readonly violations: readonly Violation[];
   /** All variables of the plan, apart from the columns of its sets. */
   readonly names: ReadonlySet<string>;
   readonly setsOfScenario: UsedSets;
@@ -82,7 +82,7 @@ export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariable
     return data.sets.flatMap(({ name }, position) => (used.has(name) ? [position] : []));
   });
   return {
-    findings: checker.findings,
+    violations: checker.violations,
     names: anywhere.known,
     setsOfScenario,
     usedColumns: checker.usedColumns,

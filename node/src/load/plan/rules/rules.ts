@@ -5,7 +5,7 @@ import { contradictions, isReversed } from './contradictions.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { regexProblem } from '../values/regex.ts';
 import { withoutStrayOpenings } from '../template/literal-text.ts';
-import { fieldOf, type Finding, type Path, didYouMean, atKey, missing } from '../problems.ts';
+import { fieldOf, type Violation, type Path, didYouMean, atKey, missing } from '../problems.ts';
 import { planLimits } from '../limits.ts';
 import {
   allSteps,
@@ -17,26 +17,26 @@ import {
   type PlacedStep,
   refuseKey,
 } from '../draft/steps.ts';
-import { headerFindings } from '../kinds/request/rules.ts';
+import { headerViolations } from '../kinds/request/rules.ts';
 import { variableNameProblem } from '../schema/response.ts';
-import { keyFindings, mostSteps } from './step-keys.ts';
-import { dataFindings } from './data-rules.ts';
+import { keyViolations, mostSteps } from './step-keys.ts';
+import { dataViolations } from './data-rules.ts';
 import { customHeaders, type PlanVariables } from './plan-variables.ts';
-import { ownMetricFindings } from './metric-rules.ts';
+import { ownMetricViolations } from './metric-rules.ts';
 import { type Absent, type PlanDraft, type ScenarioDraft, type DraftedDocument, notAMapping } from '../draft/draft.ts';
-import { loadFindings } from './load-rules.ts';
-import { thresholdFindings } from './threshold-rules.ts';
+import { loadViolations } from './load-rules.ts';
+import { thresholdViolations } from './threshold-rules.ts';
 import { textsIn } from '../raw-values.ts';
 
 /**
  * Checks the rules that involve several fields. It finds repeated names, mutually exclusive keys, and variables that no
  * step sets. It reads the draft, so it also finds them in a plan that does not fit the schema.
  */
-export function ruleFindings(
+export function ruleViolations(
   document: DraftedDocument,
   data: PlanTables,
   variables: PlanVariables,
-): readonly Finding[] {
+): readonly Violation[] {
   const plan = document.draft;
   const { config } = plan;
   const scenarios = plan.scenarios ?? [];
@@ -46,27 +46,27 @@ export function ruleFindings(
   const addedHeaders = [...generalHeaders, ...new Set(auths.map((auth) => authHeaderOf(auth).toLowerCase()))];
   return [
     ...duplicateNames(scenarios, ['scenarios']),
-    ...regexFindings(steps),
+    ...regexViolations(steps),
     ...sequencesIn(plan).flatMap((each) => [
-      ...stepsByList(each).flatMap(([, list]) => listFindings(list, addedHeaders)),
+      ...stepsByList(each).flatMap(([, list]) => listViolations(list, addedHeaders)),
       ...duplicates(reportedNames(each)),
-      ...sessionFindings(withInnerSteps(each)),
+      ...sessionViolations(withInnerSteps(each)),
     ]),
-    ...steps.flatMap(stepFindings),
-    ...headerFindings(Array.isArray(config?.customHeaders) ? [] : customHeaders(config), ['config', 'customHeaders']),
-    ...authFindings(config?.auth, ['config'], generalHeaders),
-    ...scenarios.flatMap(({ auth }, index) => authFindings(auth, ['scenarios', index], generalHeaders)),
-    ...constantFindings(plan),
-    ...ownMetricFindings(plan),
-    ...dataFindings(plan, data, variables),
-    ...variables.findings,
-    ...countFindings(plan),
-    ...loadFindings(document),
-    ...thresholdFindings(plan),
+    ...steps.flatMap(stepViolations),
+    ...headerViolations(Array.isArray(config?.customHeaders) ? [] : customHeaders(config), ['config', 'customHeaders']),
+    ...authViolations(config?.auth, ['config'], generalHeaders),
+    ...scenarios.flatMap(({ auth }, index) => authViolations(auth, ['scenarios', index], generalHeaders)),
+    ...constantViolations(plan),
+    ...ownMetricViolations(plan),
+    ...dataViolations(plan, data, variables),
+    ...variables.violations,
+    ...countViolations(plan),
+    ...loadViolations(document),
+    ...thresholdViolations(plan),
   ];
 }
 
-function countFindings(plan: PlanDraft): readonly Finding[] {
+function countViolations(plan: PlanDraft): readonly Violation[] {
   const count = sumBy(sequencesIn(plan), (sequence) => reportedNames(sequence).length);
   if (count <= planLimits.stepsInAll) return [];
   const message = `the plan has ${count} steps in all; reduce them to ${planLimits.stepsInAll} or fewer`;
@@ -74,17 +74,19 @@ function countFindings(plan: PlanDraft): readonly Finding[] {
 }
 
 /** Checks an outermost list of steps as a whole. */
-function listFindings(steps: readonly PlacedStep[], generalHeaders: readonly string[]): readonly Finding[] {
+function listViolations(steps: readonly PlacedStep[], generalHeaders: readonly string[]): readonly Violation[] {
   const path = steps[0]?.path.slice(0, -1);
   if (path === undefined) return [];
-  const ofKeys = keyFindings(steps, generalHeaders);
-  const findings = [...ofKeys, ...sinceFindings(steps)];
+  const ofKeys = keyViolations(steps, generalHeaders);
+  const violations = [...ofKeys, ...sinceViolations(steps)];
   const rows = withInnerSteps(steps).filter(({ step }) => isRow(step));
-  const add = (message: string): number => findings.push(atKey(path, message));
+  const add = (message: string): number => violations.push(atKey(path, message));
   const list = path.at(-1);
   if (list === 'onStart' || list === 'onStop')
     for (const row of rows)
-      findings.push(...refuseKey(row, 'cache', `has no effect in "${list}", which runs once for each user; remove it`));
+      violations.push(
+        ...refuseKey(row, 'cache', `has no effect in "${list}", which runs once for each user; remove it`),
+      );
   if (list === 'steps') {
     if (rows.length === 0 && ofKeys.length === 0 && steps.every(({ step }) => step !== notAMapping))
       add('these steps send nothing; add a step with "request"');
@@ -95,10 +97,10 @@ function listFindings(steps: readonly PlacedStep[], generalHeaders: readonly str
     add(
       `may take more than ${planLimits.stepsPerIteration} steps in one iteration; reduce "max" or "times" of their loops`,
     );
-  return findings;
+  return violations;
 }
 
-function sessionFindings(steps: readonly PlacedStep[]): readonly Finding[] {
+function sessionViolations(steps: readonly PlacedStep[]): readonly Violation[] {
   return steps
     .filter(({ step }) => step.cache?.session != null)
     .slice(1)
@@ -108,9 +110,9 @@ function sessionFindings(steps: readonly PlacedStep[]): readonly Finding[] {
 }
 
 /** Checks that the `since` of each `receive` names an earlier step. */
-function sinceFindings(steps: readonly PlacedStep[]): readonly Finding[] {
+function sinceViolations(steps: readonly PlacedStep[]): readonly Violation[] {
   const rows = reportedNames(steps).filter(({ isGroup, kind }) => !isGroup && kind !== 'resources');
-  return rows.flatMap(({ step, path }, row): readonly Finding[] => {
+  return rows.flatMap(({ step, path }, row): readonly Violation[] => {
     const since = step.receive?.since;
     if (since == null) return [];
     const earlier = rows.slice(0, row).map(({ name }) => name);
@@ -120,7 +122,7 @@ function sinceFindings(steps: readonly PlacedStep[]): readonly Finding[] {
   });
 }
 
-function stepFindings({ step, path }: PlacedStep): readonly Finding[] {
+function stepViolations({ step, path }: PlacedStep): readonly Violation[] {
   const reversed = { path: [...path, 'thinkTime', 'min'], message: 'is longer than max; swap them' };
   return [
     ...(isReversed(step.thinkTime) ? [reversed] : []),
@@ -130,7 +132,11 @@ function stepFindings({ step, path }: PlacedStep): readonly Finding[] {
 }
 
 /** `path` leads to `config` or a scenario. */
-function authFindings(auth: ScenarioDraft['auth'], path: Path, generalHeaders: readonly string[]): readonly Finding[] {
+function authViolations(
+  auth: ScenarioDraft['auth'],
+  path: Path,
+  generalHeaders: readonly string[],
+): readonly Violation[] {
   if (auth === undefined) return [];
   const header = authHeaderOf(auth);
   if (generalHeaders.includes(header.toLowerCase())) {
@@ -143,14 +149,14 @@ function authFindings(auth: ScenarioDraft['auth'], path: Path, generalHeaders: r
     return problem === null ? [] : [atKey([...path, 'auth', 'audience'], problem)];
   }
   if (auth?.type !== 'oauth2') return [];
-  const findings = Object.keys(auth.form ?? {}).flatMap((name): Finding[] => {
+  const violations = Object.keys(auth.form ?? {}).flatMap((name): Violation[] => {
     const message = tokenFieldProblem(name);
     return message === null ? [] : [atKey([...path, 'auth', 'form', name], message)];
   });
   const lacking = (['user', 'password'] as const).filter((key) => auth[key] === undefined);
   if (lacking.length === 1)
-    findings.push(missing([...path, 'auth', lacking[0]!], 'write both "user" and "password", or neither'));
-  return findings;
+    violations.push(missing([...path, 'auth', lacking[0]!], 'write both "user" and "password", or neither'));
+  return violations;
 }
 
 /** The fields of a request for a token that come from other keys of `auth`. */
@@ -170,8 +176,8 @@ function tokenFieldProblem(name: string): string | null {
   return name.includes('${') ? 'the name of a field is not a template; use variables only in its value' : null;
 }
 
-function constantFindings(plan: PlanDraft): readonly Finding[] {
-  return Object.entries(plan.variables ?? {}).flatMap(([name, value]): readonly Finding[] => {
+function constantViolations(plan: PlanDraft): readonly Violation[] {
+  return Object.entries(plan.variables ?? {}).flatMap(([name, value]): readonly Violation[] => {
     const path = ['variables', name];
     const problem = variableNameProblem(name);
     if (problem !== null) return [atKey(path, problem)];
@@ -191,9 +197,9 @@ function generalHeaderNames(config: PlanDraft['config']): readonly string[] {
  * Compiles each distinct expression once, up to a limit, because compiling is the most expensive part of the
  * validation.
  */
-function regexFindings(steps: readonly PlacedStep[]): Finding[] {
+function regexViolations(steps: readonly PlacedStep[]): Violation[] {
   const problems = new Map<string, string | null>();
-  return steps.flatMap(placedRegexes).flatMap(({ path, text }): Finding[] => {
+  return steps.flatMap(placedRegexes).flatMap(({ path, text }): Violation[] => {
     if (!problems.has(text)) {
       if (problems.size > planLimits.regexes) return [];
       problems.set(text, problems.size === planLimits.regexes ? tooManyRegexes : regexProblem(text));
@@ -214,12 +220,12 @@ function placedRegexes({ step, path }: PlacedStep): readonly { readonly path: Pa
   );
 }
 
-const duplicateNames = (items: readonly Pick<ScenarioDraft, 'name'>[], path: Path): readonly Finding[] =>
+const duplicateNames = (items: readonly Pick<ScenarioDraft, 'name'>[], path: Path): readonly Violation[] =>
   duplicates(items.map((item, index) => ({ name: item.name, path: [...path, index] })));
 
-function duplicates(items: readonly { readonly name: string | Absent; readonly path: Path }[]): readonly Finding[] {
+function duplicates(items: readonly { readonly name: string | Absent; readonly path: Path }[]): readonly Violation[] {
   const first = new Map<string, Path>();
-  return items.flatMap(({ name, path }): Finding[] => {
+  return items.flatMap(({ name, path }): Violation[] => {
     if (typeof name !== 'string') return [];
     const earlier = first.get(name);
     first.set(name, earlier ?? path);

@@ -1,6 +1,6 @@
 import { effectKeys } from '../effects.ts';
 import { planLimits } from '../limits.ts';
-import { type Finding, atKey, missing } from '../problems.ts';
+import { type Violation, atKey, missing } from '../problems.ts';
 import { syntaxes } from '../kinds/syntaxes.ts';
 import type { OpenScope } from '../kinds/step-syntax.ts';
 import {
@@ -14,7 +14,7 @@ import {
   type KeyInStep,
 } from '../draft/steps.ts';
 import { variableNameProblem } from '../schema/response.ts';
-import { unmeasuredFindings } from '../kinds/call/parse-call.ts';
+import { unmeasuredViolations } from '../kinds/call/parse-call.ts';
 import { type StepDraft, type StepKey, notAMapping, keysIn } from '../draft/draft.ts';
 import { sumBy } from '../../../lib/sum.ts';
 
@@ -32,30 +32,30 @@ const dependentKeys = [...new Set(Object.values(keysOfAction).flat())].filter((k
  * Finds keys of steps that do not go together or do not belong where they are, and steps that are nested too deeply.
  * `generalHeaders` are the names of the headers that `config` adds to each request, in lower case.
  */
-export function keyFindings(
+export function keyViolations(
   steps: readonly PlacedStep[],
   generalHeaders: readonly string[],
   depth = 1,
   outer: OpenScope | null = null,
-): readonly Finding[] {
+): readonly Violation[] {
   return steps.flatMap((placed) => {
     const { step, path } = placed;
     if (step === notAMapping) return [];
     const isParallelLoop = (step.forEach?.parallel ?? 1) !== 1;
     const scope = isParallelLoop ? outer && { ...outer, isBranch: true } : outer;
-    const inner = innerListKeys.flatMap((key): readonly Finding[] => {
+    const inner = innerListKeys.flatMap((key): readonly Violation[] => {
       if (step[key] === undefined) return [];
       if (depth === planLimits.flowDepth) return refuseKey(placed, key, nestedTooDeeply);
       const opened = key === 'steps' && opensScope(step) ? { opener: step, isBranch: false } : scope;
       const innerScope = key === 'parallel' ? scope && { ...scope, isBranch: true } : opened;
-      return keyFindings(stepsAt(step, key, path), generalHeaders, depth + 1, key === 'else' ? outer : innerScope);
+      return keyViolations(stepsAt(step, key, path), generalHeaders, depth + 1, key === 'else' ? outer : innerScope);
     });
     return [
-      ...actionFindings(placed),
-      ...kindsIn(step).flatMap((kind) => syntaxes[kind].findings(placed, scope, generalHeaders)),
-      ...controlFindings(placed),
-      ...statusFindings(placed),
-      ...assertedPathFindings(placed),
+      ...actionViolations(placed),
+      ...kindsIn(step).flatMap((kind) => syntaxes[kind].violations(placed, scope, generalHeaders)),
+      ...controlViolations(placed),
+      ...statusViolations(placed),
+      ...assertedPathViolations(placed),
       ...inner,
     ];
   });
@@ -65,7 +65,7 @@ const nestedTooDeeply = `steps are nested more than ${planLimits.flowDepth} leve
 
 const anyOf = (keys: readonly string[]): string => `"${keys.join('", "')}"`.replace(/, (?=[^,]*$)/, ' or ');
 
-function actionFindings({ step, path }: PlacedStep): readonly Finding[] {
+function actionViolations({ step, path }: PlacedStep): readonly Violation[] {
   // `record` goes with every action, and is the action of a step that has no other.
   const [action = keysIn(step, ['record'])[0], ...others] = keysIn(step, actions);
   if (action === undefined) {
@@ -74,8 +74,9 @@ function actionFindings({ step, path }: PlacedStep): readonly Finding[] {
       ? [missing([...path, 'steps'], 'add "steps" or "request"')]
       : [missing([...path, 'request'], 'add "request", for example { path: /items }')];
   }
-  const findings: Finding[] = [];
-  const refuse = (key: KeyInStep, message: string): number => findings.push(...refuseKey({ step, path }, key, message));
+  const violations: Violation[] = [];
+  const refuse = (key: KeyInStep, message: string): number =>
+    violations.push(...refuseKey({ step, path }, key, message));
   const isForeign = (key: StepKey): boolean => keysOfAction[action]?.includes(key) !== true;
   for (const key of others.filter(isForeign))
     refuse(key, `cannot be combined with ${action}; give each a step of its own`);
@@ -83,39 +84,41 @@ function actionFindings({ step, path }: PlacedStep): readonly Finding[] {
     const fitting = actions.filter((each) => keysOfAction[each]!.includes(key));
     refuse(key, `has no effect beside "${action}"; move it to a step with ${anyOf(fitting)}`);
   }
-  if (action === 'call' && !isRow(step)) findings.push(...unmeasuredFindings({ step, path }));
-  if (!effectKeys.some((key) => key === action)) return findings;
+  if (action === 'call' && !isRow(step)) violations.push(...unmeasuredViolations({ step, path }));
+  if (!effectKeys.some((key) => key === action)) return violations;
   refuse('name', `has no effect beside "${action}", which reports do not show; remove it`);
   for (const name of Object.keys(step.set ?? {})) {
     const problem = variableNameProblem(name);
     if (problem !== null) refuse(['set', name], problem);
   }
-  return findings;
+  return violations;
 }
 
-function controlFindings({ step, path }: PlacedStep): readonly Finding[] {
+function controlViolations({ step, path }: PlacedStep): readonly Violation[] {
   const { repeat, forEach } = step;
-  const findings: Finding[] = [];
-  const refuse = (key: KeyInStep, message: string): number => findings.push(...refuseKey({ step, path }, key, message));
+  const violations: Violation[] = [];
+  const refuse = (key: KeyInStep, message: string): number =>
+    violations.push(...refuseKey({ step, path }, key, message));
   if (step.if === undefined) refuse('else', 'needs an "if" in the same step; remove the "-" before it');
   if (repeat !== undefined || forEach !== undefined)
     refuse('cache', 'would answer all rounds of the loop but the first; remove it');
-  if (repeat == null) return findings;
+  if (repeat == null) return violations;
   if (forEach !== undefined)
     refuse('repeat', 'cannot be combined with forEach; put one loop into the "steps" of the other');
   const [until, max, times] = [repeat.until, repeat.max, repeat.times].map((value) => value !== undefined);
   if (times && (until || max))
     refuse(['repeat', 'times'], 'cannot be combined with until or max; write either "times", or "until" and "max"');
-  else if (!times && !until) findings.push(missing([...path, 'repeat', 'until'], 'add "until" and "max", or "times"'));
+  else if (!times && !until)
+    violations.push(missing([...path, 'repeat', 'until'], 'add "until" and "max", or "times"'));
   else if (until && !max)
-    findings.push(missing([...path, 'repeat', 'max'], 'add "max", the number of rounds after which the step fails'));
-  return findings;
+    violations.push(missing([...path, 'repeat', 'max'], 'add "max", the number of rounds after which the step fails'));
+  return violations;
 }
 
 /** Finds expected statuses that the protocol of the step does not have. */
-function statusFindings({ step, path }: PlacedStep): readonly Finding[] {
+function statusViolations({ step, path }: PlacedStep): readonly Violation[] {
   const [kind = 'request'] = kindsIn(step);
-  return (step.assertions ?? []).flatMap(({ type, expected, logged }, index): readonly Finding[] => {
+  return (step.assertions ?? []).flatMap(({ type, expected, logged }, index): readonly Violation[] => {
     if (logged !== undefined && kind !== 'request')
       return [atKey([...path, 'assertions', index, 'logged'], 'works only in a step with "request"; remove it')];
     const message = type === 'statusCode' && expected != null ? syntaxes[kind].statusProblem(expected) : null;
@@ -124,8 +127,8 @@ function statusFindings({ step, path }: PlacedStep): readonly Finding[] {
 }
 
 /** Checks that each assertion on a JSONPath or an XPath has exactly one of the two keys for it. */
-function assertedPathFindings({ step, path }: PlacedStep): readonly Finding[] {
-  return (step.assertions ?? []).flatMap((assertion, index): readonly Finding[] => {
+function assertedPathViolations({ step, path }: PlacedStep): readonly Violation[] {
+  return (step.assertions ?? []).flatMap((assertion, index): readonly Violation[] => {
     const { type } = assertion;
     if (type !== 'jsonPath' && type !== 'xpath') return [];
     const place = [...path, 'assertions', index];

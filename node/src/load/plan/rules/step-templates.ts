@@ -4,7 +4,7 @@ import { celString, namesIn } from '../template/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { expressionAdvice } from '../other-tools/words.ts';
 import { keepOnlyLikelyVariables } from '../template/literal-text.ts';
-import type { Finding, Path } from '../problems.ts';
+import type { Violation, Path } from '../problems.ts';
 import {
   scanRegexTemplate,
   isExpression,
@@ -20,7 +20,7 @@ import type { StepDraft } from '../draft/draft.ts';
 
 /** Checks the templates and expressions of one plan. */
 export class TemplateChecker {
-  readonly findings: Finding[] = [];
+  readonly violations: Violation[] = [];
   /** The columns that the plan reads, by the name of their set. */
   readonly usedColumns = new Map<string, Set<string>>();
   /** The sets whose whole rows the plan reads. */
@@ -46,7 +46,7 @@ export class TemplateChecker {
   nextRow(set: string, path: Path, scope: Scope): void {
     const message = nextRowProblem(set, scope, this.#sets);
     if (message === null) this.#usedSets.add(set);
-    else this.findings.push({ path, message });
+    else this.violations.push({ path, message });
   }
 
   /** Checks a `thinkTime` or a `pacing` if it is computed. */
@@ -71,33 +71,33 @@ export class TemplateChecker {
           );
     const { parts, problems } = isRegex ? scanRegexTemplate(text) : scanTemplate(text);
     for (const { fragment, message } of problems.slice(0, planLimits.problems))
-      this.findings.push({ path, at, fragment, message });
-    const limit = this.findings.length + planLimits.problems;
+      this.violations.push({ path, at, fragment, message });
+    const limit = this.violations.length + planLimits.problems;
     for (const name of new Set(placeholdersOf(parts))) {
-      if (this.findings.length >= limit) return;
-      const before = this.findings.length;
+      if (this.violations.length >= limit) return;
+      const before = this.violations.length;
       const named = this.#columnOf(name);
       // A name that is not a column may still be an expression, as `row.count-1` is.
       if (named !== null && (lenient !== undefined || (named.columns?.includes(named.column) ?? !/-\d+$/.test(name))))
         for (const message of this.#useColumn(named.set, named.column, scope))
-          this.findings.push({ path, at, fragment: `\${${name}}`, message });
+          this.violations.push({ path, at, fragment: `\${${name}}`, message });
       else if (isExpression(name) || this.#sets.has(name)) this.expression(name, { path, at }, scope, {}, '}');
       else if (!scope.known.has(name) && !scope.isOpen && !isSecretName(name)) {
         const asText = lenient === undefined ? '' : ` (for text, write $\${${clip(name)}})`;
         const message = unsetMessage(name, path, scope, this.#sets, (each) => `\${${each}}`, asText);
-        this.findings.push({ path, at, fragment: `\${${name}}`, message });
+        this.violations.push({ path, at, fragment: `\${${name}}`, message });
       }
-      const advice = this.findings.length > before ? expressionAdvice(name) : null;
+      const advice = this.violations.length > before ? expressionAdvice(name) : null;
       if (advice === null) continue;
       const message = `this is the syntax of another tool; ${advice}`;
-      this.findings.splice(before, Infinity, { path, at, fragment: `\${${name}}`, message });
+      this.violations.splice(before, Infinity, { path, at, fragment: `\${${name}}`, message });
     }
   }
 
   /** Checks an expression, and returns the variables that it tests for being set. `end` is what follows it in the text. */
   expression(
     source: string,
-    where: Pick<Finding, 'path' | 'at'>,
+    where: Pick<Violation, 'path' | 'at'>,
     scope: Scope,
     place: Omit<Place, 'typeOf'>,
     end = '',
@@ -105,7 +105,7 @@ export class TemplateChecker {
     const add = (at: number, message: string): void => {
       // Cut the fragment at the first quote or backslash, because the YAML text may spell these differently.
       const [fragment] = /^[^'"\\\n]*/.exec(source.slice(at) + end)!;
-      this.findings.push({ ...where, fragment, message });
+      this.violations.push({ ...where, fragment, message });
     };
     const typeOf: Place['typeOf'] = (name) => {
       if (this.#columnOf(name)?.isText === true) return 'string';

@@ -163,13 +163,13 @@ function checkParallel(branches: readonly PlacedStep[], scope: Scope, checker: T
     checkSteps([branch], inside, checker);
     merge(scope, inside, () => true);
     for (const set of new Set(withInnerSteps([branch]).flatMap(({ step }) => step.nextRow ?? []))) {
-      if (advanced.has(set)) checker.findings.push({ path: branch.path, message: sharedRow });
+      if (advanced.has(set)) checker.violations.push({ path: branch.path, message: sharedRow });
       advanced.add(set);
     }
     const names = settersIn([branch]).map(({ name }) => name);
     const shared = names.find((name) => taken.has(name));
     const message = `sets \${${shared ?? ''}}, as does a step that runs at the same time; choose another name`;
-    if (shared !== undefined) checker.findings.push({ path: branch.path, message });
+    if (shared !== undefined) checker.violations.push({ path: branch.path, message });
     for (const name of names) taken.add(name);
   }
 }

@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { formatDurationMs } from '../../../lib/text/units.ts';
-import { type Finding, type Path, didYouMean, atKey } from '../problems.ts';
+import { type Violation, type Path, didYouMean, atKey } from '../problems.ts';
 import { reportedNames, scenarioSteps } from '../draft/steps.ts';
 import {
   builtinMetrics,
@@ -19,7 +19,7 @@ import { sumBy } from '../../../lib/sum.ts';
 import { classOf, metricsOfClasses } from '../step-classes.ts';
 
 /** Checks the rules for thresholds that involve several fields. */
-export function thresholdFindings(plan: PlanDraft): readonly Finding[] {
+export function thresholdViolations(plan: PlanDraft): readonly Violation[] {
   const thresholds = plan.thresholds ?? [];
   const scenarios = (plan.scenarios ?? []).map((scenario): JudgedScenario => {
     const load = scenario.load ?? plan.load ?? {};
@@ -27,7 +27,7 @@ export function thresholdFindings(plan: PlanDraft): readonly Finding[] {
     return { ...scenario, reported, startMs: load.after ?? 0, endMs: latestEndMs(load, plan) ?? Infinity };
   });
   const plannedMs = Math.max(0, ...scenarios.map(({ endMs }) => endMs)) || Infinity;
-  const findings = thresholds.flatMap((threshold, index): readonly Finding[] => {
+  const violations = thresholds.flatMap((threshold, index): readonly Violation[] => {
     const path = ['thresholds', index];
     const withStep = scenariosOf(threshold, scenarios).filter(
       ({ reported }) => threshold.step === undefined || reported.some(({ name }) => name === threshold.step),
@@ -35,15 +35,15 @@ export function thresholdFindings(plan: PlanDraft): readonly Finding[] {
     const ofOnly = onlyProblem(threshold, plan, withStep);
     return [
       ...(ofOnly === null ? [] : [{ path: [...path, 'only'], message: ofOnly }]),
-      ...filterFindings(threshold, path, plan),
-      ...conditionFindings(threshold, path, plan),
-      ...(isDeclared(plan, threshold.metric) ? [] : unmeasuredFindings(threshold, path, withStep)),
-      ...nameFindings(threshold, path, scenarios),
-      ...windowFindings(threshold, path, plannedMs),
-      ...missedLoadFindings(threshold, path, withStep, plannedMs),
+      ...filterViolations(threshold, path, plan),
+      ...conditionViolations(threshold, path, plan),
+      ...(isDeclared(plan, threshold.metric) ? [] : unmeasuredViolations(threshold, path, withStep)),
+      ...nameViolations(threshold, path, scenarios),
+      ...windowViolations(threshold, path, plannedMs),
+      ...missedLoadViolations(threshold, path, withStep, plannedMs),
     ];
   });
-  return [...findings, ...countFindings(thresholds, scenarios)];
+  return [...violations, ...countViolations(thresholds, scenarios)];
 }
 
 interface JudgedScenario extends ScenarioDraft {
@@ -58,7 +58,7 @@ type Scenarios = readonly JudgedScenario[];
 const scenariosOf = ({ scenario }: ThresholdDraft, all: Scenarios): Scenarios =>
   all.filter(({ name }) => (scenario ?? name) === name);
 
-function countFindings(thresholds: readonly ThresholdDraft[], all: Scenarios): readonly Finding[] {
+function countViolations(thresholds: readonly ThresholdDraft[], all: Scenarios): readonly Violation[] {
   const count = sumBy(thresholds, (threshold) => {
     const [{ each }, scenarios] = [threshold, scenariosOf(threshold, all)];
     if (each === 'step') return scenarios.flatMap(({ reported }) => reported).filter(({ isGroup }) => !isGroup).length;
@@ -90,24 +90,27 @@ const filtersOf = (threshold: ThresholdDraft): readonly Filter[] =>
   keysIn(threshold, Object.keys(metricsOfFilter) as Filter[]);
 
 /** Finds filters that have no meaning for the metric. */
-function filterFindings(threshold: ThresholdDraft, path: Path, plan: PlanDraft): readonly Finding[] {
+function filterViolations(threshold: ThresholdDraft, path: Path, plan: PlanDraft): readonly Violation[] {
   const { metric, each } = threshold;
-  const findings: Finding[] = [];
+  const violations: Violation[] = [];
   const filters = filtersOf(threshold);
   for (const key of filters) {
     const problem = isDeclared(plan, metric)
       ? 'applies only to built-in metrics; let "record" choose the responses, as in "response.status == 200 ? 1 : null"'
       : filterProblem(key, metric ?? '', filters[0]!);
-    if (problem !== null) findings.push(atKey([...path, key], problem));
+    if (problem !== null) violations.push(atKey([...path, key], problem));
   }
   const isIterations = metric === 'iterations' || metric === 'failedIterations' || metric === 'iterationDuration';
   if (isIterations && threshold.step !== undefined)
-    findings.push(atKey([...path, 'step'], 'has no effect on iterations; use scenario instead'));
+    violations.push(atKey([...path, 'step'], 'has no effect on iterations; use scenario instead'));
   if (isIterations && each === 'step')
-    findings.push({ path: [...path, 'each'], message: 'has no effect on iterations; write "each: scenario" instead' });
+    violations.push({
+      path: [...path, 'each'],
+      message: 'has no effect on iterations; write "each: scenario" instead',
+    });
   else if (typeof each === 'string' && threshold[each] !== undefined)
-    findings.push({ path: [...path, 'each'], message: `cannot be combined with ${each}; remove one of them` });
-  return findings;
+    violations.push({ path: [...path, 'each'], message: `cannot be combined with ${each}; remove one of them` });
+  return violations;
 }
 
 /** Returns why `only` does not fit the metric, or leaves nothing to judge. */
@@ -131,14 +134,18 @@ function onlyProblem(threshold: ThresholdDraft, plan: PlanDraft, withStep: Scena
 }
 
 /** Finds a step that the threshold would not reach, because its scenario has `measured: false`. */
-function unmeasuredFindings({ scenario, step }: ThresholdDraft, path: Path, withStep: Scenarios): readonly Finding[] {
+function unmeasuredViolations(
+  { scenario, step }: ThresholdDraft,
+  path: Path,
+  withStep: Scenarios,
+): readonly Violation[] {
   if (step === undefined || scenario !== undefined || withStep.length === 0) return [];
   const message = 'belongs to a scenario with "measured: false"; name that scenario too, with "scenario"';
   return withStep.every(({ measured }) => measured === false) ? [{ path: [...path, 'step'], message }] : [];
 }
 
 /** Finds conditions that have no meaning, or that could never fail. */
-function conditionFindings(threshold: ThresholdDraft, path: Path, plan: PlanDraft): readonly Finding[] {
+function conditionViolations(threshold: ThresholdDraft, path: Path, plan: PlanDraft): readonly Violation[] {
   const { metric, expect } = threshold;
   if (typeof metric !== 'string') return [];
   const unknown = unknownMetric(plan, metric);
@@ -149,16 +156,16 @@ function conditionFindings(threshold: ThresholdDraft, path: Path, plan: PlanDraf
   const parsed = parseCondition(expect, type);
   if (!parsed.ok)
     return [{ path: [...path, 'expect'], message: missingStatistic(expect.trim(), metric, type) ?? parsed.message }];
-  const findings: Finding[] = [];
-  if ('baseline' in parsed.value) findings.push(...baselineFindings(threshold, path, parsed.value.statistic));
+  const violations: Violation[] = [];
+  if ('baseline' in parsed.value) violations.push(...baselineViolations(threshold, path, parsed.value.statistic));
   const isAll = metric === 'iterations' || (metric === 'requests' && filtersOf(threshold).length === 0);
   const message = type ? null : mismatch(metric, parsed.value.statistic, isAll);
-  if (message !== null) findings.push({ path: [...path, 'expect'], message });
+  if (message !== null) violations.push({ path: [...path, 'expect'], message });
   if (threshold.abortOnFail === true && isKnownOnlyAtEnd(parsed.value) && threshold.to === undefined) {
     const why = `cannot stop the run, because this is known only at the end; add "to", the end of a time window`;
-    findings.push({ path: [...path, 'abortOnFail'], message: why });
+    violations.push({ path: [...path, 'abortOnFail'], message: why });
   }
-  return findings;
+  return violations;
 }
 
 const usualStatistics = { share: 'share', count: 'count', time: 'p95', value: 'mean', gauge: 'max' } as const;
@@ -181,9 +188,9 @@ function mismatch(metric: string, statistic: Statistic, isAll: boolean): string 
   return `the share of all ${metric} is always 100%; use ${instead}`;
 }
 
-function nameFindings(threshold: ThresholdDraft, path: Path, scenarios: Scenarios): readonly Finding[] {
+function nameViolations(threshold: ThresholdDraft, path: Path, scenarios: Scenarios): readonly Violation[] {
   const { scenario, step, metric, status, error } = threshold;
-  const unknown = (key: string, name: string, known: readonly Pick<ScenarioDraft, 'name'>[]): readonly Finding[] => {
+  const unknown = (key: string, name: string, known: readonly Pick<ScenarioDraft, 'name'>[]): readonly Violation[] => {
     const names = known.flatMap((each) => each.name ?? []);
     const hint = didYouMean(name, names) ?? `write the name of a ${key} of this plan`;
     return [{ path: [...path, key], message: `no ${key} is named "${clip(name)}"; ${hint}` }];
@@ -203,21 +210,21 @@ function nameFindings(threshold: ThresholdDraft, path: Path, scenarios: Scenario
 const groupMetrics = ['responseTime', 'requests', 'failedRequests'];
 
 /** A saved result has only some of the figures that a run has. */
-function baselineFindings(threshold: ThresholdDraft, path: Path, statistic: Statistic): readonly Finding[] {
+function baselineViolations(threshold: ThresholdDraft, path: Path, statistic: Statistic): readonly Violation[] {
   const lacking = keysIn(threshold, isCountStatistic(statistic) ? ['from', 'to'] : ['from', 'to', 'status']);
-  const findings = lacking.map((key) =>
+  const violations = lacking.map((key) =>
     atKey([...path, key], 'cannot be combined with baseline; remove it, or write a fixed limit'),
   );
-  if (!/^p\d/.test(statistic) || savedPercentiles.includes(statistic)) return findings;
+  if (!/^p\d/.test(statistic) || savedPercentiles.includes(statistic)) return violations;
   const message = `a baseline has no ${statistic}; use one of ${savedPercentiles.join(', ')}`;
-  return [...findings, { path: [...path, 'expect'], message }];
+  return [...violations, { path: [...path, 'expect'], message }];
 }
 
 const savedPercentiles = ['p50', 'p90', 'p95', 'p99', 'p99.9'];
 
-function windowFindings({ from, to }: ThresholdDraft, path: Path, endMs: number): readonly Finding[] {
-  const findings: Finding[] = [];
-  const refuse = (key: string, message: string): void => void findings.push({ path: [...path, key], message });
+function windowViolations({ from, to }: ThresholdDraft, path: Path, endMs: number): readonly Violation[] {
+  const violations: Violation[] = [];
+  const refuse = (key: string, message: string): void => void violations.push({ path: [...path, key], message });
   for (const [key, ms] of Object.entries({ from, to })) {
     if (ms == null) continue;
     if (ms % 1000 !== 0) refuse(key, 'is not a whole number of seconds, as measurements are; round it');
@@ -225,13 +232,13 @@ function windowFindings({ from, to }: ThresholdDraft, path: Path, endMs: number)
       refuse(key, `is after the end of the plan (${formatDurationMs(endMs)}); choose an earlier time`);
   }
   if (to != null && (from ?? 0) >= to) refuse('to', `must be later than ${from == null ? '0s' : 'from'}`);
-  return findings;
+  return violations;
 }
 
 /** Finds a window that lies outside the loads of the threshold's scenarios, where it would never be judged. */
-function missedLoadFindings(window: ThresholdDraft, path: Path, judged: Scenarios, plannedMs: number): Finding[] {
+function missedLoadViolations(window: ThresholdDraft, path: Path, judged: Scenarios, plannedMs: number): Violation[] {
   const [from, to] = [window.from ?? 0, window.to ?? Infinity];
-  // `windowFindings` reports a window that is empty, or begins after the end.
+  // `windowViolations` reports a window that is empty, or begins after the end.
   if (from >= Math.min(to, plannedMs)) return [];
   if (judged.length === 0 || judged.some(({ startMs, endMs }) => from < endMs && startMs < to)) return [];
   const { startMs, endMs } = judged[0]!;

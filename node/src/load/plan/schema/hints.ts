@@ -1,11 +1,11 @@
 import { nearest } from '../../../lib/text/nearest.ts';
-import { fieldOf, type Finding, type Path } from '../problems.ts';
+import { fieldOf, type Violation, type Path } from '../problems.ts';
 import { ourKeysFor, rewriteOf } from '../other-tools/words.ts';
 import { at, valueAt } from '../raw-values.ts';
 import { schemaAt, type JsonSchema } from './json-schema.ts';
 
 /** Says what was probably meant by the unknown key at the end of `path`: another spelling, another name or another place. */
-export function unknownKeyHint(path: Path, root: unknown): Pick<Finding, 'message' | 'mentions' | 'meant'> {
+export function unknownKeyHint(path: Path, root: unknown): Pick<Violation, 'message' | 'mentions' | 'meant'> {
   const key = String(path.at(-1));
   const parent = path.slice(0, -1);
   const known = Object.keys(schemaAt(parent, root)?.properties ?? {});
@@ -13,7 +13,7 @@ export function unknownKeyHint(path: Path, root: unknown): Pick<Finding, 'messag
   if (rewrite !== undefined) return rewrite;
   const meant = [...(ourKeysFor(key) ?? []), key];
   const near = meant.find((each) => known.includes(each)) ?? nearest(key, known);
-  const suggest = (field: Path, shown: string): Pick<Finding, 'message' | 'meant'> => ({
+  const suggest = (field: Path, shown: string): Pick<Violation, 'message' | 'meant'> => ({
     message: `did you mean ${shown}?${valueAt(root, field) === undefined ? '' : ' That key is there too, so keep only one'}`,
     meant: field,
   });

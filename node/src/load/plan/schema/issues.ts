@@ -2,7 +2,7 @@ import type * as z from 'zod';
 import { clipWord } from '../../../lib/text/clip.ts';
 import { ourChoicesFor } from '../other-tools/words.ts';
 import { translateThresholds } from '../other-tools/thresholds.ts';
-import { fieldOf, type Finding, type Path } from '../problems.ts';
+import { fieldOf, type Violation, type Path } from '../problems.ts';
 import { valueAt } from '../raw-values.ts';
 import { optionsOf, schemaAt, typesOf, type JsonSchema } from './json-schema.ts';
 import { unknownKeyHint } from './hints.ts';
@@ -12,7 +12,7 @@ import { notSupportedMessage } from './not-supported.ts';
 type Issue = z.core.$ZodIssue;
 
 /** Converts a zod issue to problems that say what was expected, what was found, and what to do. */
-export function findingsOf(issue: Issue, root: unknown, base: Path = []): readonly Finding[] {
+export function violationsOf(issue: Issue, root: unknown, base: Path = []): readonly Violation[] {
   const path: Path = [...base, ...(issue.path as (string | number)[])];
   // A threshold such as `http_req_duration: p(95)<500` has one problem, and not one for each key.
   const item = path.slice(0, 2);
@@ -25,7 +25,7 @@ export function findingsOf(issue: Issue, root: unknown, base: Path = []): readon
     case 'unrecognized_keys':
       return issue.keys.map((key) => unknownKey([...path, key], root, (issue.input as Mapping | undefined)?.[key]));
     case 'invalid_union':
-      return unionFindings(issue, path, root);
+      return unionViolations(issue, path, root);
     case 'too_small':
       if (issue.origin === 'string') return [{ path, message: 'must not be empty' }];
       if (issue.origin === 'array') return [{ path, message: `must not be empty; expected ${expected(path, root)}` }];
@@ -44,16 +44,16 @@ export function findingsOf(issue: Issue, root: unknown, base: Path = []): readon
 }
 
 /** Leaves out the missing keys that the advice for an unknown key supplies, because following both would repeat a key. */
-export function withoutConsequences(findings: readonly Finding[]): readonly Finding[] {
+export function withoutConsequences(violations: readonly Violation[]): readonly Violation[] {
   const supplied = new Set(
-    findings
+    violations
       // A step such as `sleep: 1` needs no request once its key is corrected.
       .flatMap(({ meant }) => (meant ? [meant, meant.slice(0, -1), [...meant.slice(0, -1), 'request']] : []))
       .map(fieldOf),
   );
   // A load that is still to be written may have its own length.
-  if (findings.some(({ meant }) => meant?.join() === 'load')) supplied.add('config.duration');
-  return findings.filter(({ at, path }) => at !== 'parent' || !supplied.has(fieldOf(path)));
+  if (violations.some(({ meant }) => meant?.join() === 'load')) supplied.add('config.duration');
+  return violations.filter(({ at, path }) => at !== 'parent' || !supplied.has(fieldOf(path)));
 }
 
 type Mapping = Readonly<Record<string, unknown>>;
@@ -70,11 +70,11 @@ function describeValue(value: unknown, isQuoted: boolean): string {
   return Array.isArray(value) ? 'a list' : 'a mapping';
 }
 
-function unionFindings(
+function unionViolations(
   issue: Extract<Issue, { code: 'invalid_union' }>,
   path: Path,
   root: unknown,
-): readonly Finding[] {
+): readonly Violation[] {
   if ('discriminator' in issue && typeof issue.discriminator === 'string') {
     return [wrongOption(issue.discriminator, path, root, issue.input)];
   }
@@ -83,13 +83,13 @@ function unionFindings(
     issues.every((inner) => isAboutContent(inner) || inner.path.length > 0),
   );
   if (fitting === undefined) return [mismatch(path, root, issue.input)];
-  return fitting.flatMap((inner) => findingsOf(inner, root, path));
+  return fitting.flatMap((inner) => violationsOf(inner, root, path));
 }
 
 const isAboutContent = (issue: Issue): boolean =>
   issue.code === 'custom' || (issue.code === 'too_big' && issue.origin === 'array');
 
-function wrongOption(discriminator: string, path: Path, root: unknown, input: unknown): Finding {
+function wrongOption(discriminator: string, path: Path, root: unknown, input: unknown): Violation {
   const options = optionsOf(schemaAt(path.slice(0, -1), root), discriminator);
   const mapping = input as Mapping;
   const written = mapping[discriminator];
@@ -132,7 +132,7 @@ const mainKey: Readonly<Record<string, string>> = {
   expression: 'expect',
 };
 
-function unknownKey(path: Path, root: unknown, value: unknown): Finding {
+function unknownKey(path: Path, root: unknown, value: unknown): Violation {
   const refused = notSupportedMessage(path);
   if (refused !== null) return { path, at: 'key', message: refused };
   const key = String(path.at(-1));
@@ -147,7 +147,7 @@ function unknownKey(path: Path, root: unknown, value: unknown): Finding {
   return { ...hint, path, at: 'key', message: `unknown key "${clipWord(key)}"; ${hint.message}` };
 }
 
-function mismatch(path: Path, root: unknown, input: unknown, hint = '', isQuoted = isPublic(path, root)): Finding {
+function mismatch(path: Path, root: unknown, input: unknown, hint = '', isQuoted = isPublic(path, root)): Violation {
   const wanted = expected(path, root);
   if (input === undefined) {
     const example = exampleFor(path, root);
@@ -163,7 +163,7 @@ function mismatch(path: Path, root: unknown, input: unknown, hint = '', isQuoted
   return { path, message: `expected ${wanted}, found ${found}${remedy === null ? hint : `; ${remedy}`}` };
 }
 
-function emptyValue(path: Path, wanted: string): Finding {
+function emptyValue(path: Path, wanted: string): Violation {
   const parent = path.at(-2);
   if (parent !== 'customHeaders' && parent !== 'queryParams' && parent !== 'form')
     return { path, message: `is empty; expected ${wanted}` };

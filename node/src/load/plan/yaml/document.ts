@@ -1,15 +1,15 @@
 import { Composer, isAlias, isMap, isScalar, Lexer, Parser } from 'yaml';
 import type { Alias, CST, Node, Scalar, YAMLMap, YAMLSeq } from 'yaml';
-import type { Finding, Path } from '../problems.ts';
+import type { Violation, Path } from '../problems.ts';
 import { LineIndex } from './line-index.ts';
 import { trimSpaces } from './look-alikes.ts';
 import { planLimits } from '../limits.ts';
-import { syntaxFindings } from './syntax-errors.ts';
+import { syntaxViolations } from './syntax-errors.ts';
 
 /** A YAML document as plain values, with the position of each value in the text. */
 export interface PlanDocument {
   readonly value: unknown;
-  readonly offsetOf: (finding: Finding) => number;
+  readonly offsetOf: (violation: Violation) => number;
   /** Returns a scalar as written, for example "1.50" for the value 1.5, or null if the path leads to no scalar. */
   sourceOf(path: Path): string | null;
   /** Returns whether the path leads to a scalar without quotes. */
@@ -20,7 +20,7 @@ export interface DocumentResult {
   readonly lines: LineIndex;
   /** Null if the text is not a single, valid YAML document. */
   readonly document: PlanDocument | null;
-  readonly findings: readonly Finding[];
+  readonly violations: readonly Violation[];
 }
 
 /** Reads one YAML 1.2 document within the limits of `planLimits`. Never throws. */
@@ -32,7 +32,7 @@ export function readDocument(
   const fail = (message: string, offset = 0): DocumentResult => ({
     lines,
     document: null,
-    findings: [{ path: [], message, offset }],
+    violations: [{ path: [], message, offset }],
   });
   if (text.length > planLimits.textBytes || new TextEncoder().encode(text).length > planLimits.textBytes) {
     return fail(`the plan is larger than ${planLimits.textBytes / 1024 / 1024} MiB; make it shorter`);
@@ -44,16 +44,16 @@ export function readDocument(
   const composer = new Composer({ uniqueKeys: false, stringKeys: true, prettyErrors: false, resolveKnownTags: false });
   const documents = [...composer.compose(tokens, true, text.length)];
   const [first, second] = documents;
-  const findings = syntaxFindings(documents, tokens, text, lines);
+  const violations = syntaxViolations(documents, tokens, text, lines);
   if (second !== undefined) {
     const offset = second.range[0];
-    findings.push({
+    violations.push({
       path: [],
       offset,
       message: 'a second YAML document starts here; remove "---", because a plan is a single document',
     });
   }
-  if (findings.length > 0) return { lines, document: null, findings };
+  if (violations.length > 0) return { lines, document: null, violations };
   if (first === undefined || (isScalar(first.contents) && first.contents.value === null)) {
     return fail(ifEmpty);
   }
@@ -63,13 +63,13 @@ export function readDocument(
     const limit = `${planLimits.expandedLength / 1024 / 1024} MiB`;
     return fail(`the plan is larger than ${limit} once its aliases are expanded; make it shorter`);
   }
-  return { lines, document: documentOf(value, reader), findings: reader.findings };
+  return { lines, document: documentOf(value, reader), violations: reader.violations };
 }
 
 function documentOf(value: unknown, reader: DocumentReader): PlanDocument {
   return {
     value,
-    offsetOf: (finding) => reader.offsetOf(finding),
+    offsetOf: (violation) => reader.offsetOf(violation),
     sourceOf(path) {
       const node = reader.origin(path)?.value;
       return isScalar(node) ? (node.source ?? '') : null;
@@ -93,7 +93,7 @@ interface Origin {
 
 /** Converts nodes to values: expands aliases, finds duplicate keys, and enforces the limits. */
 class DocumentReader {
-  readonly findings: Finding[] = [];
+  readonly violations: Violation[] = [];
   /** The total length of all keys and values read so far, with aliases expanded. */
   textLength = 0;
   readonly #text: string;
@@ -141,7 +141,10 @@ class DocumentReader {
         path[0] !== 'thresholds' &&
         !path.includes('request')
       )
-        this.findings.push({ path, message: 'starts with !, which YAML removes; put the whole expression in quotes' });
+        this.violations.push({
+          path,
+          message: 'starts with !, which YAML removes; put the whole expression in quotes',
+        });
       return typeof value === 'string' && node?.type === 'PLAIN' ? trimSpaces(value) : value;
     }
     this.#open.add(node);
@@ -158,7 +161,7 @@ class DocumentReader {
 
   /** Reports a value that cannot be read, and returns null in its place. */
   #refuse(path: Path, message: string): null {
-    this.findings.push({ path, message });
+    this.violations.push({ path, message });
     return null;
   }
 
@@ -169,9 +172,9 @@ class DocumentReader {
   }
 
   /**
-   * Returns the position of a finding in the text. If its field is missing, this is the position of the nearest parent.
+   * Returns the position of a violation in the text. If its field is missing, this is the position of the nearest parent.
    */
-  offsetOf({ path, at = 'value', fragment }: Finding): number {
+  offsetOf({ path, at = 'value', fragment }: Violation): number {
     if (at === 'parent') return this.offsetOf({ path: path.slice(0, -1), message: '', at: 'key' });
     const origin = this.origin(path);
     if (origin === undefined) return path.length === 0 ? 0 : this.offsetOf({ path: path.slice(0, -1), message: '' });
@@ -211,9 +214,9 @@ class DocumentReader {
       const childPath = [...path, name];
       const offset = key.range?.[0] ?? 0;
       if (name === '__proto__') {
-        this.findings.push({ path: childPath, offset, message: 'this key is not allowed; rename it' });
+        this.violations.push({ path: childPath, offset, message: 'this key is not allowed; rename it' });
       } else if (Object.hasOwn(value, name)) {
-        this.findings.push({ path: childPath, offset, message: 'duplicate key; remove one of them' });
+        this.violations.push({ path: childPath, offset, message: 'duplicate key; remove one of them' });
       } else {
         value[name] = this.read(child, childPath, key);
       }

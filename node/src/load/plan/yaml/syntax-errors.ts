@@ -1,6 +1,6 @@
 import type { CST, Document } from 'yaml';
 import { clip } from '../../../lib/text/clip.ts';
-import type { Finding } from '../problems.ts';
+import type { Violation } from '../problems.ts';
 import type { LineIndex } from './line-index.ts';
 
 /**
@@ -8,18 +8,18 @@ import type { LineIndex } from './line-index.ts';
  * or bracket is reported where it opens, although the YAML parser notices it only at the end of the text or where
  * something else begins.
  */
-export function syntaxFindings(
+export function syntaxViolations(
   documents: readonly Document.Parsed[],
   tokens: readonly CST.Token[],
   text: string,
   lines: LineIndex,
-): Finding[] {
+): Violation[] {
   const opened = unclosedIn(tokens);
-  return documents.flatMap((document) => findingsOf(document, opened, text, lines));
+  return documents.flatMap((document) => violationsOf(document, opened, text, lines));
 }
 
-function findingsOf(document: Document.Parsed, opened: Unclosed, text: string, lines: LineIndex): Finding[] {
-  const byLine = new Map<number, Finding>();
+function violationsOf(document: Document.Parsed, opened: Unclosed, text: string, lines: LineIndex): Violation[] {
+  const byLine = new Map<number, Violation>();
   for (const error of [...document.errors, ...document.warnings].sort((left, right) => left.pos[0] - right.pos[0])) {
     const { line } = lines.positionOf(error.pos[0]);
     if (byLine.has(line)) continue;
@@ -107,7 +107,7 @@ function unclosedIn(tokens: readonly CST.Token[]): Unclosed {
 }
 
 /** Returns the innermost unclosed quote or bracket around the error, or null if the error has another cause. */
-function unclosedAt({ quotes, brackets }: Unclosed, offset: number, error: string): Finding | null {
+function unclosedAt({ quotes, brackets }: Unclosed, offset: number, error: string): Violation | null {
   const opened = /^Missing closing/.test(error) ? quotes : /^Flow (map|sequence) /.test(error) ? brackets : [];
   let [from, to] = [0, opened.length];
   while (from < to) {

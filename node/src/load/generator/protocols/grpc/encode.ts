@@ -3,7 +3,7 @@ import type { Type } from 'protobufjs';
 import { orNull } from '../../../../lib/or-null.ts';
 import { isStackOverflow, LimitExceeded } from '../../../../lib/work-limit.ts';
 import { encodeMessage, isJsonObject, parseMessage } from '../../../plan/grpc/json-mapping.ts';
-import { messageFindings } from '../../../plan/grpc/message-rules.ts';
+import { messageViolations } from '../../../plan/grpc/message-rules.ts';
 import { nameOf } from '../../../plan/grpc/protobuf.ts';
 import { encodeQuickly, type FixedParts } from '../../../plan/grpc/quick-encoding.ts';
 import { fieldOf } from '../../../plan/problems.ts';
@@ -25,7 +25,7 @@ export function encode(type: Type, text: Buffer, request: Headers): Buffer | str
   } catch (error) {
     if (error instanceof LimitExceeded || isStackOverflow(error)) throw error;
     // The library's message quotes the value, which may be a secret.
-    const [finding] = messageFindings(type, json, ['message'], { sourceOf: () => null });
+    const [finding] = messageViolations(type, json, ['message'], { sourceOf: () => null });
     return finding === undefined
       ? `the message is not a ${nameOf(type)}`
       : `${fieldOf(finding.path)}: ${finding.message}`;

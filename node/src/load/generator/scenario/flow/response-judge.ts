@@ -2,8 +2,8 @@ import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.t
 import { addByKey } from '../../../measure/field-types.ts';
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import type { Response } from '../../response.ts';
-import type { ArrivedResponse, TimedFindings } from '../reading/background-reader.ts';
-import { readResponse, type Findings } from '../reading/read-response.ts';
+import type { ArrivedResponse, TimedCheck } from '../reading/background-reader.ts';
+import { readResponse, type Checked } from '../reading/read-response.ts';
 import { Stopwatch } from '../reading/reading-cost.ts';
 import { ResponseView, type RequestChain } from '../response/response-view.ts';
 import type { ResourceQueue, StepContext } from '../step-protocol.ts';
@@ -24,7 +24,7 @@ export class ResponseJudge {
   #step!: CompiledStep;
   #round = 1;
   /** What `readInBackground` has found, until `judge` takes it. */
-  #read: TimedFindings | null = null;
+  #read: TimedCheck | null = null;
 
   constructor(context: StepContext, host: FlowHost) {
     this.#context = context;
@@ -108,7 +108,7 @@ export class ResponseJudge {
     return byStatus ?? 'assertion_failed';
   }
 
-  #readNow(view: ResponseView, byStatus: ErrorCategory | null): Findings {
+  #readNow(view: ResponseView, byStatus: ErrorCategory | null): Checked {
     const { reading, records } = this.#step;
     const { clocks } = this.#host;
     const watch = clocks && reading?.cost.shouldTime(view.response.keptBytes ?? 0) ? new Stopwatch(clocks) : null;
@@ -134,7 +134,7 @@ export class ResponseJudge {
   }
 
   /** Counts the findings of a complete reading, and returns why the attempt failed. */
-  #conclude({ until, failedAssertions, missing }: Findings, byStatus: ErrorCategory | null): ErrorCategory | null {
+  #conclude({ until, failedAssertions, missing }: Checked, byStatus: ErrorCategory | null): ErrorCategory | null {
     const { repeat } = this.#step;
     if (until !== null && until !== true) {
       // An early response often lacks what the condition looks at, so an error fails the step only in the last round.

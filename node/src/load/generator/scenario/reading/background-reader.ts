@@ -2,7 +2,7 @@ import type { RecordSink } from '../metrics/records.ts';
 import type { ResponseCopy } from '../../response.ts';
 import type { RequestChain } from '../response/response-view.ts';
 import type { Variables } from '../values/variables.ts';
-import type { Findings, ReaderSource } from './read-response.ts';
+import type { Checked, ReaderSource } from './read-response.ts';
 
 /** A response whose status its step accepts. */
 export interface ArrivedResponse {
@@ -11,8 +11,8 @@ export interface ArrivedResponse {
   readonly chain: RequestChain;
 }
 
-export interface TimedFindings {
-  readonly findings: Findings;
+export interface TimedCheck {
+  readonly findings: Checked;
   readonly lapsUs: ReadonlyMap<number, number>;
 }
 
@@ -25,7 +25,7 @@ export interface BackgroundJob extends ArrivedResponse {
   readonly variables: Variables;
   readonly sink: RecordSink | null;
   /** Gets null if the response could not be read in the background. */
-  readonly onRead: (result: TimedFindings | null) => void;
+  readonly onRead: (result: TimedCheck | null) => void;
 }
 
 /** Does the work of `readResponse` without blocking the event loop. */

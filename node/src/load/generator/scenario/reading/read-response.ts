@@ -38,7 +38,7 @@ export const compileReaders = ({ step, until }: ReaderSource): Readers => ({
 type StatusOutcome = 'accepted' | 'failed' | 'retried';
 
 /** What a response has shown, as plain data. Texts are not masked yet. */
-export interface Findings {
+export interface Checked {
   /** Whether `until` holds, or why it has no value. Null if it was not tested. */
   until: boolean | string | null;
   /** The positions of the assertions that fail. Null if the assertions were not checked. */
@@ -61,9 +61,9 @@ export function readResponse(
   status: StatusOutcome,
   sink: RecordSink | null,
   watch: Stopwatch | null,
-): Findings {
+): Checked {
   const { records } = readers;
-  const findings: Findings = { until: null, failedAssertions: null, missing: null, problem: null, cut: null };
+  const findings: Checked = { until: null, failedAssertions: null, missing: null, problem: null, cut: null };
   const earlier = records?.earlierValues(view.variables);
   try {
     if (status !== 'retried') withWorkLimit(() => check(readers, view, status === 'accepted', findings, watch));
@@ -83,7 +83,7 @@ function check(
   { checker, extractor, repeat, resources }: Readers,
   view: ResponseView,
   isAccepted: boolean,
-  findings: Findings,
+  findings: Checked,
   watch: Stopwatch | null,
 ): void {
   const { variables } = view;

@@ -1,8 +1,8 @@
 import { jsonOf } from '../../build/values.ts';
 import type { Call } from '../../flow-node.ts';
-import type { Finding } from '../../problems.ts';
+import type { Violation } from '../../problems.ts';
 import { type PlacedStep, refuseKey } from '../../draft/steps.ts';
-import { type StepPlace, type StepSyntax, headFindings } from '../step-syntax.ts';
+import { type StepPlace, type StepSyntax, headViolations } from '../step-syntax.ts';
 import type { CallStep } from './call-step.ts';
 import type { StepInput } from '../../schema/step.ts';
 
@@ -13,7 +13,7 @@ export const buildCall = (input: StepInput, { path, document }: Pick<StepPlace, 
 });
 
 /** Finds the keys of a call that need a row in the report. */
-export const unmeasuredFindings = (placed: PlacedStep): readonly Finding[] =>
+export const unmeasuredViolations = (placed: PlacedStep): readonly Violation[] =>
   (['name', 'assertions', 'onFailure'] as const).flatMap((key) =>
     refuseKey(placed, key, 'has no effect on a call that reports do not show; add "measured: true", or remove it'),
   );
@@ -23,7 +23,7 @@ const needsResponse = 'cannot be checked, because the result of a function has n
 export const call: StepSyntax<CallStep> = {
   otherKeys: ['as', 'measured', 'assertions', 'timeout', 'onFailure'],
   conditions: () => [],
-  findings: (placed) => headFindings(placed, needsResponse),
+  violations: (placed) => headViolations(placed, needsResponse),
   statusProblem: () => null,
   templates: () => [],
   build: (input, place) => ({ kind: 'call', call: buildCall(input, place) }),

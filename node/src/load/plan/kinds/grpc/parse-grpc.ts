@@ -1,8 +1,8 @@
 import { jsonOf } from '../../build/values.ts';
 import { isGrpcStatus } from '../../values/statuses.ts';
 import { buildHeaders } from '../request/build.ts';
-import { headerFindings } from '../request/rules.ts';
-import { receivingKeys, type StepSyntax, withStepsFindings } from '../step-syntax.ts';
+import { headerViolations } from '../request/rules.ts';
+import { receivingKeys, type StepSyntax, withStepsViolations } from '../step-syntax.ts';
 import { type GrpcStep, rpcOf } from './grpc-step.ts';
 import { textsAt } from '../../draft/draft.ts';
 import { refuseKey } from '../../draft/steps.ts';
@@ -10,9 +10,9 @@ import { refuseKey } from '../../draft/steps.ts';
 export const grpc: StepSyntax<GrpcStep> = {
   otherKeys: [...receivingKeys, 'cache', 'steps'],
   conditions: ({ step, path }) => textsAt(step.grpc, [...path, 'grpc'], ['until']),
-  findings: (placed) => [
+  violations: (placed) => [
     ...(['metadata', 'reflectMetadata'] as const).flatMap((key) =>
-      headerFindings(Object.entries(placed.step.grpc?.[key] ?? {}), [...placed.path, 'grpc', key]),
+      headerViolations(Object.entries(placed.step.grpc?.[key] ?? {}), [...placed.path, 'grpc', key]),
     ),
     ...(placed.step.grpc?.proto === undefined
       ? refuseKey(
@@ -21,7 +21,7 @@ export const grpc: StepSyntax<GrpcStep> = {
           'has no effect without "proto"; add "proto", or remove it to use reflection',
         )
       : refuseKey(placed, ['grpc', 'reflectMetadata'], 'has no effect with "proto"; remove one of them')),
-    ...withStepsFindings(placed, 'grpc'),
+    ...withStepsViolations(placed, 'grpc'),
   ],
   statusProblem: (expected) =>
     isGrpcStatus(expected) ? null : 'is an HTTP status; for gRPC, write a name such as OK or NOT_FOUND',

@@ -1,4 +1,4 @@
-import { type Finding, type Path, atKey } from '../../problems.ts';
+import { type Violation, type Path, atKey } from '../../problems.ts';
 import { type PlacedStep, refuseKey } from '../../draft/steps.ts';
 import type { PlacedTemplate } from '../../raw-values.ts';
 import type { MessageSpec } from '../kind.ts';
@@ -9,13 +9,13 @@ import {
   type OpenScope,
   type StepPlace,
   type StepSyntax,
-  headFindings,
+  headViolations,
 } from '../step-syntax.ts';
 import type { ReceiveStep, SendStep } from './message-step.ts';
 import { type StepDraft, notAMapping, type Placed, keysIn, textsAt } from '../../draft/draft.ts';
 import type { StepInput } from '../../schema/step.ts';
 
-export function messageFindings({ value, path }: Placed<StepDraft['send']>): readonly Finding[] {
+export function messageViolations({ value, path }: Placed<StepDraft['send']>): readonly Violation[] {
   if (value == null || value === notAMapping || keysIn(value, ['text', 'json', 'base64', 'file']).length === 1)
     return [];
   return [atKey(path, 'needs exactly one of text, json, base64 and file')];
@@ -37,8 +37,8 @@ export function buildMessage(
   };
 }
 
-function scopeFindings(placed: PlacedStep, key: 'send' | 'receive', scope: OpenScope | null): readonly Finding[] {
-  const refuse = (message: string): readonly Finding[] => refuseKey(placed, key, message);
+function scopeViolations(placed: PlacedStep, key: 'send' | 'receive', scope: OpenScope | null): readonly Violation[] {
+  const refuse = (message: string): readonly Violation[] => refuseKey(placed, key, message);
   if (scope === null)
     return refuse('needs an open socket, stream or gRPC call; put it into the "steps" of the step that opens one');
   if (scope.isBranch) return refuse('cannot run in "parallel", because messages have one order; move it out');
@@ -54,7 +54,7 @@ const messageOf = ({ step, path }: PlacedStep): Placed<StepDraft['send']> => ({
 export const send: StepSyntax<SendStep> = {
   otherKeys: ['onFailure'],
   conditions: () => [],
-  findings: (placed, scope) => [...scopeFindings(placed, 'send', scope), ...messageFindings(messageOf(placed))],
+  violations: (placed, scope) => [...scopeViolations(placed, 'send', scope), ...messageViolations(messageOf(placed))],
   statusProblem: () => null,
   templates: (placed) => messageTemplates(messageOf(placed)),
   build: (input, place) => ({ kind: 'send', ...buildMessage(input.send!, [...place.path, 'send'], place) }),
@@ -66,7 +66,10 @@ const needsResponse =
 export const receive: StepSyntax<ReceiveStep> = {
   otherKeys: receivingKeys,
   conditions: ({ step, path }) => textsAt(step.receive, [...path, 'receive'], ['until']),
-  findings: (placed, scope) => [...scopeFindings(placed, 'receive', scope), ...headFindings(placed, needsResponse)],
+  violations: (placed, scope) => [
+    ...scopeViolations(placed, 'receive', scope),
+    ...headViolations(placed, needsResponse),
+  ],
   statusProblem: () => null,
   templates: () => [],
   build: ({ receive: input }, place) => ({

@@ -1,10 +1,10 @@
 import { isGrpcStatus } from '../../values/statuses.ts';
-import { receivingKeys, type StepSyntax, withStepsFindings } from '../step-syntax.ts';
+import { receivingKeys, type StepSyntax, withStepsViolations } from '../step-syntax.ts';
 import { buildBody, buildTarget } from './build.ts';
-import { requestFindings, requestTemplates } from './rules.ts';
+import { requestViolations, requestTemplates } from './rules.ts';
 import type { RequestStep } from './request-step.ts';
 import { type PlacedStep, refuseKey } from '../../draft/steps.ts';
-import type { Finding } from '../../problems.ts';
+import type { Violation } from '../../problems.ts';
 import { textsAt, isOneOf } from '../../draft/draft.ts';
 
 const needsStream = 'cannot be combined with request, unless it has a "stream"; give each a step of its own';
@@ -12,12 +12,12 @@ const needsStream = 'cannot be combined with request, unless it has a "stream"; 
 export const request: StepSyntax<RequestStep> = {
   otherKeys: [...receivingKeys, 'stream', 'followRedirects', 'cache', 'steps'],
   conditions: ({ step, path }) => textsAt(step.stream, [...path, 'stream'], ['until', 'where']),
-  findings: (placed, _scope, generalHeaders) => [
-    ...requestFindings(placed.step.request, [...placed.path, 'request'], generalHeaders),
-    ...resourceFindings(placed),
+  violations: (placed, _scope, generalHeaders) => [
+    ...requestViolations(placed.step.request, [...placed.path, 'request'], generalHeaders),
+    ...resourceViolations(placed),
     ...(placed.step.stream === undefined
       ? refuseKey(placed, 'steps', needsStream)
-      : [...withStepsFindings(placed, 'stream'), ...bodyFindings(placed)]),
+      : [...withStepsViolations(placed, 'stream'), ...bodyViolations(placed)]),
   ],
   statusProblem: (expected) => (isGrpcStatus(expected) ? 'is a gRPC status; write a number such as 200' : null),
   templates: ({ step, path }) => requestTemplates(step.request, [...path, 'request']),
@@ -44,7 +44,7 @@ export const request: StepSyntax<RequestStep> = {
  * Finds extractions and assertions that read the body of a step with inner steps. Such a step ends when the head of the
  * response arrives.
  */
-function bodyFindings({ step, path }: PlacedStep): readonly Finding[] {
+function bodyViolations({ step, path }: PlacedStep): readonly Violation[] {
   if (step.steps === undefined) return [];
   const message = 'looks at the body, but the events go to the inner steps; move it to a step with "receive"';
   return (['extract', 'assertions'] as const).flatMap((list) =>
@@ -56,7 +56,7 @@ function bodyFindings({ step, path }: PlacedStep): readonly Finding[] {
   );
 }
 
-function resourceFindings(placed: PlacedStep): readonly Finding[] {
+function resourceViolations(placed: PlacedStep): readonly Violation[] {
   const { request: input, stream } = placed.step;
   if (!input?.resources || (stream === undefined && input.method !== 'HEAD')) return [];
   const cause = stream === undefined ? 'the response to HEAD has no body' : 'this step reads a stream';

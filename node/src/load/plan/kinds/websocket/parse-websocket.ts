@@ -1,11 +1,11 @@
 import { automaticMessages } from '../../draft/steps.ts';
 import { buildTarget } from '../request/build.ts';
-import { requestFindings, requestTemplates } from '../request/rules.ts';
+import { requestViolations, requestTemplates } from '../request/rules.ts';
 import { request } from '../request/parse-request.ts';
 import type { TargetSpec } from '../kind.ts';
 import type { StepSyntax } from '../step-syntax.ts';
 import type { WebSocketStep } from './websocket-step.ts';
-import { buildMessage, messageFindings, messageTemplates } from '../message/parse-message.ts';
+import { buildMessage, messageViolations, messageTemplates } from '../message/parse-message.ts';
 import { textsAt } from '../../draft/draft.ts';
 import { asHttpUrl } from './schema.ts';
 
@@ -27,9 +27,9 @@ export const websocket: StepSyntax<WebSocketStep> = {
     (step.websocket?.reply ?? []).flatMap((each, index) =>
       textsAt(each, [...path, 'websocket', 'reply', index], ['when']),
     ),
-  findings: (placed, _scope, generalHeaders) => [
-    ...requestFindings(placed.step.websocket, [...placed.path, 'websocket'], generalHeaders),
-    ...automaticMessages(placed).flatMap(messageFindings),
+  violations: (placed, _scope, generalHeaders) => [
+    ...requestViolations(placed.step.websocket, [...placed.path, 'websocket'], generalHeaders),
+    ...automaticMessages(placed).flatMap(messageViolations),
   ],
   templates: (placed) => [
     ...requestTemplates(placed.step.websocket, [...placed.path, 'websocket']),

@@ -2,7 +2,7 @@ import type { GoogleFailure } from '../../../../node/src/for-infra/google.ts';
 import { isErrorResponse } from '../google/requests.ts';
 
 /** The outcome of one check. `unknown` means that the check was not possible; `up` may still work. A `warning` stops nothing. */
-export interface Finding {
+export interface Diagnosis {
   readonly what: string;
   readonly state: 'ok' | 'missing' | 'unknown' | 'warning';
   readonly detail: string;
@@ -10,20 +10,20 @@ export interface Finding {
   readonly command: string | null;
 }
 
-export const ok = (what: string, detail: string): Finding => ({ what, state: 'ok', detail, command: null });
-export const missing = (what: string, detail: string, command: string): Finding => ({
+export const ok = (what: string, detail: string): Diagnosis => ({ what, state: 'ok', detail, command: null });
+export const missing = (what: string, detail: string, command: string): Diagnosis => ({
   what,
   state: 'missing',
   detail,
   command,
 });
-export const warning = (what: string, detail: string, command: string): Finding => ({
+export const warning = (what: string, detail: string, command: string): Diagnosis => ({
   what,
   state: 'warning',
   detail,
   command,
 });
-export const unknown = (what: string, detail: string, command: string | null): Finding => ({
+export const unknown = (what: string, detail: string, command: string | null): Diagnosis => ({
   what,
   state: 'unknown',
   detail,
@@ -31,7 +31,7 @@ export const unknown = (what: string, detail: string, command: string | null): F
 });
 
 /** Adds Google's own words, since tutti can only guess why Google has refused a request. */
-export const explained = (finding: Finding, { explanation }: GoogleFailure): Finding =>
+export const explained = (finding: Diagnosis, { explanation }: GoogleFailure): Diagnosis =>
   explanation === '' ? finding : { ...finding, detail: `${finding.detail} (Google: ${explanation})` };
 
 /**
@@ -40,8 +40,8 @@ export const explained = (finding: Finding, { explanation }: GoogleFailure): Fin
  */
 export function checked<Value>(
   asked: Promise<Value>,
-  check: (value: Value | null) => Finding | readonly Finding[],
-): Promise<readonly Finding[]> {
+  check: (value: Value | null) => Diagnosis | readonly Diagnosis[],
+): Promise<readonly Diagnosis[]> {
   return asked.then(
     (value) => [check(value)].flat(),
     (thrown: unknown) => {
