@@ -1,5 +1,6 @@
 import { strict as assert } from 'node:assert';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { ComposeProject, Container } from './compose-project.ts';
 
 /** What differs between the profiles of docker-compose.yml that start a cluster. */
@@ -55,7 +56,10 @@ export const profiles = {
       const [gcs] = await project.containers(['gcs']);
       const path = '/upload/storage/v1/b/plans/o?uploadType=media&name=plan.yaml';
       const url = `http://127.0.0.1:${gcs!.ports.get('4443/tcp')!}${path}`;
-      const { status } = await fetch(url, { method: 'POST', body: readFileSync('examples/compose.yaml') });
+      const { status } = await fetch(url, {
+        method: 'POST',
+        body: readFileSync(join(project.directory, 'examples/compose.yaml')),
+      });
       assert.equal(status, 200, 'the upload to the bucket failed');
     },
     scale: null,
