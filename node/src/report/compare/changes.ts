@@ -1,5 +1,5 @@
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
-import { comparedFigures, type ComparedStep, type Comparison } from '../../load/comparisons.ts';
+import { comparedFigures, type ComparedStep, type Comparison, isLargeRise } from '../../load/comparisons.ts';
 import { type Table, tableOf, text } from '../tables/table.ts';
 import {
   byWeight,
@@ -14,11 +14,14 @@ import { withoutRepeat } from '../../load/judge/figures/names.ts';
 
 /** The start of a comparison in every format. The caller must escape its texts. */
 export interface WhatChanged {
-  /** A row for each step that got worse or better. If no step did, it has the figures of the run as a whole. */
+  /**
+   * A row for each step that got worse or better, or whose change is large but uncertain. If there is no such step, it
+   * has the figures of the run as a whole.
+   */
   readonly table: Table;
   /** A sentence each for the changes that do not fit, the steps without a change, and those that cannot be judged. */
   readonly sentences: readonly string[];
-  /** The steps that got worse or better, even those that do not fit. */
+  /** The steps that have earned a row, even those that do not fit. */
   readonly changed: ReadonlySet<ComparedStep>;
 }
 
@@ -27,7 +30,7 @@ type ChangeRow = FigureRow & { readonly step: string; readonly also: string };
 /** Says what changed, in at most `maxRows` rows and one for all steps. The steps that got worse come first. */
 export function whatChanged({ steps }: Comparison, maxRows: number): WhatChanged {
   const total = steps.find(({ isTotal }) => isTotal);
-  const changes = steps.flatMap((step) => clearChangeOf(step) ?? []).sort((a, b) => worseFirst(a.main, b.main));
+  const changes = steps.flatMap((step) => mainChangeOf(step) ?? []).sort((a, b) => worseFirst(a.main, b.main));
   const ofSteps = changes.filter(({ step }) => step !== total);
   const rows = [...ofSteps.slice(0, maxRows), ...changes.filter(({ step }) => step === total)].map(({ row }) => row);
   const whole = steps.length === 1 ? steps[0] : total;
@@ -65,13 +68,30 @@ export function whatChanged({ steps }: Comparison, maxRows: number): WhatChanged
   };
 }
 
-const worseFirst = (a: Found, b: Found): number =>
-  Number(b.judgement === 'worse') - Number(a.judgement === 'worse') || byWeight(a, b);
+/** The changes that earn a row, with the bad news first. */
+const ranks: readonly ((change: Found) => boolean)[] = [
+  ({ judgement }) => judgement === 'worse',
+  (change) => change.judgement !== 'better' && isTelling(change) && isLargeRise(change.figure, change),
+  ({ judgement }) => judgement === 'better',
+  (change) => isTelling(change) && isLargeRise(change.figure, reversed(change)),
+];
+const rankOf = (change: Found): number => ranks.findIndex((applies) => applies(change));
+const worseFirst = (a: Found, b: Found): number => rankOf(a) - rankOf(b) || byWeight(a, b);
 
-/** Returns the step's most important change, in a row that also names its other changes. Null if none is clear. */
-function clearChangeOf(step: ComparedStep): { step: ComparedStep; main: Found; row: ChangeRow } | null {
+/** A tail that has too few requests to be judged is the time of one or two of them. */
+const isTelling = ({ figure, judgement }: Found): boolean =>
+  judgement !== null || figure === 'p50' || figure === 'failed';
+
+function reversed(found: Found): Found {
+  const { figure, before, after, change } = found;
+  if (change === null) return found;
+  return { ...found, before: after, after: before, change: figure === 'failed' ? -change : before! / after! - 1 };
+}
+
+/** Returns the step's most important change, in a row that also names its clear changes. Null if none earns a row. */
+function mainChangeOf(step: ComparedStep): { step: ComparedStep; main: Found; row: ChangeRow } | null {
   const [main, ...others] = changesOf({ steps: [step] })
-    .filter(({ judgement }) => judgement === 'worse' || judgement === 'better')
+    .filter((change) => rankOf(change) >= 0)
     .sort(worseFirst);
   if (main === undefined) return null;
   const also = (['worse', 'better'] as const).flatMap((wanted) => {

@@ -225,17 +225,15 @@ interface NotableChanges {
 }
 
 /**
- * Chooses `count` steps: first the steps that got worse, then the steps that got better, then the largest rises in p95.
+ * Chooses `count` steps: first the steps that got worse, then the steps that got better, then the largest rises.
  * They stay in the order of the plan. `lister` is the option or command that lists all steps.
  */
 export function notableChanges({ steps }: Comparison, count: number, lister = '--json'): NotableChanges {
   const has = (step: ComparedStep, wanted: string): number =>
     Number(comparedFigures.some((figure) => step[figure].judgement === wanted));
+  const riseOf = ({ p50, p95 }: ComparedStep): number => Math.max(p50.change ?? 0, p95.change ?? 0);
   const ranked = steps.toSorted(
-    (a, b) =>
-      has(b, 'worse') - has(a, 'worse') ||
-      has(b, 'better') - has(a, 'better') ||
-      (b.p95.change ?? 0) - (a.p95.change ?? 0),
+    (a, b) => has(b, 'worse') - has(a, 'worse') || has(b, 'better') - has(a, 'better') || riseOf(b) - riseOf(a),
   );
   const chosen = new Set(ranked.slice(0, count));
   const more = steps.length - chosen.size;

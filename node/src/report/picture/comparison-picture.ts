@@ -8,13 +8,17 @@ import { axisOf, rateTitle, tracesOf } from './run-picture.ts';
 
 /** Both runs get the same columns, or the shorter run would look noisier. */
 const maxColumns = 120;
+/** At a low rate, the columns widen until their percentiles make a line. */
+const minResponsesInColumn = 10;
+const minColumns = 6;
 
 /** Lays two runs over each other, each from its own start. Returns null unless both have a timeline. */
 export function comparisonPicture(runs: Both<RunReport>): Picture | null {
   if (sides.some((side) => !runs[side].timeline?.length)) return null;
   const axes = { before: axisOf(runs.before), after: axisOf(runs.after) };
   const toMs = Math.max(axes.before.toMs, axes.after.toMs);
-  const widthMs = toMs / maxColumns;
+  const responses = Math.min(...sides.map((side) => runs[side].totals.response.count));
+  const widthMs = toMs / Math.max(minColumns, Math.min(maxColumns, responses / minResponsesInColumn));
   const traces = {
     before: tracesOf(runs.before, axes.before, widthMs),
     after: tracesOf(runs.after, axes.after, widthMs),
@@ -35,10 +39,12 @@ export function comparisonPicture(runs: Both<RunReport>): Picture | null {
     ...both('succeeded', main),
     ...both('failed', minor, seriesColors.failed),
   ];
+  // Points have no look, so four sets of them could not be told apart.
+  const times = [...both('p50', minor), ...both('p95', main)].map((trace) => ({ ...trace, isSparse: false }));
   const panels: readonly Panel[] = [
     { title: 'Virtual users', unit: 'level', traces: both('users', main) },
     { title: rateTitle(runs.after), unit: 'count', traces: rates },
-    { title: 'Response time', unit: 'time', traces: [...both('p50', minor), ...both('p95', main)] },
+    { title: 'Response time', unit: 'time', traces: times },
   ];
   const labels = sides.flatMap((side) =>
     findingLabels(runs[side], axes[side])

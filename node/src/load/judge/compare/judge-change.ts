@@ -2,7 +2,7 @@ import { sum } from '../../../lib/sum.ts';
 import type { ComparisonBatch, StepReport } from '../../result/schema/report.ts';
 import { isLowerBound } from '../figures/times.ts';
 import type { Both, Change, ComparedFigure } from './comparison.ts';
-import { type BatchPair, criticalT, logQuantile, standardError } from './statistics.ts';
+import { type BatchPair, chanceOfSeparation, criticalT, logQuantile, standardError } from './statistics.ts';
 
 /** The noise cannot be estimated from fewer pairs of non-empty batches than this. */
 export const minPairs = 5;
@@ -53,43 +53,61 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
   const values = { before, after, ...(atLeast.length > 0 && { atLeast }) };
   if (!before || !after) return { unjudged: { ...values, change: null, interval: null, judgement: null }, judge: null };
   const unjudged = { ...values, change: after / before - 1, interval: null, judgement: null };
-  const pairs = pairsOf(runs, ({ counts }) => sum(counts) > 0);
+  // If the faster of the two values is only a lower bound, its true value may be much higher.
+  if (atLeast.includes(after > before ? 'before' : 'after')) return { unjudged, judge: null };
+  const pairs = pairsOf(runs, hasTimes);
   const beyond = Math.round(Math.min(runs.before.response.count, runs.after.response.count) * (1 - q));
-  // If the faster of the two values is only a lower bound, its true value may be much higher, so do not judge the
-  // change.
-  const isOpen = atLeast.includes(after > before ? 'before' : 'after');
-  if (beyond < minBeyond || isOpen) return { unjudged, judge: null };
-  if (pairs.length < minPairs) {
-    const interval = intervalOfLeap(runs, before, after);
-    return {
-      unjudged,
-      judge: interval && ((): Change => ({ ...unjudged, interval, judgement: judgementOf(interval) })),
-    };
-  }
-  const judge = (risk: number): Change => {
+  const hasEnough = beyond >= minBeyond;
+  const byNoise = (risk: number): Interval | null => {
+    if (!hasEnough || pairs.length < minPairs) return null;
     const error = driftAllowance * standardError(pairs, (batches) => logQuantile(batches, q));
     const halfWidth = Math.max(criticalT(pairs.length - 1, risk) * error, Math.log1p(minHalfWidth(runs)));
-    const interval = [(after / before) * Math.exp(-halfWidth) - 1, (after / before) * Math.exp(halfWidth) - 1] as const;
+    return [(after / before) * Math.exp(-halfWidth) - 1, (after / before) * Math.exp(halfWidth) - 1];
+  };
+  const gap = hasEnough || name === 'p50' ? gapBetween(runs, q, after / before) : null;
+  if (gap === null && (!hasEnough || pairs.length < minPairs)) return { unjudged, judge: null };
+  const judge = (risk: number): Change => {
+    const isGapClear = gap !== null && (gap.chance <= risk || (hasEnough && gap.factor >= plainFactor));
+    const noise = byNoise(risk);
+    const interval = isGapClear && (noise === null || judgementOf(noise) === 'unclear') ? gap.interval : noise;
+    if (interval === null) return unjudged;
     const matters = Math.abs(after - before) >= minChangeMs;
     return { ...unjudged, interval, judgement: matters ? judgementOf(interval) : 'unclear' };
   };
   return { unjudged, judge };
 }
 
-/** A time that is this many times the other run's p99, and at least `ms`, needs no estimate of the noise. */
-const leap = { factor: 3, ms: 1_000 };
+type Interval = NonNullable<Change['interval']>;
+
+const hasTimes = ({ counts }: ComparisonBatch): boolean => sum(counts) > 0;
+
+/** A gap of this factor is no chance, even if a very slow target has left most of its batches empty. */
+const plainFactor = 3;
+
+/** The distance between the best batch of the slower run and the worst batch of the faster one. */
+interface Gap {
+  readonly factor: number;
+  /** The probability that the batches of two equal runs fall into such an order. */
+  readonly chance: number;
+  readonly interval: Interval;
+}
 
 /**
- * Batches hold the responses that ended in them, so a very slow target leaves most of them empty. Returns the range
- * that the spread of the faster run allows for such a change, or null if the change is not that large.
+ * A run that goes from slow to very slow has much noise, which makes the size of its change uncertain, but not the
+ * direction. Returns null unless each batch of one run is clearly slower than each batch of the other.
  */
-function intervalOfLeap(runs: Both<Measured>, before: number, after: number): Change['interval'] {
-  const [fast, slow] = after > before ? [runs.before, runs.after] : [runs.after, runs.before];
-  const slowMs = Math.max(before, after);
-  const filled = (fast.batches ?? []).filter(({ counts }) => sum(counts) > 0);
-  if (filled.length < minPairs || slowMs < Math.max(leap.ms, leap.factor * fast.response.p99)) return null;
-  const [least, most] = [slowMs / fast.response.p99, slow.response.max / Math.max(0.001, fast.response.min)];
-  return after > before ? [least - 1, most - 1] : [1 / most - 1, 1 / least - 1];
+function gapBetween(runs: Both<Measured>, q: number, ratio: number): Gap | null {
+  const quantilesOf = ({ batches = [] }: Measured): readonly number[] =>
+    batches.filter(hasTimes).map((batch) => Math.exp(logQuantile([batch], q)));
+  const [before, after] = [quantilesOf(runs.before), quantilesOf(runs.after)];
+  const [fast, slow] = ratio > 1 ? [before, after] : [after, before];
+  if (fast.length < minPairs || slow.length === 0) return null;
+  const factor = Math.min(...slow) / Math.max(...fast);
+  if (factor <= 1 + minHalfWidth(runs)) return null;
+  // The batches round their times, so the exact ratio may lie just outside their range.
+  const least = Math.min(ratio, Math.min(...after) / Math.max(...before));
+  const most = Math.max(ratio, Math.max(...after) / Math.min(...before));
+  return { factor, chance: chanceOfSeparation(fast.length, slow.length), interval: [least - 1, most - 1] };
 }
 
 /**

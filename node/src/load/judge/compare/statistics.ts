@@ -33,6 +33,13 @@ export function logQuantile(batches: readonly ComparisonBatch[], q: number): num
   return ((first + at + rank / counts[at]!) / bucketsPerOctave) * Math.LN2;
 }
 
+/** Returns the probability that two random samples of these sizes from one source do not overlap. */
+export function chanceOfSeparation(one: number, other: number): number {
+  let orders = 1;
+  for (let count = 1; count <= other; count++) orders *= (one + count) / count;
+  return 2 / orders;
+}
+
 /** Returns the two-sided critical value of Student's t for these degrees of freedom and this probability. */
 export function criticalT(degrees: number, probability: number): number {
   let [low, high] = [0, Math.PI / 2];

@@ -27,3 +27,19 @@ it('calls at most 5 % of equal pairs different, and finds a p95 that is 20 % slo
   expect(calledDifferent).toBeLessThanOrEqual(0.05);
   expect(found).toBeGreaterThanOrEqual(0.95);
 }, 300_000);
+
+// Few requests and few batches are where the order of the batches decides, and not their noise.
+it.for([
+  { rate: 0.15, seconds: 60, count: 1 },
+  { rate: 0.3, seconds: 60, count: 12 },
+  { rate: 5, seconds: 5, count: 3 },
+  { rate: 2, seconds: 60, count: 12 },
+])('calls at most 5 % of equal pairs different, with %o', { timeout: 300_000 }, ({ count, ...options }) => {
+  const steps = Object.fromEntries(Array.from({ length: count }, (_, at) => [`step ${at}`, { spread: 0.8 }]));
+  const usual = Array.from({ length: 200 }, (_, seed) => simulate(seed, { ...options, steps }));
+  const outcomes = usual.flatMap((before, at) =>
+    [1, 2, 3, 4, 5].map((partner) => compareRuns(before, usual[(at + partner) % usual.length]!).outcome),
+  );
+  const different = outcomes.filter((outcome) => outcome === 'worse' || outcome === 'better');
+  expect(different.length / outcomes.length).toBeLessThanOrEqual(0.05);
+});

@@ -12,6 +12,12 @@ interface SimulatedStep {
   readonly factor?: number;
   readonly tailFactor?: number;
   readonly failedShare?: number;
+  /** Multiplies all times of a second as well. */
+  readonly factorAt?: (second: number) => number;
+  /** The standard deviation of the logarithms of the times. */
+  readonly spread?: number;
+  /** Replaces the rate of the run, and may be a fraction. */
+  readonly rate?: number;
 }
 
 export interface SimulatedRun {
@@ -38,11 +44,17 @@ export function simulate(seed: number, options: SimulatedRun = {}): RunReport {
   let level = drift * normal();
   const send = (
     into: StepMeasurements,
-    { medianMs = 40, factor = 1, tailFactor = 1, failedShare = 0 }: SimulatedStep,
+    { medianMs = 40, factor = 1, tailFactor = 1, failedShare = 0, factorAt = () => 1, spread = 0.4 }: SimulatedStep,
+    second: number,
   ): void => {
-    const spread = normal();
+    const luck = normal();
     into.responseUs.record(
-      1_000 * medianMs * factor * (spread > tailStart ? tailFactor : 1) * Math.exp(level + 0.4 * spread),
+      1_000 *
+        medianMs *
+        factor *
+        factorAt(second) *
+        (luck > tailStart ? tailFactor : 1) *
+        Math.exp(level + spread * luck),
     );
     into.requests++;
     if (random() < failedShare) into.errors.set('server_error', ++into.failed);
@@ -50,7 +62,9 @@ export function simulate(seed: number, options: SimulatedRun = {}): RunReport {
   for (let second = 0; second < seconds; second++) {
     level = persistence * level + Math.sqrt(1 - persistence ** 2) * drift * normal();
     Object.values(steps).forEach((step, at) => {
-      for (let sent = 0; sent < rate; sent++) send(measurements.scenarios[0]!.steps[at]!, step);
+      const dueAt = (time: number): number => Math.ceil(time * (step.rate ?? rate));
+      for (let sent = dueAt(second); sent < dueAt(second + 1); sent++)
+        send(measurements.scenarios[0]!.steps[at]!, step, second);
     });
     measurements.scenarios[0]!.succeeded = rate;
     const iterations = { started: rate, dropped: 0, inFlight: 0 };
