@@ -34,4 +34,12 @@ export {
 // A search for the capacity asks `nextOf` for a rate, runs it and calls `judgeRun`, until `nextOf` has a conclusion.
 export type { Capacity, Conclusion, PlannedRun, SearchLimits, SearchRun } from './judge/capacity/capacity.ts';
 export { evidentOverload, judgeRun } from './judge/capacity/judge-run.ts';
-export { concluded, decisiveRuns, longestMsOf, nextOf } from './judge/capacity/search.ts';
+export {
+  concluded,
+  decisiveRuns,
+  type Disagreement,
+  disagreementsIn,
+  isConclusive,
+  longestMsOf,
+  nextOf,
+} from './judge/capacity/search.ts';

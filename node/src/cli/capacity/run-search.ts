@@ -39,6 +39,9 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
   const runs: SearchRun[] = [];
   const heldReports: RunReport[] = [];
   const fromMs = warmUpMs(planOf(loaded.plan, loaded.raised), limits.durationMs);
+  const accounts = (loaded.plan.sets ?? [])
+    .filter(({ per, strategy }) => per === 'user' && strategy === 'unique')
+    .map(({ name }) => name);
   let thresholds: readonly Threshold[] | undefined;
   const resultOf = (conclusion: Conclusion): Capacity => ({
     schema: 'tutti.capacity/1',
@@ -63,6 +66,7 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
       longestMs: longestMsOf(limits),
       usual,
       heldReports,
+      accounts,
     };
     const overloaded = new AbortController();
     let overload: Overload | null = null;

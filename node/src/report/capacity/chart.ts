@@ -1,22 +1,25 @@
 import { highest, linearScale, logScale, countLabel, type Scale } from '../scales.ts';
 import type { Colors, TextLines } from '../text/layout.ts';
-import { type Capacity, decisiveRuns, type SearchRun } from '../../load/comparisons.ts';
+import { type Capacity, decisiveRuns, isConclusive, type SearchRun } from '../../load/comparisons.ts';
 
 export interface Plot {
+  /** Each of these gets a point, and the line joins the last of them at each rate. */
   readonly runs: readonly SearchRun[];
+  readonly line: readonly SearchRun[];
   readonly x: Scale;
   readonly y: Scale;
 }
 
 /** Returns the runs and axes for a chart of response time over rate, or null if there is too little to draw. */
 export function plotOf(capacity: Capacity, lowest: 'p50' | 'p95'): Plot | null {
-  const runs = decisiveRuns(capacity.runs).filter(({ response }) => response.count > 0);
-  if (runs.length < 2) return null;
+  const runs = capacity.runs.filter((run) => isConclusive(run) && run.response.count > 0);
+  const line = decisiveRuns(runs);
+  if (line.length < 2) return null;
   const y = logScale(
     Math.min(...runs.map(({ response }) => response[lowest])),
     highest(runs.map(({ response }) => response.p95)),
   );
-  return { runs, x: linearScale(runs.at(-1)!.ratePerSecond, countLabel), y };
+  return { runs, line, x: linearScale(line.at(-1)!.ratePerSecond, countLabel), y };
 }
 
 const height = 11;
@@ -24,11 +27,15 @@ const maxWidth = 72;
 const labelWidth = 7;
 
 /** Draws the chart with characters. The points differ in shape too, because a terminal may have no colours. */
-export function chartLines({ runs, x, y }: Plot, colors: Colors, width: number): TextLines {
+export function chartLines({ runs, line, x, y }: Plot, colors: Colors, width: number): TextLines {
   const columns = Math.max(20, Math.min(maxWidth, width - labelWidth - 6));
   const columnOf = (rate: number): number => Math.round(x.at(rate) * (columns - 1));
   const rowOf = (ms: number): number => Math.round((1 - y.at(ms)) * (height - 1));
-  const points = runs.map((run) => ({ ...run, column: columnOf(run.ratePerSecond), row: rowOf(run.response.p95) }));
+  const placeOf = ({ ratePerSecond, response }: SearchRun): Record<'column' | 'row', number> => ({
+    column: columnOf(ratePerSecond),
+    row: rowOf(response.p95),
+  });
+  const points = line.map(placeOf);
   const grid = Array.from({ length: height }, () => new Array<string>(columns).fill(' '));
   points.slice(1).forEach((to, at) => {
     const from = points[at]!;
@@ -38,13 +45,16 @@ export function chartLines({ runs, x, y }: Plot, colors: Colors, width: number):
     for (let step = 1; step < length; step++) grid[between('row', step)]![between('column', step)] = colors.dim('·');
   });
   const [held, failed, notSent] = [colors.green('●'), colors.red('×'), colors.yellow('○')];
-  for (const { row, column, result } of points)
-    grid[row]![column] = result === 'held' ? held : result === 'failed' ? failed : notSent;
+  // Where two runs share a cell, the one that did not hold is drawn last.
+  for (const run of runs.toSorted((one, other) => Number(other.result === 'held') - Number(one.result === 'held'))) {
+    const { row, column } = placeOf(run);
+    grid[row]![column] = run.result === 'held' ? held : run.result === 'failed' ? failed : notSent;
+  }
   const hasNotSent = runs.some(({ result }) => result !== 'held' && result !== 'failed');
   const labels = new Map(y.ticks.map(({ value, label }) => [rowOf(value), label]));
   const ticks = new Set(x.ticks.map(({ value }) => columnOf(value)));
   const rates = x.ticks.reduce(
-    (line, { value, label }) => `${line.padEnd(labelWidth + columnOf(value) - Math.floor(label.length / 2))} ${label}`,
+    (text, { value, label }) => `${text.padEnd(labelWidth + columnOf(value) - Math.floor(label.length / 2))} ${label}`,
     '',
   );
   return [

@@ -13,7 +13,7 @@ import type { TextOptions } from '../text/render-report.ts';
 import { clip } from '../text/width.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { chartLines, type Plot, plotOf } from './chart.ts';
-import { headlineOfCapacity, rateTable, resultText, ruleNote, titleOf } from './words.ts';
+import { headlineOfCapacity, runTable, resultText, ruleNote, titleOf, toneOf } from './words.ts';
 import { alignTable } from '../text/table.ts';
 import { timesText } from '../content/figures.ts';
 
@@ -25,9 +25,11 @@ export const capacityMarkdownStart = '<!-- tutti.capacity/1 -->\n';
 export function renderCapacityText(given: Capacity, { color, width }: TextOptions): string {
   const capacity = mapTexts(given, visibleText);
   const colors = colorsFor(color);
-  const rates = rateTable(capacity);
-  const [head = '', ...lines] = alignTable(rates, width, '');
-  const painted = lines.map((line, at) => (rates.rows[at]!.item.result === 'held' ? line : colors.red(line)));
+  const [head = '', ...lines] = alignTable(runTable(capacity), width, '');
+  const painted = lines.map((line, at) => {
+    const tone = toneOf(capacity.runs[at]!);
+    return tone === 'bad' ? colors.red(line) : tone === 'warning' ? colors.yellow(line) : line;
+  });
   const plot = plotOf(capacity, 'p95');
   return joinSections([
     [colors.bold(clip(titleOf(capacity), width)), ...wrap(ruleNote(capacity), width, '').map(colors.dim)],
@@ -46,7 +48,7 @@ export function renderCapacityMarkdown(capacity: Capacity): string {
   return commentOf(capacityMarkdownStart, (rows) => [
     ...headlineBlocks(titleOf(capacity), { ...headline, reason: capitalized(headline.reason) }),
     ...(plot === null ? [] : [['```text', ...chartLines(plot, colorsFor(false), markdownWidth), '```'].join('\n')]),
-    ...markdownTable(rateTable(capacity), rows),
+    ...markdownTable(runTable(capacity), rows),
     inLine(ruleNote(capacity)),
   ]);
 }
@@ -55,7 +57,7 @@ export function renderCapacityMarkdown(capacity: Capacity): string {
 export function renderCapacityHtml(capacity: Capacity): string {
   const { target, minPerSecond, maxPerSecond, runs } = capacity;
   const plot = plotOf(capacity, 'p50');
-  const rates = table(rateTable(capacity));
+  const rows = table(runTable(capacity));
   const document = documentOf({
     caption: 'Capacity test',
     title: titleOf(capacity),
@@ -66,22 +68,22 @@ export function renderCapacityHtml(capacity: Capacity): string {
     ],
     headline: headlineOfCapacity(capacity),
     explanation: note(ruleNote(capacity)),
-    content: rates && markup`<h2>Rates</h2>${plot && markup`${rateChart(plot, capacity.held)}<br>`}${rates}`,
+    content: rows && markup`<h2>Runs</h2>${plot && markup`${rateChart(plot, capacity.held)}<br>`}${rows}`,
   });
   return capacityHtmlStart + document;
 }
 
-function rateChart({ runs, x, y }: Plot, held: SearchRun | null): Markup {
+function rateChart({ runs, line, x, y }: Plot, held: SearchRun | null): Markup {
   const names = ['p50', 'p95'] as const;
   const pointOf = (run: SearchRun, name: (typeof names)[number]): string =>
     `${xOf(x, run.ratePerSecond)} ${yOf(y, run.response[name])}`;
   // Each point is a line of zero length with round ends, because a circle would be stretched with the chart.
   const shapes = names.flatMap((name) => [
-    stroke(`M${runs.map((run) => pointOf(run, name)).join(' ')}`, seriesColors[name]),
+    stroke(`M${line.map((run) => pointOf(run, name)).join(' ')}`, seriesColors[name]),
     ...runs.map((run) => stroke(`M${pointOf(run, name)}h0`, seriesColors[run.result === 'held' ? name : 'failed'], 7)),
   ]);
   const halfWay = (at: number): number =>
-    ((runs[at - 1]?.ratePerSecond ?? 0) + (runs[at]?.ratePerSecond ?? Infinity)) / 2;
+    ((line[at - 1]?.ratePerSecond ?? 0) + (line[at]?.ratePerSecond ?? Infinity)) / 2;
   const tip = 'the highest rate that held';
   const hasFailed = runs.some(({ result }) => result !== 'held');
   return chart({
@@ -94,10 +96,14 @@ function rateChart({ runs, x, y }: Plot, held: SearchRun | null): Markup {
       ...(hasFailed ? [{ name: 'did not hold', color: seriesColors.failed }] : []),
     ],
     marks: held === null ? [] : [{ value: held.ratePerSecond, label: `${shortRate(held.ratePerSecond)}/s`, tip }],
-    tips: runs.map((run, at) => ({
-      from: halfWay(at),
-      to: halfWay(at + 1),
-      text: `${shortRate(run.ratePerSecond)}/s, ${resultText(run)}: ${timesText(run.response)}`,
-    })),
+    tips: line.map(({ ratePerSecond }, at) => {
+      const own = runs.filter((run) => run.ratePerSecond === ratePerSecond);
+      const results = own.map((run) => `${resultText(run)}: ${timesText(run.response)}`);
+      return {
+        from: halfWay(at),
+        to: halfWay(at + 1),
+        text: `${shortRate(ratePerSecond)}/s, ${results.join('; then ')}`,
+      };
+    }),
   });
 }

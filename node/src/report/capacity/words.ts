@@ -1,8 +1,8 @@
-import { type Capacity, decisiveRuns, type SearchRun } from '../../load/comparisons.ts';
+import { type Capacity, type Disagreement, disagreementsIn, type SearchRun } from '../../load/comparisons.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
 import { loadWords } from '../../load/judge/figures/names.ts';
 import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
-import { formatRunTime, formatShare } from '../../lib/text/format-number.ts';
+import { formatCount, formatCounted, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
 import { shortName } from '../../load/plan/limits.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 import { formatTime } from '../content/figures.ts';
@@ -29,7 +29,26 @@ export function loadNotes({ loads }: Pick<Capacity, 'loads'>): readonly string[]
 /** Returns the result of the search in one sentence, with notes on what to do next. */
 export function headlineOfCapacity(capacity: Capacity): Headline {
   const headline = outcomeOf(capacity);
-  return { ...headline, notes: [...headline.notes, ...loadNotes(capacity)] };
+  const [first, ...others] = disagreementsIn(capacity.runs);
+  const notes = [...headline.notes, ...loadNotes(capacity)];
+  if (first === undefined) return { ...headline, notes };
+  const more = others.length === 0 ? '' : `; they also disagree about ${formatCounted(others.length, 'more failure')}`;
+  const noted = { ...headline, notes: [disagreementText(first, capacity.runs) + more, ...notes] };
+  // Near its limit, any target holds a rate only now and then. That spoils the answer only if a failure lies within it.
+  const hasFailedWithin = first.failed.ratePerSecond <= (capacity.held?.ratePerSecond ?? 0);
+  if (headline.tone !== 'good' || !hasFailedWithin) return noted;
+  const doubt = `but it also failed ${atRate(first.failed)}`;
+  return { ...noted, outcome: `${headline.outcome} in doubt`, tone: 'warning', reason: `${headline.reason}; ${doubt}` };
+}
+
+const numberOf = (run: SearchRun, runs: readonly SearchRun[]): string => formatCount(runs.indexOf(run) + 1);
+
+function disagreementText({ failed, held }: Disagreement, runs: readonly SearchRun[]): string {
+  const figures = (run: SearchRun): string => `${atRate(run)} with p95 ${formatTime(run.response, 'p95')}`;
+  return (
+    `the runs disagree: run ${numberOf(failed, runs)} failed ${figures(failed)} (${failed.reason}), ` +
+    `but run ${numberOf(held, runs)} held ${figures(held)}`
+  );
 }
 
 function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
@@ -110,9 +129,10 @@ export function resultText({ purpose, result }: SearchRun): string {
   return resultWords[result];
 }
 
-/** Returns a row for each rate that was tested. */
-export function rateTable({ runs }: Capacity): Table<SearchRun> {
-  return tableOf('Rates', decisiveRuns(runs), [
+/** Returns a row for each run, in the order in which they were made. */
+export function runTable({ runs }: Capacity): Table<SearchRun> {
+  return tableOf('Runs', runs, [
+    figure('Run', (run) => numberOf(run, runs)),
     figure('Iterations/s', (run) => shortRate(run.ratePerSecond)),
     figure('Requests/s', (run) => shortRate(run.requestsPerSecond)),
     ...(['p50', 'p95', 'p99'] as const).map((name) => figure(name, (run: SearchRun) => formatTime(run.response, name))),
@@ -124,7 +144,7 @@ export function rateTable({ runs }: Capacity): Table<SearchRun> {
   ]);
 }
 
-function toneOf({ result, purpose }: SearchRun): Tone {
+export function toneOf({ result, purpose }: SearchRun): Tone {
   if (result === 'held') return purpose === 'confirm' ? 'good' : null;
   return result === 'failed' ? 'bad' : 'warning';
 }

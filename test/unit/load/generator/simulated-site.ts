@@ -15,6 +15,8 @@ import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../nod
 import { encodeMeasurements, intervalToJson } from '../../../../node/src/load/measure/encoding/encoding.ts';
 import { buildReport, type ReportInput } from '../../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { Relay } from '../../../../node/src/load/run/generators/relay.ts';
+import { StandalonePools } from '../../../../node/src/load/run/standalone-pools.ts';
 import { StandaloneResult } from '../../../../node/src/load/run/standalone-result.ts';
 import type { Usage } from '../../../../node/src/load/measure/usage.ts';
 import { VirtualClock } from './fixtures.ts';
@@ -177,6 +179,15 @@ export function runAgainst(
   const measurements = createMeasurements(plan);
   const result = new StandaloneResult(plan, { id: 'run', planHash: '' });
   let stopMs: number | null = null;
+  const pools = new StandalonePools(plan);
+  const soon = (action: () => void): unknown => machine.at(machine.nowMs() + 1, action);
+  const relay: Relay = new Relay(
+    plan,
+    1,
+    (_, message) =>
+      message.kind === 'blocks' && soon(() => engine.receiveBlocks(message.pool, message.blocks, message.supply)),
+    () => soon(() => pools.answer(relay, machine.nowMs())),
+  );
   const { engine, client } = createEngine(
     {
       plan,
@@ -184,7 +195,7 @@ export function runAgainst(
       digestKey: 'key',
       share: { node: 'a', index: 0, of: 1 },
       started: () => undefined,
-      onStock: () => undefined,
+      onStock: (pool, report) => relay.dispensers.get(pool)!.note(0, report),
       emit: (interval) => {
         intervals.push({ ...interval.books, ...interval.usage! });
         addMeasurements(measurements, interval.measurements);

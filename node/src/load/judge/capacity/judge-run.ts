@@ -1,8 +1,9 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { perSecondOf } from '../../result/rates.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
-import type { Overload, Period, RunReport } from '../../result/schema/report.ts';
-import { formatMs, formatShare } from '../../../lib/text/format-number.ts';
+import type { DataUse, Overload, Period, RunReport } from '../../result/schema/report.ts';
+import { clip } from '../../../lib/text/clip.ts';
+import { formatCount, formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import { teardownFailure } from '../findings/setup-teardown.ts';
 import { describeActual } from '../findings/thresholds.ts';
 import { worstFailures } from '../figures/undiluted.ts';
@@ -28,6 +29,8 @@ export interface Criteria {
   readonly usual: SearchRun | undefined;
   /** The results of the runs that held, which show what the right responses are. */
   readonly heldReports?: readonly RunReport[];
+  /** The names of the data sets from which each user needs a row of its own. */
+  readonly accounts?: readonly string[];
 }
 
 /** A longer run also has a longer warm-up, in which the backlog of a slow target can settle. */
@@ -98,6 +101,7 @@ export function judgeRun(
   const totals = totalsOf(report, criteria);
   const [result, reason = null] =
     flawOf(report, stoppedFor) ??
+    unbuiltOf(report, criteria) ??
     withDoubt(
       planned.purpose === 'probe' ? recoveryOf(report, criteria) : resultOf(planned, report, criteria, stoppedFor),
       report,
@@ -127,7 +131,7 @@ function failedShareOf(totals: Totals): number {
 
 /** Returns why a run says nothing about the target, or null. */
 function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
-  const { run, verdict, books, nodes, totals, setup, thresholds = [] } = report;
+  const { run, verdict, books, nodes, setup, thresholds = [] } = report;
   if (run.ended === 'stopped' && stoppedFor === null && !thresholds.some(({ stoppedRun }) => stoppedRun))
     return ['stopped'];
   if (run.state === 'aborted') return [setup?.state === 'failed' ? 'aborted' : 'lost', run.ended ?? undefined];
@@ -135,22 +139,50 @@ function flawOf(report: RunReport, stoppedFor: Overload | null): Result | null {
   const isMissing = books.lost + books.notFired > 0 || nodes.some(({ lost }) => lost !== null);
   if (verdict.kind === 'degraded' && isMissing) return ['lost', verdict.reasons[0]];
   const teardown = teardownFailure(report);
-  if (teardown !== null) return ['aborted', teardown];
-  const parts = report.loads?.map((each) => [each.totals, each.totals.notBuilt] as const) ?? [
-    [totals, totals.errors.template_error] as const,
+  return teardown === null ? null : ['aborted', teardown];
+}
+
+/** Judges a run in which many requests could not be built. That is a fault of the plan, unless the target caused it. */
+function unbuiltOf(report: RunReport, criteria: Criteria): Result | null {
+  const { totals, loads } = report;
+  const parts = loads?.map((each) => ({ totals: each.totals, notBuilt: each.totals.notBuilt ?? 0 })) ?? [
+    { totals, notBuilt: totals.errors.template_error ?? 0 },
   ];
-  const [share] = parts.flatMap(([part, notBuilt = 0]) => {
-    const attempts = Math.max(notBuilt, worstFailures(part).attempts);
-    const isMainFault = isMost(notBuilt, part.failedRequests) && notBuilt > attempts * allowedFailedShare();
-    return isMainFault ? formatShare(notBuilt, attempts) : [];
-  });
-  if (share === undefined) return null;
+  const attemptsIn = (part: (typeof parts)[number]): number =>
+    Math.max(part.notBuilt, worstFailures(part.totals).attempts);
+  const load = parts.findIndex(
+    (part) =>
+      isMost(part.notBuilt, part.totals.failedRequests) && part.notBuilt > attemptsIn(part) * allowedFailedShare(),
+  );
+  if (load < 0) return null;
+  const share = formatShare(parts[load]!.notBuilt, attemptsIn(parts[load]!));
   if ((totals.errors.code_error ?? 0) > (totals.errors.template_error ?? 0))
     return ['aborted', `${share} of the steps failed, mostly in calls of code; tutti try shows why`];
-  return [
-    'aborted',
-    `${share} of the requests could not be built; check that the data has enough rows, or use tutti try`,
-  ];
+  const busy = busyAccounts(report, load, parts[load]!.notBuilt, criteria);
+  if (busy !== undefined)
+    return ['failed', `requests piled up until all ${formatCount(busy.rows)} rows of "${clip(busy.name)}" were in use`];
+  const [reason] = measuredSteps(report).flatMap(({ errorReasons }) => errorReasons?.template_error ?? []);
+  return ['aborted', `${share} of the requests could not be built: ${reason ?? 'tutti try shows why'}`];
+}
+
+/**
+ * Returns the accounts of a load if they ran out only because the response times rose. By Little's law, that is so if
+ * the added waits took a larger share of the accounts' time than the share of the iterations that found no account.
+ */
+function busyAccounts(report: RunReport, load: number, notBuilt: number, criteria: Criteria): DataUse | undefined {
+  const { books, totals, scenarios } = report.loads?.[load] ?? { ...report, scenarios: null };
+  const first = periodsOf(report, load).find(({ response }) => response.count > 0);
+  const known = load === criteria.raised ? criteria.usual : undefined;
+  const usualMs = Math.min(first?.response.mean ?? 0, known?.response.mean ?? Infinity);
+  const { mean, count } = totals.response;
+  if (!isSlowerThan(mean, usualMs)) return undefined;
+  const waitingAccounts = ((mean - usualMs) * count) / report.run.durationMs;
+  return report.data?.find(
+    (set) =>
+      criteria.accounts?.includes(set.name) &&
+      set.scenarios.some((name) => scenarios?.includes(name) ?? true) &&
+      waitingAccounts / set.rows > notBuilt / books.fired,
+  );
 }
 
 /** Judges a probe by its service times, because a late generator does not affect them. */

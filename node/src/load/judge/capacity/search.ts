@@ -81,13 +81,33 @@ export function concluded(
 const outcomeAt = ({ result }: SearchRun, ifFailed: 'found' | 'none'): Conclusion['outcome'] =>
   result === 'generators' || result === 'workers' ? result : ifFailed;
 
+/** Returns whether a run has shown something about its rate. */
+export const isConclusive = ({ purpose, result }: SearchRun): boolean =>
+  purpose !== 'probe' && !['lost', 'unclear', 'stopped', 'aborted'].includes(result);
+
 /** Returns the last conclusive run at each rate, from the lowest rate to the highest. */
 export function decisiveRuns(runs: readonly SearchRun[]): readonly SearchRun[] {
-  const decisive = runs.filter(
-    ({ purpose, result }) => purpose !== 'probe' && !['lost', 'unclear', 'stopped', 'aborted'].includes(result),
-  );
-  const byRate = new Map(decisive.map((run) => [run.ratePerSecond, run]));
+  const byRate = new Map(runs.filter(isConclusive).map((run) => [run.ratePerSecond, run]));
   return [...byRate.values()].sort((one, other) => one.ratePerSecond - other.ratePerSecond);
+}
+
+/** A run that failed, and the run with the lowest rate among those that held at least as much. */
+export interface Disagreement {
+  readonly failed: SearchRun;
+  readonly held: SearchRun;
+}
+
+/** Lists the failures that another run contradicts, from the lowest rate to the highest. */
+export function disagreementsIn(runs: readonly SearchRun[]): readonly Disagreement[] {
+  const byRate = runs.filter(isConclusive).sort((one, other) => one.ratePerSecond - other.ratePerSecond);
+  return byRate
+    .filter(({ result }) => result === 'failed')
+    .flatMap((failed) => {
+      const held = byRate.find(
+        ({ result, ratePerSecond }) => result === 'held' && ratePerSecond >= failed.ratePerSecond,
+      );
+      return held ? [{ failed, held }] : [];
+    });
 }
 
 function boundsOf(runs: readonly SearchRun[]): Pick<Conclusion, 'held' | 'limit'> {

@@ -33,3 +33,5 @@ export const dataUse = object({
   /** The iterations that read a row. */
   iterations: amount,
 });
+/** How much of a data set a run has used. */
+export type DataUse = TypeOf<typeof dataUse>;

@@ -1,0 +1,80 @@
+import { describe, expect, it } from 'vitest';
+import { plotOf } from '../../../../../node/src/report/capacity/chart.ts';
+import {
+  renderCapacityHtml,
+  renderCapacityMarkdown,
+  renderCapacityText,
+} from '../../../../../node/src/report/capacity/render.ts';
+import { headlineOfCapacity } from '../../../../../node/src/report/capacity/words.ts';
+import { WorkerPool } from '../../../../support/worker-pool.ts';
+import { searchAgainst, siteOf, step } from './simulated-search.ts';
+
+describe('a search', () => {
+  it('lists each run, and says that a rate failed before it held', async () => {
+    let [runs, isIll] = [0, false];
+    const [ill, sound] = [new WorkerPool(1, () => 200), siteOf(3, 100, 1, 0)];
+    const capacity = await searchAgainst(
+      { responseMs: (atMs, request) => (isIll ? ill.serve(atMs) : sound.responseMs(atMs, request)) },
+      {
+        min: 6,
+        max: 24,
+        alter(report) {
+          isIll = ++runs === 1;
+          return report;
+        },
+      },
+    );
+    const ofRate = capacity.runs.filter(({ ratePerSecond }) => ratePerSecond === 12);
+    expect([capacity.outcome, ...ofRate.map(({ result }) => result)]).toEqual(['max', 'failed', 'held']);
+    expect(plotOf(capacity, 'p95')!.runs).toEqual(expect.arrayContaining(ofRate));
+    expect(headlineOfCapacity(capacity)).toMatchObject({ outcome: 'Held in doubt', tone: 'warning' });
+    const text = renderCapacityText(capacity, { color: false, width: 300, verbose: false });
+    const rows = text.split('\n').filter((line) => /^ *\d+ +[\d.]+ +[\d.]+ +[\d.]+ m?s /.test(line));
+    expect(rows.map((row) => Number(row.trim().split(/ +/)[1]))).toEqual(capacity.runs.map((run) => run.ratePerSecond));
+    for (const medium of [text, renderCapacityMarkdown(capacity), renderCapacityHtml(capacity)])
+      expect(medium).toMatch(
+        /runs disagree: run 2 failed at 12\/s with p95 ≥ [\d.]+ s .*but run \d+ held at 12\/s with p95 1\d\d ms/,
+      );
+  });
+
+  it('has no doubt if its runs agree', async () => {
+    const capacity = await searchAgainst(siteOf(3, 100, 1, 0), { min: 6, max: 24 });
+    expect(headlineOfCapacity(capacity)).toMatchObject({ tone: 'good', notes: ['raise --max to find its limit'] });
+  });
+});
+
+describe('when all accounts are in use', () => {
+  const planOf = (accounts: number, more = '', per = ', per: user') => {
+    const rows = JSON.stringify(Array.from({ length: accounts }, (_, at) => ({ name: `user${at}` })));
+    return {
+      data: `{ account: { rows: ${rows}, strategy: unique${per} } }`,
+      scenarios: `[{ name: shop, steps: [{ request: { path: "/search/\${account.name}" }${more} }, ${step('other')}] }]`,
+    };
+  };
+
+  it.for([4, 8])('a search from %i a second takes a slow target for an overload', async (min) => {
+    const capacity = await searchAgainst(siteOf(1, 100, 1, 0), { min, max: 40, plan: planOf(12) });
+    expect(capacity.outcome).toBe('found');
+    expect(Math.abs(capacity.held!.ratePerSecond - 10)).toBeLessThan(1);
+    expect(capacity.runs.map(({ reason }) => reason)).toContain(
+      'requests piled up until all 12 rows of "account" were in use',
+    );
+  });
+
+  it('even its first run may be one', async () => {
+    const capacity = await searchAgainst(siteOf(1, 100, 1, 0), { min: 16, max: 40, plan: planOf(20) });
+    expect([capacity.outcome, capacity.limit!.result]).toEqual(['none', 'failed']);
+  });
+
+  it.for([
+    ['the users think for long', planOf(20, ', thinkTime: 4s'), 'add rows, or lower the load'],
+    ['each iteration uses up a row', planOf(100, '', ''), 'add rows, or run fewer iterations'],
+  ] as const)('the data is at fault if %s', async ([, plan, remedy]) => {
+    // The times double at the second rate, but that is not why the rows run out.
+    let runs = 1;
+    const alter = <Report>(report: Report): Report => (runs++, report);
+    const capacity = await searchAgainst({ responseMs: () => 50 * runs }, { min: 4, max: 40, plan, alter });
+    expect([capacity.outcome, capacity.held?.ratePerSecond]).toEqual(['aborted', 4]);
+    expect(capacity.reason).toContain(remedy);
+  });
+});
