@@ -152,6 +152,8 @@ const laterColumns: readonly Column[] = [
   ['dropped_iterations', ({ stage }) => stage?.dropped],
   ['period_ms', ({ stage }) => stage?.periodMs],
   ['stage_remarks', ({ stage }) => stage && stageRemarks.filter((name) => stage[name]).join(' ')],
+  ['stage_iterations', ({ stage }) => stage?.iterations],
+  ['stage_failed_iterations', ({ stage }) => stage?.failedIterations],
 ];
 const allColumns = [...columns, ...metricColumns.map((name): Column => [name, () => null]), ...laterColumns];
 const header = allColumns.map(([name]) => name);

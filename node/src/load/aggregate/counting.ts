@@ -2,7 +2,13 @@ import { sumBy } from '../../lib/sum.ts';
 import { type Interval, type IterationCounts, type LoadCounts, zeroCounts } from '../measure/measurements.ts';
 import { addCounts, loadsAfter, sumOfLoads } from '../measure/merge.ts';
 import { type UsageSoFar, withUsage } from '../measure/node-usage.ts';
-import { emptyTimeline, type MeasuredSecond, type Timeline, withSecond } from '../measure/timeline/timeline.ts';
+import {
+  emptyTimeline,
+  type MeasuredSecond,
+  type Timeline,
+  outcomesIn,
+  withSecond,
+} from '../measure/timeline/timeline.ts';
 import type { Plan } from '../plan/plan.ts';
 
 // A run counts an interval for its node, in its time series, and in its region (regions.ts). These are separate steps,
@@ -108,6 +114,7 @@ export function extendSeries(
       started: sumBy(intervals, ({ books }) => books.fired),
       dropped: sumBy(intervals, ({ books }) => books.dropped),
       inFlight: sumBy(intervals, ({ number, inFlight }) => (number === second ? inFlight : 0)),
+      ...outcomesIn(intervals.map(({ books }) => books)),
     };
     const loads = intervals[0]!.loads?.map((_, at) => sumOfLoads(intervals.flatMap((each) => each.loads?.[at] ?? [])));
     const usages = intervals.flatMap(({ usage }) => usage ?? []);

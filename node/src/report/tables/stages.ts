@@ -16,6 +16,7 @@ import { badIfFailed, figure, type Table, tableOf, text } from './table.ts';
 export function stageTable(report: RunReport, most = Infinity): Table<StageReport> {
   const { stages = [] } = report;
   const shown = notableStages(stages, most);
+  const hasFailedIterations = shown.some(({ failedIterations = 0 }) => failedIterations > 0);
   const columns = [
     text<StageReport>('Stage', (stage) => stageName(stage, report)),
     figure<StageReport>('When', ({ fromMs, toMs }) => clockSpan(fromMs, toMs), { id: 'range' }),
@@ -25,6 +26,7 @@ export function stageTable(report: RunReport, most = Infinity): Table<StageRepor
       figure<StageReport>(id, ({ response }) => formatTime(response, id), { id }),
     ),
     figure<StageReport>('Failed', ({ failed, requests }) => formatShare(failed, requests), { tone: badIfFailed }),
+    ...(hasFailedIterations ? [failedIterationColumn] : []),
   ];
   const remarks = text<StageReport>('Remarks', remarksOf, {
     id: 'state',
@@ -35,6 +37,7 @@ export function stageTable(report: RunReport, most = Infinity): Table<StageRepor
     shown.length < stages.length && `These are ${shown.length} of ${stages.length} stages; the JSON result has all.`,
     'Rates count requests, and served ones succeeded during the stage.',
     `Times and failures count for the stage that sent the request, to about ${periodText(shown)}, and times are rounded by up to 3 %.`,
+    hasFailedIterations && 'An iteration counts for the stage in which it ended.',
     shown.some(({ isBlended }) => isBlended) && 'The figures of a blended stage include requests of its neighbours.',
   ];
   return tableOf(
@@ -44,6 +47,14 @@ export function stageTable(report: RunReport, most = Infinity): Table<StageRepor
     note.filter(Boolean).join(' '),
   );
 }
+
+/** One failed request in six can mean that half of the users never finished their journey. */
+const failedIterationColumn = figure<StageReport>(
+  'Failed iterations',
+  ({ iterations, failedIterations = 0 }) =>
+    iterations === undefined ? '-' : formatShare(failedIterations, iterations),
+  { tone: ({ failedIterations = 0 }) => badIfFailed({ failed: failedIterations }) },
+);
 
 const periodText = (stages: readonly StageReport[]): string =>
   shortTime(stages.reduce((widest, { periodMs }) => Math.max(widest, periodMs), 0));

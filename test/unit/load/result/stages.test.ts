@@ -281,6 +281,27 @@ describe('reports', () => {
   });
 });
 
+it.for([
+  ['one load', ''],
+  ['several loads', `, { name: b, load: { model: rps, target: 50 }, ${steps('/other')} }`],
+])('gives the share of failed iterations beside that of requests, with %s', ([, other]) => {
+  let payments = 0;
+  const site: Site = {
+    ...quick,
+    answer: (atMs, request) => ({ status: request.includes('/pay') && inSpike(atMs) && ++payments % 2 ? 500 : 200 }),
+  };
+  const journey = `{ name: a, steps: [{ request: { path: /a } }, { request: { path: /b } }, { request: { path: /pay } }] }`;
+  const users = `model: concurrent, pacing: 1s, ${levels([5, 10], [10, 10], [5, 10])}`;
+  const report = runAgainst(site, planOf(users, 'duration: 30s', journey + other!)).report();
+  expect(report.stages!.map(({ iterations, failedIterations }) => [iterations, failedIterations])).toEqual([
+    [near(50), 0],
+    [near(100), Math.ceil(payments / 2)],
+    [near(50), 0],
+  ]);
+  expect(renderReport(report, { color: false, width: 120, verbose: false })).toMatch(/ 16\.\d % +(49|50)\.\d %/);
+  expect(parse(renderAs('csv', report), { columns: true }).at(-2)).toMatchObject({ stage_failed_iterations: '50' });
+});
+
 it('counts the requests that a stop cuts off once', () => {
   const dying: Site = { responseMs: (atMs) => (atMs >= 8_000 ? 1e9 : 10) };
   const stages = stagesOf(

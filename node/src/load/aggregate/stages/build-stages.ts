@@ -90,9 +90,10 @@ function withFigures(
     lostSeconds,
   );
   const iterations = (
-    timeline.loads?.[load] ??
-    timeline.run.map((span) => ({ from: span.from, to: span.to, started: 0, dropped: 0, ...span.iterations }))
-  ).filter(isShown);
+    timeline.loads?.[load] ?? timeline.run.map(({ from, to, iterations: counts }) => ({ from, to, ...counts }))
+  )
+    .filter(isShown)
+    .map((span) => ({ started: 0, dropped: 0, answered: 0, failed: 0, ...span }));
   const requestsPerIteration = Math.max(
     1,
     sumBy(spans, ({ sent }) => sent) /
@@ -117,6 +118,8 @@ function withFigures(
       total(ofIterations[at]!, 'dropped'),
       times('unansweredUs'),
     ];
+    const failedIterations = total(ofIterations[at]!, 'failed');
+    const ended = failedIterations + total(ofIterations[at]!, 'answered');
     const periodMs = 1_000 * Math.max(1, ...during.map(({ span }) => span.to - span.from));
     return {
       ...stage,
@@ -124,6 +127,7 @@ function withFigures(
       servedPerSecond: perSecond(total(served, 'succeeded'), servedUntilMs),
       requests: Math.max(failed, total(parts, 'sent')),
       failed,
+      ...(ended > 0 && { iterations: ended, failedIterations }),
       dropped,
       response: percentilesOf(mergeHistograms([times('responseUs'), unansweredUs]), countOf(unansweredUs)),
       periodMs,

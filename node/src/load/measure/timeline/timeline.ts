@@ -50,7 +50,16 @@ interface SpanIterations {
   readonly started: number;
   readonly dropped: number;
   readonly inFlight: number;
+  /** The iterations that ended, by their outcome. Each is omitted if it is 0, and by nodes up to 0.8.0. */
+  readonly answered?: number;
+  readonly failed?: number;
 }
+
+/** Adds up the outcomes of iterations. */
+export const outcomesIn = (parts: readonly (Outcomes | undefined)[]): Outcomes =>
+  countsOf(['answered', 'failed'], (outcome) => sumBy(parts, (part) => part?.[outcome] ?? 0));
+
+type Outcomes = Pick<SpanIterations, 'answered' | 'failed'>;
 
 type Seconds = Pick<Span, 'from' | 'to'>;
 
@@ -176,7 +185,15 @@ function withClass(span: Span, step: ClassifiedStep): Span {
 }
 
 function loadSpanOf({ books, inFlight, users }: LoadCounts, second: number): LoadSpan {
-  return { from: second, to: second + 1, started: books.fired, dropped: books.dropped, inFlight, users };
+  return {
+    from: second,
+    to: second + 1,
+    started: books.fired,
+    dropped: books.dropped,
+    inFlight,
+    users,
+    ...outcomesIn([books]),
+  };
 }
 
 const mergeLoadSpans = (spans: readonly LoadSpan[]): LoadSpan =>
@@ -187,6 +204,7 @@ const mergeLoadSpans = (spans: readonly LoadSpan[]): LoadSpan =>
     dropped: one.dropped + other.dropped,
     inFlight: one.inFlight + other.inFlight,
     users: one.users + other.users,
+    ...outcomesIn([one, other]),
   }));
 
 /** Merges one or more spans into a span that covers them all. */
@@ -217,6 +235,7 @@ export function mergeSpans(spans: readonly Span[]): Span {
         started: sum(({ iterations }) => iterations?.started),
         dropped: sum(({ iterations }) => iterations?.dropped),
         inFlight: sum(({ iterations }) => iterations?.inFlight),
+        ...outcomesIn(spans.map(({ iterations }) => iterations)),
       },
     }),
     ...sumOfClasses(spans),

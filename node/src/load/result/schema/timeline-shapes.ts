@@ -101,6 +101,8 @@ export const stage = object({
   servedPerSecond: amount,
   /** The requests that began in the stage, whenever they ended. The last stage includes those after the load. */
   ...each(amount, 'requests', 'failed'),
+  /** The iterations that ended in the stage, or after it if it is the last. Omitted if none did, and up to 0.8.0. */
+  ...each(optional(amount), 'iterations', 'failedIterations'),
   response: coarsePercentiles,
   /** The iterations that were not started. */
   dropped: amount,
