@@ -67,7 +67,8 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
   const gap = hasEnough || name === 'p50' ? gapBetween(runs, q, after / before) : null;
   if (gap === null && (!hasEnough || pairs.length < minPairs)) return { unjudged, judge: null };
   const judge = (risk: number): Change => {
-    const isGapClear = gap !== null && (gap.chance <= risk || (hasEnough && gap.factor >= plainFactor));
+    const isGapClear =
+      gap !== null && (gap.chance <= gapShareOfRisk * risk || (hasEnough && gap.factor >= plainFactor));
     const noise = byNoise(risk);
     const interval = isGapClear && (noise === null || judgementOf(noise) === 'unclear') ? gap.interval : noise;
     if (interval === null) return unjudged;
@@ -83,6 +84,8 @@ const hasTimes = ({ counts }: ComparisonBatch): boolean => sum(counts) > 0;
 
 /** A gap of this factor is no chance, even if a very slow target has left most of its batches empty. */
 const plainFactor = 3;
+/** A gap is a second way to a judgement, so it must add little to the risk of a false alarm. */
+const gapShareOfRisk = 0.2;
 
 /** The distance between the best batch of the slower run and the worst batch of the faster one. */
 interface Gap {

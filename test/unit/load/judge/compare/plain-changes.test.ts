@@ -34,10 +34,10 @@ it('every medium has the figures of a large change that stays unclear', () => {
   const runs = { before: run(1, {}), after: run(2, { factorAt: (second) => (second < 28 ? 1 : second) }) };
   const comparison = compareRuns(runs.before, runs.after);
   expect(comparison.steps[1]!.p50.judgement).toBe('unclear');
-  const row = /save\W+p50\W+\d\d\.\d ms\W+[\d.]+ m?s\W.*no clear change/;
+  const row = /save\W+p50\W+\d\d\.\d\sms\W+[\d.]+\sm?s\W.*no clear change/;
   const html = renderComparisonHtml(comparison, runs).split('<h2>What changed')[1]!.split('</table>')[0]!;
   expect(html.replaceAll(/<[^>]*>|\n/g, ' ')).toMatch(row);
-  expect(renderComparisonMarkdown(comparison).split('<details>')[0]).toMatch(row);
+  expect(renderComparisonMarkdown(comparison).split('<details>')[0]!.replaceAll('\u00a0', ' ')).toMatch(row);
   const text = renderComparisonText(comparison, { color: false, width: 100, verbose: false });
   expect(text).toMatch(row);
   expect(text).toContain('1 step had no clear change: home.');
