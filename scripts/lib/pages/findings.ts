@@ -43,7 +43,7 @@ outages of regions, slowdowns and the highest sustained rate have fields of thei
 
 ## The target
 
-These findings stand right under the headline. They change neither the verdict nor the exit code.
+These findings stand right under the headline, [the gravest first](timeline.md#what-the-target-did). They change neither the verdict nor the exit code.
 
 ${table(['code', 'meaning', 'figures'], ofTarget)}
 

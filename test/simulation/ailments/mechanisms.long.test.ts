@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { byDepth } from '../../support/depth.ts';
 import { drawBottleneck, scoreCapacity, searchCapacity } from './mechanisms/capacity.ts';
-import { reportOf, simulateSeed } from './mechanisms/run-seed.ts';
+import { reportOf, simulateSeed, simulateStory } from './mechanisms/run-seed.ts';
 import { allowedShares, faultsOf, type Mark, score, totalsOf } from './mechanisms/score.ts';
 
 /** Tune the judges only with lower seeds. */
@@ -30,6 +30,21 @@ it('says only what the log shows, and tells the worst trouble', () => {
       return score(reportOf(simulated), simulated.log, simulated.run);
     }),
   );
+});
+
+it('does so for users, for waves and for leaks that end in overload', () => {
+  const runs = seeds(byDepth({ all: 60, soak: 900 }));
+  expectWithinLimits(
+    runs.flatMap((seed) => {
+      const simulated = simulateStory(seed);
+      return score(reportOf(simulated), simulated.log, simulated.run);
+    }),
+  );
+});
+
+it('takes no queue of users for a stall, and nothing between two waves for a recovery', () => {
+  const marks = [4, 213, 222, 550].map(simulateStory).flatMap((each) => score(reportOf(each), each.log, each.run));
+  expect(faultsOf(marks.filter(({ kind }) => kind === 'goodNews' || kind === 'sentence'))).toEqual([]);
 });
 
 it('has no false good news on seeds that once had some', () => {

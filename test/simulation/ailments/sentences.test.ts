@@ -176,10 +176,10 @@ describe('the course of a run', () => {
       /^until 0:0[56], .* rose steadily/,
     ],
     [
-      'three things in their order',
+      'the gravest of three things first',
       { seconds: 60 },
       [ailment('coldStart', 0, 5, { factor: 8 }), outage(20, 25), ailment('slowSpell', 40, 50, { factor: 5 })],
-      /^until 0:0[56], .*\. from 0:20 to 0:25, .*\. from 0:40 to 0:5[01], /,
+      /^from 0:20 to 0:25, .*\. from 0:40 to 0:5[01], .*\. until 0:0[56], /,
     ],
   ])('tells %s', { tags: 'long' }, (_, run, ailments, expected) =>
     expect(textOf(reportOf(run, ...ailments))).toMatch(expected),
@@ -192,7 +192,7 @@ describe('the course of a run', () => {
       ailment('drift', 0, 10_800, { factor: 2 }),
     );
     expect(textOf(report)).toMatch(
-      /^from the start, .* rose steadily .*\. from 1:04:00 to 1:09:20, all requests failed/,
+      /^from 1:04:00 to 1:09:20, all requests failed .*\. from the start, .* rose steadily/,
     );
   });
 

@@ -1,10 +1,10 @@
 // Scores what tutti says about simulated targets. Tune only with seeds below 500,000; the tests use higher ones.
-//   scripts/with-node test/simulation/ailments/simulate.ts [--capacity] --from 0 --seeds 200
-//   scripts/with-node test/simulation/ailments/simulate.ts [--capacity] --seed 17
+//   scripts/with-node test/simulation/ailments/simulate.ts [--capacity | --stories] --from 0 --seeds 200
+//   scripts/with-node test/simulation/ailments/simulate.ts [--capacity | --stories] --seed 17
 import { parseArgs } from 'node:util';
 import { viewOf } from './checker/view.ts';
 import { drawBottleneck, scoreCapacity, searchCapacity } from './mechanisms/capacity.ts';
-import { reportOf, simulateSeed } from './mechanisms/run-seed.ts';
+import { reportOf, simulateSeed, simulateStory } from './mechanisms/run-seed.ts';
 import { faultsOf, type Mark, score, totalsOf } from './mechanisms/score.ts';
 
 const { values } = parseArgs({
@@ -13,13 +13,14 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '100' },
     seed: { type: 'string' },
     capacity: { type: 'boolean' },
+    stories: { type: 'boolean' },
   },
 });
 const isDetailed = values.seed !== undefined;
 const print = (lines: readonly string[]): void => lines.forEach((line) => process.stdout.write(`${line}\n`));
 
 function markRun(seed: number): readonly Mark[] {
-  const simulated = simulateSeed(seed);
+  const simulated = values.stories ? simulateStory(seed) : simulateSeed(seed);
   const [{ log, run }, report] = [simulated, reportOf(simulated)];
   const { troubles, ...rest } = run;
   if (isDetailed)

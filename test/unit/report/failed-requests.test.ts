@@ -42,7 +42,13 @@ it.each<[string, boolean, readonly Partial<StepReport>[]]>([
   [
     'an interrupted stream: the target reset the stream (CANCEL)',
     true,
-    [{ errors: { reset_error: 2 }, errorReasons: { reset_error: 'the target reset the stream (CANCEL)' } }],
+    [
+      {
+        httpVersions: { 2: 1 },
+        errors: { reset_error: 2 },
+        errorReasons: { reset_error: 'the target reset the stream (CANCEL)' },
+      },
+    ],
   ],
   // The step expects the 404.
   [

@@ -1,23 +1,25 @@
 import { sumBy } from '../../lib/sum.ts';
 import { courseOf } from '../judge/course/course.ts';
 import { overlap } from '../result/rates.ts';
-import { secondsOf, sharedSeconds, widened } from '../judge/course/division.ts';
+import { during, secondsOf, sharedSeconds, total, widened } from '../judge/course/division.ts';
 import {
   type Course,
   type Episode,
   gravestFirst,
+  harmOf,
   idOf,
   isStall,
   slowMsOf,
   type Subject,
 } from '../judge/course/episode.ts';
 import { episodesOf } from '../judge/course/find-episodes.ts';
+import { inOrderOfTelling } from '../judge/course/order.ts';
 import { findingOf, reportedEpisode } from '../judge/course/sentences.ts';
 import { incidentsOf } from '../judge/course/told.ts';
 import { responseFindings } from '../judge/responses/sentences.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { withFindings } from '../result/findings.ts';
-import type { RunReport, Stall } from '../result/schema/report.ts';
+import type { ResponseChange, RunReport, Stall } from '../result/schema/report.ts';
 import { outagesIn } from './build-outages.ts';
 import type { ReportInput } from './report-input.ts';
 
@@ -61,16 +63,24 @@ export function withCourse(report: RunReport, { subjects, episodes, outages }: C
   const listed = episodes.filter(({ worst }) => gravest.has(worst));
   const stalls = joined(episodes.filter(isStall));
   const told = incidents.map((incident) => findingOf(incident, report));
-  for (const finding of responseFindings(report.responseChanges ?? [], report, subjects[0]?.endMs ?? 0)) {
+  const { responseChanges = [] } = report;
+  const countOf = (change: ResponseChange): number => changedResponses(change, subjects);
+  for (const finding of responseFindings(responseChanges, report, subjects[0]?.endMs ?? 0, countOf)) {
     const next = told.findIndex(({ fromMs = 0, figures }) => (figures['firstFromMs'] ?? fromMs) > finding.fromMs!);
     told.splice(next < 0 ? told.length : next, 0, finding);
   }
   return {
-    ...withFindings(report, 'target', told),
+    ...withFindings(report, 'target', inOrderOfTelling(told)),
     ...(listed.length > 0 && { episodes: listed.map(reportedEpisode) }),
     ...(stalls.length > 0 && { stalls }),
     ...(outages.length > 0 && { outages }),
   };
+}
+
+function changedResponses(change: ResponseChange, subjects: readonly Subject[]): number {
+  // The only step of a plan has the timeline of the run.
+  const own = subjects.find((each) => idOf(each) === `step:${change.scenario}/${change.step}`) ?? subjects[0];
+  return change.share * sumBy(change.times ?? [change], (time) => total(during(own?.points ?? [], time), 'succeeded'));
 }
 
 /** Steps that hang at the same time share a stall, so that the lengths of the stalls can be added up. */
@@ -87,6 +97,7 @@ function joined(episodes: readonly Episode[]): readonly Stall[] {
       fromMs: group[0]!.fromMs,
       toMs: Math.max(...group.map(({ toMs }) => toMs)),
       longestWaitMs: Math.max(...group.map(slowMsOf)),
+      spoiledRequests: Number(sumBy(group, harmOf).toFixed(3)),
       ...(subject && subject.kind !== 'run' && { subject: idOf(subject), ...(!isOfOne && { hasSpread: true }) }),
     };
   });

@@ -242,7 +242,15 @@ const stall: Check = (claim, own, evidence) => {
   const isUnbroken = (step: Log): boolean =>
     openAt(openAt(step, earlier!.toMs), claim.fromMs + hangMs).filter(hangs).length >= minHarmed / 2 &&
     begunIn(step, { fromMs: earlier!.toMs, toMs: claim.fromMs }).every(hangs);
+  // Requests that hang end together, or not at all. Those of a slow target keep ending.
+  const keepsServing = partsOf(claim, 4)
+    .slice(1)
+    .every((part) => {
+      const ended = endedIn(own, widened(part, -hangMs / 2)).filter(hangs);
+      return ended.filter(isOk).length >= Math.max(minHarmed, ended.length / 2);
+    });
   return [
+    keepsServing && 'its slow responses kept coming',
     share < minHungShare && `only ${(share * 100).toFixed(1)} % hung`,
     outside('longestWaitMs', claim.figures.longestWaitMs, longest, tolerances.wait),
     earlier !== undefined && groupsOf(own, ({ step }) => step).some(isUnbroken) && 'it continues the stall before it',

@@ -1,6 +1,6 @@
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { checkBadNews, noticeable } from './bad-news.ts';
-import { type Claim, Evidence, extentOf } from './evidence.ts';
+import { type Claim, Evidence } from './evidence.ts';
 import type { Objection } from './figures.ts';
 import { checkHeld, checkOnly, checkRecovery, saysRecovered } from './good-news.ts';
 import { begunIn, groupsOf, isTimed, type Log, quantile } from './log.ts';
@@ -34,15 +34,9 @@ export function checkAll(evidence: Evidence): readonly Checked[] {
     report: { held },
   } = evidence;
   const all = claims.flatMap((claim) => {
-    const at = findings.indexOf(claim);
-    const place = [
-      at > 0 &&
-        extentOf(claim).fromMs + evidence.periodMs(findings[at - 1]!.subject) < extentOf(findings[at - 1]!).fromMs &&
-        'it is out of order',
-      at >= maxFindings && 'there are too many findings',
-    ];
+    const isSurplus = findings.indexOf(claim) >= maxFindings && 'there are too many findings';
     return [
-      checked(claim.code, false, [...checkBadNews(claim, evidence), ...place], claim),
+      checked(claim.code, false, [...checkBadNews(claim, evidence), isSurplus], claim),
       ...(saysRecovered(claim) ? [checked('recovered', true, [checkRecovery(claim, evidence)], claim)] : []),
       ...(claim.text.includes('only in') ? [checked('only', true, [checkOnly(claim, evidence)], claim)] : []),
     ];

@@ -22,6 +22,8 @@ export type Trouble = Mechanism & {
   readonly step?: string;
   readonly region?: string;
   readonly backends?: number;
+  /** Present if it comes and goes. The first wave begins at `fromMs`. */
+  readonly waves?: { readonly everyMs: number; readonly lengthMs: number };
 };
 
 /** The end of a trouble that stays. JSON has no Infinity. */

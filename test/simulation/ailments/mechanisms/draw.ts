@@ -65,7 +65,7 @@ export function poolFor(perSecond: number, aboutMs: number): Extract<Mechanism, 
   return { kind: 'pool', workers, holdMs: (workers * 1_000) / perSecond };
 }
 
-function drawTrouble(run: MechanismCase, random: Random): readonly Trouble[] {
+export function drawTrouble(run: MechanismCase, random: Random): readonly Trouble[] {
   const endMs = run.seconds * 1_000;
   const [fromMs, lengthMs] = [
     Math.round(endMs * random.between(0.15, 0.65)),

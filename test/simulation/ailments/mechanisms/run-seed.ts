@@ -7,6 +7,7 @@ import { parsed, Simulation, withPattern } from '../simulation.ts';
 import { type MechanismCase, planKeys, shareAt } from './case.ts';
 import { drawMechanisms } from './draw.ts';
 import { type Attributed, Service } from './service.ts';
+import { drawStory } from './stories.ts';
 
 /** Plain data, which can be stored and judged again after the judges have changed. */
 export interface Simulated {
@@ -30,6 +31,8 @@ export function simulateCase(run: MechanismCase): Simulated {
 }
 
 export const simulateSeed = (seed: number): Simulated => simulateCase(drawMechanisms(seed));
+
+export const simulateStory = (seed: number): Simulated => simulateCase(drawStory(seed));
 
 export const reportOf = ({ input }: Simulated): RunReport =>
   buildReport({ ...input, regions: input.regions.map(decodeRegion) });

@@ -1,9 +1,11 @@
+import { sumBy } from '../../../../node/src/lib/sum.ts';
+import { overviewOf } from '../../../../node/src/load/judge/findings/overview.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { checkAll, type Checked, describeClaim, describeLie } from '../checker/check.ts';
-import { belongsTo, type Claim, Evidence, extentOf, minPeriods } from '../checker/evidence.ts';
+import { belongsTo, type Claim, Evidence, minPeriods } from '../checker/evidence.ts';
 import { overloadShare, saysRecovered } from '../checker/good-news.ts';
 import { minHarmed } from '../checker/health.ts';
-import { begunIn, groupsOf } from '../checker/log.ts';
+import { begunIn, groupsOf, isOk } from '../checker/log.ts';
 import { capacityOf, limitOf, type MechanismCase, never, shareAt } from './case.ts';
 import { coveredShare, type Harm, harmsOf } from './harm.ts';
 import type { Attributed } from './service.ts';
@@ -16,6 +18,9 @@ export const allowedShares = {
   recoveryTold: 0.2,
   stepNamed: 0.2,
   firstToldFirst: 0.2,
+  gravestLeads: 0.1,
+  wavesAsOne: 0.2,
+  leakToldFirst: 0.2,
   heldInReach: 0.2,
   quietWhenSound: 0.02,
   capacity: 0,
@@ -60,6 +65,42 @@ export function score(report: RunReport, log: readonly Attributed[], run: Mechan
       .join(', ') || 'nothing'
   }`;
   const harms = harmsOf(evidence, log, run);
+  const { headline } = overviewOf(report);
+  const shown = [headline.reason, ...headline.notes];
+  const placeOf = ({ code, subject, text }: Claim): number => {
+    const words = { stall: 'target stalled', outage: `${subject.replace(':', ' ')} ` }[code] ?? text;
+    return shown.findIndex((each) => each.includes(words));
+  };
+  const inOrder = claims.filter((claim) => placeOf(claim) >= 0).sort((one, other) => placeOf(one) - placeOf(other));
+  const sentences = groupsOf(inOrder, placeOf);
+
+  const gravest = clearlyGravest(harms);
+  if (gravest && coveredShare(gravest, claims, evidence) >= 0.5) {
+    const fault = `${gravest.trouble.kind} from ${Math.round(gravest.fromMs / 1_000)}s; ${told}`;
+    mark('gravestLeads', coveredShare(gravest, sentences[0] ?? [], evidence) > 0, fault);
+  }
+  const { waves, kind, step } = run.troubles[0] ?? {};
+  if (waves && harms[0]?.counts) {
+    const period = /about every (\d+) s/.exec(shown.join('\n'))?.[1];
+    const isPeriodRight = Math.abs(1_000 * Number(period) - waves.everyMs) <= 1_000;
+    mark('wavesAsOne', sentences.length === 1 && isPeriodRight, `every ${waves.everyMs} ms; ${shown.join(' | ')}`);
+    mark('goodNews', !findings.some(saysRecovered), `recovered between two waves; ${shown.join(' | ')}`);
+  }
+  const overload = inOrder.findIndex(({ code }) => code === 'target_overloaded');
+  if (kind === 'leak' && run.troubles.length === 1 && run.shape === 'steady' && overload >= 0)
+    mark(
+      'leakToldFirst',
+      inOrder.slice(0, overload).some(({ code }) => code === 'target_slowing'),
+      told,
+    );
+  if (kind === 'pool' && !step && run.troubles.length === 1 && run.shape === 'steady' && overload >= 0)
+    mark(
+      'sentence',
+      claims.every(({ code }) => code !== 'target_slowing'),
+      `a fixed limit is told as a leak; ${told}`,
+    );
+  if (overload >= 0) mark('goodNews', headline.tone !== 'good', 'an overload has a green headline');
+
   const worst = harms.find(({ counts }) => counts);
   if (worst) {
     const fault = `${worst.trouble.kind} in ${worst.subject} ${Math.round(worst.fromMs / 1_000)}..${Math.round(worst.toMs / 1_000)}s; ${told}`;
@@ -75,9 +116,6 @@ export function score(report: RunReport, log: readonly Attributed[], run: Mechan
     if (run.troubles.length === 1 && worst.subject.startsWith('step:') && !blocksAll) {
       const victims = worst.requests.filter((each) => !belongsTo(each, worst.subject));
       const own = worst.requests.filter((each) => belongsTo(each, worst.subject));
-      // A stall is dated more exactly than a finding, which begins with its period.
-      const startOf = (claim: Claim): number => extentOf(claim).fromMs - (claim.code === 'stall' ? 1_000 : 0);
-      const [first] = claims.toSorted((one, other) => startOf(one) - startOf(other));
       if (victims.length === 0)
         mark(
           'stepNamed',
@@ -88,7 +126,7 @@ export function score(report: RunReport, log: readonly Attributed[], run: Mechan
         victims[0]!.startMs - (own[minHarmed]?.startMs ?? never) >=
         minPeriods * evidence.periodMs(worst.subject)
       )
-        mark('firstToldFirst', first?.subject === worst.subject, fault);
+        mark('firstToldFirst', inOrder[0]?.subject === worst.subject, fault);
     }
   }
   if (run.troubles.every((each) => each.fromMs === 0 && limitOf(run, each) < Infinity)) {
@@ -98,6 +136,16 @@ export function score(report: RunReport, log: readonly Attributed[], run: Mechan
       mark('heldInReach', held >= truth * reachShare, `held ${held.toFixed(1)} of ${truth.toFixed(1)}`);
   }
   return marks;
+}
+
+/** Returns the trouble that did far more harm than each other one, by any measure, and at a time of its own. */
+function clearlyGravest([first, ...others]: readonly Harm[]): Harm | undefined {
+  const lossOf = ({ requests }: Harm): number => sumBy(requests, (each) => (isOk(each) ? each.delayMs / 10_000 : 1));
+  const isFarLess = (other: Harm): boolean => 3 * other.size < first!.size && 3 * lossOf(other) < lossOf(first!);
+  const isApart = ({ fromMs, toMs }: Harm): boolean => toMs + 2_000 < first!.fromMs || first!.fromMs < fromMs;
+  return first?.counts && others.length > 0 && others.every((each) => isFarLess(each) && isApart(each))
+    ? first
+    : undefined;
 }
 
 /** The objections that need the mechanism's true capacity, which no log shows. */

@@ -82,8 +82,9 @@ export class Service {
     return this.#log;
   }
 
-  #isOn({ fromMs, toMs }: Trouble): boolean {
-    return fromMs <= this.#clock.nowMs && this.#clock.nowMs < toMs;
+  #isOn({ fromMs, toMs, waves }: Trouble): boolean {
+    const { nowMs } = this.#clock;
+    return fromMs <= nowMs && nowMs < toMs && (!waves || (nowMs - fromMs) % waves.everyMs < waves.lengthMs);
   }
 
   #refusal(trouble: Trouble, at: number): number | null {

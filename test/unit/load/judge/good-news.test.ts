@@ -265,7 +265,7 @@ describe('the account of a run', () => {
   it.each([10, 40])('counts pauses of 0.9 s at %i requests a second', (rate) => {
     const report = reportOf((atMs) => 50 + lockedMs(atMs % 10_000, 5.3, 6.2), `target: ${rate}, duration: 50s`);
     expect(textOf(report)).toMatch(
-      /p95 was [89]\d\d ms instead of 5\d\.\d ms \(the worst of 5 such periods between 0:0[56] and 0:47\)$/,
+      /p95 was [89]\d\d ms instead of 5\d\.\d ms \(the worst of 5 such periods between 0:0[56] and 0:47, about every 10 s\)$/,
     );
   });
 
@@ -290,13 +290,17 @@ describe('the account of a run', () => {
     expect(JSON.stringify(overviewOf(report)).match(/stalled \d times/g)).toEqual(['stalled 3 times']);
   });
 
-  it('tells a stall before the failures that follow it', () => {
+  it.for([
+    ['before the failures that it leads up to', [8, 16], /^the target stalled .*\. from 0:08/],
+    ['before fewer failures', [1, 1.6], /^the target stalled .*\. from 0:01/],
+    ['after graver failures of their own', [12, 16], /^from 0:12 .*\. the target stalled/],
+  ] as const)('tells a stall %s', ([, [from, to], expected]) => {
     const site = failing(
-      (atMs) => isBetween(atMs, 12, 16),
+      (atMs) => isBetween(atMs, from, to),
       (atMs) => 50 + lockedMs(atMs, 4, 8),
     );
-    const { notes } = overviewOf(reportOf(site, 'target: 10, duration: 20s')).headline;
-    expect(notes.join('. ')).toMatch(/^the target stalled .*\. from 0:12/);
+    const { notes } = overviewOf(reportOf(site, 'target: 30, duration: 20s')).headline;
+    expect(notes.join('. ')).toMatch(expected);
   });
 });
 

@@ -1,6 +1,6 @@
 import type { FindingCodes } from '../../result/findings.ts';
 
-const common = ['recoveredAtMs', 'occurrences', 'firstFromMs', 'lastToMs'] as const;
+const common = ['spoiledRequests', 'recoveredAtMs', 'occurrences', 'periodMs', 'firstFromMs', 'lastToMs'] as const;
 const times = ['usualMs', 'slowMs'] as const;
 
 /** What a target can be found to have done. */
@@ -21,13 +21,16 @@ export const courseCodes = {
     meaning: 'Far more requests failed than in the rest of the run.',
     figures: ['failedShare', 'status', ...common],
   },
-  target_slowing: { meaning: 'The response times rose steadily.', figures: times },
+  target_slowing: { meaning: 'The response times rose steadily.', figures: [...times, 'spoiledRequests'] },
   target_slow: { meaning: 'The target was much slower than in the rest of the run.', figures: [...times, ...common] },
   target_slow_tail: {
     meaning: 'The slowest responses were much slower than in the rest of the run, though the median was not.',
     figures: ['percentile', ...times, ...common],
   },
-  target_slow_start: { meaning: 'The target was slow at first.', figures: [...times, 'recoveredAtMs'] },
+  target_slow_start: {
+    meaning: 'The target was slow at first.',
+    figures: [...times, 'spoiledRequests', 'recoveredAtMs'],
+  },
 } as const satisfies FindingCodes;
 
 export type FindingCode = keyof typeof courseCodes;

@@ -1,7 +1,8 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { during, partsOf, thirdsOf, timeOf, total } from './division.ts';
+import { during, onsetIn, partsOf, rateOf, secondsIn, secondsOf, thirdsOf, timeOf, total } from './division.ts';
 import { type Episode, minResponses, type Subject } from './episode.ts';
 import { medianMs, percentileMs, type Points } from './points.ts';
+import { minLevelSeconds } from './throughput.ts';
 import { middle } from './times.ts';
 
 /** Fewer parts cannot tell a line from a jump, and more only cost time. A rise must cover the last few. */
@@ -69,6 +70,28 @@ export function driftIn(points: Points, subject: Subject): Episode | null {
     Math.min(mid! - early!, late! - mid!) > minRiseInThird * Math.max(figures.slowMs - figures.usualMs, late! - early!);
   if (!isSteady || figures.slowMs < figures.usualMs * clearRises.at(-1)!.ratio) return null;
   return { code: 'target_slowing', subject, fromMs, toMs, usual, worst, figures };
+}
+
+/** Once a leak has used up the workers, the backlog grows at least this many times as fast as before. */
+const minKnee = 2;
+/** Any target loses a request now and then. */
+const maxStrayShare = 0.01;
+
+/**
+ * Returns the points in which a leak may have led up to a limit. A fixed limit makes the backlog grow evenly, or with the
+ * load. So it takes a bend in the backlog that comes from a falling throughput.
+ */
+export function leadingTo({ code, toMs }: Episode, timed: Points): Points {
+  const points = timed.filter((point) => point.toMs <= toMs);
+  const meanGrowth = rateOf(points, 'queued');
+  const bend = onsetIn(points, (point) => point.queued - meanGrowth * secondsOf(point));
+  const [before, after] = [points.slice(0, bend), points.slice(bend)];
+  const hasKnee = secondsIn(after) >= minLevelSeconds && rateOf(after, 'queued') > minKnee * rateOf(before, 'queued');
+  const riseOf = (amount: 'arrived' | 'succeeded'): number => rateOf(after, amount) - rateOf(before, amount);
+  const isOfThroughput = -riseOf('succeeded') > Math.max(0, riseOf('arrived'));
+  // Timeouts hide the growth of a backlog that has long begun.
+  const wasServing = total(before, 'timeouts') <= maxStrayShare * total(before, 'arrived');
+  return code === 'target_overloaded' && hasKnee && isOfThroughput && wasServing ? before : [];
 }
 
 /** Least squares with relative errors, because longer times vary more. */

@@ -2,9 +2,9 @@ import type { TimeSpan } from '../../result/rates.ts';
 import type { Outage } from '../../result/schema/report.ts';
 import type { NamedStep } from '../figures/steps.ts';
 import type { CourseCode, CourseFigures } from './codes.ts';
-import { secondsIn, secondsOf, total, within } from './division.ts';
+import { during, secondsIn, secondsOf, total } from './division.ts';
 import type { Share } from './shares.ts';
-import { failedIn, medianMs, type Points, quickMs, slowerThan } from './points.ts';
+import { failedIn, meanMs, medianMs, type Points, quickMs, slowerThan } from './points.ts';
 
 /** The whole run or a part of it, with its timeline while the load was on. */
 export interface Subject {
@@ -72,8 +72,6 @@ export const minResponses = 10;
 export const ordinaryFactor = 2;
 /** After a jump in its times, a target needs one response time to fill up, and another to show its new level. */
 export const settlingWaits = 2;
-/** Two brief troubles may be a coincidence. */
-export const minRecurrences = 3;
 
 export const isBrief = (points: Points): boolean => secondsIn(points) < minSeconds;
 export const idOf = ({ kind, name }: Subject): string => (kind === 'run' ? 'run' : `${kind}:${name}`);
@@ -104,16 +102,19 @@ export function victimsOf(episode: Episode): (points: Points) => Share {
   return (points) => slowerThan(points, halfwayMs);
 }
 
-/** A request that takes this many times longer than usual is as bad as one that fails. */
-const uselessSlowdown = 100;
+/** A wait of this length loses a person as surely as a failure does. */
+const uselessWaitMs = 10_000;
 
-/** Estimates how many requests an episode has spoiled, to rank it among others. */
+/** Estimates how many requests an episode has spoiled, to rank it among others. A shorter wait counts as a fraction. */
 export function harmOf(episode: Episode): number {
-  const { worst, subject } = episode;
-  if (isFailure(episode)) return total(worst, 'failed');
-  const weight = Math.min(1, Math.log(slowdownOf(episode)) / Math.log(uselessSlowdown)) || 0;
-  const points = episode.drainedMs === undefined ? worst : within(subject.points, reachOf(episode));
-  return weight * victimsOf(episode)(points).bad + total(worst, 'dropped');
+  const { worst, usual, subject } = episode;
+  const points = episode.drainedMs === undefined ? worst : during(subject.points, reachOf(episode));
+  const { bad, count } = victimsOf(episode)(points);
+  const addedMs = (meanMs(points) - (meanMs(usual) || quickMs(subject.points))) * count;
+  const spoiled = isFailure(episode) ? bad : Math.min(bad, Math.max(0, addedMs) / uselessWaitMs);
+  // Users send less while they wait, and more while they fail at once. Their usual pace says what they came for.
+  const wanted = subject.isClosed ? (total(points, 'users') * total(usual, 'arrived')) / total(usual, 'users') : NaN;
+  return ((spoiled * (wanted || count)) / count || 0) + total(worst, 'dropped');
 }
 
 export const gravestFirst = (episodes: readonly Episode[]): readonly Episode[] =>

@@ -190,7 +190,7 @@ export function failureIn(
     .flatMap((step) => causesIn(step, category, step.errors[category] ?? 0))
     .filter(({ isGivenUp }) => !isGivenUp);
   const [main] = causes.toSorted((one, other) => other.count - one.count);
-  const others = sumBy(causes, (cause) => (cause.name === main!.name ? 0 : cause.count));
+  const others = sumBy(causes, (cause) => (cause.id === main!.id ? 0 : cause.count));
   const isOnly = (part: number): boolean => part >= nearlyAll * sum(counts);
   if (main === undefined || !isMost(count - others, count))
     return { name: categoryNames[category], isOnly: isOnly(count) };

@@ -2,7 +2,7 @@ import { sumBy } from '../../../lib/sum.ts';
 import { mayIdle } from './open-work.ts';
 import { overlap } from '../../result/rates.ts';
 import { during, isMost, outside, secondsIn, secondsOf, sharedSeconds, timeOf, total, widened } from './division.ts';
-import { driftIn } from './drift.ts';
+import { driftIn, leadingTo } from './drift.ts';
 import {
   type Episode,
   hasThroughput,
@@ -21,9 +21,9 @@ import {
 } from './episode.ts';
 import { failuresIn, refusesIn } from './failures.ts';
 import { medianMs, percentileMs, type Point, type Points, slowestMs, upperQuartileMs } from './points.ts';
-import { slowIfMoving, stallsIn } from './stalls.ts';
+import { isMoving, slowIfMoving, stallsIn } from './stalls.ts';
 import { saturationIn } from './saturation.ts';
-import { overloadsIn } from './throughput.ts';
+import { overloadFrom, overloadsIn } from './throughput.ts';
 import { slowSpells } from './times.ts';
 
 /** Where more requests failed, the failures are the news, and the remaining times are a biased sample. */
@@ -70,16 +70,8 @@ function* findEpisodes(subject: Subject): Passes<readonly Episode[]> {
   const spells = (stalls.length > 0 ? yield* spellsBeside(stalls) : first).filter(
     (spell) => !causes.some((cause) => isFringe(spell, cause)),
   );
-  // A spell that has passed may lie on top of a drift, or be the part of it before a lull.
-  const { fromMs, toMs } = timeOf(subject.points);
-  const choices = [0, (fromMs + toMs) / 2, toMs - 1_000 * minSeconds].map(
-    (ms) => spells.filter((spell) => spell.toMs < ms).length,
-  );
-  for (const count of new Set(limits.length > 0 ? [] : choices)) {
-    const passed = spells.slice(0, count);
-    const drift = driftIn(outside(timed, [...passed, ...stalls, ...outages].map(reachOf)), subject);
-    if (drift) return [...causes, ...failures, ...passed, drift];
-  }
+  const sloped = limits[0] ? leadingTo(limits[0], timed) : timed;
+  const drifting = withDrift(spells, outside(sloped, [...stalls, ...outages].map(reachOf)), subject);
   // Requests that a proxy gives up on look like those above a limit, but the overload already has the rates.
   const withoutRates = (each: Episode): Episode => ({
     ...each,
@@ -87,12 +79,29 @@ function* findEpisodes(subject: Subject): Passes<readonly Episode[]> {
     figures: { failedShare: each.figures.failedShare! },
   });
   return [
-    ...causes,
+    ...causes.map((each) => (drifting && each === limits[0] ? overloadFrom(timeOf(sloped).toMs, each) : each)),
     ...failures.map((each) =>
       limits.some((limit) => isMost(sharedSeconds(limit, each), secondsOf(each))) ? withoutRates(each) : each,
     ),
-    ...spells,
+    ...(drifting ?? spells),
   ];
+}
+
+/** Returns a steady rise of the times in these points, with the spells that are no part of it. Null if there is none. */
+function withDrift(spells: readonly Episode[], points: Points, subject: Subject): readonly Episode[] | null {
+  if (points.length === 0) return null;
+  const { fromMs, toMs } = timeOf(points);
+  const later = spells.filter((spell) => spell.fromMs >= toMs);
+  // A spell that has passed may lie on top of a drift, or be the part of it before a lull.
+  const choices = [0, (fromMs + toMs) / 2, toMs - 1_000 * minSeconds].map(
+    (ms) => spells.filter((spell) => spell.toMs < ms).length,
+  );
+  for (const count of new Set(choices)) {
+    const passed = spells.slice(0, count);
+    const drift = driftIn(outside(points, passed.map(reachOf)), subject);
+    if (drift) return [...passed, drift, ...later];
+  }
+  return null;
 }
 
 /** Responses are already slow while a queue forms, and still slow while its last requests are served. */
@@ -117,6 +126,7 @@ function isPartOf(stall: Episode, slow: Episode): boolean {
       !stall.isSilent &&
       slowMsOf(stall) < minStallFactor.partial * Math.max(slowMsOf(slow), percentileMs(slow.worst, 99))
     );
+  if (isMoving(stall) && isMost(sharedSeconds(stall, slow), secondsOf(stall))) return true;
   // A cold target is silent until its first responses, and then just as slow for the next requests.
   if (slow.code === 'target_slow_start' && total(stall.worst, 'unanswered') === 0) {
     const next = slow.worst.filter(({ fromMs }) => fromMs >= stall.toMs);

@@ -1,6 +1,6 @@
 import { clearFactor, isAlike, isCovered, maxStepsNamed, minOwnedShare, pointsAt } from './attribution.ts';
 import { overlap } from '../../result/rates.ts';
-import { during, outside, rateOf, secondsIn, timeOf, total, widened } from './division.ts';
+import { during, outside, secondsIn, timeOf, total, widened } from './division.ts';
 import {
   type Episode,
   hasThroughput,
@@ -15,7 +15,7 @@ import {
 import { episodesOf } from './find-episodes.ts';
 import { failedShareOf, meanMs, percentileMs, type Points, quickMs } from './points.ts';
 import { minBad } from './shares.ts';
-import { minLevelSeconds } from './throughput.ts';
+import { minLevelSeconds, overloadFrom } from './throughput.ts';
 
 // Finds the step that broke before the others, and keeps the episodes of the whole run from hiding it.
 
@@ -96,8 +96,7 @@ function overloadAfter(first: Episode, overload: Episode, spreadMs: number): Epi
     total(during(subject.points, { fromMs: overload.fromMs, toMs: spreadMs }), 'queued');
   if (secondsIn(worst) < minLevelSeconds || total(worst, 'queued') <= 0) return null;
   if (queuedIn(first) < queuedIn(overload) - queuedIn(first)) return null;
-  const rates = { servedPerSecond: rateOf(worst, 'succeeded'), offeredPerSecond: rateOf(worst, 'offered') };
-  return { ...overload, fromMs: worst[0]!.fromMs, worst, figures: { ...overload.figures, ...rates } };
+  return overloadFrom(worst[0]!.fromMs, overload);
 }
 
 /** A step has too few requests for a higher percentile. */

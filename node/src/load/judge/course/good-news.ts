@@ -12,10 +12,11 @@ import {
   within,
 } from './division.ts';
 import { type Share, sumOfShares, valueOf } from './shares.ts';
-import { type Episode, minRecurrences, minResponses, minSeconds, reachOf, type Subject, victimsOf } from './episode.ts';
+import { type Episode, isBrief, minResponses, minSeconds, reachOf, type Subject, victimsOf } from './episode.ts';
 import { risesOf } from './backlogs.ts';
 import { episodesOf } from './find-episodes.ts';
 import { failedIn, medianMs, percentileMs, type Points, quickMs, slowerThan, upperQuartileMs } from './points.ts';
+import { minWaves } from './waves.ts';
 
 // "Only" and "recovered" are claims. That no trouble was found does not prove them, because finding trouble takes much
 // evidence. Here a slight sign of trouble is enough to withhold the claim.
@@ -116,7 +117,9 @@ const isFarFromBest = ({ points }: Subject, time: TimeSpan): boolean =>
 
 /** Returns whether all other steps, loads or regions were seen to be well during an episode, and during `time`. */
 export function sufferedAlone(episode: Episode, time: TimeSpan, subjects: readonly Subject[]): boolean {
-  const { subject } = episode;
+  const { subject, worst } = episode;
+  // A brief trouble has only edges, in which the other parts may have been served just before or after it.
+  if (isBrief(worst)) return false;
   const others = subjects.filter((each) => each !== subject && each.kind === subject.kind);
   const shareIn = ({ points }: Subject): number => valueOf(victimsOf(episode)(during(points, episode)));
   // The trouble of a rare step hardly moves the figures of a region. But regions send the same requests, so they can be
@@ -162,7 +165,7 @@ export function recoveryMs(episodes: readonly Episode[], untilMs: number, subjec
   const longestGapMs = Math.max(0, ...episodes.slice(1).map(({ fromMs }, at) => fromMs - episodes[at]!.toMs));
   const neededSeconds = Math.max(
     minSeconds,
-    ((episodes.length >= minRecurrences ? calmGaps.regular : calmGaps.twice) * longestGapMs) / 1_000,
+    ((episodes.length >= minWaves ? calmGaps.regular : calmGaps.twice) * longestGapMs) / 1_000,
   );
   if (secondsIn(calm) < neededSeconds || total(calm, 'succeeded') < minResponses) return null;
   const time = { fromMs: timeOf(calm).fromMs, toMs: untilMs };

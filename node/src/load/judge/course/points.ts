@@ -210,6 +210,13 @@ export function sharesSlowerThan(points: Timed, ms: number): readonly Share[] {
   return points.map(({ times, timed }) => ({ bad: countIn(times, bucket), count: timed }));
 }
 
+/** Counts the successes that ended in these points after a longer time. The failures are taken to be the slowest. */
+export const succeededAfter = (points: Points, ms: number): number =>
+  sumBy(points, ({ span, succeeded }) => {
+    const quick = countOf(span.responseUs) - countIn(timesOf(span.responseUs), bucketOf(ms));
+    return Math.max(0, succeeded - quick);
+  });
+
 export const endedIn = (points: Points): number => total(points, 'succeeded') + total(points, 'failed');
 export const failedIn = (points: Points): Share => ({ bad: total(points, 'failed'), count: endedIn(points) });
 export const failedShareOf = (points: Points): number => total(points, 'failed') / endedIn(points);

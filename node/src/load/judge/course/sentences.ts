@@ -1,7 +1,7 @@
 import { clockTime, formatCount, formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import type { Finding, ReportedEpisode, RunReport } from '../../result/schema/report.ts';
 import { attemptNoun } from '../figures/steps.ts';
-import { roundRate, subjectWords } from '../findings/course-words.ts';
+import { everyWords, roundRate, subjectWords } from '../findings/course-words.ts';
 import { rateOf, thirdsOf, total } from './division.ts';
 import { type Episode, hasThroughput, idOf, isFailure, lastsToEnd } from './episode.ts';
 import { failureIn } from './failures.ts';
@@ -99,10 +99,10 @@ function load({ usual, worst, subject }: Incident): string | null {
 
 function outcome(incident: Incident, isOver: boolean): string {
   const { code, toMs, isShared, isOpen, figures } = incident;
-  const { recoveredAtMs, occurrences, firstFromMs = 0, lastToMs = 0 } = figures;
+  const { recoveredAtMs, occurrences, periodMs, firstFromMs = 0, lastToMs = 0 } = figures;
   const remarks = [
     occurrences &&
-      `the worst of ${formatCount(occurrences)} such periods between ${clockTime(firstFromMs)} and ${clockTime(lastToMs)}`,
+      `the worst of ${formatCount(occurrences)} such periods between ${clockTime(firstFromMs)} and ${clockTime(lastToMs)}${everyWords(periodMs)}`,
     isShared && 'other steps suffered too',
   ].filter(Boolean);
   const aside = remarks.length > 0 ? ` (${remarks.join('; ')})` : '';

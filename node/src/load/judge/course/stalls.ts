@@ -12,23 +12,24 @@ import {
   secondsIn,
   secondsOf,
   stretchesOf,
+  thirdsOf,
   timeOf,
   total,
   widened,
   within,
 } from './division.ts';
 import { lead, minStandardErrors } from './shares.ts';
+import { beside, type Episode, isBrief, minResponses, ordinaryFactor, slowMsOf, type Subject } from './episode.ts';
 import {
-  beside,
-  type Episode,
-  isBrief,
-  minResponses,
-  ordinaryFactor,
-  periodMsOf,
-  slowMsOf,
-  type Subject,
-} from './episode.ts';
-import { medianMs, percentileMs, type Points, quickMs, slowerThan, slowestMs, upperQuartileMs } from './points.ts';
+  medianMs,
+  percentileMs,
+  type Points,
+  quickMs,
+  slowerThan,
+  slowestMs,
+  succeededAfter,
+  upperQuartileMs,
+} from './points.ts';
 import { maxSpread } from './throughput.ts';
 
 /** Wait times are sampled once a second, so shorter stalls and shorter gaps between stalls cannot be detected. */
@@ -92,26 +93,24 @@ export function stallsIn(subject: Subject): readonly Episode[] {
 }
 
 /**
- * A few requests in a queue look like a stall. If their late responses kept coming at the usual rate, the target was
- * slow.
+ * A queue looks like a stall if it holds a few requests, or most users. But requests that hang end together or never,
+ * while those of a queue keep ending about as fast as further ones join it.
  */
+export function isMoving({ fromMs, toMs, usual, subject, isSilent }: Episode): boolean {
+  const lateMs = ordinaryFactor * (medianMs(usual) || quickMs(subject.points));
+  const later = during([...subject.points, ...subject.afterLoad], { fromMs: fromMs + resolutionMs, toMs });
+  // In the first third, the queue still fills.
+  const [, ...parts] = thirdsOf(later);
+  const keepsUp = (part: Points): boolean => isMost(succeededAfter(part, lateMs), slowerThan(part, lateMs).bad);
+  return !isSilent && parts.length > 1 && succeededAfter(later, lateMs) >= minAbandoned && parts.every(keepsUp);
+}
+
+/** Tells a stall that `isMoving` by its times. */
 export function slowIfMoving(stall: Episode): Episode {
-  const { worst, usual, subject } = stall;
-  const later = during([...subject.points, ...subject.afterLoad], {
-    fromMs: stall.fromMs + resolutionMs,
-    toMs: stall.toMs,
-  });
+  const { worst, usual } = stall;
   const figures = { usualMs: medianMs(usual), slowMs: medianMs(worst) };
-  const late = later.filter(({ span }) => span.responseUs.min / 1_000 > figures.usualMs);
-  const isMoving = total(late, 'succeeded') >= Math.max(minAbandoned, rateOf(usual, 'succeeded') * secondsIn(later));
-  if (
-    stall.isSilent ||
-    !isMoving ||
-    periodMsOf(stall) > resolutionMs ||
-    !(figures.slowMs > ordinaryFactor * figures.usualMs)
-  )
-    return stall;
-  return { ...stall, code: 'target_slow', ...timeOf(worst), figures };
+  const isSlow = isMoving(stall) && figures.slowMs > ordinaryFactor * figures.usualMs;
+  return isSlow ? { ...stall, code: 'target_slow', ...timeOf(worst), figures } : stall;
 }
 
 /**
@@ -149,7 +148,11 @@ function isRealStall(stall: Episode, ordinary: Points, usualMs: number): boolean
   // If the times always lie far apart, most of the run looks stalled, and what is left shows only the quick ones.
   const isHabit = isMost(secondsIn(subject.points) - secondsIn(ordinary), secondsIn(subject.points));
   if (!isSilent && isHabit && percentileMs(worst, 100 * (1 - minStuckShare)) < maxSpread * usualMs) return false;
-  if (Math.min(waitMs, lengthMs) > minTimesSlowest * (slowestMs(ordinary) || 0)) return true;
+  // One long response elsewhere does not make it chance that all users wait at once, and are released together.
+  const holdsAllUsers = subject.isClosed && overdue >= Math.max(minAbandoned, Math.round(rateOf(around, 'users')));
+  const isPause = holdsAllUsers && waitMs < lengthMs + aftermathMs;
+  const longMs = isPause ? percentileMs(ordinary, 95) : slowestMs(ordinary);
+  if (Math.min(waitMs, lengthMs) > minTimesSlowest * (longMs || 0)) return true;
   // A few requests may just have queued behind a slow one.
   if (sentIn(stall) < maxChanceQueue && lengthMs < minTimesUsual * percentileMs(ordinary, 95)) return false;
   const before = ordinary.filter(({ toMs }) => toMs <= stall.fromMs).slice(-recentPoints);

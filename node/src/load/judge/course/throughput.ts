@@ -177,6 +177,14 @@ function overloadOf(worst: Points, usual: Points, points: Points, subject: Subje
   return { code: 'target_overloaded', subject, fromMs, toMs, drainedMs, worst, usual, figures };
 }
 
+/** Leaves out the part of an overload before a time within it. */
+export function overloadFrom(ms: number, overload: Episode): Episode {
+  const worst = overload.worst.filter(({ toMs }) => toMs > ms);
+  if (ms <= overload.fromMs || worst.length === 0) return overload;
+  const rates = { servedPerSecond: rateOf(worst, 'succeeded'), offeredPerSecond: rateOf(worst, 'offered') };
+  return { ...overload, fromMs: worst[0]!.fromMs, worst, figures: { ...overload.figures, ...rates } };
+}
+
 /** The times of a slow target lie within this factor of each other. An unfair queue spreads them much further. */
 export const maxSpread = 10;
 

@@ -3,16 +3,7 @@ import { overlap, type TimeSpan } from '../../result/rates.ts';
 import type { CourseFigures } from './codes.ts';
 import { between, cutAt, outside, partsOf, slices, rateOf, secondsIn, stretchesOf, timeOf, total } from './division.ts';
 import { lead, minBad, minStandardErrors, raisedRanges, type Share, sumOfShares } from './shares.ts';
-import {
-  beside,
-  type Episode,
-  isBrief,
-  minRecurrences,
-  minResponses,
-  minSeconds,
-  type Passes,
-  type Subject,
-} from './episode.ts';
+import { beside, type Episode, isBrief, minResponses, minSeconds, type Passes, type Subject } from './episode.ts';
 import {
   medianMs,
   percentileMs,
@@ -23,6 +14,7 @@ import {
   slowestMs,
   timedIn,
 } from './points.ts';
+import { minWaves } from './waves.ts';
 
 /** A percentile is slow if it exceeds the usual one by both `ratio` and `riseMs`. */
 interface Limit {
@@ -78,7 +70,7 @@ function spikesIn(points: Points, shares: readonly Share[]): readonly Points[] {
     points,
     (_, at) => shares[at]!.bad >= minBad && lead(shares[at]!, all) >= spikes.standardErrors,
   ).filter(isBrief);
-  return found.length >= Math.max(minRecurrences, points.length * spikes.minShareOfPoints) ? found : [];
+  return found.length >= Math.max(minWaves, points.length * spikes.minShareOfPoints) ? found : [];
 }
 
 /**
@@ -159,7 +151,7 @@ export function* slowSpells(
       if (figures === null) return [];
       const before = { fromMs: subject.points[0]!.fromMs, toMs: worst[0]!.fromMs };
       const isStart =
-        stretches.length <= minRecurrences &&
+        stretches.length <= minWaves &&
         stretch.at(-1) !== timed.at(-1) &&
         secondsIn(subject.points.filter((point) => !point.isDelayed && overlap(point, before))) <= 1;
       // A slow start says that the target was well afterwards.
@@ -168,7 +160,7 @@ export function* slowSpells(
       return [{ code, subject, ...timeOf(worst), ...(isStart && { fromMs: before.fromMs }), worst, usual, figures }];
     });
   });
-  return stretches.length >= minRecurrences && spells.length >= minRecurrences
+  return stretches.length >= minWaves && spells.length >= minWaves
     ? spells
     : spells.filter(({ worst }) => !isBrief(worst));
 }

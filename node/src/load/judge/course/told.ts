@@ -1,14 +1,17 @@
 import { groupBy } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import { overlap, type TimeSpan } from '../../result/rates.ts';
+import { clearFactor } from './attribution.ts';
 import type { FindingCode } from './codes.ts';
-import { timeOf, widened } from './division.ts';
+import { isMost, secondsOf } from './division.ts';
 import {
   type Episode,
   gravestFirst,
   harmOf,
+  hasThroughput,
   idOf,
   isBrief,
+  isFailure,
   isStall,
   lastsToEnd,
   periodMsOf,
@@ -16,6 +19,9 @@ import {
   type Subject,
 } from './episode.ts';
 import { recoveryMs, sufferedAlone } from './good-news.ts';
+import { ledUpTo } from './order.ts';
+import { slowestMs } from './points.ts';
+import { periodOf, startsOf } from './waves.ts';
 
 /** An episode that gets a sentence. It stands for all recurrences of its trouble. */
 export interface Incident extends Episode {
@@ -26,70 +32,121 @@ export interface Incident extends Episode {
   readonly isOpen: boolean;
 }
 
+/** The episodes of one trouble, in the order in which they began. */
+type Trouble = readonly Episode[];
+
 /** Enough for three troubles and a consequence. The table of episodes has the rest. */
 const maxIncidents = 4;
 const gradual: readonly Episode['code'][] = ['target_slowing', 'target_saturated', 'target_overloaded'];
 
+const extentOf = (times: readonly TimeSpan[]): TimeSpan => ({
+  fromMs: Math.min(...times.map(({ fromMs }) => fromMs)),
+  toMs: Math.max(...times.map(({ toMs }) => toMs)),
+});
+const worstOf = (trouble: Trouble): Episode => gravestFirst(trouble)[0]!;
+
 /**
- * Chooses the gravest troubles, in the order in which they began. Stalls have a sentence of their own, and so do the
- * `others`, which limit a recovery all the same.
+ * Chooses the gravest troubles, and returns them in the order in which they began. Stalls have a sentence of their
+ * own, and so do the `others`, which limit a recovery all the same.
  */
 export function incidentsOf(
   episodes: readonly Episode[],
   subjects: readonly Subject[],
   others: readonly TimeSpan[],
 ): readonly Incident[] {
-  const groups = groupBy(
-    episodes.filter((each) => !isStall(each)),
-    ({ code, subject, worst }) =>
-      `${code === 'target_slow' && isBrief(worst) ? 'target_slow_tail' : code} ${idOf(subject)}`,
-  );
-  const told = [...groups.values()]
-    .flatMap(byPhase)
-    .map((group) => ({ group, harm: sumBy(group, harmOf) }))
-    .sort((one, other) => other.harm - one.harm)
-    .map(({ group }) => group);
-  // What began first may be the cause of all the rest, however little harm it did itself.
-  const first = told.find(
-    ([each]) => each === episodes.find((early) => overlap(widened(early, periodMsOf(early)), told[0]![0]!)),
-  );
-  const chosen = [...new Set([...(first ? [first] : []), ...told])]
-    .slice(0, maxIncidents)
-    .sort(([one], [other]) => episodes.indexOf(one!) - episodes.indexOf(other!));
-  return chosen.map((group) => {
-    const [worst, last, time] = [gravestFirst(group)[0]!, group.at(-1)!, timeOf(group)];
-    const endMs = reachOf(last).toMs;
-    const troubles = [
-      ...chosen.filter((each) => each !== group).map((each) => timeOf(each.map(reachOf))),
-      ...episodes.filter(isStall),
-      ...others,
-    ];
-    const nextMs = Math.min(...troubles.flatMap(({ fromMs, toMs }) => (toMs > endMs ? fromMs : [])));
-    // Trouble that comes gradually has begun before it shows.
+  const positionOf = ([first]: Trouble): number => episodes.indexOf(first!);
+  const byStart = (troubles: readonly Trouble[]): readonly Trouble[] =>
+    troubles.toSorted((one, other) => positionOf(one) - positionOf(other));
+  const needsSentence = (trouble: Trouble): boolean =>
+    isMost(trouble.length - trouble.filter(isStall).length, trouble.length);
+  const all = troublesIn(episodes);
+  const ranked = all.filter(needsSentence);
+  const [gravest] = ranked;
+  if (gravest === undefined) return [];
+  // What led up to the gravest trouble may be its cause, however little harm it did itself.
+  const earlier = byStart(ranked).filter((trouble) => positionOf(trouble) < positionOf(gravest));
+  const cause = earlier.find((trouble) => ledUpTo(worstOf(trouble), worstOf(gravest))) ?? gravest;
+  const chosen = byStart([...new Set([cause, ...ranked])].slice(0, maxIncidents));
+  const told = all.filter((trouble) => chosen.includes(trouble) || trouble.some(isStall));
+  return chosen.map((trouble) => {
+    const rest = told.filter((each) => each !== trouble).map((each) => extentOf(each.map(reachOf)));
+    const nextMs = nextTroubleMs(trouble, [...rest, ...others]);
+    // Trouble that comes gradually has begun before it shows, and a drift ends only in something worse.
     const creepsIn = episodes.some(({ code, fromMs }) => fromMs === nextMs && gradual.includes(code));
-    const recoveredAtMs = creepsIn ? null : recoveryMs(group, nextMs, subjects);
-    const figures = {
-      ...worst.figures,
-      ...(recoveredAtMs !== null && { recoveredAtMs }),
-      ...(group.length > 1 && { occurrences: group.length, firstFromMs: time.fromMs, lastToMs: time.toMs }),
-    };
+    const recoveredAtMs =
+      creepsIn || trouble[0]!.code === 'target_slowing' ? null : recoveryMs(trouble, nextMs, subjects);
+    const [worst, time] = [worstOf(trouble.filter((each) => !isStall(each))), extentOf(trouble)];
+    const hasHitRun = episodes.some((each) => each.subject.kind === 'run' && overlap(each, time));
     return {
       ...worst,
-      code: worst.code as FindingCode,
-      figures,
-      isAlone:
-        !episodes.some((each) => each.subject.kind === 'run' && overlap(each, time)) &&
-        sufferedAlone(worst, time, subjects),
-      isOpen: lastsToEnd(last),
+      // A start that is slow again and again is no warm-up.
+      code: worst.code === 'target_slow_start' && trouble.length > 1 ? 'target_slow' : (worst.code as FindingCode),
+      figures: {
+        ...worst.figures,
+        spoiledRequests: sumBy(trouble, harmOf),
+        ...(recoveredAtMs !== null && { recoveredAtMs }),
+        ...recurrenceOf(trouble),
+      },
+      isAlone: !hasHitRun && sufferedAlone(worst, time, subjects),
+      isOpen: lastsToEnd(trouble.at(-1)!),
     };
   });
+}
+
+/** Returns the start of the first of the `others` that outlasts a trouble, or Infinity. */
+function nextTroubleMs(trouble: Trouble, others: readonly TimeSpan[]): number {
+  const endMs = extentOf(trouble.map(reachOf)).toMs;
+  return Math.min(...others.filter(({ toMs }) => toMs > endMs).map(({ fromMs }) => fromMs));
+}
+
+function recurrenceOf(trouble: Trouble): Episode['figures'] {
+  if (trouble.length === 1) return {};
+  const { fromMs: firstFromMs, toMs: lastToMs } = extentOf(trouble);
+  const periodMs = periodOf(trouble, Math.max(...trouble.map(periodMsOf)));
+  const occurrences = Math.max(2, startsOf(trouble).length);
+  return { occurrences, firstFromMs, lastToMs, ...(periodMs !== undefined && { periodMs }) };
+}
+
+/** Groups the episodes that are recurrences of each other. The trouble that did most harm comes first. */
+function troublesIn(episodes: readonly Episode[]): readonly Trouble[] {
+  const kindOf = ({ code, worst }: Episode): string =>
+    code === 'target_slow' && isBrief(worst) ? 'target_slow_tail' : code;
+  const groups = [...groupBy(episodes, (each) => `${kindOf(each)} ${idOf(each.subject)}`).values()].flatMap(byPhase);
+  let left = byHarm(groups).map((group) => ({ group, worst: worstOf(group) }));
+  const troubles: Trouble[] = [];
+  while (left[0] !== undefined) {
+    const [first] = left;
+    // One wave may reach another step than the next, or show in another percentile.
+    const alike = left.filter((each) => each === first || mayBeSameWave(each.worst, first.worst));
+    const members = new Set(alike.flatMap(({ group }) => group));
+    const waves = episodes.filter((each) => members.has(each));
+    const areWaves = startsOf(waves).length > 1;
+    troubles.push(areWaves ? waves : first.group);
+    left = left.filter((each) => (areWaves ? !alike.includes(each) : each !== first));
+  }
+  return byHarm(troubles);
+}
+
+const byHarm = (troubles: readonly Trouble[]): readonly Trouble[] =>
+  troubles
+    .map((trouble) => ({ trouble, harm: sumBy(trouble, harmOf) }))
+    .sort((one, other) => other.harm - one.harm)
+    .map(({ trouble }) => trouble);
+
+function mayBeSameWave(one: Episode, other: Episode): boolean {
+  const isNear = (of: (episode: Episode) => number): boolean =>
+    Math.max(of(one), of(other)) <= clearFactor * Math.min(of(one), of(other));
+  const comesAndGoes = (episode: Episode): boolean => !hasThroughput(episode) && episode.code !== 'target_slowing';
+  const sharesStep = one.subject.steps.some((step) => other.subject.steps.includes(step));
+  const isSameKind = isFailure(one) ? isFailure(other) : !isFailure(other) && isNear(({ worst }) => slowestMs(worst));
+  return comesAndGoes(one) && comesAndGoes(other) && sharesStep && isSameKind && isNear(secondsOf);
 }
 
 /**
  * Two or three adjoining episodes are phases of one trouble, such as an outage and a partial recovery, and no
  * recurrences.
  */
-function byPhase(group: readonly Episode[]): readonly (readonly Episode[])[] {
+function byPhase(group: Trouble): readonly Trouble[] {
   const adjoins = group.some((each, at) => each.fromMs === group[at - 1]?.toMs);
   return adjoins && group.length < maxIncidents ? group.map((each) => [each]) : [group];
 }

@@ -78,10 +78,11 @@ export function timeNotes(report: RunReport): readonly string[] {
 export function ownDelayNote(report: RunReport): string | null {
   const { response, service, lateness } = report.totals;
   const matters = (addedMs: number, toMs: number): boolean => addedMs > Math.max(10, toMs / 5);
-  const isCertain = matters(Math.min(response.p99 - service.p99, lateness.max), service.p99);
+  const addedByLateSending = Math.min(response.p99 - service.p99, lateness.max);
+  const isCertain = matters(addedByLateSending, service.p99);
   // A pause also delays the reading of responses, so it can raise the service time just as much.
-  if (!isCertain && !matters(Math.min(lateness.p99, response.p99 - service.p50), response.p99 - lateness.p99))
-    return null;
+  const addedByPauses = Math.min(lateness.p99, response.p99 - service.p50);
+  if (!isCertain && !matters(addedByPauses, response.p99 - lateness.p99)) return null;
   // That finding has told the delays, and that the target caused them.
   if (findingsOf(report, 'measurement').some(hasCode('delayed_by_target'))) return null;
   const [from, to, late] = [service, response, lateness].map((times) =>
@@ -102,20 +103,25 @@ function mixedTimeNotes({ totals }: RunReport): readonly string[] {
   return [`Totals include all steps. Requests alone: ${times.join(', ')}.`];
 }
 
+/** Counts the failures of a step that have no time. Successes without a time, such as sending a message, do not count. */
+function untimedFailures(step: StepReport, { run }: RunReport): number {
+  const { requests, failed, notBuilt = 0, response, outcomes, errors } = step;
+  const untimedRequests = requests - response.count;
+  const failuresWithoutTime = failed - notBuilt - (outcomes?.failed.count ?? 0);
+  // The earliest rules counted a step that could not be built among the requests.
+  const unbuiltRequests = rulesOf(run).timesUnanswered ? 0 : (errors.template_error ?? 0);
+  return Math.min(untimedRequests, failuresWithoutTime) - unbuiltRequests;
+}
+
 function missingTimes(report: RunReport): readonly string[] {
   const { run, totals, books, nodes } = report;
   const notBuilt = totals.notBuilt === undefined ? (totals.errors.template_error ?? 0) : splitNotBuilt(report).notBuilt;
   // These iterations do not count against the target: their responses may have arrived after the node was lost.
-  const whenLost = nodes
-    .filter(({ state }) => state === 'lost')
-    .reduce((sum, node) => sum + node.books.fired - node.books.answered - node.books.failed, 0);
-  const { timesUnanswered } = rulesOf(run);
-  // Counts the failures that have no time. Successes without a time, such as sending a message, must not be counted.
-  const untimedFailures = ({ requests, failed, response, outcomes, errors, ...step }: StepReport): number =>
-    Math.min(requests - response.count, failed - (step.notBuilt ?? 0) - (outcomes?.failed.count ?? 0)) -
-    (timesUnanswered ? 0 : (errors.template_error ?? 0));
+  const lostNodes = nodes.filter(({ state }) => state === 'lost');
+  const whenLost = sumBy(lostNodes, ({ books: { fired, answered, failed } }) => fired - answered - failed);
   // While the run is in progress, unanswered iterations are simply in flight.
-  const atEnd = !timesUnanswered && run.ended !== null ? books.unanswered - whenLost : 0;
+  const lacksUnanswered = !rulesOf(run).timesUnanswered && run.ended !== null;
+  const atEnd = lacksUnanswered ? books.unanswered - whenLost : 0;
   const parts = [
     [notBuilt, 'step', 'that could not be built'],
     [splitNotBuilt(report).calls, 'failed call', 'of code, counted in the row of a neighbouring step'],
@@ -123,7 +129,11 @@ function missingTimes(report: RunReport): readonly string[] {
     [whenLost, 'iteration', 'in flight on a node that was lost'],
   ] as const;
   return [
-    ...countsByKind(report, untimedFailures, ({ untimed }) => `that ${untimed}`),
+    ...countsByKind(
+      report,
+      (step) => untimedFailures(step, report),
+      ({ untimed }) => `that ${untimed}`,
+    ),
     ...parts.filter(([count]) => count > 0).map(([count, noun, rest]) => `${formatCounted(count, noun)} ${rest}`),
   ];
 }

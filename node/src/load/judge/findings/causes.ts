@@ -5,7 +5,7 @@ import { withDetail } from '../../../lib/text/with-detail.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import type { ErrorCategory } from '../../measure/measurements.ts';
 import { findingsOf } from '../../result/findings.ts';
-import type { RunReport, StepReport } from '../../result/schema/report.ts';
+import type { AssertionFailure, RunReport, StepReport } from '../../result/schema/report.ts';
 import { type NamedStep, stepsOf } from '../figures/steps.ts';
 import { givenUpMeaning, errorsByCount, failingStatuses, meaningFor } from './errors.ts';
 
@@ -15,6 +15,8 @@ export interface Cause {
   readonly category: ErrorCategory;
   readonly count: number;
   readonly status?: string;
+  /** Equal for the same cause in different steps. */
+  readonly id: string;
   /** These count as timeouts, but the run ended before their timeout did. */
   readonly isGivenUp?: true;
   /** Such as "status 409" or "a timeout". */
@@ -46,7 +48,15 @@ export const causesOf = (report: RunReport): readonly Cause[] =>
     .sort((one, other) => other.count - one.count);
 
 export function causesIn(step: NamedStep, category: ErrorCategory, count: number): readonly Cause[] {
-  const general = { step, category, count, name: nameOf(step, category), detail: detailOf(step, category) };
+  const interrupted = category === 'reset_error' ? interruptedIn(step) : null;
+  const general = {
+    step,
+    category,
+    count,
+    id: [category, interrupted, mainAssertionOf(step, category)?.expected].filter(Boolean).join(' '),
+    name: interrupted === null ? nameOf(category) : `an interrupted ${interrupted}`,
+    detail: detailOf(step, category),
+  };
   const givenUp = category === 'timeout_error' ? (step.givenUp ?? 0) : 0;
   let left = count - givenUp;
   const statuses = failingStatuses(step, category);
@@ -54,12 +64,20 @@ export function causesIn(step: NamedStep, category: ErrorCategory, count: number
     const own = Math.min(left, responses);
     left -= own;
     // A step keeps one reason for each category, and not the status to which it belongs.
-    return { ...general, count: own, status, name: `status ${status}`, ...(statuses.length > 1 && { detail: '' }) };
+    return {
+      ...general,
+      count: own,
+      status,
+      id: status,
+      name: `status ${status}`,
+      ...(statuses.length > 1 && { detail: '' }),
+    };
   });
   const atEnd: Cause = {
     ...general,
     count: givenUp,
     isGivenUp: true,
+    id: 'givenUp',
     name: 'a wait cut off by the end of the run',
     detail: '',
   };
@@ -72,26 +90,35 @@ export function causeText({ step, category, status, isGivenUp, name, detail }: C
   return isGivenUp ? givenUpMeaning : detail || meaningFor({ ...step, givenUp: 0 }, category) || name;
 }
 
-function nameOf(step: StepReport, category: ErrorCategory): string {
-  if (category === 'reset_error') {
-    // A call, a stream and a conversation can all end while their connection stays open.
-    if (step.kind === 'grpc') return 'an interrupted call';
-    if (step.kind === 'send' || step.kind === 'receive') return 'an interrupted conversation';
-    if (/\bthe stream\b/.test(detailOf(step, category))) return 'an interrupted stream';
-  }
-  // A later release may know further categories.
-  return Object.hasOwn(categoryNames, category) ? categoryNames[category] : category;
+/** A call, a conversation and a stream, also that of a request over HTTP/2, can end while their connection stays open. */
+function interruptedIn({ kind, stream, httpVersions }: StepReport): 'call' | 'conversation' | 'stream' | null {
+  if (kind === 'grpc') return 'call';
+  if (kind === 'send' || kind === 'receive') return 'conversation';
+  return kind === 'stream' || stream !== undefined || httpVersions?.['2'] ? 'stream' : null;
 }
 
-function detailOf({ errorReasons, assertions: { failures = [] } }: StepReport, category: ErrorCategory): string {
-  const [assertion] = category === 'assertion_failed' ? failures.toSorted((a, b) => b.failed - a.failed) : [];
-  return assertion ? `expected: ${assertion.expected}; found: ${assertion.example}` : (errorReasons?.[category] ?? '');
+/** A later release may know further categories. */
+const nameOf = (category: ErrorCategory): string =>
+  Object.hasOwn(categoryNames, category) ? categoryNames[category] : category;
+
+const mainAssertionOf = (
+  { assertions: { failures = [] } }: StepReport,
+  category: ErrorCategory,
+): AssertionFailure | undefined =>
+  category === 'assertion_failed' ? failures.toSorted((one, other) => other.failed - one.failed)[0] : undefined;
+
+function detailOf(step: StepReport, category: ErrorCategory): string {
+  const assertion = mainAssertionOf(step, category);
+  if (assertion === undefined) return step.errorReasons?.[category] ?? '';
+  return `expected: ${assertion.expected}; found: ${assertion.example}`;
 }
 
 /** Keeps a headline short, however long an assertion is. */
 const maxDetailLength = 100;
 
 interface MainCause {
+  /** Equal for the same cause in the same steps. */
+  readonly id: string;
   /** The cause, its step and its `detail`, as in "status 409 in step Comment". */
   readonly text: string;
   readonly detail: string;
@@ -109,10 +136,7 @@ export function mainCause(
   // A cause that is spread over many steps can outweigh the most frequent cause of a single step.
   const causes = causesOf(report);
   const measured = causes.filter(isCounted);
-  const groups = groupBy(
-    measured,
-    ({ name, category, detail }) => name + (category === 'assertion_failed' ? detail : ''),
-  );
+  const groups = groupBy(measured, ({ id }) => id);
   const total = (group: readonly Cause[]): number => sumBy(group, ({ count }) => count);
   const [[first, ...others] = []] = [...groups.values()].sort((one, other) => total(other) - total(one));
   if (first === undefined) return null;
@@ -120,6 +144,7 @@ export function mainCause(
   const place = stepsOf(report).length > 1 ? ` in step ${first.step.title}${more}` : '';
   const detail = clip(first.detail, maxDetailLength);
   return {
+    id: [first.id, ...[first, ...others].map(({ step }) => step.title)].join('\n'),
     text: withDetail(first.name + place, detail),
     detail,
     isOnly: groups.size === 1,
@@ -131,8 +156,6 @@ function isTold(cause: Cause, all: readonly Cause[], report: RunReport): boolean
   const told = findingsOf(report, 'target').filter(({ figures }) => 'failedShare' in figures);
   if (Number(cause.status) > 0) return told.some(({ figures }) => figures['status'] === Number(cause.status));
   // A finding has no figure for any other cause, so it is known to mean this one only if there is no second.
-  const others = all.filter(
-    ({ name, status, isGivenUp }) => name !== cause.name && !(Number(status) > 0) && !isGivenUp,
-  );
+  const others = all.filter(({ id, status, isGivenUp }) => id !== cause.id && !(Number(status) > 0) && !isGivenUp);
   return !cause.isGivenUp && others.length === 0 && told.some(({ figures }) => !('status' in figures));
 }

@@ -1,5 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { formatCount, formatNumber } from '../../../lib/text/format-number.ts';
+import { formatCount, formatNumber, shortTime } from '../../../lib/text/format-number.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { loadWords, stepWords } from '../figures/names.ts';
 
@@ -8,6 +8,10 @@ import { loadWords, stepWords } from '../figures/names.ts';
 /** Formats a rate with at least two digits. */
 export const roundRate = (perSecond: number): string =>
   perSecond >= 10 ? formatCount(perSecond) : formatNumber(Number(perSecond.toPrecision(2)));
+
+/** Returns, for example, ", about every 6 s", or nothing if a trouble has no period. */
+export const everyWords = (periodMs: number | undefined): string =>
+  periodMs === undefined ? '' : `, about every ${shortTime(Math.round(periodMs / 1_000) * 1_000)}`;
 
 /** Names the `subject` of a finding, as in `step "pay"`. Returns null for the whole run. */
 export function subjectWords(subject: string, report: Pick<RunReport, 'scenarios' | 'loads'>): string | null {

@@ -6,6 +6,7 @@ import type { RunReport } from '../../result/schema/report.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { causesOf, mainCause } from './causes.ts';
+import { type Note, noteOf } from './note.ts';
 import { attemptNoun, countsByKind, stepsOf } from '../figures/steps.ts';
 import { attemptsOf, splitNotBuilt } from '../figures/times.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
@@ -87,6 +88,9 @@ export function totalFailure(report: RunReport): string | null {
   if (cause?.isTold) return withDetail(what, cause.isOnly ? cause.detail : '');
   return cause === null ? what : `${what}, ${cause.isOnly ? '' : 'mostly '}because of ${cause.text}`;
 }
+
+export const totalFailureNote = (report: RunReport): readonly Note[] =>
+  noteOf('failure', totalFailure(report), 'total');
 
 /** Returns whether a threshold on failures covers a step that has failures, or null if the result does not say. */
 function areFailuresJudged({ run, thresholds = [] }: RunReport): boolean | null {

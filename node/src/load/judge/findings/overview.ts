@@ -1,13 +1,14 @@
 import { findingsOf } from '../../result/findings.ts';
-import type { Finding, RunReport } from '../../result/schema/report.ts';
+import { overlap } from '../../result/rates.ts';
+import type { RunReport } from '../../result/schema/report.ts';
 import { flawsOf, hasCode, hasOwnDelays, isLimitedByTarget, isOverloaded } from '../blame.ts';
 import { isTotalFailure } from '../total-failure.ts';
 import { mainCause } from './causes.ts';
 import { failedRequests } from './failed-requests.ts';
-import { failureTexts, type Headline, headlineOf } from './headline.ts';
-import { heldText } from './held-text.ts';
-import { slowdownTexts } from './slowdown-text.ts';
-import { endsInStall, stallsText } from './stalls.ts';
+import { failureNotes, type Headline, notedHeadlineOf } from './headline.ts';
+import { isSameFact, type Note, textsOf } from './note.ts';
+import { slowdownId } from './slowdown-text.ts';
+import { endsInStall } from './stalls.ts';
 import { thresholdCauses } from './threshold-causes.ts';
 import { verdictText } from './verdict-text.ts';
 
@@ -32,71 +33,62 @@ export interface Overview {
 }
 
 const maxSentencesInPart = 2;
-/** A finding begins with a whole second, and a stall anywhere within one. */
-const roundingMs = 1_000;
 
 /** Sorts the findings of a run into the three parts that every medium shows, and the details. Each fact appears once. */
 export function overviewOf(report: RunReport): Overview {
-  const headline = headlineOf(report);
-  const ofTarget = findingsOf(report, 'target');
+  const headline = notedHeadlineOf(report);
   const causes = thresholdCauses(report);
-  // Without its cause, the number of failures only repeats the threshold.
-  const repeated = mainCause(report)?.isTold ? causes.find((text) => text === failedRequests(report)?.text) : undefined;
-  const why = causes.filter((text) => text !== repeated).slice(0, maxSentencesInPart);
-  const others = headline.notes.slice(ofTarget.length).filter((note) => !why.includes(note));
-  const [stalled, stalledAtMs] = [stallsText(report), report.stalls?.[0]?.fromMs ?? Infinity];
-  const followsStall = ({ fromMs = 0, figures }: Finding): boolean =>
-    (figures['firstFromMs'] ?? fromMs) + roundingMs > stalledAtMs;
-  const main = mainNotes(report, others);
-  // A stall takes its place among the findings. If it began first, it may be their cause, and is never folded away.
-  const early = others.filter(
-    (note) => note === stalled && ofTarget.some(followsStall) && (followsStall(ofTarget[0]!) || main.includes(note)),
-  );
-  const notes = main.filter((note) => note !== repeated && !early.includes(note));
-  const showsSlowdown = [...why, ...notes].includes(slowdownTexts(report)[0]!);
-  const course = ofTarget.flatMap((each) => [
-    ...(each === ofTarget.find(followsStall) ? early : []),
-    ...(showsSlowdown && isMainSlowdown(each, report) ? [] : [each.text]),
-  ]);
+  // Once a finding has named their cause, the number of failures only repeats the threshold.
+  const isCauseTold = mainCause(report)?.isTold === true;
+  const repeatsThreshold = (note: Note): boolean =>
+    note.code === 'failedRequests' && isCauseTold && causes.some((cause) => isSameFact(cause, note));
+  const why = causes.filter((cause) => !repeatsThreshold(cause)).slice(0, maxSentencesInPart);
+
+  const notes = headline.notes.filter((note) => !why.some((cause) => isSameFact(cause, note)));
+  const main = mainNotes(notes, report).filter((note) => !repeatsThreshold(note));
+  const folded = notes.filter((note) => !main.includes(note));
+  const explained = main.map((note) => slowdownBehind(note, [...why, ...main], report) ?? note);
+  const shown = [...new Set(explained)].filter((note) => !why.includes(note));
+
   const { title, meaning } = verdictText(report);
   const reasons = reasonsBeyondHeadline(report);
   // The sentence on an overload has said how much of the load the target took.
-  const isTold = isLimitedByTarget(report) && isOverloaded(report);
-  const isMain = (at: number): boolean => !isTold && isMainReason(report, at, reasons.length);
+  const areReasonsTold = isLimitedByTarget(report) && isOverloaded(report);
+  const isMain = (at: number): boolean => !areReasonsTold && isMainReason(report, at, reasons.length);
   return {
-    headline: { ...headline, notes: [...course, ...notes] },
-    why,
+    headline: { ...headline, notes: textsOf(shown) },
+    why: textsOf(why),
     trust: {
       answer: trustAnswer(report),
       verdict: `(${title.toLowerCase()}): ${meaning}`,
       reasons: reasons.filter((_, at) => isMain(at)),
     },
-    details: [
-      ...others.filter((note) => !notes.includes(note) && !early.includes(note)),
-      ...reasons.filter((_, at) => !isMain(at)),
-      ...(report.verdict.notes ?? []),
-    ],
+    details: [...textsOf(folded), ...reasons.filter((_, at) => !isMain(at)), ...(report.verdict.notes ?? [])],
   };
 }
 
-/** The sentence on a slowdown says the same as such a finding, and adds the server timing that explains it. */
-function isMainSlowdown(
-  { code, subject, fromMs = 0, toMs = 0 }: Finding,
-  { slowdowns: [main] = [] }: RunReport,
-): boolean {
-  if (code !== 'target_slow' || main === undefined) return false;
-  return fromMs < main.toMs && main.fromMs < toMs && ['run', `step:${main.scenario}/${main.step}`].includes(subject);
+/** Chooses the notes that a reader must not miss. */
+function mainNotes(notes: readonly Note[], report: RunReport): readonly Note[] {
+  const lastTrouble = notes.findLastIndex(({ code }) => code === 'trouble');
+  const [troubles, others] = [notes.slice(0, lastTrouble + 1), notes.slice(lastTrouble + 1)];
+  const areFailedRequestsNews = failedRequests(report)?.isAccepted === false && !isTotalFailure(report);
+  const isFailure = ({ code }: Note): boolean =>
+    code === 'failure' || (code === 'failedRequests' && areFailedRequestsNews);
+  // A failed run shows only its other failures.
+  const first = (failureNotes(report).length > 0 ? others.filter(isFailure) : others).slice(0, maxSentencesInPart);
+  // A ramp is run to find the highest rate.
+  const isEssential = ({ code }: Note): boolean => code === 'held' || (code === 'stalls' && endsInStall(report));
+  return [...troubles, ...others.filter((note) => first.includes(note) || isEssential(note))];
 }
 
-/** A failed run shows only its other failures. The highest rate is always shown, because a ramp is run to find it. */
-function mainNotes(report: RunReport, notes: readonly string[]): readonly string[] {
-  const [failures, failed, held] = [failureTexts(report), failedRequests(report), heldText(report)];
-  const isFailure = (note: string): boolean =>
-    failures.includes(note) || (note === failed?.text && !failed.isAccepted && !isTotalFailure(report));
-  const main = (failures.length > 0 ? notes.filter(isFailure) : notes).slice(0, maxSentencesInPart);
-  return notes.filter(
-    (note) => main.includes(note) || note === held || (note === stallsText(report) && endsInStall(report)),
-  );
+/** Returns the sentence on a slowdown that says the same as a finding, and adds the server timing that explains it. */
+function slowdownBehind(note: Note, shown: readonly Note[], report: RunReport): Note | undefined {
+  const [slowdown] = report.slowdowns ?? [];
+  if (note.code !== 'trouble' || slowdown === undefined) return undefined;
+  const id = slowdownId(slowdown);
+  const { code, subject, fromMs = 0, toMs = 0 } = findingsOf(report, 'target')[Number(note.subject)]!;
+  const isSameTrouble = code === 'target_slow' && ['run', id].includes(subject) && overlap({ fromMs, toMs }, slowdown);
+  return isSameTrouble ? shown.find((each) => each.code === 'slowdown' && each.subject === id) : undefined;
 }
 
 /** Returns the reasons of the verdict that the headline has not given. That of an aborted run says why it ended. */

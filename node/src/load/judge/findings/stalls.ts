@@ -1,8 +1,10 @@
 import { sumBy } from '../../../lib/sum.ts';
 import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { clockTime, formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
+import { periodOf } from '../course/waves.ts';
 import { attemptNoun } from '../figures/steps.ts';
-import { subjectWords } from './course-words.ts';
+import { everyWords, subjectWords } from './course-words.ts';
+import { type Note, noteOf } from './note.ts';
 import { outageText } from './outages.ts';
 
 /** An event of the run, a stall of its target, or an outage of a region. */
@@ -46,6 +48,8 @@ export function stalledMs({ stalls = [] }: RunReport, { fromMs, toMs } = { fromM
   return sumBy(stalls, (stall) => Math.max(0, Math.min(toMs, stall.toMs) - Math.max(fromMs, stall.fromMs)));
 }
 
+export const stallNote = (report: RunReport): readonly Note[] => noteOf('stalls', stallsText(report));
+
 /** Summarizes the stalls of a run. Returns null if there were none. */
 export function stallsText(report: RunReport): string | null {
   const { stalls = [] } = report;
@@ -55,7 +59,7 @@ export function stallsText(report: RunReport): string | null {
   const text =
     stalls.length === 1
       ? `the target stalled for ${length}${place}, at ${clockTime(first.fromMs)}`
-      : `between ${clockTime(first.fromMs)} and ${clockTime(last.toMs)}, the target stalled ${formatCount(stalls.length)} times${place}, for ${length} in total`;
+      : `between ${clockTime(first.fromMs)} and ${clockTime(last.toMs)}, the target stalled ${formatCount(stalls.length)} times${place}${everyWords(periodOf(stalls, edgeMs / 2))}, for ${length} in total`;
   if (endsInStall(report)) return `${text}; ${attemptNoun(report)}s still hung when the load ended`;
   const longestMs = stalls.reduce((most, { longestWaitMs }) => Math.max(most, longestWaitMs), 0);
   // The requests of a short stall may never get a response.

@@ -1,76 +1,103 @@
 import { isResources } from '../../plan/step-classes.ts';
 import { findingsOf } from '../../result/findings.ts';
-import type { RunReport, Stall, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
+import { overlap, type TimeSpan } from '../../result/rates.ts';
+import type { Outage, RunReport, Stall, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
 import { stepWords } from '../figures/names.ts';
 import { type NamedStep, stepsOf } from '../figures/steps.ts';
 import { formatBound, isLowerBound } from '../figures/times.ts';
 import { type Cause, mainCause } from './causes.ts';
-import { failedRequests, totalFailure } from './failed-requests.ts';
-import { outageTexts } from './outages.ts';
-import { slowdownTexts } from './slowdown-text.ts';
+import { failedRequests, totalFailureNote } from './failed-requests.ts';
+import { isSameFact, type Note, noteOf } from './note.ts';
+import { outageNotes } from './outages.ts';
+import { slowdownNotes } from './slowdown-text.ts';
 import { failedThresholds } from './thresholds.ts';
-import { stallsText } from './stalls.ts';
+import { stallNote } from './stalls.ts';
+import { isTotalFailure } from '../total-failure.ts';
 import { hasOwnDelays, longestOwnDelayMs } from '../blame.ts';
 
 /** A plan may have a thousand thresholds, and the live page explains them every second. */
 const maxThresholdsExplained = 5;
 
-/** Says why thresholds failed, as sentences without a full stop. The best explanation of each threshold comes first. */
-export function thresholdCauses(report: RunReport): readonly string[] {
+/** Says why thresholds failed. The best explanation of each threshold comes first, and no fact comes twice. */
+export function thresholdCauses(report: RunReport): readonly Note[] {
   const failed = failedThresholds(report).slice(0, maxThresholdsExplained);
-  const total = totalFailure(report);
-  if (failed.length > 0 && total !== null) return [total];
-  const causes = failed.map((threshold) => explain(threshold, report).filter((text) => text !== null));
-  return [...new Set([...causes.flatMap((texts) => texts.slice(0, 1)), ...causes.flat()])];
+  if (failed.length > 0 && isTotalFailure(report)) return totalFailureNote(report);
+  const causes = failed.map((threshold) => explain(threshold, report));
+  const ranked = [...causes.flatMap((notes) => notes.slice(0, 1)), ...causes.flat()];
+  return ranked.filter((note, at) => ranked.findIndex((each) => isSameFact(each, note)) === at);
+}
+
+/** A failed threshold, and the part of the run that it checks. Only what happened there can explain it. */
+interface Breach {
+  readonly condition: ThresholdCondition;
+  readonly actual: number;
+  readonly limit: number;
+  readonly isChecked: StepFilter;
+  readonly isInWindow: (time: TimeSpan) => boolean;
+  readonly outages: readonly Outage[];
 }
 
 /** The times that grow when the server is slow. */
 const serverTimes = ['responseTime', 'serviceTime', 'firstByte', 'firstEvent', 'iterationDuration'];
 
+const isCount = ({ metric }: ThresholdCondition): boolean => metric === 'requests' || metric === 'iterations';
+const isFiltered = ({ status, error, outcome }: ThresholdCondition): boolean =>
+  (status ?? error ?? outcome) !== undefined;
+
+function explain({ condition, actual, limit }: ThresholdReport, report: RunReport): readonly Note[] {
+  if (condition === undefined || actual === null) return [];
+  const { metric, operator, region, fromMs = 0, toMs = Infinity } = condition;
+  const isInWindow = (time: TimeSpan): boolean => overlap(time, { fromMs, toMs });
+  const outages = (report.outages ?? []).filter((each) => isInWindow(each) && each.region === (region ?? each.region));
+  const breach = { condition, actual, limit, isChecked: stepFilter(condition, report), isInWindow, outages };
+  const isUpperLimit = operator.startsWith('<');
+  if (!isUpperLimit) return isCount(condition) ? whySlow(breach, report) : [];
+  if (serverTimes.includes(metric)) return whySlow(breach, report);
+  const countsFailures =
+    metric === 'failedRequests' || metric === 'failedIterations' || (isCount(condition) && isFiltered(condition));
+  return countsFailures ? whyFailing(breach, report) : [];
+}
+
+const whyFailing = ({ condition, isChecked, outages }: Breach, report: RunReport): readonly Note[] => [
+  ...outageNotes(outages.filter(({ kind }) => kind !== 'lost')),
+  ...failureNote(condition, report, isChecked),
+];
+
 /** A slowdown has only a mean, so this assumes how many times longer its slowest responses may have taken. */
 const maxTailFactor = 5;
 
-/** A finding explains a threshold only if it affects that metric, in the steps, region and time that it checks. */
-function explain({ condition, actual, limit }: ThresholdReport, report: RunReport): readonly (string | null)[] {
-  if (condition === undefined || actual === null) return [];
-  const { metric, operator, region, status, error, outcome, fromMs = 0, toMs = Infinity } = condition;
-  const isTooHigh = operator.startsWith('<');
-  const isInWindow = (span: Pick<Stall, 'fromMs' | 'toMs'>): boolean => span.fromMs < toMs && fromMs < span.toMs;
-  const isChecked = stepFilter(condition, report);
-  const outages = (report.outages ?? []).filter((each) => isInWindow(each) && each.region === (region ?? each.region));
-  const isCount = metric === 'requests' || metric === 'iterations';
-  const isFiltered = isCount && (status ?? error ?? outcome) !== undefined;
-  if (isTooHigh && (metric === 'failedRequests' || metric === 'failedIterations' || isFiltered))
-    return [
-      ...outageTexts({ ...report, outages: outages.filter(({ kind }) => kind !== 'lost') }),
-      failureText(condition, report, isChecked),
-    ];
-  if (isTooHigh ? !serverTimes.includes(metric) : !isCount) return [];
+/** Explains times that are too long, or a count that is too low. */
+function whySlow(breach: Breach, report: RunReport): readonly Note[] {
+  const { condition, actual, limit, isChecked, isInWindow, outages } = breach;
+  const isOfCount = isCount(condition);
+  const canBreak = (waitMs: number): boolean => isOfCount || waitMs >= limit;
   const slowdowns = (report.slowdowns ?? []).filter(
-    (each) =>
-      isInWindow(each) && isChecked(each.scenario, each.step) && (isCount || each.slowMs * maxTailFactor >= limit),
+    (each) => isInWindow(each) && isChecked(each.scenario, each.step) && canBreak(each.slowMs * maxTailFactor),
   );
+  const known = [
+    ...outageNotes(outages.filter(({ kind }) => isOfCount || kind === 'unanswered')),
+    ...slowdownNotes({ ...report, slowdowns }),
+  ];
+  if (known.length > 0) return known;
+
   // A step without any long wait was not part of a stall.
   const steps = stepsOf(report).filter(({ scenario, name }) => isChecked(scenario, name));
   const hasWaited = ({ longestWaitMs }: Stall): boolean =>
     steps.some(({ response }) => response.max > longestWaitMs / 2);
-  const hasStalled = (report.stalls ?? []).some(
-    (each) => isInWindow(each) && (isCount || each.longestWaitMs >= limit) && hasWaited(each),
-  );
-  const found = [
-    ...outageTexts({ ...report, outages: outages.filter(({ kind }) => isCount || kind === 'unanswered') }),
-    ...slowdownTexts({ ...report, slowdowns }),
-  ];
-  if (found.length > 0) return found;
+  const hasStalled = report.stalls?.some((each) => isInWindow(each) && canBreak(each.longestWaitMs) && hasWaited(each));
+  const stalls = hasStalled ? stallNote(report) : [];
   // Too few responses with one status are explained by the failures with any other.
   const { status: _wanted, ...anyStatus } = condition;
-  const failures = isFiltered ? failureText(anyStatus, report, isChecked) : null;
-  const stalled = hasStalled ? stallsText(report) : null;
+  const failures = isOfCount && isFiltered(condition) ? failureNote(anyStatus, report, isChecked) : [];
   // Generators that fall behind make any step look slow.
-  const failsAnyway = metric.endsWith('Time') && actual - longestOwnDelayMs(report) > limit;
+  const failsAnyway = condition.metric.endsWith('Time') && actual - longestOwnDelayMs(report) > limit;
   if (hasOwnDelays(report) && !failsAnyway)
-    return [stalled, failures, 'tutti itself fell behind, so the target may not be the cause'];
-  return [stalled, isCount ? failures : slowestStepText(condition, report, isChecked)];
+    return [
+      ...stalls,
+      ...failures,
+      ...noteOf('ownDelays', 'tutti itself fell behind, so the target may not be the cause'),
+    ];
+  return [...stalls, ...failures, ...slowestStepNote(condition, report, isChecked)];
 }
 
 type StepFilter = (scenario: string, step: string) => boolean;
@@ -99,15 +126,16 @@ const inRegion = ({ region }: ThresholdCondition, report: RunReport): RunReport 
 /** The figures of steps are not kept for time windows, so a sentence must say what they cover. */
 const coverage = ({ fromMs, toMs }: ThresholdCondition): string => (fromMs || toMs ? 'over the whole run, ' : '');
 
-function failureText(condition: ThresholdCondition, report: RunReport, isChecked: StepFilter): string | null {
+function failureNote(condition: ThresholdCondition, report: RunReport, isChecked: StepFilter): readonly Note[] {
   const isCounted = ({ step, category, status = '' }: Cause): boolean =>
     isChecked(step.scenario, step.name) &&
     category === (condition.error ?? category) &&
     status.startsWith(condition.status?.replace(/xx$/, '') ?? '');
   const cause = mainCause(inRegion(condition, report), isCounted);
-  if (cause === null) return null;
-  if (cause.text === mainCause(report)?.text) return failedRequests(report)?.text ?? null;
-  return `${coverage(condition)}the most frequent failure that the threshold counts is ${cause.text}`;
+  if (cause === null) return [];
+  if (cause.id === mainCause(report)?.id) return noteOf('failedRequests', failedRequests(report)?.text);
+  const text = `${coverage(condition)}the most frequent failure that the threshold counts is ${cause.text}`;
+  return noteOf('otherFailures', text, cause.id);
 }
 
 /** Nearly every step spends most of its time waiting for the first byte, so that explains nothing. */
@@ -121,23 +149,23 @@ const activities = {
 } as const;
 
 /** Names the slowest of the steps that a threshold checks, and what took most of its time. */
-function slowestStepText(condition: ThresholdCondition, report: RunReport, isChecked: StepFilter): string | null {
+function slowestStepNote(condition: ThresholdCondition, report: RunReport, isChecked: StepFilter): readonly Note[] {
   const { metric, statistic, only, status, outcome } = condition;
   // The times of a step cover all its requests from start to end, so they say little about a part of them.
-  if (!metric.endsWith('Time') || (only ?? status ?? outcome) !== undefined) return null;
+  if (!metric.endsWith('Time') || (only ?? status ?? outcome) !== undefined) return [];
   const name = (['mean', 'p50', 'p90', 'p99', 'max'] as const).find((each) => each === statistic) ?? 'p95';
   const [slowest, ...others] = stepsOf(inRegion(condition, report))
     .filter((step) => isChecked(step.scenario, step.name) && step.response.count > 0)
     .sort((one, next) => next.response[name] - one.response[name]);
-  if (slowest === undefined) return null;
+  if (slowest === undefined) return [];
+  const id = `step:${slowest.scenario}/${slowest.name}`;
   const time = formatBound(slowest.response[name], isLowerBound(slowest.response, name));
-  const isTold = findingsOf(report, 'target').some(
-    ({ subject, figures }) => subject === `step:${slowest.scenario}/${slowest.name}` && 'slowMs' in figures,
-  );
+  const isTold = findingsOf(report, 'target').some(({ subject, figures }) => subject === id && 'slowMs' in figures);
   // Steps that wait in the same queue take about the same time, and chance decides which is the slowest.
   const standsOut = others.some(({ response }) => slowest.response[name] > 1.1 * response[name]);
   const parts = [standsOut && !isTold && `is the slowest (${name} ${time})`, mainActivity(slowest)].filter(Boolean);
-  return parts.length === 0 ? null : `${coverage(condition)}${stepWords(slowest, report)} ${parts.join(', and ')}`;
+  if (parts.length === 0) return [];
+  return noteOf('slowestStep', `${coverage(condition)}${stepWords(slowest, report)} ${parts.join(', and ')}`, id);
 }
 
 function mainActivity({ phases = {}, response }: NamedStep): string | null {

@@ -1,11 +1,12 @@
 import { groupBy } from '../../../lib/collections.ts';
+import { sumBy } from '../../../lib/sum.ts';
 import { clockTime, formatBytes, formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import type { FindingCodes } from '../../result/findings.ts';
 import type { Finding, ResponseChange } from '../../result/schema/report.ts';
 import { addressWords, type Scenarios, stepsWords } from './names.ts';
 import type { Difference } from './suspects.ts';
 
-const common = ['steps', 'share', 'bytes', 'timeMs'] as const;
+const common = ['steps', 'share', 'bytes', 'timeMs', 'spoiledRequests'] as const;
 const usual = ['usualBytes', 'usualTimeMs'] as const;
 
 /** How the responses of a step can be found to have become something else. */
@@ -65,17 +66,22 @@ export const doubtTexts = (changes: readonly StepDifference[], run: Scenarios, r
     .slice(0, maxFindings)
     .map((group) => `${differenceText(group, run, reference)}; ${remedyText(group)}`);
 
-/** Returns a finding for each of the pages that replaced most responses. `endMs` is the end of the load, or the present. */
+/**
+ * Returns a finding for each of the pages that replaced most responses. `endMs` is the end of the load, or the present,
+ * and `countOf` says how many responses a change concerns.
+ */
 export function responseFindings(
   changes: readonly ResponseChange[],
   run: Scenarios,
   endMs: number,
+  countOf: (change: ResponseChange) => number,
 ): readonly Finding[] {
   const groups = byPage(changes);
   return groups.slice(0, maxFindings).map((group, at) => {
     const { code, scenario, step, share, bytes, timeMs, usualBytes = NaN, usualTimeMs = NaN, times } = group[0]!;
     const fromMs = Math.min(...group.map((each) => each.fromMs));
     const toMs = Math.max(...group.map((each) => each.toMs));
+    const spoiledRequests = Math.round(sumBy(group, countOf));
     const until = toMs + 1_000 >= endMs ? '' : ` to ${clockTime(toMs)}`;
     const when = `from ${fromMs === 0 ? 'the start' : clockTime(fromMs)}${until}${times ? ', at times' : ''}`;
     const left = at === maxFindings - 1 ? groups.slice(maxFindings).flat().length : 0;
@@ -85,7 +91,7 @@ export function responseFindings(
       subject: group.length > 1 ? 'run' : `step:${scenario}/${step}`,
       effect: 'note',
       text: `${when}, ${differenceText(group, run)}${more}; ${remedyText(group)}`,
-      figures: { steps: group.length, share, bytes, timeMs, usualBytes, usualTimeMs },
+      figures: { steps: group.length, share, bytes, timeMs, usualBytes, usualTimeMs, spoiledRequests },
       fromMs,
       toMs,
     };

@@ -51,6 +51,8 @@ export type ReportedEpisode = TypeOf<typeof episode>;
 export const stall = object({
   ...span,
   longestWaitMs: amount,
+  /** As in the figures of a finding. Omitted up to 0.8.0. */
+  spoiledRequests: optional(amount),
   /** As in a finding. Present if the stall showed in one step, load or region. */
   subject: optional(text),
   /** Present if the stall began in that step, and then reached others. */

@@ -1,0 +1,102 @@
+import { clip } from '../../../lib/text/clip.ts';
+import { formatCounted } from '../../../lib/text/format-number.ts';
+import type { RunReport } from '../../result/schema/report.ts';
+import { loadWords } from '../figures/names.ts';
+import { endedEarly } from './failed-requests.ts';
+import { ratesText } from './held-text.ts';
+import { type Note, remarks } from './note.ts';
+import { iterationsText } from './setup-teardown.ts';
+import { partlyJudged } from './thresholds.ts';
+
+// What a headline adds to the outcome of a run.
+
+/** The JSON result lists them all. */
+const maxScenariosNamed = 5;
+
+/** Something that leaves the exit code at 0, but rules out a green headline. */
+export interface Reservation {
+  /** Follows "but" in a headline that would have been green, and then has these `details`. */
+  readonly clause: string;
+  readonly details: readonly Note[];
+  /** Says all of it under a headline that has a graver reason. */
+  readonly notes: readonly Note[];
+}
+
+/** Lists the reservations about a run, the weightiest first. */
+export const reservationsOf = (report: RunReport): readonly Reservation[] =>
+  [dilution, missingValues, lostConnections, unfinishedStops].flatMap((reservationOf) => reservationOf(report) ?? []);
+
+/** The list of thresholds says which would fail with `only`. */
+function dilution({ thresholds = [] }: RunReport): Reservation | null {
+  const count = thresholds.filter(({ undiluted }) => undiluted !== undefined).length;
+  if (count === 0) return null;
+  const clause = `${formatCounted(count, 'threshold')} would fail without the steps that dilute the result`;
+  return { clause, details: [], notes: [] };
+}
+
+/** The missing values may be the very ones that would fail a threshold. */
+function missingValues(report: RunReport): Reservation | null {
+  const partly = partlyJudged(report);
+  if (partly === null) return null;
+  const { summary, cause, remedy } = partly;
+  return { clause: summary, details: remarks(cause, remedy), notes: remarks(`${summary}; ${cause}`, remedy) };
+}
+
+/** A run whose users were thrown out had less load than it seems. */
+function lostConnections(report: RunReport): Reservation | null {
+  const lost = endedEarly(report);
+  return lost && { clause: lost.users, details: remarks(lost.kinds), notes: remarks(`${lost.users}: ${lost.kinds}`) };
+}
+
+/** Such users may have left sessions or data behind, although no request has failed. */
+function unfinishedStops({ run, scenarios }: RunReport): Reservation | null {
+  const users = scenarios.flatMap(({ name, unfinishedStops: count }) =>
+    count ? [`${formatCounted(count, 'user')} of "${clip(name)}"`] : [],
+  );
+  if (users.length === 0) return null;
+  const who = users.slice(0, maxScenariosNamed).join(', ') + (users.length > maxScenariosNamed ? ' and others' : '');
+  const why = run.ended === 'stopped' ? 'a stop waits only a few seconds' : 'raise config.gracefulStop to wait longer';
+  const notes = remarks(`onStop was cut short or never ran for ${who}; ${why}`);
+  return { clause: 'not all users finished onStop', details: notes, notes };
+}
+
+/** Lists what is worth knowing about a run, but does not change its headline. */
+export const sideRemarks = (report: RunReport): readonly Note[] =>
+  remarks(
+    report.run.baseline === undefined ? null : `compared with the baseline ${report.run.baseline}`,
+    ...unmeasuredFailures(report),
+    neverRanText(report),
+    ...overrunTexts(report),
+    tooShortText(report),
+  );
+
+/** No total has these failures, but they leave gaps in what the scenario watches. */
+const unmeasuredFailures = ({ scenarios }: RunReport): readonly string[] =>
+  scenarios
+    .filter(({ measured, failed }) => measured === false && failed > 0)
+    .slice(0, maxScenariosNamed)
+    .map(
+      ({ name, failed }) =>
+        `"${clip(name)}" is not included in the totals, but failed ${formatCounted(failed, 'time')}`,
+    );
+
+function neverRanText({ neverRan = [] }: RunReport): string | null {
+  if (neverRan.length === 0) return null;
+  const named = neverRan.slice(0, maxScenariosNamed).map((name) => `"${clip(name)}"`);
+  const more = neverRan.length > named.length ? ` and ${neverRan.length - named.length} more` : '';
+  return `${formatCounted(neverRan.length, 'scenario')} never ran: ${named.join(', ')}${more}`;
+}
+
+const overrunTexts = ({ loads = [] }: RunReport): readonly string[] =>
+  loads.flatMap(({ scenarios, overruns = 0, books, iterationsPerSecond }) => {
+    const which = iterationsText(overruns, books.fired) + (loads.length > 1 ? ` of ${loadWords(scenarios)}` : '');
+    return overruns === 0
+      ? []
+      : [`${which} took longer than the pacing; the users reached ${ratesText(iterationsPerSecond)}`];
+  });
+
+function tooShortText({ tooShortFor: [first, ...others] = [] }: RunReport): string | null {
+  if (first === undefined) return null;
+  const more = others.length > 0 ? ` and ${formatCounted(others.length, 'other scenario')}` : '';
+  return `the run was too short for "${first}"${more} to reach a steady load, so a longer run would have other rates`;
+}
