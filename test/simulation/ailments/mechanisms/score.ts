@@ -83,7 +83,8 @@ export function score(report: RunReport, log: readonly Attributed[], run: Mechan
   if (waves && harms[0]?.counts) {
     const period = /about every (\d+) s/.exec(shown.join('\n'))?.[1];
     const isPeriodRight = Math.abs(1_000 * Number(period) - waves.everyMs) <= 1_000;
-    mark('wavesAsOne', sentences.length === 1 && isPeriodRight, `every ${waves.everyMs} ms; ${shown.join(' | ')}`);
+    const troubles = sentences.length - Number(/stalled in \d+ of its/.test(shown.join()));
+    mark('wavesAsOne', troubles === 1 && isPeriodRight, `every ${waves.everyMs} ms; ${shown.join(' | ')}`);
     mark('goodNews', !findings.some(saysRecovered), `recovered between two waves; ${shown.join(' | ')}`);
   }
   const overload = inOrder.findIndex(({ code }) => code === 'target_overloaded');

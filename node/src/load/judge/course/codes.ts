@@ -22,10 +22,13 @@ export const courseCodes = {
     figures: ['failedShare', 'status', ...common],
   },
   target_slowing: { meaning: 'The response times rose steadily.', figures: [...times, 'spoiledRequests'] },
-  target_slow: { meaning: 'The target was much slower than in the rest of the run.', figures: [...times, ...common] },
+  target_slow: {
+    meaning: 'The target was much slower than in the rest of the run.',
+    figures: [...times, ...common, 'stalls'],
+  },
   target_slow_tail: {
     meaning: 'The slowest responses were much slower than in the rest of the run, though the median was not.',
-    figures: ['percentile', ...times, ...common],
+    figures: ['percentile', ...times, ...common, 'stalls'],
   },
   target_slow_start: {
     meaning: 'The target was slow at first.',

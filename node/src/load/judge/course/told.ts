@@ -3,7 +3,7 @@ import { sumBy } from '../../../lib/sum.ts';
 import { overlap, type TimeSpan } from '../../result/rates.ts';
 import { clearFactor } from './attribution.ts';
 import type { FindingCode } from './codes.ts';
-import { isMost, secondsOf } from './division.ts';
+import { isMost, secondsOf, widened } from './division.ts';
 import {
   type Episode,
   gravestFirst,
@@ -104,7 +104,14 @@ function recurrenceOf(trouble: Trouble): Episode['figures'] {
   const { fromMs: firstFromMs, toMs: lastToMs } = extentOf(trouble);
   const periodMs = periodOf(trouble, Math.max(...trouble.map(periodMsOf)));
   const occurrences = Math.max(2, startsOf(trouble).length);
-  return { occurrences, firstFromMs, lastToMs, ...(periodMs !== undefined && { periodMs }) };
+  const stalls = startsOf(trouble.filter(isStall)).length;
+  return {
+    occurrences,
+    firstFromMs,
+    lastToMs,
+    ...(periodMs !== undefined && { periodMs }),
+    ...(stalls > 0 && { stalls }),
+  };
 }
 
 /** Groups the episodes that are recurrences of each other. The trouble that did most harm comes first. */
@@ -112,20 +119,29 @@ function troublesIn(episodes: readonly Episode[]): readonly Trouble[] {
   const kindOf = ({ code, worst }: Episode): string =>
     code === 'target_slow' && isBrief(worst) ? 'target_slow_tail' : code;
   const groups = [...groupBy(episodes, (each) => `${kindOf(each)} ${idOf(each.subject)}`).values()].flatMap(byPhase);
-  let left = byHarm(groups).map((group) => ({ group, worst: worstOf(group) }));
+  const inOrder = (some: readonly Trouble[]): Trouble => {
+    const members = new Set(some.flat());
+    return episodes.filter((each) => members.has(each));
+  };
+  const worst = new Map(groups.map((group) => [group, worstOf(group)]));
   const troubles: Trouble[] = [];
+  let left = byHarm(groups);
   while (left[0] !== undefined) {
-    const [first] = left;
+    const [first, ...others] = left;
     // One wave may reach another step than the next, or show in another percentile.
-    const alike = left.filter((each) => each === first || mayBeSameWave(each.worst, first.worst));
-    const members = new Set(alike.flatMap(({ group }) => group));
-    const waves = episodes.filter((each) => members.has(each));
-    const areWaves = startsOf(waves).length > 1;
-    troubles.push(areWaves ? waves : first.group);
-    left = left.filter((each) => (areWaves ? !alike.includes(each) : each !== first));
+    const alike = [first, ...others.filter((group) => mayBeSameWave(worst.get(group)!, worst.get(first)!))];
+    const waves = inOrder(alike);
+    const edges = others.filter((group) => group.every((each) => waves.some((wave) => isEdgeOf(wave, each))));
+    const joined = startsOf(waves).length > 1 ? [...alike, ...edges] : [first];
+    troubles.push(inOrder(joined));
+    left = others.filter((group) => !joined.includes(group));
   }
   return byHarm(troubles);
 }
+
+/** A wave begins and ends with a second or two in which only some requests suffer. */
+const isEdgeOf = (wave: Episode, other: Episode): boolean =>
+  isBrief(other.worst) && isFailure(other) === isFailure(wave) && overlap(widened(wave, periodMsOf(wave)), other);
 
 const byHarm = (troubles: readonly Trouble[]): readonly Trouble[] =>
   troubles

@@ -12,8 +12,15 @@ const minSteps = 4;
 const minShareOnBeat = 0.7;
 
 /** Returns when each wave began. Times that overlap are one wave. They must be in order. */
-export const startsOf = (times: readonly TimeSpan[]): readonly number[] =>
-  times.filter(({ fromMs }, at) => at === 0 || fromMs > times[at - 1]!.toMs).map(({ fromMs }) => fromMs);
+export function startsOf(times: readonly TimeSpan[]): readonly number[] {
+  const starts: number[] = [];
+  let endMs = -Infinity;
+  for (const { fromMs, toMs } of times) {
+    if (fromMs > endMs) starts.push(fromMs);
+    endMs = Math.max(endMs, toMs);
+  }
+  return starts;
+}
 
 /** Returns the time from one wave to the next, if they keep a rhythm. Some waves may have gone unnoticed. */
 export function periodOf(times: readonly TimeSpan[], resolutionMs: number): number | undefined {

@@ -1,4 +1,5 @@
 import { sumBy } from '../../../lib/sum.ts';
+import { findingsOf } from '../../result/findings.ts';
 import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { clockTime, formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
 import { periodOf } from '../course/waves.ts';
@@ -56,6 +57,10 @@ export function stallsText(report: RunReport): string | null {
   if (stalls.length === 0) return null;
   const length = formatRunTime(stalledMs(report));
   const [first, last, place] = [stalls[0]!, stalls.at(-1)!, placeOf(stalls, report)];
+  // The sentence on these waves has their times and their period.
+  const waves = findingsOf(report, 'target').find(({ figures }) => figures['stalls'] === stalls.length)?.figures;
+  if (waves && !endsInStall(report))
+    return `the target stalled in ${formatCount(stalls.length)} of its ${formatCount(waves['occurrences']!)} slow periods, for ${length}`;
   const text =
     stalls.length === 1
       ? `the target stalled for ${length}${place}, at ${clockTime(first.fromMs)}`
