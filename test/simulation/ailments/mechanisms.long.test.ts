@@ -43,7 +43,9 @@ it('does so for users, for waves and for leaks that end in overload', () => {
 });
 
 it('takes no queue of users for a stall, and nothing between two waves for a recovery', () => {
-  const marks = [4, 213, 222, 550].map(simulateStory).flatMap((each) => score(reportOf(each), each.log, each.run));
+  const marks = [4, 213, 222, 550, 900_223, 1_000_123, 1_000_660]
+    .map(simulateStory)
+    .flatMap((each) => score(reportOf(each), each.log, each.run));
   expect(faultsOf(marks.filter(({ kind }) => kind === 'goodNews' || kind === 'sentence'))).toEqual([]);
 });
 

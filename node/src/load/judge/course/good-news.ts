@@ -6,6 +6,7 @@ import {
   outside,
   partsOf,
   secondsIn,
+  stretchesOf,
   thirdsOf,
   timeOf,
   total,
@@ -143,6 +144,15 @@ export function sufferedAlone(episode: Episode, time: TimeSpan, subjects: readon
   return others.length > 0 && others.every((each) => isWell(each, episode) === true && isWell(each, time) === true);
 }
 
+/** A shorter wait may be a miss of a cache, which many sound steps have. */
+const minPauseMs = 1_000;
+
+/** Returns whether a step still has the long tail of recurring pauses, which may have been there before too. */
+function mayStillPause(points: Points): boolean {
+  const slow = slowerThan(points, Math.max(minPauseMs, longTail.factor * medianMs(points)));
+  return slow.bad - 1 > longTail.share * slow.count;
+}
+
 /**
  * Returns from when the whole target was as well as before the episodes, if it then stayed so until `untilMs`. That
  * includes the requests that ended after the load, or never. The episodes are recurrences of one trouble, in order.
@@ -163,8 +173,12 @@ export function recoveryMs(episodes: readonly Episode[], untilMs: number, subjec
   const calm = first < 0 ? [] : later.slice(first);
   // Between two waves, a target looks well too.
   const longestGapMs = Math.max(0, ...episodes.slice(1).map(({ fromMs }, at) => fromMs - episodes[at]!.toMs));
+  // Short waves may have become one episode, or gone unnoticed after the last one.
+  const since = within(subject.points, { fromMs: episodes.at(-1)!.fromMs, toMs: calm[0]?.fromMs ?? 0 });
+  const lulls = stretchesOf(since, (point) => isHealthy([point])).filter((lull) => lull.at(-1) !== since.at(-1));
   const neededSeconds = Math.max(
     minSeconds,
+    calmGaps.regular * Math.max(0, ...lulls.map(secondsIn)),
     ((episodes.length >= minWaves ? calmGaps.regular : calmGaps.twice) * longestGapMs) / 1_000,
   );
   if (secondsIn(calm) < neededSeconds || total(calm, 'succeeded') < minResponses) return null;
@@ -176,6 +190,7 @@ export function recoveryMs(episodes: readonly Episode[], untilMs: number, subjec
     if (own.some(({ fromMs }) => fromMs < time.fromMs) && total(points, 'succeeded') < minSuccesses) return false;
     if (risesOf(each).some((rise) => rise.growth === 'clear' && overlap(rise, time) && rise.toMs <= untilMs))
       return false;
+    if (each.steps.length === 1 && mayStillPause(points)) return false;
     // A relapse in the last seconds would vanish among all the requests before it.
     const end = points.filter(({ toMs }) => toMs >= timeOf(calm).toMs - 1_000);
     return [points, ...(each === subject || each.kind === 'run' ? [end, ...thirdsOf(points)] : [])].every(test);

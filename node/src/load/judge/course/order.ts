@@ -4,13 +4,13 @@ import type { Finding } from '../../result/schema/report.ts';
 
 // The order in which troubles are told: the gravest first, after what led up to it. This reads only a result's figures.
 
-type Trouble = Partial<Pick<Finding, 'code' | 'fromMs' | 'toMs'>>;
+type Timed = Partial<Pick<Finding, 'code' | 'fromMs' | 'toMs'>>;
 
 /** A finding begins with a whole second, and a stall anywhere within one. */
 const roundingMs = 1_000;
 
-/** Returns whether a trouble that began earlier went on until another one, and ended at about the same time. */
-export function ledUpTo(early: Trouble, { fromMs = 0, toMs = 0 }: Trouble): boolean {
+/** Returns whether a trouble that began earlier went on until another one, and did not last much longer than that. */
+export function ledUpTo(early: Timed, { fromMs = 0, toMs = 0 }: Timed): boolean {
   const { code, fromMs: earlyFromMs = 0, toMs: earlyToMs = 0 } = early;
   // A drift does not pass. Its episode ends where the times begin to rise faster.
   const touches = earlyFromMs < toMs && (earlyToMs + roundingMs >= fromMs || code === 'target_slowing');
@@ -19,7 +19,7 @@ export function ledUpTo(early: Trouble, { fromMs = 0, toMs = 0 }: Trouble): bool
 }
 
 /** The results of 0.8.0 and earlier lack this figure. */
-const harmOf = ({ figures }: Finding): number => figures['spoiledRequests'] ?? 0;
+const spoiledBy = ({ figures }: Finding): number => figures['spoiledRequests'] ?? 0;
 
 /** Orders findings that are given in the order in which they began. */
 export function inOrderOfTelling(findings: readonly Finding[]): readonly Finding[] {
@@ -29,7 +29,7 @@ export function inOrderOfTelling(findings: readonly Finding[]): readonly Finding
     for (const each of earlier) if (!told.has(each) && ledUpTo(each, finding)) tell(each);
     told.add(finding);
   };
-  findings.toSorted((one, other) => harmOf(other) - harmOf(one)).forEach(tell);
+  findings.toSorted((one, other) => spoiledBy(other) - spoiledBy(one)).forEach(tell);
   return [...told];
 }
 
@@ -42,10 +42,12 @@ export interface Blow extends TimeSpan {
 export function placeAmong(findings: readonly Finding[], blows: readonly Blow[] = []): number {
   const harm = sumBy(blows, ({ spoiledRequests = 0 }) => spoiledRequests);
   const place = findings.findIndex((finding, at) => {
-    const beganFirst = ({ fromMs }: Blow): boolean => fromMs < (finding.fromMs ?? 0) + roundingMs;
-    const isCause = blows.some((blow) => beganFirst(blow) && ledUpTo(blow, finding));
-    const isEffect = blows.every((blow) => !beganFirst(blow)) && blows.some((blow) => ledUpTo(finding, blow));
-    const isGravest = findings.slice(at).every((each) => harmOf(each) < harm);
+    // The times of a recurring finding are those of its worst wave.
+    const beganAtMs = finding.figures['firstFromMs'] ?? finding.fromMs ?? 0;
+    const earlier = blows.filter(({ fromMs }) => fromMs < beganAtMs + roundingMs);
+    const isCause = earlier.some((blow) => ledUpTo(blow, finding));
+    const isEffect = earlier.length === 0 && blows.some((blow) => ledUpTo(finding, blow));
+    const isGravest = findings.slice(at).every((each) => spoiledBy(each) < harm);
     return isCause || (isGravest && !isEffect);
   });
   return place < 0 ? findings.length : place;

@@ -44,6 +44,8 @@ const minTimesSlowest = 5;
 const minAbandoned = 3;
 /** In a silent stall, fewer responses arrive than this share of the requests. */
 const maxSilentShare = 0.1;
+/** A queue moves if it releases this share of the requests that join it. That allows for one that still grows. */
+const minMovingShare = 1 / 3;
 /** A gap of up to this length does not end a stall whose requests go on waiting through it. */
 const maxGapMs = 3_000;
 /** A target may have become slow in the meantime, so a stall is also compared with this many points before it. */
@@ -94,14 +96,15 @@ export function stallsIn(subject: Subject): readonly Episode[] {
 
 /**
  * A queue looks like a stall if it holds a few requests, or most users. But requests that hang end together or never,
- * while those of a queue keep ending about as fast as further ones join it.
+ * while those of a queue keep ending while further ones join it.
  */
 export function isMoving({ fromMs, toMs, usual, subject, isSilent }: Episode): boolean {
   const lateMs = ordinaryFactor * (medianMs(usual) || quickMs(subject.points));
   const later = during([...subject.points, ...subject.afterLoad], { fromMs: fromMs + resolutionMs, toMs });
   // In the first third, the queue still fills.
   const [, ...parts] = thirdsOf(later);
-  const keepsUp = (part: Points): boolean => isMost(succeededAfter(part, lateMs), slowerThan(part, lateMs).bad);
+  const keepsUp = (part: Points): boolean =>
+    succeededAfter(part, lateMs) > minMovingShare * slowerThan(part, lateMs).bad;
   return !isSilent && parts.length > 1 && succeededAfter(later, lateMs) >= minAbandoned && parts.every(keepsUp);
 }
 

@@ -67,9 +67,9 @@ export function incidentsOf(
   const earlier = byStart(ranked).filter((trouble) => positionOf(trouble) < positionOf(gravest));
   const cause = earlier.find((trouble) => ledUpTo(worstOf(trouble), worstOf(gravest))) ?? gravest;
   const chosen = byStart([...new Set([cause, ...ranked])].slice(0, maxIncidents));
-  const told = all.filter((trouble) => chosen.includes(trouble) || trouble.some(isStall));
+  const mentioned = all.filter((trouble) => chosen.includes(trouble) || trouble.some(isStall));
   return chosen.map((trouble) => {
-    const rest = told.filter((each) => each !== trouble).map((each) => extentOf(each.map(reachOf)));
+    const rest = mentioned.filter((each) => each !== trouble).map((each) => extentOf(each.map(reachOf)));
     const nextMs = nextTroubleMs(trouble, [...rest, ...others]);
     // Trouble that comes gradually has begun before it shows, and a drift ends only in something worse.
     const creepsIn = episodes.some(({ code, fromMs }) => fromMs === nextMs && gradual.includes(code));
@@ -103,7 +103,9 @@ function recurrenceOf(trouble: Trouble): Episode['figures'] {
   if (trouble.length === 1) return {};
   const { fromMs: firstFromMs, toMs: lastToMs } = extentOf(trouble);
   const periodMs = periodOf(trouble, Math.max(...trouble.map(periodMsOf)));
-  const occurrences = Math.max(2, startsOf(trouble).length);
+  const waves = startsOf(trouble).length;
+  // Episodes that follow each other without a break are one wave, but the table lists each of them.
+  const occurrences = waves > 1 ? waves : trouble.length;
   const stalls = startsOf(trouble.filter(isStall)).length;
   return {
     occurrences,
@@ -158,11 +160,10 @@ function mayBeSameWave(one: Episode, other: Episode): boolean {
   return comesAndGoes(one) && comesAndGoes(other) && sharesStep && isSameKind && isNear(secondsOf);
 }
 
-/**
- * Two or three adjoining episodes are phases of one trouble, such as an outage and a partial recovery, and no
- * recurrences.
- */
+const maxPhases = 3;
+
+/** A few adjoining episodes are phases, such as an outage and a partial recovery, and each needs its own sentence. */
 function byPhase(group: Trouble): readonly Trouble[] {
   const adjoins = group.some((each, at) => each.fromMs === group[at - 1]?.toMs);
-  return adjoins && group.length < maxIncidents ? group.map((each) => [each]) : [group];
+  return adjoins && group.length <= maxPhases ? group.map((each) => [each]) : [group];
 }

@@ -38,7 +38,7 @@ export function explainErrors(steps: readonly StepReport[]): readonly ExplainedE
       const statuses = commonStatuses(cause, failing);
       const specific = withStatuses(meaning, [...statuses.keys()]);
       const counted = [...statuses].map(([status, times]) => `${status} (${formatCounted(times, 'time')})`);
-      const isSaid = statuses.size === 1 && specific !== meaning;
+      const isSaid = statuses.size === 1 && statusClass.test(meaning);
       const detail = reasonOf(cause, failing) ?? (isSaid ? '' : counted.join(', '));
       return { cause, count, meaning: specific, text: [specific, detail].filter((part) => part !== '').join(': ') };
     })
@@ -69,9 +69,11 @@ export function meaningFor(step: StepReport, cause: ErrorCategory): string {
   return `closed by the target before the user was done${closed < (step.errors[cause] ?? 0) ? `, or ${meaning}` : ''}`;
 }
 
+const statusClass = /\b[45]xx$/;
+
 /** Names the statuses that occurred instead of their class, as in "status 409" for "status 4xx". */
 export const withStatuses = (meaning: string, statuses: readonly (string | number)[]): string =>
-  statuses.length === 0 ? meaning : meaning.replace(/\b[45]xx$/, statuses.join(' or '));
+  statuses.length === 0 ? meaning : meaning.replace(statusClass, statuses.join(' or '));
 
 function reasonOf(cause: ErrorCategory, steps: readonly StepReport[]): string | undefined {
   const [reason, other] = [...new Set(steps.flatMap(({ errorReasons }) => errorReasons?.[cause] ?? []))].sort();

@@ -180,12 +180,13 @@ function outcomeOf(report: RunReport): Headline<Note> {
   return headline(word, 'good', `no ${attemptNoun(report)} failed, and ${unjudged}`);
 }
 
-/** Says that the target reached the limit of its throughput. Null if it did not, or if stalls are the graver news. */
+/** Says that the target reached the limit of its throughput. Null if it did not, or if stalls are told before that. */
 function overloadText(report: RunReport): string | null {
   const { held, stalls } = report;
   const findings = findingsOf(report, 'target');
   const isFound = findings.slice(0, placeAmong(findings, stalls)).some(({ figures }) => 'servedPerSecond' in figures);
   // Users that all start at once leave no knee to find, but the search for the highest rate sees their queue.
+  // It takes a stall for a queue too.
   const hasPiledUp = stalls === undefined && held?.limit?.cause === 'growth';
   return isFound || hasPiledUp ? 'the load was more than the target could serve' : null;
 }

@@ -67,7 +67,7 @@ export function overviewOf(report: RunReport): Overview {
   };
 }
 
-/** Chooses the notes that a reader must not miss. */
+/** Chooses the notes that a reader must not miss: all troubles, the stalls and outages among them, and a few more. */
 function mainNotes(notes: readonly Note[], report: RunReport): readonly Note[] {
   const lastTrouble = notes.findLastIndex(({ code }) => code === 'trouble');
   const [troubles, others] = [notes.slice(0, lastTrouble + 1), notes.slice(lastTrouble + 1)];
@@ -86,7 +86,10 @@ function slowdownBehind(note: Note, shown: readonly Note[], report: RunReport): 
   const [slowdown] = report.slowdowns ?? [];
   if (note.code !== 'trouble' || slowdown === undefined) return undefined;
   const id = slowdownId(slowdown);
-  const { code, subject, fromMs = 0, toMs = 0 } = findingsOf(report, 'target')[Number(note.subject)]!;
+  // The subject of a trouble is its place among the findings.
+  const { code, subject, figures, fromMs = 0, toMs = 0 } = findingsOf(report, 'target')[Number(note.subject)]!;
+  // A slowdown does not say that it came back.
+  if ('occurrences' in figures) return undefined;
   const isSameTrouble = code === 'target_slow' && ['run', id].includes(subject) && overlap({ fromMs, toMs }, slowdown);
   return isSameTrouble ? shown.find((each) => each.code === 'slowdown' && each.subject === id) : undefined;
 }

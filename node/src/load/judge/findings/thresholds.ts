@@ -72,7 +72,8 @@ export function thresholdSentence(threshold: ThresholdReport, report: RunReport)
   const inWords = atLeast && unit === 'ms' ? `at least ${formatMs(actual)}` : rounded;
   const value = looksEqual ? exactValue(actual, unit) : inWords;
   const measured = `${subjectOf(condition)} ${run.ended === null ? 'is' : 'was'} ${value}`;
-  const isWithin = condition.operator.startsWith('<') ? actual < limit : actual > limit;
+  const isOnRightSide = condition.operator.startsWith('<') ? actual < limit : actual > limit;
+  const isWithin = isOnRightSide || (actual === limit && condition.operator.endsWith('='));
   if (passed !== false) return `${measured}, and ${demand}`;
   if (isWithin && atLeast) return `${measured} and ${demand}, but requests got no response`;
   return isWithin && stoppedRun ? `${measured} in the end, but ${demand} throughout` : `${measured}, but ${demand}`;
