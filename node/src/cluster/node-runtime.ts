@@ -4,9 +4,9 @@ import { PassedValueStore } from './agent/passed-values.ts';
 import { StandbyLoad } from './agent/standby-load.ts';
 import { Brake } from './brake.ts';
 import { ClusterOutputs } from './cluster-outputs.ts';
-import type { Output } from '../load/running.ts';
+import type { Monitor, MonitoredPlan, Output, ReadSecrets } from '../load/running.ts';
 import type { CommandResult } from './state/commands.ts';
-import type { AgentRef } from './state/state.ts';
+import type { AgentRef, Run } from './state/state.ts';
 import type { Consensus } from '../consensus/index.ts';
 import { Coordinator, type CoordinatorOptions } from './coordinator/coordinator.ts';
 import type { LeaderContext } from './coordinator/context.ts';
@@ -62,6 +62,8 @@ export interface NodeRuntimeOptions
   /** Returns a text that nobody can guess. */
   readonly newDigestKey: () => string;
   readonly outputs?: readonly Output[];
+  /** Required only for plans with `monitoring`. */
+  readonly monitoring?: { readonly monitor: Monitor; readonly readSecrets: ReadSecrets };
 }
 
 /** Creates and connects the agent, the coordinator and the run service of a node. */
@@ -96,6 +98,7 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
   const coordinator = new Coordinator({
     ...options,
     ...settings,
+    ...(options.monitoring && { monitor: monitorOfRuns(options.monitoring, passedValues) }),
     runMs,
     brake: (runId, threshold) => brake.apply(runId, threshold),
     brakeOf: (runId) => brake.of(runId),
@@ -139,5 +142,23 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
       unsubscribe();
       await Promise.all([outputs.close(), stored]);
     },
+  };
+}
+
+function monitorOfRuns(
+  { monitor, readSecrets }: NonNullable<NodeRuntimeOptions['monitoring']>,
+  passedValues: PassedValueStore,
+): NonNullable<LeaderContext['monitor']> {
+  const monitored = ({ id, plan, hasPassedValues }: Run): MonitoredPlan => ({
+    plan,
+    secrets: async () => {
+      // A leader that has restarted since the run began lacks them.
+      if (hasPassedValues && passedValues.of(id) === undefined) await passedValues.fetch(id);
+      return readSecrets(plan, passedValues.of(id));
+    },
+  });
+  return {
+    check: (run, ...rest) => monitor.check(monitored(run), ...rest),
+    read: (run, ...rest) => monitor.read(monitored(run), ...rest),
   };
 }

@@ -15,8 +15,11 @@ export function getOrAdd<Key, Value>(map: Store<Key, Value>, key: Key, create: (
 }
 
 /** Groups items by a key, like `Map.groupBy`, which Node.js 20 lacks. */
-export function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): ReadonlyMap<string, Item[]> {
-  const groups = new Map<string, Item[]>();
+export function groupBy<Item, Key = string>(
+  items: readonly Item[],
+  keyOf: (item: Item) => Key,
+): ReadonlyMap<Key, Item[]> {
+  const groups = new Map<Key, Item[]>();
   for (const item of items) getOrAdd(groups, keyOf(item), () => []).push(item);
   return groups;
 }

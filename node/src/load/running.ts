@@ -37,6 +37,9 @@ export {
 } from './run/read-secrets.ts';
 export { withShownTarget } from './run/shown-target.ts';
 
+// One machine reads the target's own metrics.
+export { Monitor, type MonitoredPlan } from './run/monitoring/monitor.ts';
+
 // Outputs pass measurements and samples of requests to other tools during the run.
 export { type SampleBatch, samplesHeader } from './generator/sample-recorder.ts';
 export { type ObservedRun, openOutputs, type Output, type RunOutput } from './run/output.ts';

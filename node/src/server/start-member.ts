@@ -26,7 +26,7 @@ import { statusWriter } from './status/writers.ts';
 import { reportInput } from '../cluster/state/views.ts';
 import { TuttiError } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
-import { createGeneratorPool } from '../load/running.ts';
+import { createGeneratorPool, Monitor } from '../load/running.ts';
 import type { History } from '../load/saved-results.ts';
 import type { Consensus } from '../consensus/index.ts';
 
@@ -92,6 +92,7 @@ export async function startMember(node: NodeContext, cluster: ClusterBootstrap):
       configTimeoutMs: settings.configTimeoutSecs * 1000,
       electionTimeoutMaxMs: () => consensus.status().timings.electionTimeoutMaxMs,
     },
+    monitoring: { monitor: new Monitor(settings), readSecrets },
     outputs: node.outputs,
     stops,
     replica,

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isProjectId } from '../lib/google-project.ts';
 import { oneOf, setting, text, toggle, wholeNumber, type Setting, optional } from './fields.ts';
 
 /** Where a node gets plans and their files, and how long it may prepare a run. */
@@ -60,6 +61,11 @@ const audiences = z.string().transform((value, context) => {
   });
 });
 
+const projects = z
+  .string()
+  .transform((value) => value.split(/[\s,]+/).filter((id) => id !== ''))
+  .refine((ids) => ids.every(isProjectId), 'must be the ids of projects, separated by commas');
+
 /** What plans may read from the machine that runs them. */
 export const planSecretsSettings = {
   planEnvironment: setting(
@@ -90,5 +96,17 @@ export const planSecretsSettings = {
     audiences.default([]),
     'none',
     'The audiences for which plans may use this machine’s identity token (auth: google): URL,... If the target’s origin differs from its audience, write AUDIENCE=URL. The audience of a self-signed token for IAP is the URL followed by `/*`.',
+  ),
+  googleProjects: setting(
+    'PLAN_GOOGLE_PROJECTS',
+    projects.default([]),
+    'none',
+    'The projects whose metrics plans may read from Cloud Monitoring with this machine’s credentials (monitoring.googleProject): ID,...',
+  ),
+  googleRoleWaitSecs: setting(
+    'PLAN_GOOGLE_ROLE_WAIT_SECS',
+    wholeNumber(0, 3600).default(0),
+    '0',
+    'For how long after this process has started a run waits if Cloud Monitoring refuses access. A new role takes minutes to apply.',
   ),
 } satisfies Record<string, Setting>;

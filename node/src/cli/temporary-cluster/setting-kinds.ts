@@ -10,6 +10,8 @@ const ofExporter = (...names: readonly string[]): readonly string[] =>
 const namesByKind: Readonly<Record<SettingKind, readonly string[]>> = {
   plain: [
     'PLAN_GOOGLE_AUDIENCES',
+    'PLAN_GOOGLE_PROJECTS',
+    'PLAN_GOOGLE_ROLE_WAIT_SECS',
     'PLAN_ALLOW_CODE',
     'GENERATORS',
     'ALLOW_METADATA_ADDRESSES',

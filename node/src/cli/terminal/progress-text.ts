@@ -82,10 +82,11 @@ const maxNodesNamed = 3;
 
 /** Says what a draining run waits for. Returns null in any other state. */
 export function drainingText(progress: RunProgress): string | null {
-  const { state, stage, draining } = progress;
+  const { state, draining } = progress;
   const { inFlight } = progress.iterations;
   if (state !== 'draining') return null;
-  if (stage !== undefined) return stageText(progress);
+  const stage = stageText(progress);
+  if (stage !== null) return stage;
   if (inFlight > 0) {
     const limit = draining === undefined ? '' : `, at most ${Math.ceil(draining.remainingMs / 1_000)} s more`;
     return `waiting for ${formatCounted(inFlight, 'iteration')} in flight${limit}`;

@@ -65,7 +65,7 @@ async function loadCode(
 
 async function tryPlan(file: string, options: TryOptions): Promise<void> {
   const loaded = await loadPlanOrUrl(file, options);
-  const { NodeTokens } = await import('../../load/running.ts');
+  const { Monitor, NodeTokens } = await import('../../load/running.ts');
   const { allowMetadataAddresses } = options;
   const settings = readSettings(process.env, {
     ...(allowMetadataAddresses !== undefined && { allowMetadataAddresses }),
@@ -107,6 +107,18 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
     } else if (failure === null) {
       for (const scenario of plan.scenarios) await tryOne(`scenario ${scenario.name}`, scenario, values);
       if (plan.teardown !== undefined) await tryOne('teardown', plan.teardown, values);
+    }
+    if (plan.monitoring !== undefined) {
+      const monitored = { plan, secrets: () => Promise.resolve(secrets) };
+      const warn = (text: string): void => printNote(`warning: ${visibleText(text)}`);
+      const refusal = await new Monitor(settings).check(monitored, warn, new AbortController().signal);
+      const names = plan.monitoring.queries.map(({ name }) => name).join(', ');
+      printLine(
+        refusal === null
+          ? `monitoring: ${names} can be read`
+          : colors.red(`monitoring: FAILED, because ${visibleText(refusal)}`),
+      );
+      if (refusal !== null) process.exitCode = exitCodes.unexpected;
     }
   } finally {
     tokens.close();

@@ -3,7 +3,7 @@ import type { Log } from '../../lib/log.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { regionsNamedIn } from '../../load/plan/schedules.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
-import type { CheckSubmission } from '../../load/running.ts';
+import type { CheckSubmission, Monitor } from '../../load/running.ts';
 import { totalConcurrency } from '../../load/schedule/schedule-tables.ts';
 import type { BrakeMessage } from '../state/agent-messages.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
@@ -51,6 +51,11 @@ export interface LeaderContext {
   /** Returns the brake of the run, if this node has heard of one. */
   readonly brakeOf: (runId: string) => BrakeMessage | null;
   readonly checkPlan: CheckSubmission;
+  /** Asks the queries of a run's plan, like `Monitor`. Required only for plans with `monitoring`. */
+  readonly monitor?: {
+    check(run: Run, warn: (text: string) => void, signal: AbortSignal): ReturnType<Monitor['check']>;
+    read(run: Run, time: Parameters<Monitor['read']>[1], stop: AbortSignal): ReturnType<Monitor['read']>;
+  };
   /** Gives the passed values of a run to this node and to the peers. Rejects with BUSY if no peer confirms them. */
   readonly shareValues: (runId: string, values: SecretValues, peers: readonly string[]) => Promise<void>;
   /** Likewise creates and shares the key for the digests of the run's requests. */

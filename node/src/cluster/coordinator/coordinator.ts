@@ -26,7 +26,14 @@ import { horizonLengthMs, memberWaitMs } from './timings.ts';
 
 export interface CoordinatorOptions extends Pick<
   LeaderContext,
-  'checkPlan' | 'shareValues' | 'shareDigestKey' | 'brake' | 'brakeOf' | 'resumeWithinMs' | 'savesAtShutdown'
+  | 'checkPlan'
+  | 'monitor'
+  | 'shareValues'
+  | 'shareDigestKey'
+  | 'brake'
+  | 'brakeOf'
+  | 'resumeWithinMs'
+  | 'savesAtShutdown'
 > {
   readonly consensus: Consensus<CommandResult>;
   readonly self: AgentRef;
@@ -144,6 +151,7 @@ export class Coordinator {
       },
       runMs,
       checkPlan,
+      ...(this.#options.monitor && { monitor: this.#options.monitor }),
       brake: this.#options.brake,
       brakeOf: this.#options.brakeOf,
       shareValues: this.#options.shareValues,

@@ -8,6 +8,7 @@ import { HandOverController } from './controllers/hand-over.ts';
 import { HorizonController } from './controllers/horizon.ts';
 import { IntervalCollector, type WhyNotFiring } from './controllers/interval-collector.ts';
 import { IntervalController, StepController } from './controllers/intervals.ts';
+import { MonitoringController } from './controllers/monitoring.ts';
 import { PrepareController } from './controllers/prepare.ts';
 import { HookController } from './controllers/setup-teardown.ts';
 import { StartController } from './controllers/start.ts';
@@ -28,6 +29,7 @@ export class LeaderControllers {
   /** Runs the work that grows with the number of nodes in short slices. */
   readonly slices: WorkSlices;
   readonly #controllers: readonly NamedController[];
+  readonly #monitoring: MonitoringController;
   readonly #onBug: (error: unknown) => void;
   #isOpen = true;
   #isScheduled = false;
@@ -41,10 +43,16 @@ export class LeaderControllers {
     const whyNotFiring = (key: string): WhyNotFiring | null => this.collector.whyNotFiring(key);
     const silence = new SilenceWatch(context, (key) => this.collector.lastHeardMs(key));
     const hooks = new HookController(context, whyNotFiring);
+    const monitoring = (this.#monitoring = new MonitoringController(context, () => this.scheduleReconcile()));
+    const onceChecked = (controller: Controller): Controller => ({
+      reconcile: (run) =>
+        run.phase.name !== 'ready' || monitoring.allows(run) ? controller.reconcile(run) : undefined,
+    });
     this.#controllers = Object.entries({
       prepare: new PrepareController(context),
-      hooks,
-      start: new StartController(context, whyNotFiring),
+      monitoring,
+      hooks: onceChecked(hooks),
+      start: onceChecked(new StartController(context, whyNotFiring)),
       handOver: new HandOverController(context, this.collector),
       horizon: new HorizonController(context, whyNotFiring),
       visits: new VisitController(context),
@@ -52,7 +60,7 @@ export class LeaderControllers {
       steps: new StepController(context),
       thresholds: new ThresholdController(context),
       chains: new ChainController(context, silence, whyNotFiring),
-      finish: new FinishController(context, silence, (run) => hooks.begin(run, 'teardown')),
+      finish: new FinishController(context, silence, (run) => hooks.begin(run, 'teardown'), monitoring),
     }).map(([name, controller]) => ({ name, controller, isBusy: false }));
     this.scheduleReconcile();
   }
@@ -69,6 +77,7 @@ export class LeaderControllers {
 
   close(): void {
     this.#isOpen = false;
+    this.#monitoring.close();
     this.#cancelTimer?.();
   }
 
@@ -77,7 +86,7 @@ export class LeaderControllers {
     const { run } = this.context.state();
     this.#cancelTimer?.();
     this.#cancelTimer = null;
-    if (run === null || isOver(run.phase)) return;
+    if (run === null || isOver(run.phase)) return this.#monitoring.close();
     this.collector.forRun(run.id);
     for (const each of this.#controllers) if (!each.isBusy) void this.#reconcile(each, run);
     const { clock } = this.context;

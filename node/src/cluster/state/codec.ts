@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { readingShape } from '../../load/measure/metrics/readings.ts';
 import { invariant } from '../../lib/invariant.ts';
 import { fromStoredPlan, loadCurve, planShape, type StoredPlan, toStoredPlan } from '../../load/stored-plans.ts';
 import type { Command } from './commands.ts';
@@ -202,7 +203,7 @@ export const command = z.discriminatedUnion('kind', [
     end: z.strictObject({ load: whole, atMs: whole, nextFromMs: whole }),
     silent: z.array(z.string().min(1)),
   }),
-  z.strictObject({ kind: z.literal('finishRun'), ...common, runId }),
+  z.strictObject({ kind: z.literal('finishRun'), ...common, runId, readings: z.array(readingShape).exactOptional() }),
   z.strictObject({ kind: z.literal('abortRun'), ...common, runId, reason: z.string() }),
   z.strictObject({ kind: z.literal('endStandby'), ...common, runId }),
   z.strictObject({ kind: z.literal('widenSteps'), ...common, runId, secondsPerStep: z.number().int().min(2) }),

@@ -1,3 +1,4 @@
+import type { Reading } from '../../load/measure/metrics/readings.ts';
 import type { IntervalCounts } from '../../load/aggregate/counting.ts';
 import type { EncodedRegion } from '../../load/aggregate/regions.ts';
 import type { Hook } from '../../load/aggregate/setup-teardown.ts';
@@ -154,7 +155,7 @@ export type CommandBody =
   | { readonly kind: 'endLoad'; readonly runId: string; readonly end: LoadEnd; readonly silent: readonly string[] }
   | { readonly kind: 'beginDraining'; readonly runId: string; readonly stop: DrainOrder }
   /** Ends the run. The reducer records what is missing for every agent whose last interval was not counted. */
-  | { readonly kind: 'finishRun'; readonly runId: string }
+  | { readonly kind: 'finishRun'; readonly runId: string; readonly readings?: readonly Reading[] }
   | { readonly kind: 'abortRun'; readonly runId: string; readonly reason: string }
   /** Stops the standby load after a finished run. */
   | { readonly kind: 'endStandby'; readonly runId: string }

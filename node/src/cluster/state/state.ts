@@ -1,3 +1,4 @@
+import type { Reading } from '../../load/measure/metrics/readings.ts';
 import type { ConnectWaits } from '../../load/measure/connect-waits.ts';
 import type { NodeCounts, TimeSeries } from '../../load/aggregate/counting.ts';
 import type { MeasuredRegion } from '../../load/judge/thresholds/windows.ts';
@@ -143,6 +144,8 @@ export interface Run extends TimeSeries, RunAnnotations {
   /** Each hook is present once it has begun or has been skipped. */
   readonly setup?: HookProgress;
   readonly teardown?: HookProgress;
+  /** What the queries of the plan have returned. Present once such a run has finished. */
+  readonly readings?: readonly Reading[];
   /** Present if the run is to be aborted before its start, as soon as its teardown has ended. */
   readonly abortReason?: string;
   /** Pool 0, and the other pools by their numbers, once an agent has reported on them. Read them with `poolOf`. */

@@ -20,6 +20,7 @@ import { heldStripes } from './reducer/held-stripes.ts';
 import { currentTerms } from './reducer/load-change.ts';
 import { loadEndMs } from './reducer/pools.ts';
 import { neverBegan, plannedArrivals } from './reducer/settle.ts';
+import { awaitsTeardown } from './reducer/setup-teardown.ts';
 import { isOver } from './reducer/transitions.ts';
 import { standbyOf } from './standby.ts';
 import { agentKey, type AgentProgress, type LostSpan, type Run } from './state.ts';
@@ -242,10 +243,14 @@ export function runProgress(run: Run, elapsedMs: number, isConnected: IsConnecte
     ...(standby && { standbyPerSecond: standby.ratePerSecond }),
     nodes: progressNodes(run),
   });
-  return { ...progress, ...drainingOf(run, elapsedMs) };
+  return { ...progress, ...drainingOf(run, elapsedMs, isConnected) };
 }
 
-function drainingOf(run: Run, elapsedMs: number): Pick<RunProgress, 'draining'> {
+function drainingOf(
+  run: Run,
+  elapsedMs: number,
+  isConnected: IsConnected,
+): Pick<RunProgress, 'draining' | 'metricsDueInMs'> {
   if (run.phase.name !== 'draining') return {};
   const awaited = run.acknowledgements
     .map(({ agent }) => agent)
@@ -256,7 +261,13 @@ function drainingOf(run: Run, elapsedMs: number): Pick<RunProgress, 'draining'> 
   const endsMs = awaited.map((agent) => byAgent(run.agents).get(agentKey(agent))?.brakedAtMs ?? atMs);
   const soonerMs = brakedRun(run) === null ? 0 : Math.max(0, atMs - Math.max(0, ...endsMs));
   const remainingMs = Math.max(0, deadlineMs - soonerMs - elapsedMs);
-  return { draining: { remainingMs, nodes: awaited.map(({ node }) => node).sort() } };
+  const { monitoring } = run.plan;
+  // The last measurements of a lost node are not awaited for long.
+  const isLoadOver = awaited.every((agent) => !isConnected(agentKey(agent))) && !awaitsTeardown(run);
+  return {
+    draining: { remainingMs, nodes: awaited.map(({ node }) => node).sort() },
+    ...(monitoring && isLoadOver && { metricsDueInMs: Math.max(0, runEndMs(run) + monitoring.delayMs - elapsedMs) }),
+  };
 }
 
 function firingAgents(run: Run, isConnected: IsConnected): readonly string[] {

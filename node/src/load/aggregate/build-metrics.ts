@@ -14,7 +14,7 @@ import { loadOf, type ReportInput } from './report-input.ts';
 type Parts = Pick<RunReport, 'scenarios' | 'regions' | 'metrics' | 'serverTimingsLeftOut'>;
 type Recorded = ReadonlyMap<string, MetricValues>;
 
-const noFigures = { count: 0, sum: 0, min: 0, mean: 0, max: 0 };
+export const noFigures = { count: 0, sum: 0, min: 0, mean: 0, max: 0 };
 
 /** Adds the plan's metrics and the server's timings to the run, and to its regions, scenarios and steps. */
 export function withMetrics({ scenarios, regions }: Parts, whole: Measurements, input: ReportInput): Parts {

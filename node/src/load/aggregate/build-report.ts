@@ -20,6 +20,7 @@ import { rulesOf } from '../result/compat/counting-rules.ts';
 import { verdictsOf } from './build-verdicts.ts';
 import { isMeasured, choosesScenario } from '../plan/metrics.ts';
 import { withMetrics } from './build-metrics.ts';
+import { withReadings } from './build-readings.ts';
 import { regionsWithoutLoad } from '../judge/missing-regions.ts';
 import { slowdownsOf } from '../judge/slowdowns.ts';
 import { withWarnings } from './warnings/result-warnings.ts';
@@ -35,9 +36,9 @@ export type { ReportInput, ReportNode } from './report-input.ts';
 export function buildReport(input: ReportInput): RunReport {
   const summary = summaryOf(input);
   const { samples } = summary;
-  const { scenarios, metrics, rated } = figuresOf(input);
+  const { scenarios, metrics: recorded, rated } = figuresOf(input);
   const seconds = shownSeconds(input);
-  const timed = withTimelines(rated, input.timeline, seconds);
+  const timed = withReadings({ ...withTimelines(rated, input.timeline, seconds), ...recorded }, input);
   const figures = { totals: rated.totals, scenarios: timed.scenarios };
   const responses = input.responses ?? responsesOf(input, seconds);
   const course = input.course ?? buildCourse(input, [...subjectsOf(input, rated, seconds, responses)], seconds);
@@ -76,7 +77,7 @@ export function buildReport(input: ReportInput): RunReport {
     ...(input.settled && slowdownsOf({ ...timed, ...accounts }, course.episodes)),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
-    ...metrics,
+    ...(timed.metrics && { metrics: timed.metrics }),
     regions: timed.regions.map((each) => ({ ...each, ...roundTripOf(each, input) })),
     ...accounts,
     ...stages,

@@ -139,7 +139,7 @@ function silentMs(series: Series, last: number, hasLongWaits: boolean): number {
 }
 
 /** Fewer batches would give too rough an estimate of the noise, and shorter batches would be too correlated. */
-const batchCount = 8;
+export const batchCount = 8;
 
 type Figures = Pick<RunReport, 'totals' | 'scenarios'>;
 

@@ -3,6 +3,7 @@ import type { JudgedPlan } from '../judge/thresholds/sample.ts';
 import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
 import type { RunState } from '../judge/verdict-input.ts';
 import type { LoadCounts } from '../measure/measurements.ts';
+import type { Reading } from '../measure/metrics/readings.ts';
 import type { UsageSoFar } from '../measure/node-usage.ts';
 import type { Timeline } from '../measure/timeline/timeline.ts';
 import type { Assertion, DataSet, DataTable, FlowKey, Plan, Scenario, Step } from '../plan/plan.ts';
@@ -18,7 +19,7 @@ type Copied = 'missing' | 'stripeChanges' | 'loadChanges' | 'firedPerSecond' | '
 /** The input for a report. Standalone runs and clusters provide the same values, so that both get the same report. */
 export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardown' | Copied> {
   /** The names of scenarios and steps, in the order of the measurements. A `Plan` has this shape. */
-  readonly plan: Pick<JudgedPlan, 'thresholds'> &
+  readonly plan: Pick<JudgedPlan, 'thresholds' | 'monitoring'> &
     Partial<Pick<Plan, 'load' | 'workers' | 'sets' | 'warnings' | 'metrics' | 'code' | 'metadata'>> & {
       readonly scenarios: readonly ReportedScenario[];
       readonly tables?: readonly DataTable[];
@@ -33,6 +34,8 @@ export interface ReportInput extends RunState, Pick<RunReport, 'setup' | 'teardo
   readonly expectedRegions?: readonly string[];
   /** The texts of the thresholds that got no limit from a baseline. */
   readonly skippedThresholds?: readonly string[];
+  /** What the queries of the plan have returned. Present once the run has finished. */
+  readonly readings?: readonly Reading[];
   /** The position of the threshold that stopped the run. */
   readonly stoppedBy?: number;
   /** The arrivals planned up to the end or the stop, or all if the run never started. Null for closed models. */

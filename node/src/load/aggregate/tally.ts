@@ -38,6 +38,7 @@ export interface RunTally extends Pick<RunReport['run'], 'id' | 'planHash' | 'su
   readonly hooks: HookReports;
   /** The position of the threshold that stopped the run. */
   readonly stoppedBy: number | undefined;
+  readonly readings?: ReportInput['readings'];
   readonly regions: readonly MeasuredRegion[];
   readonly timeline: Timeline;
   /** As in `ReportInput`. */
@@ -141,6 +142,7 @@ export function reportInputOf(
     ),
     ...(countsByLoad(plan) && { loads }),
     ...(stoppedBy !== undefined && { stoppedBy }),
+    ...(tally.readings && { readings: tally.readings }),
     ...(lostLoad && { lostLoad }),
     regions: tally.regions,
     termsOfLoads: loads.map(({ schedule }) =>

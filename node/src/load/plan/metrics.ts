@@ -1,4 +1,5 @@
 import { nodesOf, wholeFlowOf } from './flow.ts';
+import { queryOf } from './monitoring.ts';
 import type { NameValue, Plan, Scenario, Step } from './plan.ts';
 import type { Threshold } from './thresholds.ts';
 
@@ -42,6 +43,9 @@ export function metricsRecordedIn(scenario: Scenario, step?: string): readonly s
   return [...ofSteps, ...between.flatMap(({ values }) => values)].map(({ name }) => name);
 }
 
-/** Returns whether a metric of the plan may get values from a scenario or one of its steps. Code can record any. */
+/**
+ * Returns whether a metric of the plan may get values while a scenario or one of its steps runs. Code can record any,
+ * and a query needs no step.
+ */
 export const mayRecord = (plan: Plan, metric: string, scenario: Scenario, step?: string): boolean =>
-  metricsRecordedIn(scenario, step).includes(metric) || plan.code !== undefined;
+  metricsRecordedIn(scenario, step).includes(metric) || plan.code !== undefined || queryOf(plan, metric) !== undefined;

@@ -12,9 +12,17 @@ export type SecretValues = Readonly<Record<string, string>>;
 
 /** Lists the values that a plan needs from the node that runs it, such as `env.API_TOKEN`. */
 export function secretsIn(plan: Plan): readonly string[] {
-  const ofUrls = [plan.baseUrl, plan.proxy ?? ''].flatMap((url) => variablesOf(scanTemplate(url).parts));
-  return [...new Set([...ofUrls, ...variablesIn(plan)])].filter(isSecretName);
+  const { prometheus = '', auth = {} } = plan.monitoring ?? {};
+  const fixed = [plan.baseUrl, plan.proxy ?? '', prometheus, ...Object.values<string>(auth)];
+  const ofFixed = fixed.flatMap((text) => variablesOf(scanTemplate(text).parts));
+  return [...new Set([...ofFixed, ...variablesIn(plan)])].filter(isSecretName);
 }
+
+/** Fills in a text whose only variables are secrets. */
+export const withSecrets = (text: string, values: SecretValues): string =>
+  scanTemplate(text)
+    .parts.map((part) => (typeof part === 'string' ? part : (values[part.variable] ?? '')))
+    .join('');
 
 /** Fills in the base URL and the proxy, the only texts that generators need before the first request. */
 export function withBaseUrl(plan: Plan, values: SecretValues): ParseResult<Plan> {
@@ -25,9 +33,7 @@ export function withBaseUrl(plan: Plan, values: SecretValues): ParseResult<Plan>
   ] as const) {
     const written = plan[key];
     if (written?.includes('${') !== true) continue;
-    const url = scanTemplate(written)
-      .parts.map((part) => (typeof part === 'string' ? part : (values[part.variable] ?? '')))
-      .join('');
+    const url = withSecrets(written, values);
     const problem = problemOf(url);
     if (problem !== null) return { ok: false, message: `config.${key}, with the values of this machine: ${problem}` };
     filled = { ...filled, [key]: url };

@@ -20,6 +20,8 @@ export interface RunProgress {
   readonly percent: number;
   /** Present while the setup or the teardown runs. */
   readonly stage?: 'setup' | 'teardown';
+  /** Present while a run waits after its load for the metrics of the target: for how much longer at most. */
+  readonly metricsDueInMs?: number;
   /** Present while `tutti run` opens connections before the start, if that takes a while. */
   readonly openedConnections?: number;
   readonly iterations: Readonly<Record<'fired' | 'answered' | 'failed' | 'dropped' | 'inFlight', number>>;

@@ -50,7 +50,8 @@ export async function selfSignedToken(audience: string): Promise<string> {
   return askIam(sourceClient, account, 'signJwt', { payload, delegates });
 }
 
-async function openCredentials(options: { readonly scopes?: string }): Promise<GoogleAuth> {
+/** Opens the Application Default Credentials. Only their first use fails if there are none. */
+export async function openCredentials(options: { readonly scopes?: string }): Promise<GoogleAuth> {
   const { GoogleAuth } = await import('google-auth-library');
   // Pass a dummy project, because the library would otherwise run `gcloud` to find one.
   return new GoogleAuth({ projectId: 'not-asked-for', ...options });

@@ -7,12 +7,13 @@ import type { LiveRun, RunProgress } from '../result/progress.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import type { GeneratorLauncher } from './generators/generator-launcher.ts';
 import type { CreateGenerators } from './generators/generators.ts';
+import type { MonitorSettings } from './monitoring/monitor.ts';
 import type { TokenSettings } from './node-tokens.ts';
 import type { Output } from './output.ts';
 import type { SavePartial } from './partial-saves.ts';
 import type { ReadSecrets } from './read-secrets.ts';
 
-export interface StandaloneOptions extends TokenSettings {
+export interface StandaloneOptions extends TokenSettings, MonitorSettings {
   readonly plan: Plan;
   readonly planText: string;
   /** The files that came with the plan. */

@@ -55,6 +55,7 @@ export class StandaloneResult {
   /** Whether every generator failed before the load had ended. */
   hasFailed = false;
   startedAtUnixMs: number | null = null;
+  readings: ReportInput['readings'];
   /** The hooks that have begun. */
   readonly hooks: Partial<Record<Hook, HookReport>> = {};
   /** The plan, including any changes to its duration, rates and starts. */
@@ -173,6 +174,7 @@ export class StandaloneResult {
       tables: this.#tables.filter(({ fromMs }) => fromMs <= endMs),
       hooks: this.hooks,
       stoppedBy,
+      readings: this.readings,
       // This must be a new list each time, because summaries are cached by it and the region changes in place.
       regions: [this.#region],
       timeline: this.#series.timeline,

@@ -12,6 +12,7 @@ import type { RunReport } from '../result/schema/report.ts';
 import { termsOf } from '../schedule/load-changes.ts';
 import type { LoadChange } from '../schedule/requested-change.ts';
 import type { Generators } from './generators/generators.ts';
+import { Monitor, type MonitoredPlan } from './monitoring/monitor.ts';
 import { openOutputs, type RunOutput } from './output.ts';
 import { savePeriodically } from './partial-saves.ts';
 import { StandaloneLoad } from './standalone-load.ts';
@@ -26,7 +27,8 @@ const progressEveryMs = 500;
 
 /**
  * Runs a plan on this machine alone, with the same generators and the same report as a cluster. Rejects with
- * GENERATOR_FAILED if the generators cannot be prepared, and with the error of an output that cannot be opened.
+ * GENERATOR_FAILED if the generators cannot be prepared, with NOT_SET_UP if a query of the plan is refused, and with the
+ * error of an output that cannot be opened.
  */
 export async function runStandalone(options: StandaloneOptions): Promise<RunReport> {
   if (options.plan.standby !== undefined)
@@ -41,20 +43,23 @@ export async function runStandalone(options: StandaloneOptions): Promise<RunRepo
         run.abort(TuttiError.from(error).message);
         throw error;
       });
-    // The run may have been stopped while the outputs were being opened.
+    if (options.plan.monitoring !== undefined) await run.checkQueries();
+    // The run may have been stopped in the meantime.
     return options.signal.aborted ? run.abort() : await run.toEnd(output);
   } finally {
     await output.close();
   }
 }
 
-/** Takes a run through its stages (preparation, setup, load and teardown), and reports its progress. */
+/** Takes a run through its stages (preparation, setup, load, teardown and the target's metrics), and reports its progress. */
 class StandaloneRun implements RunControls {
   readonly id: string;
   readonly #options: StandaloneOptions;
   readonly #clock: Clock;
   readonly #result: StandaloneResult;
   readonly #load: StandaloneLoad;
+  readonly #monitor: Monitor;
+  #metricsDueMs: number | null = null;
   #hasBegunSetup = false;
   #lastLive: LiveRun | null = null;
   #buildingLive: Promise<void> | null = null;
@@ -70,6 +75,7 @@ class StandaloneRun implements RunControls {
     this.id = plan.metadata.runId ?? `run-${randomUUID().slice(0, 8)}`;
     this.#result = new StandaloneResult(plan, { id: this.id, planHash: planHash(planText, files) });
     this.#load = new StandaloneLoad(this.id, options, this.#clock, this.#result);
+    this.#monitor = new Monitor(options, this.#clock, options.unixMs);
   }
 
   input(): ReportInput {
@@ -93,6 +99,8 @@ class StandaloneRun implements RunControls {
 
   progress(): RunProgress {
     const progress = this.#result.progress(this.#load.status, this.#load.elapsedMs);
+    if (this.#metricsDueMs !== null)
+      return { ...progress, metricsDueInMs: Math.max(0, this.#metricsDueMs - this.#clock.nowMs()) };
     return this.#openedConnections === null ? progress : { ...progress, openedConnections: this.#openedConnections };
   }
 
@@ -131,6 +139,7 @@ class StandaloneRun implements RunControls {
       this.#saveFrom(startMs);
       await this.#load.ended();
       await this.#runHook(generators, 'teardown');
+      await this.#readMetrics(startMs);
       this.#load.status = { ...this.#load.status, state: 'finished' };
       this.#showProgress();
       return this.report();
@@ -151,6 +160,31 @@ class StandaloneRun implements RunControls {
 
   get #isStopped(): boolean {
     return this.#options.signal.aborted;
+  }
+
+  get #monitored(): MonitoredPlan {
+    const { plan, readSecrets } = this.#options;
+    return { plan, secrets: async () => (await readSecrets?.(plan)) ?? {} };
+  }
+
+  /** Rejects with NOT_SET_UP if the source of the plan's `monitoring` refuses a query. */
+  async checkQueries(): Promise<void> {
+    const { log, signal } = this.#options;
+    const refusal = await this.#monitor.check(this.#monitored, (text) => log.warn({}, text), signal);
+    if (refusal === null || signal.aborted) return;
+    this.abort(refusal);
+    throw new TuttiError('NOT_SET_UP', refusal);
+  }
+
+  async #readMetrics(startMs: number): Promise<void> {
+    const { plan, signal } = this.#options;
+    if (plan.monitoring === undefined) return;
+    const { ended, endMs: durationMs } = this.#load.status;
+    this.#metricsDueMs = startMs + durationMs + plan.monitoring.delayMs;
+    const time = { startUnixMs: this.#result.startedAtUnixMs!, durationMs };
+    const stop = ended === 'stopped' ? AbortSignal.abort() : signal;
+    this.#result.readings = await this.#monitor.read(this.#monitored, time, stop);
+    this.#metricsDueMs = null;
   }
 
   /** Runs the setup or the teardown, if the plan has it. Returns why it failed, or null. */

@@ -1,4 +1,6 @@
 import { formatCount, formatCounted, formatShare } from '../../lib/text/format-number.ts';
+import { queryOf } from '../plan/monitoring.ts';
+import { formatDurationMs } from '../../lib/text/units.ts';
 import { describeLoad } from '../plan/describe-load.ts';
 import { hasNoTimeLimit, meanPacingMs, regionShares, withFlow } from '../plan/estimates.ts';
 import { requestsOf, weightedMean } from '../plan/extent.ts';
@@ -112,6 +114,16 @@ function describeSet({ sets, tables }: Plan, set: number): string {
 
 type Line = readonly [label: string, text: string];
 
+function describeMonitoring({ monitoring }: Plan): readonly Line[] {
+  if (monitoring === undefined) return [];
+  const { prometheus, googleProject, delayMs, queries } = monitoring;
+  const source = prometheus ? `${prometheus}, for up to` : `Cloud Monitoring of ${googleProject!}, after`;
+  return [
+    ['monitor', `when the load has ended, asks ${source} ${formatDurationMs(delayMs)}`],
+    ...queries.map(({ name, query }): Line => ['query', `${name}: ${query.replace(/\s*\n\s*/g, ' ')}`]),
+  ];
+}
+
 /** Describes what the plan does besides sending its steps once over HTTP/1.1. */
 function describeExtras(plan: Plan): readonly Line[] {
   const { auth, httpVersion, profile, proxy, scenarios, sets = [], setup, teardown } = plan;
@@ -120,11 +132,13 @@ function describeExtras(plan: Plan): readonly Line[] {
     httpVersion && (httpVersion === '2' ? 'HTTP/2' : 'HTTP/2 where the server offers it'),
     ...new Set(steps.map((step) => kindOf(step).protocolOf(step))),
   ].filter((each) => typeof each === 'string');
+  const recorded = (plan.metrics ?? []).filter(({ name }) => queryOf(plan, name) === undefined);
   const lines: readonly (Line | false | undefined)[] = [
     profile !== undefined && ['profile', profile],
     ...(plan.turnedOff ?? []).map((name): Line => ['off', `"${name}", because its weight or its load is 0`]),
     ...sets.map((_, set): Line => ['data', describeSet(plan, set)]),
-    plan.metrics && ['metrics', plan.metrics.map(({ name, type }) => `${name} (${type})`).join(', ')],
+    recorded.length > 0 && ['metrics', recorded.map(({ name, type }) => `${name} (${type})`).join(', ')],
+    ...describeMonitoring(plan),
     steps.some(loadsResources) && ['resources', 'the images, scripts and styles of pages add to these numbers'],
     setup && ['setup', `${describeRequests(setup)} before the load, not counted in the results`],
     ...scenarios.flatMap((each): readonly (Line | undefined)[] => [

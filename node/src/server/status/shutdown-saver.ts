@@ -100,6 +100,7 @@ export class ShutdownSaver {
     await Promise.all([this.unlessLast(() => handedOver), this.#saveIfCutOff()]);
     if (!this.#hadWork || !this.#isEndOfCluster()) return handedOver;
     log.info({}, 'all nodes are shutting down; saving the result');
+    this.#endWaitForMetrics();
     await this.#until(shares.abort, () => !this.#isMeasuring() || !this.#hasMajority());
     const run = this.#runInProgress();
     if (run !== null)
@@ -113,6 +114,13 @@ export class ShutdownSaver {
     await this.#before(this.#atMs(shares.giveUp), (signal) => this.#saveAlone(signal)).catch((thrown: unknown) =>
       log.error({}, `shutting down before the result is saved: ${TuttiError.from(thrown).message}`),
     );
+  }
+
+  /** A run whose load is complete finishes without the target's last values, instead of being aborted. */
+  #endWaitForMetrics(): void {
+    const run = this.#runInProgress();
+    if (run?.phase.name === 'draining' && run.plan.monitoring !== undefined)
+      this.#options.runtime.leading()?.brake(run.id);
   }
 
   /** The voters that vanished without a word may never return, so this node may have the last copy of the run. */

@@ -10,21 +10,29 @@ import { awaitsTeardown } from '../../state/reducer/setup-teardown.ts';
 import { shortensDrain } from '../../state/reducer/transitions.ts';
 import { agentKey, type DrainOrder, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
+import type { MonitoringController } from './monitoring.ts';
 import type { SilenceWatch } from '../silence-watch.ts';
 import { finishAfterDeadlineMs, silentAfterMs, stuckAfterMs } from '../timings.ts';
 
 /**
  * Ends the load at the end of the plan or of its iterations. Once every agent's last interval has arrived or can no
- * longer be expected, it begins the teardown, and then ends the run.
+ * longer be expected, it begins the teardown, waits for the target's metrics, and then ends the run.
  */
 export class FinishController implements Controller {
   readonly #context: LeaderContext;
   readonly #silence: SilenceWatch;
   readonly #beginTeardown: (run: Run) => Promise<void>;
+  readonly #monitoring: Pick<MonitoringController, 'readingsOf'>;
   /** How many intervals from before the deadline are counted, and since when. */
   #counted = { intervals: 0, sinceMs: -Infinity };
 
-  constructor(context: LeaderContext, silence: SilenceWatch, beginTeardown: (run: Run) => Promise<void>) {
+  constructor(
+    context: LeaderContext,
+    silence: SilenceWatch,
+    beginTeardown: (run: Run) => Promise<void>,
+    monitoring: Pick<MonitoringController, 'readingsOf'>,
+  ) {
+    this.#monitoring = monitoring;
     this.#context = context;
     this.#beginTeardown = beginTeardown;
     this.#silence = silence;
@@ -88,9 +96,11 @@ export class FinishController implements Controller {
         (runMs ?? Infinity) < stop.atMs && open.some((key) => progress.get(key)?.brakedAtMs === undefined);
       return maySend ? undefined : this.#beginTeardown(run);
     }
+    const read = stop.abortReason === undefined ? this.#monitoring.readingsOf(run) : {};
+    if (read === null) return;
     if (open.length > 0)
       log.warn({ run: run.id, agents: open }, 'finishing the run without the last intervals of some nodes');
-    if (stop.abortReason === undefined) await propose({ kind: 'finishRun', runId: run.id });
+    if (stop.abortReason === undefined) await propose({ kind: 'finishRun', runId: run.id, ...read });
     else await propose({ kind: 'abortRun', runId: run.id, reason: stop.abortReason });
   }
 

@@ -162,7 +162,11 @@ export const laterFormats: readonly LogFormat[] = [
       command.kind === 'changeLoad' &&
       [command.terms, ...(command.otherTerms ?? [])].some(({ curve }) => curve?.model === 'timestamps'),
   },
-  { number: 28, feature: 'auth.selfSigned, auth.header, response.bodyBytes, or the sizes and addresses of responses' },
+  {
+    number: 28,
+    feature: 'monitoring, auth.selfSigned, auth.header, response.bodyBytes, or the sizes and addresses of responses',
+    isUsedBy: (command) => command.kind === 'finishRun' && command.readings !== undefined,
+  },
 ];
 
 /** With more than 10,000 workers, older nodes would give several iterations the same number. */

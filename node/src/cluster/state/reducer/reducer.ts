@@ -130,7 +130,10 @@ function applyToRun(run: Run, command: RunCommand): RunOrRefusal {
     case 'finishRun':
       if (run.phase.name !== 'draining') return wrongPhase(run, 'it cannot finish');
       if (awaitsTeardown(run)) return `run ${run.id} waits for its teardown`;
-      return changePhase(run, { kind: 'settled', lostSpans: lostSpans(run) });
+      return changePhase(
+        { ...run, ...(command.readings && { readings: command.readings }) },
+        { kind: 'settled', lostSpans: lostSpans(run) },
+      );
     case 'abortRun':
       if (!isStarted(run)) return abortAfterTeardown(run, command.reason);
       return changePhase(run, { kind: 'aborted', reason: command.reason, ...settledAtOnce(run) });

@@ -18,6 +18,7 @@ import type { UserRules } from './users/user-state.ts';
 import { compileCondition, compileList, prepareExpressions } from './values/expressions.ts';
 import { compilePause, type Pause } from './values/pause.ts';
 import type { MetricType } from '../../plan/metrics.ts';
+import { queryOf } from '../../plan/monitoring.ts';
 import { compileOnMessage, compileRecords } from './metrics/records.ts';
 import { ServerTimings } from './metrics/server-timings.ts';
 import { withResources } from './flow/resource-step.ts';
@@ -77,7 +78,9 @@ export function compileScenarios(
       userVariables: isLasting ? [...columnVariables(plan, userSets), ...variablesSetBy(scenario, onStart)] : null,
       accountOf: login ? compileAccount(plan, scenario, login) : null,
       secrets,
-      metricTypes: new Map(plan.metrics?.map(({ name, type }) => [name, type])),
+      metricTypes: new Map(
+        plan.metrics?.filter(({ name }) => !queryOf(plan, name)).map(({ name, type }) => [name, type]),
+      ),
     };
   });
 }

@@ -29,7 +29,10 @@ export const iterationsText = (count: number, planned: number): string =>
   `${formatCount(count)} of ${formatCounted(planned, 'iteration')}`;
 
 /** Says what a run does before or after its load, or returns null. */
-export function stageText({ stage, openedConnections }: RunProgress): string | null {
+export function stageText({ stage, openedConnections, metricsDueInMs }: RunProgress): string | null {
+  if (metricsDueInMs === 0) return "reading the target's metrics";
+  if (metricsDueInMs !== undefined)
+    return `waiting for the target's metrics, at most ${Math.ceil(metricsDueInMs / 1_000)} s more`;
   if (openedConnections !== undefined) return `opening connections: ${formatCount(openedConnections)} so far`;
   return stage ? `running the ${stage}` : null;
 }

@@ -62,22 +62,26 @@ export function thresholdFailure(report: RunReport): string | null {
 /** Returns, for example, "the p95 response time in step "pay" was 812 ms, but must be below 500 ms". */
 export function thresholdSentence(threshold: ThresholdReport, report: RunReport): string {
   const { run } = report;
-  const { condition, text, actual, limit, unit, passed, stoppedRun, atLeast } = threshold;
+  const { condition, text, actual, limit, unit, passed, stoppedRun, atLeast, missing, series } = threshold;
   const rounded = describeActual(threshold);
   if (condition === undefined) return `${text}, ${actual === null ? '' : 'measured '}${rounded}`;
   const demand = `must be ${demands.get(condition.operator) ?? condition.operator} ${exactValue(limit, unit)}`;
+  if (missing !== undefined && (actual === null || isWithinLimit(condition, actual, limit)))
+    return `${subjectOf(condition)} ${demand}, but its values are ${actual === null ? 'missing' : 'incomplete'}: ${missing}`;
   if (actual === null)
     return `${subjectOf(condition)} ${demand}, but nothing was measured${whyNothing(condition, report)}`;
   const looksEqual = rounded === describeActual({ unit, passed, actual: limit });
   const inWords = atLeast && unit === 'ms' ? `at least ${formatMs(actual)}` : rounded;
   const value = looksEqual ? exactValue(actual, unit) : inWords;
-  const measured = `${subjectOf(condition)} ${run.ended === null ? 'is' : 'was'} ${value}`;
-  const isOnRightSide = condition.operator.startsWith('<') ? actual < limit : actual > limit;
-  const isWithin = isOnRightSide || (actual === limit && condition.operator.endsWith('='));
+  const measured = `${subjectOf(condition)} ${run.ended === null ? 'is' : 'was'} ${value}${series ? ` in ${series}` : ''}`;
+  const isWithin = isWithinLimit(condition, actual, limit);
   if (passed !== false) return `${measured}, and ${demand}`;
   if (isWithin && atLeast) return `${measured} and ${demand}, but requests got no response`;
   return isWithin && stoppedRun ? `${measured} in the end, but ${demand} throughout` : `${measured}, but ${demand}`;
 }
+
+const isWithinLimit = ({ operator }: ThresholdCondition, actual: number, limit: number): boolean =>
+  actual === limit ? operator.endsWith('=') : actual < limit === operator.startsWith('<');
 
 const demands = new Map(Object.entries({ '<': 'below', '<=': 'at most', '>': 'above', '>=': 'at least' }));
 const nouns = new Map(
@@ -206,7 +210,9 @@ export function partlyJudged(report: RunReport): Readonly<Record<'summary' | 'ca
 
 /** Explains a threshold's outcome if the measured value alone does not. Returns null otherwise. */
 export function caveatOf(threshold: ThresholdReport): string | null {
-  const { withoutFailed, undiluted, atLeast, actual, unit, limit, passed } = threshold;
+  const { withoutFailed, undiluted, atLeast, actual, unit, limit, passed, missing, series } = threshold;
+  if (missing !== undefined) return `because values are missing: ${missing}`;
+  if (series !== undefined && passed === false) return `in ${series}`;
   if (atLeast && passed === false && actual !== null && actual <= limit) return 'because requests got no response';
   if (withoutFailed === undefined) return undiluted ? `but diluted: ${undilutedText(threshold)!}` : null;
   const alone = describeActual({ unit, passed, actual: withoutFailed });

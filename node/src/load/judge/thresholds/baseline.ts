@@ -27,6 +27,7 @@ import { covers } from './each.ts';
 import { baselineRatesProblem } from '../../result/compat/notes.ts';
 import { choosesStep, type StepClass } from '../../plan/step-classes.ts';
 import { isRecordedUnmeasured } from '../figures/undiluted.ts';
+import { worstOf } from './measure-reading.ts';
 import { choosesScenario } from '../../plan/metrics.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
@@ -118,8 +119,17 @@ function metricIn(
   );
   if (other !== undefined) return 'several scenarios have this step; name one of them';
   const field = statistic === 'share' ? 'mean' : statistic === 'count' ? 'sum' : statistic.replace('.', '');
-  const value = found?.[field as keyof MetricReport];
-  return typeof value === 'number' ? { value, isLowerBound: false } : nothing;
+  if (found?.missing !== undefined) return `its values are incomplete in the baseline (${found.missing})`;
+  // A threshold holds for each series of a query, and their labels may differ from run to run.
+  const series = found ? (whole.metrics ?? []).filter(({ seriesOf, count }) => seriesOf === metric && count > 0) : [];
+  const values = (series.length > 0 ? series : [found]).map((each) => each?.[field as keyof MetricReport]);
+  const numbers = values.filter((value) => typeof value === 'number');
+  return (
+    worstOf(
+      threshold,
+      numbers.map((value) => ({ value, isLowerBound: false })),
+    ) ?? nothing
+  );
 }
 
 type Times = Omit<Percentiles, 'p999'> & { readonly p999?: number };

@@ -19,6 +19,9 @@ import type { Schedule } from '../../plan/schedules.ts';
 import { activeMs, type TimeSpan } from '../../result/rates.ts';
 import { covers } from './each.ts';
 import { metricValueOf } from './measure-metric.ts';
+import { measureReading, readingOf } from './measure-reading.ts';
+import type { Reading } from '../../measure/metrics/readings.ts';
+import { queryOf } from '../../plan/monitoring.ts';
 import { selections } from '../../plan/step-classes.ts';
 
 /**
@@ -50,6 +53,8 @@ export interface JudgedRun {
   readonly settled: boolean;
   /** The position of the threshold that stopped the run. */
   readonly stoppedBy?: number;
+  /** What the queries of the plan have returned. */
+  readonly readings?: readonly Reading[] | undefined;
 }
 
 /** Judges every threshold by its sample. A threshold without measurements fails, but only once the run has ended. */
@@ -60,6 +65,7 @@ export function judgeThresholds(
 ): readonly JudgedThreshold[] {
   const { durationMs, settled, stoppedBy } = run;
   return (plan.thresholds ?? []).flatMap((written, index) => {
+    if (queryOf(plan, written.metric)) return judgeQueried(written, run);
     const parts = valuesOf(written, samples[index]!, plan, run).map((part): JudgedThreshold => {
       const { threshold, sample, lengthMs, actual, isExcused } = part;
       const isKnown = durationMs >= (threshold.toMs ?? Infinity) || !isKnownOnlyAtEnd(threshold);
@@ -70,6 +76,15 @@ export function judgeThresholds(
     });
     return index === stoppedBy ? withStop(written, parts) : parts;
   });
+}
+
+/** A metric with a query is read after the load. Its threshold fails if values are missing, whatever the others say. */
+function judgeQueried(threshold: Threshold, { durationMs, readings, settled }: JudgedRun): JudgedThreshold {
+  const part = { threshold, sample: createSample() };
+  if (!settled || durationMs <= (threshold.fromMs ?? 0)) return judged(part, null, null);
+  const { actual, ...about } = measureReading(threshold, readingOf(threshold.metric, readings), durationMs);
+  const { report } = judged(part, actual, about.missing === undefined && holds(threshold, actual!));
+  return { ...part, report: { ...report, ...about } };
 }
 
 /** Judges as during the run, but lets no threshold pass, because the missing part of the run might have failed it. */

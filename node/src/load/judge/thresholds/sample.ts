@@ -1,3 +1,4 @@
+import type { Plan } from '../../plan/plan.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
 import { encodeHistogram } from '../../measure/encoding/encode-histogram.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
@@ -56,7 +57,7 @@ export type EncodedSample = readonly [
 ];
 
 /** The parts of a plan that thresholds refer to. A `Plan` has this shape. */
-export interface JudgedPlan {
+export interface JudgedPlan extends Pick<Plan, 'monitoring'> {
   readonly scenarios: readonly {
     readonly name: string;
     readonly measured?: false;

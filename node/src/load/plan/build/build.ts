@@ -14,7 +14,7 @@ import { buildScenarioSteps, buildSteps } from './build-flow.ts';
 import { buildLoads, type Iterations } from './build-load.ts';
 import { formFields, pairs, textOf, variableValue } from './values.ts';
 import { metricTypeIn } from '../rules/metric-rules.ts';
-import { buildMetrics } from '../schema/metrics.ts';
+import { buildMetrics } from '../schema/monitoring.ts';
 import type { UsedSets } from '../rules/plan-variables.ts';
 import { assumedRowCount } from '../found-rows.ts';
 import { allSteps } from '../draft/steps.ts';
@@ -94,7 +94,7 @@ export function buildPlan(
     ...(bodies.files.length > 0 && { files: bodies.files }),
     ...(largeFiles.length > 0 && { largeFiles }),
     ...buildThresholds(thresholds, (name) => metricTypeIn(input, name)),
-    ...buildMetrics(input.metrics),
+    ...buildMetrics(input, document),
     ...(config.auth !== undefined && { auth: buildAuth(config.auth, ['config', 'auth'], document) }),
     ...buildVariables(input.variables ?? {}, document),
     ...(setup !== undefined && {

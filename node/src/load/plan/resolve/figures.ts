@@ -15,8 +15,14 @@ import { holdsContainer } from '../values/spelling.ts';
 import { type Warning, warning } from '../warning.ts';
 
 /** The texts that are fixed before the run, like figures. Each node adds its own secrets to the addresses. */
-const addresses = ['config.baseUrl', 'config.proxy', 'config.traceUrl'];
+const addresses = [
+  'config.baseUrl',
+  'config.proxy',
+  'config.traceUrl',
+  ...['prometheus', 'auth.user', 'auth.password', 'auth.token'].map((key) => `monitoring.${key}`),
+];
 const fixedTexts = [...addresses, 'config.resolveTargetAddr', 'thresholds.expect', 'thresholds.region'];
+const fixedPlaces = /\.request\.resources\.hosts$|^monitoring\.|^metrics\..*\.query$/;
 /** The fields in which 0 turns a scenario or a region off. */
 const turnsOff = /^scenarios\.weight$|\bload\.(?:target|users|max|regions\..*)$/;
 const traceId = '${traceId}';
@@ -86,8 +92,7 @@ export class FigureFiller {
     const place = path.filter((key) => typeof key === 'string').join('.');
     const isPause = /\.(?:thinkTime|pacing)$/.test(place);
     const mayChange = isPause && names.some((name) => this.#changing.has(name));
-    const isFixed =
-      (isFigure(field) || fixedTexts.includes(place) || place.endsWith('.request.resources.hosts')) && !mayChange;
+    const isFixed = (isFigure(field) || fixedTexts.includes(place) || fixedPlaces.test(place)) && !mayChange;
     const computed = isFixed ? this.#constants.render(text, addresses.includes(place)) : null;
     const isForRun = computed === null || (isPause && !computed.ok && computed.needsRun === true);
     for (const name of names) (isForRun ? this.usedInRun : this.usedBeforeRun).add(name);

@@ -4,6 +4,7 @@ import { isServerTiming, isTimingName, serverTimingPrefix, type MetricType } fro
 import { type Violation, didYouMean, atKey } from '../problems.ts';
 import { allSteps, opensScope, type PlacedStep } from '../draft/steps.ts';
 import { ourMetricFor } from '../other-tools/thresholds.ts';
+import { isQueried, monitoringViolations, presetMetricsIn } from './monitoring-rules.ts';
 import { builtinMetrics } from '../thresholds.ts';
 import {
   type Absent,
@@ -18,7 +19,7 @@ import {
 export function metricTypeIn(plan: PlanDraft, name: string): MetricType | undefined {
   if (builtinMetrics.includes(name)) return undefined;
   if (isServerTiming(name)) return 'time';
-  return plan.metrics?.[name]?.type ?? undefined;
+  return isQueried(plan, name) ? 'gauge' : (plan.metrics?.[name]?.type ?? undefined);
 }
 
 type MessageEntry = NonNullable<NonNullable<StepDraft['stream']>['onMessage']>[number];
@@ -40,7 +41,7 @@ const declaredIn = (plan: PlanDraft): readonly string[] =>
   Object.keys(plan.metrics ?? {}).slice(0, planLimits.metrics + 1);
 
 export const isDeclared = (plan: PlanDraft, metric: string | Absent): boolean =>
-  metric != null && Object.hasOwn(plan.metrics ?? {}, metric);
+  metric != null && (Object.hasOwn(plan.metrics ?? {}, metric) || isQueried(plan, metric));
 
 /** Checks `metrics`, `record`, `onMessage` and `measured`, except for the content of expressions. */
 export function ownMetricViolations(plan: PlanDraft): readonly Violation[] {
@@ -56,8 +57,9 @@ export function ownMetricViolations(plan: PlanDraft): readonly Violation[] {
     return [atKey(['scenarios'], message)];
   }
   return [
-    ...declared.flatMap(nameViolations),
-    ...records.flatMap((each) => recordViolations(each, declared)),
+    ...declared.filter((name) => !presetMetricsIn(plan).includes(name)).flatMap(nameViolations),
+    ...monitoringViolations(plan),
+    ...records.flatMap((each) => recordViolations(each, declared, plan)),
     ...steps.flatMap(conversationViolations),
     ...unmeasuredViolations(plan.scenarios ?? []),
   ];
@@ -76,8 +78,10 @@ function nameViolations(name: string): readonly Violation[] {
 function recordViolations(
   { value, path }: Placed<string | undefined>,
   declared: readonly string[],
+  plan: PlanDraft,
 ): readonly Violation[] {
   const name = String(path.at(-1));
+  if (isQueried(plan, name)) return [atKey(path, 'gets its values from its query; record another metric')];
   if (!declared.includes(name)) {
     const hint = didYouMean(name, declared) ?? `add it there, as in "${clip(name)}: { type: count }"`;
     return [atKey(path, `is not declared under "metrics"; ${hint}`)];
@@ -120,7 +124,7 @@ export function unknownMetric(plan: PlanDraft, name: string): string | null {
     return `no metric is named "${clip(untagged)}"; did you mean "${ours}"?${ofTags}`;
   }
   const hint =
-    didYouMean(name, [...builtinMetrics, ...declaredIn(plan)]) ??
+    didYouMean(name, [...builtinMetrics, ...declaredIn(plan), ...presetMetricsIn(plan)]) ??
     `declare it under "metrics", or write ${serverTimingPrefix}NAME or one of ${builtinMetrics.join(', ')}`;
   return `no metric is named "${clip(name)}"; ${hint}`;
 }

@@ -13,6 +13,7 @@ import {
   type Statistic,
 } from '../thresholds.ts';
 import { metricTypeIn, unknownMetric, isDeclared } from './metric-rules.ts';
+import { isQueried, queriedThresholdViolations } from './monitoring-rules.ts';
 import { type PlanDraft, type ScenarioDraft, type ThresholdDraft, keysIn } from '../draft/draft.ts';
 import { latestEndMs } from '../build/load-times.ts';
 import { sumBy } from '../../../lib/sum.ts';
@@ -29,6 +30,12 @@ export function thresholdViolations(plan: PlanDraft): readonly Violation[] {
   const plannedMs = Math.max(0, ...scenarios.map(({ endMs }) => endMs)) || Infinity;
   const violations = thresholds.flatMap((threshold, index): readonly Violation[] => {
     const path = ['thresholds', index];
+    if (isQueried(plan, threshold.metric ?? ''))
+      return [
+        ...queriedThresholdViolations(threshold, path),
+        ...conditionViolations({ ...threshold, abortOnFail: false }, path, plan),
+        ...windowViolations(threshold, path, plannedMs),
+      ];
     const withStep = scenariosOf(threshold, scenarios).filter(
       ({ reported }) => threshold.step === undefined || reported.some(({ name }) => name === threshold.step),
     );

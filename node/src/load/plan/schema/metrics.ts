@@ -2,18 +2,36 @@ import * as z from 'zod';
 import { recordedValues, recordSchema } from '../effects.ts';
 import { planLimits } from '../limits.ts';
 import { metricTypes } from '../metrics.ts';
-import type { NameValue, Plan, Step } from '../plan.ts';
+import { monitoringLimits } from '../monitoring.ts';
+import type { NameValue, Step } from '../plan.ts';
 import { checkedText, expression } from './fields.ts';
 
 const metric = z
   .strictObject({
-    type: z.enum(metricTypes).meta({ title: `one of ${metricTypes.join(', ')}`, description: 'What its values are.' }),
+    type: z
+      .enum(metricTypes)
+      .meta({
+        title: `one of ${metricTypes.join(', ')}`,
+        description: 'What its values are. Required without `query`.',
+      })
+      .optional(),
+    query: checkedText(
+      {
+        title: 'a query in PromQL',
+        description: `Makes the metric a gauge that is read from \`monitoring\` after the load. It may give up to ${monitoringLimits.series} series.`,
+        mask: 'prose',
+      },
+      (text) =>
+        text.length > monitoringLimits.queryLength
+          ? `is longer than ${monitoringLimits.queryLength} characters; shorten it`
+          : null,
+    ).optional(),
   })
-  .meta({ title: 'a mapping with type', description: 'One metric.' });
+  .meta({ title: 'a mapping with type or query', description: 'One metric.' });
 
 export const metricsSchema = z.record(z.string(), metric).meta({
   title: 'a mapping of names to metrics',
-  description: `Metrics that steps \`record\`. Each has a \`type\`: ${metricTypes.join(', ')}.`,
+  description: `Metrics that steps \`record\`. Each has a \`type\`: ${metricTypes.join(', ')}. A metric with a \`query\` comes from \`monitoring\` instead.`,
   mask: 'prose',
 });
 
@@ -35,11 +53,6 @@ export const onMessageSchema = z
     title: 'a list of mappings with when, and record or fail',
     description: 'Looks at every message, whatever the inner `steps` are doing.',
   });
-
-export function buildMetrics(input: z.output<typeof metricsSchema> = {}): Pick<Plan, 'metrics'> {
-  const metrics = Object.entries(input).map(([name, { type }]) => ({ name, type }));
-  return metrics.length === 0 ? {} : { metrics };
-}
 
 /** Returns the key `record` of a built step, or nothing if it records nothing. */
 export function buildRecord(input: z.output<typeof recordSchema> = {}): { readonly record?: readonly NameValue[] } {

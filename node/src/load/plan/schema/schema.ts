@@ -8,6 +8,7 @@ import { scenarioSchema } from './scenario.ts';
 import { stepList } from './step.ts';
 import { thresholdsSchema } from './thresholds.ts';
 import { metricsSchema } from './metrics.ts';
+import { monitoringSchema } from './monitoring.ts';
 import { codePathProblem } from '../code/module-graph.ts';
 
 const metadata = z
@@ -102,6 +103,7 @@ export const planSchema = z
       codePathProblem,
     ).optional(),
     metrics: metricsSchema.optional(),
+    monitoring: monitoringSchema.optional(),
     setup: stepList(
       'Steps that run once for the whole cluster, before the load. Every iteration can use their variables.',
     ).optional(),

@@ -187,6 +187,25 @@ export const planShape = z.strictObject({
     ),
   ),
   metrics: optionalSince(24, z.array(z.strictObject({ name: z.string(), type: z.enum(metricTypes) }))),
+  /** Where some of the `metrics` come from. It has either `prometheus` or `googleProject`. */
+  monitoring: optionalSince(
+    28,
+    z.strictObject({
+      /** Like `baseUrl`, this and `auth` may contain secrets such as `${env.NAME}`. */
+      prometheus: z.string().exactOptional(),
+      auth: z
+        .discriminatedUnion('type', [
+          z.strictObject({ type: z.literal('basic'), user: z.string(), password: z.string() }),
+          z.strictObject({ type: z.literal('bearer'), token: z.string() }),
+        ])
+        .exactOptional(),
+      googleProject: z.string().exactOptional(),
+      /** The longest wait after the load. */
+      delayMs: z.number(),
+      /** A metric with `zeroWith` is 0 wherever only that other metric has a sample. */
+      queries: z.array(z.strictObject({ name: z.string(), query: z.string(), zeroWith: z.string().exactOptional() })),
+    }),
+  ),
   /** The first module exports the `functions`, which the steps call. */
   code: optionalSince(24, z.strictObject({ modules: z.array(codeModule).min(1), functions: z.array(z.string()) })),
   /** The name of the profile that chose the variables. */

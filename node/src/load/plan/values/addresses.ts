@@ -27,14 +27,18 @@ function portProblem(digits: string): string | null {
 }
 
 /** Returns why a text is not a valid base URL, or null. The message omits the URL, which may contain a password. */
-export function baseUrlProblem(text: string): string | null {
-  const example = 'write, for example, "https://shop.example"';
+export const baseUrlProblem = (text: string): string | null =>
+  serverUrlProblem(text, 'baseUrl', 'https://shop.example');
+
+/** Like `baseUrlProblem`, for the address under any key. */
+export function serverUrlProblem(text: string, key: string, sample: string): string | null {
+  const example = `write, for example, "${sample}"`;
   const { parts } = scanTemplate(text);
   if (parts.some((part) => typeof part !== 'string')) {
     if (hasOnlySecrets(parts)) return null;
-    return `baseUrl can only contain variables such as \${env.TARGET}; ${example}, and put others in the path`;
+    return `${key} can only contain variables such as \${env.TARGET}; ${example}, and put others in the path`;
   }
-  if (text.includes('${')) return `baseUrl contains a "\${" that does not begin a variable; ${example}`;
+  if (text.includes('${')) return `${key} contains a "\${" that does not begin a variable; ${example}`;
   const problem = absoluteUrlProblem(text);
   if (problem !== null) return `${problem}; ${example}`;
   if (/[?#]/.test(text))

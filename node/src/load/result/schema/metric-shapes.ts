@@ -36,6 +36,19 @@ const metricFigures = object({
 });
 
 export const metric = metricFigures.extend({
+  /** Present if the values come from the plan's `monitoring`. Only the run has such a metric, and only after its end. */
+  query: optional(text),
+  /**
+   * Present if this is one of several series of that query's metric, with a name such as `cpu{instance="a"}`. The metric
+   * itself then has the samples of all its series, and only the series are in the timeline.
+   */
+  seriesOf: optional(text),
+  /** The time between two samples of a query, or the window of the query if that is longer. */
+  resolutionMs: optional(amount),
+  /** Why the values of a query do not cover the run, so that its thresholds fail. */
+  missing: optional(text),
+  /** What else to know about the values of a query, such as a late first sample. */
+  notes: optional(list(text)),
   /** The figures without the scenarios with `measured: false`. Present if both they and others recorded values. */
   onlyMeasured: optional(metricFigures.omit({ name: true, type: true, better: true })),
 });

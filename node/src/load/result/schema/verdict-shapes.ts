@@ -88,6 +88,10 @@ export const threshold = object({
    * an incomplete result.
    */
   passed: z.boolean().nullable(),
+  /** Present if the metric's query has several series. This is the worst one, to which `actual` belongs. */
+  series: optional(text),
+  /** Why the values of the metric's query are incomplete. The threshold has then failed, whatever `actual` is. */
+  missing: optional(text),
   /** Present if the threshold counts failures, and covers a step that has failures. */
   judgesFailures: optional(z.boolean()),
   /** Present if the run was stopped because this threshold failed (`abortOnFail`). */

@@ -1,0 +1,172 @@
+import { clip } from '../../../lib/text/clip.ts';
+import { clockTime, formatRunTime } from '../../../lib/text/format-number.ts';
+import { medianOf } from '../../judge/course/division.ts';
+import type { MetricSample, Reading } from '../../measure/metrics/readings.ts';
+import { planLimits } from '../../plan/limits.ts';
+import type { AnsweredSeries } from './query-range.ts';
+
+// A server repeats its last sample at each step for up to five minutes. So the steps of a result say neither when a
+// value was measured, nor that the end of the run has arrived. The times of the samples behind the query say both.
+
+/** The times, in seconds, of the newest and the oldest sample that one selector of the query had at each step. */
+export interface SampleTimes {
+  readonly newest: readonly AnsweredSeries[];
+  readonly oldest: readonly AnsweredSeries[];
+}
+
+export interface Answers {
+  readonly series: readonly AnsweredSeries[];
+  /** Empty if the server does not tell them. */
+  readonly times: readonly SampleTimes[];
+  readonly windowMs: number;
+}
+
+export interface QueriedRun {
+  /** By the clock of the server. */
+  readonly startUnixMs: number;
+  readonly durationMs: number;
+  /** How often the source is assumed to take samples, if it does not tell their times. */
+  readonly sampleMs: number;
+}
+
+/** A series may lack this many samples in a row. An overloaded target often fails to serve its metrics. */
+const maxLostSamples = 2;
+
+/** Places each value at the time of its sample. `isWhole` says that no later answer could add to the reading. */
+export function readingFrom(name: string, answers: Answers, run: QueriedRun): Reading & { readonly isWhole: boolean } {
+  if (answers.series.length === 0)
+    return { name, series: [], missing: 'its query gives no series; check the names in it', isWhole: false };
+  const labels = distinctLabels(answers.series);
+  const placed = answers.series
+    .map((each, at) => ({ ...place(each, answers.times, run), labels: labels[at]! }))
+    .sort((one, other) => (one.labels < other.labels ? -1 : 1));
+  const intervalMs = Math.max(...placed.map((each) => each.intervalMs));
+  const resolutionMs = 1_000 * Math.round(Math.max(intervalMs, answers.windowMs) / 1_000);
+  const series = placed.map((each) => ({ labels: each.labels, samples: numbersIn(each.samples) }));
+  const about = (text: (each: Placed) => string | null): readonly string[] =>
+    placed.flatMap(
+      (each) => text(each)?.replace(/^it/, () => (each.labels ? `its series ${each.labels}` : 'it')) ?? [],
+    );
+  const hasNumbers = series.some(({ samples }) => samples.length > 0);
+  const [missing = hasNumbers ? undefined : 'all its values are NaN'] = about(gapIn);
+  const notes = [
+    ...about(lateStartOf).slice(0, 1),
+    ...(run.durationMs < 2 * resolutionMs
+      ? [
+          `the run is too short for its resolution of ${formatRunTime(resolutionMs)}, so its values include the time around the run`,
+        ]
+      : []),
+  ];
+  return {
+    name,
+    series,
+    ...(resolutionMs > 0 && { resolutionMs }),
+    ...(missing !== undefined && { missing }),
+    ...(notes.length > 0 && { notes }),
+    isWhole: placed.every(({ reach }) => reach === 'all'),
+  };
+}
+
+interface Placed {
+  /** In run time, up to the sample that describes the end of the load. */
+  readonly samples: readonly MetricSample[];
+  /** How many of the series behind this one have a sample from after the load. */
+  readonly reach: 'none' | 'some' | 'all';
+  /** The usual time between two samples of one of those. */
+  readonly intervalMs: number;
+}
+
+function place(series: AnsweredSeries, all: readonly SampleTimes[], run: QueriedRun): Placed {
+  const { startUnixMs, durationMs, sampleMs } = run;
+  const times = all.map(({ newest, oldest }) => ({ newest: behind(series, newest), oldest: behind(series, oldest) }));
+  if (!times.some(({ newest }) => newest.some(hasOwnTimes))) {
+    const steps = [...series.values].map(([ms, value]) => [ms - startUnixMs, value] as const);
+    const samples = steps.filter(([atMs]) => atMs >= 0 && atMs <= durationMs + sampleMs);
+    return { samples, reach: steps.at(-1)![0] >= durationMs ? 'some' : 'none', intervalMs: sampleMs };
+  }
+  const timesAt = (stepMs: number, groups: readonly AnsweredSeries[]): readonly number[] =>
+    groups.flatMap(({ values }) => (values.has(stepMs) ? Math.round(values.get(stepMs)! * 1_000 - startUnixMs) : []));
+  const samples: MetricSample[] = [];
+  const intervals: number[] = [];
+  let [newestMs, oldestMs, reachedAt] = [-Infinity, NaN, 0];
+  const ending = (reach: Placed['reach'], kept = samples): Placed => ({
+    samples: kept,
+    reach,
+    intervalMs: medianOf(intervals.filter((ms) => ms > 0)) || 0,
+  });
+  for (const [stepMs, value] of series.values) {
+    const ofSelectors = times.map(({ newest }) => Math.max(...timesAt(stepMs, newest))).filter(Number.isFinite);
+    const atMs = Math.max(...ofSelectors);
+    if (atMs <= newestMs) continue;
+    // Several targets are scraped in turn, and the new sample replaces the oldest one.
+    intervals.push(atMs - oldestMs);
+    [newestMs, oldestMs] = [atMs, Math.min(...times.flatMap(({ oldest }) => timesAt(stepMs, oldest)))];
+    if (atMs >= 0) samples.push([atMs, value]);
+    if (oldestMs >= durationMs) return ending('all');
+    if (Math.min(...ofSelectors) >= durationMs) reachedAt ||= samples.length;
+  }
+  if (reachedAt === 0) return ending('none');
+  // An instance that has gone never gets another sample. All others have had theirs within one interval.
+  const untilMs = samples[reachedAt - 1]![0] + Math.min(sampleMs, ending('some').intervalMs);
+  return ending(
+    'some',
+    samples.filter(([atMs]) => atMs < untilMs),
+  );
+}
+
+/** Some servers give each step as the time of its sample. */
+const hasOwnTimes = ({ values }: AnsweredSeries): boolean =>
+  [...values].some(([stepMs, secs]) => Math.round(secs * 1_000) !== stepMs);
+
+/** Returns the groups of samples from which a series was computed, or all if the query has changed its labels. */
+function behind({ labels }: AnsweredSeries, groups: readonly AnsweredSeries[]): readonly AnsweredSeries[] {
+  const own = groups.filter((group) => Object.entries(group.labels).every(([name, value]) => labels[name] === value));
+  return own.length > 0 ? own : groups;
+}
+
+function gapIn({ samples, reach, intervalMs }: Placed): string | null {
+  if (samples.length === 0) return 'it has no sample from the time of the run';
+  if (reach === 'none')
+    return `it ends at ${clockTime(samples.at(-1)![0])}, before the load did; if its values come late, raise monitoring.delay`;
+  const isAfterGap = ([atMs]: MetricSample, at: number): boolean =>
+    at > 0 && intervalMs > 0 && atMs - samples[at - 1]![0] > (maxLostSamples + 1.5) * intervalMs;
+  const at = samples.findIndex(isAfterGap);
+  return at < 0 ? null : `it has no samples from ${clockTime(samples[at - 1]![0])} to ${clockTime(samples[at]![0])}`;
+}
+
+function lateStartOf({ samples: [first], intervalMs }: Placed): string | null {
+  return first && first[0] > 1.5 * intervalMs + 1_000 ? `it has no sample before ${clockTime(first[0])}` : null;
+}
+
+/** NaN means that nothing happened, as in the share of errors among no requests. JSON has no infinite numbers. */
+const numbersIn = (samples: readonly MetricSample[]): readonly MetricSample[] =>
+  samples
+    .filter(([, value]) => !Number.isNaN(value))
+    .map(([atMs, value]) => [atMs, Math.max(-planLimits.metricValue, Math.min(planLimits.metricValue, value))]);
+
+/** Names each series by the labels in which it differs from the others. */
+function distinctLabels(series: readonly AnsweredSeries[]): readonly string[] {
+  if (series.length === 1) return [''];
+  const names = [...new Set(series.flatMap(({ labels }) => Object.keys(labels)))].sort();
+  const differing = names.filter((name) => new Set(series.map(({ labels }) => labels[name])).size > 1);
+  const texts = series.map(({ labels }) =>
+    clip(differing.map((name) => `${name}=${JSON.stringify(labels[name] ?? '')}`).join(','), 120),
+  );
+  return texts.map((text, at) =>
+    texts.indexOf(text) === texts.lastIndexOf(text) ? `{${text}}` : `{${text}} ${at + 1}`,
+  );
+}
+
+/** Fills a count that has no samples while nothing happens with zeros, at the times of a metric that always has some. */
+export function withZeros(reading: Reading, other: Reading): Reading {
+  if (other.missing !== undefined || other.series.length === 0 || reading.series.length > 1) return reading;
+  const own = reading.series[0]?.samples ?? [];
+  const { samples } = other.series[0]!;
+  const nearMs = (samples.at(-1)![0] - samples[0]![0]) / Math.max(1, samples.length - 1) / 2;
+  const zeros = samples
+    .filter(([atMs]) => !own.some(([ms]) => Math.abs(ms - atMs) <= nearMs))
+    .map(([atMs]) => [atMs, 0] as const);
+  const all = [...own, ...zeros].sort(([one], [next]) => one - next);
+  const { resolutionMs = other.resolutionMs } = reading;
+  return { name: reading.name, series: [{ labels: '', samples: all }], ...(resolutionMs && { resolutionMs }) };
+}

@@ -1,0 +1,60 @@
+import { formatCount } from '../../../lib/text/format-number.ts';
+import { type MetricQuery, monitoringLimits } from '../../plan/monitoring.ts';
+import { type QueriedRun, readingFrom, type SampleTimes } from './place-samples.ts';
+import { partsOf } from './promql.ts';
+import { type AnsweredSeries, type MetricSource, QueryFailure, queryRange, type QueryRange } from './query-range.ts';
+
+/** Each selector costs two further requests. */
+const maxSelectors = 5;
+
+/** Evaluates a metric's query. Rejects with a `QueryFailure`, also if it gives too many series. */
+export const askFor: typeof queryRange = async (...request) => {
+  const answer = await queryRange(...request);
+  const { length } = answer.series;
+  if (length <= monitoringLimits.series) return answer;
+  throw new QueryFailure(
+    `its query gives ${formatCount(length)} series, and at most ${monitoringLimits.series} are allowed; aggregate them, as with sum by (job) (...)`,
+  );
+};
+
+/** Reads what a source has of a metric for a run so far. Rejects like `askFor`. */
+export async function readMetric(
+  source: MetricSource,
+  { name, query }: MetricQuery,
+  { range, ...run }: QueriedRun & { readonly range: QueryRange },
+  signal: AbortSignal,
+): Promise<ReturnType<typeof readingFrom>> {
+  const { selectors, windowMs } = partsOf(query);
+  const ask = (): ReturnType<typeof askFor> => askFor(source, query, range, signal);
+  const labels = groupingLabels((await ask()).series);
+  const times = await sampleTimes(selectors.length > maxSelectors ? [] : selectors, async (edge, selector) => {
+    const ofTimes = `${edge} by (${labels.join(',')}) (timestamp(${selector}))`;
+    return (await queryRange(source, ofTimes, range, signal)).series;
+  });
+  // Samples arrive between the requests. Values that are older than their times would hide the end of the run.
+  const { series, warnings } = await ask();
+  const reading = readingFrom(name, { series, times, windowMs }, run);
+  const notes = [...(reading.notes ?? []), ...warnings.slice(0, 1).map((text) => `${source.name} warns: ${text}`)];
+  return notes.length > 0 ? { ...reading, notes } : reading;
+}
+
+const groupingLabels = (series: readonly AnsweredSeries[]): readonly string[] =>
+  [...new Set(series.flatMap(({ labels }) => Object.keys(labels)))].filter((label) => /^[a-z]\w*$/i.test(label));
+
+/** Returns no times if the server refuses to tell them. Prometheus does so for a selector of several metrics. */
+async function sampleTimes(
+  selectors: readonly string[],
+  ask: (edge: 'max' | 'min', selector: string) => Promise<readonly AnsweredSeries[]>,
+): Promise<readonly SampleTimes[]> {
+  const times: SampleTimes[] = [];
+  try {
+    for (const each of selectors) {
+      const oldest = await ask('min', each);
+      times.push({ oldest, newest: await ask('max', each) });
+    }
+    return times;
+  } catch (error) {
+    if (error instanceof QueryFailure && error.kind === 'final') return [];
+    throw error;
+  }
+}

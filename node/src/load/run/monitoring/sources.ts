@@ -1,0 +1,129 @@
+import { monotonicMs } from '../../../lib/clock.ts';
+import { HttpClient } from '../../generator/http/client.ts';
+import { Exchange } from '../../generator/http/exchange.ts';
+import { HeaderSelection } from '../../generator/http/header-selection.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { type SecretValues, withBaseUrl, withSecrets } from '../../plan/secrets.ts';
+import { serverUrlProblem } from '../../plan/values/addresses.ts';
+import { TrafficMask } from '../../secrets/traffic-mask.ts';
+import { explainFailure, openCredentials } from '../google-credentials.ts';
+import { maxAnswerBytes, type MetricSource, QueryFailure, tooLarge } from './query-range.ts';
+
+/** Which sources a machine lets plans ask. */
+export interface SourceSettings {
+  readonly allowMetadataAddresses?: boolean;
+  readonly googleProjects?: readonly string[];
+}
+
+const timeoutMs = 30_000;
+const expireEveryMs = 10;
+
+/** Opens the source of a plan's `monitoring`. Throws a `QueryFailure` if this machine must not or cannot ask it. */
+export function openSource(plan: Plan, secrets: SecretValues, settings: SourceSettings): MetricSource {
+  const { googleProject: project } = plan.monitoring!;
+  if (project === undefined) return openPrometheus(plan, secrets, settings);
+  if (settings.googleProjects?.includes(project)) return openCloudMonitoring(project);
+  throw new QueryFailure(
+    `this machine does not let plans read the metrics of ${project}; add it to PLAN_GOOGLE_PROJECTS (for a stack, to tutti:monitoredProjects)`,
+  );
+}
+
+/** It is reached like the target: through the plan's proxy, with its trust in certificates, and at no metadata address. */
+function openPrometheus(
+  plan: Plan,
+  secrets: SecretValues,
+  { allowMetadataAddresses = false }: SourceSettings,
+): MetricSource {
+  const { prometheus: written, auth } = plan.monitoring!;
+  const address = withSecrets(written!, secrets);
+  const problem = serverUrlProblem(address, 'prometheus', 'http://prometheus:9090');
+  if (problem !== null) throw new QueryFailure(`monitoring.prometheus, with the values of this machine: ${problem}`);
+  const located = withBaseUrl(plan, secrets);
+  if (!located.ok) throw new QueryFailure(located.message);
+
+  const mask = new TrafficMask();
+  const secret = auth && withSecrets(auth.type === 'basic' ? auth.password : auth.token, secrets);
+  const credentials =
+    auth?.type === 'basic' ? Buffer.from(`${withSecrets(auth.user, secrets)}:${secret!}`).toString('base64') : secret;
+  for (const each of [secret, credentials, ...Object.values(secrets)]) mask.learn(each ?? '');
+  if (credentials !== undefined && !/^[!-~]+$/.test(credentials))
+    throw new QueryFailure('monitoring.auth.token contains a space or another character that a header cannot have');
+
+  const { httpVersion: _, ...network } = located.value;
+  const client = new HttpClient({ ...network, timeoutMs, connections: 'perRequest' }, { allowMetadataAddresses });
+  const timer = setInterval(() => client.expire(monotonicMs()), expireEveryMs);
+  const url = new URL(address);
+  const origin = client.origin(url, true);
+  const headers = Object.entries({
+    Host: origin.authority,
+    'User-Agent': 'tutti',
+    Accept: 'application/json',
+    ...(auth && { Authorization: `${auth.type === 'basic' ? 'Basic' : 'Bearer'} ${credentials!}` }),
+  }).map(([name, value]) => ({ name, value }));
+  const parseOptions = { isHead: false, keepBody: true, keepHeaders: HeaderSelection.none };
+  const name = `Prometheus at ${address === written ? url.origin : written!}`;
+  return {
+    name,
+    accessRemedy: auth ? 'check monitoring.auth' : 'add monitoring.auth',
+    mask: (text) => mask.excerpt(text),
+    get: (path) =>
+      new Promise((resolve, reject) => {
+        const exchange = new Exchange({
+          onResponse: (_exchange, response) =>
+            response.isBodyCut
+              ? reject(new QueryFailure(tooLarge))
+              : resolve({ status: response.status, body: response.bodyText() }),
+          onError: ({ failureReason }, category) =>
+            reject(new QueryFailure(`${name} gave no answer: ${mask.excerpt(failureReason || category)}`, 'transient')),
+        });
+        const whole = `${url.pathname.replace(/\/+$/, '')}/api/v1/${path}`;
+        client.send(exchange, { origin, method: 'GET', path: whole, headers, body: null, parseOptions, http1: null });
+      }),
+    close: () => {
+      clearInterval(timer);
+      client.close();
+    },
+  };
+}
+
+/** No key of a plan changes where these requests go, because they carry this machine's token. */
+function openCloudMonitoring(project: string): MetricSource {
+  const opened = openCredentials({ scopes: 'https://www.googleapis.com/auth/monitoring.read' });
+  const name = 'Cloud Monitoring';
+  return {
+    name,
+    accessRemedy: `enable monitoring.googleapis.com, and grant roles/monitoring.viewer on ${project} to the account of this machine`,
+    mask: (text) => new TrafficMask().excerpt(text),
+    async get(path, signal) {
+      const client = await opened
+        .then(async (auth) => {
+          await auth.getAccessToken();
+          return auth.getClient();
+        })
+        .catch((error: unknown) => {
+          throw new QueryFailure(`no token for ${name}: ${explainFailure(error as Error)}`, 'transient');
+        });
+      const url = `https://monitoring.${client.universeDomain}/v1/projects/${project}/location/global/prometheus/api/v1/${path}`;
+      try {
+        const { status, data } = await client.request<string>({
+          url,
+          responseType: 'text',
+          redirect: 'manual',
+          validateStatus: () => true,
+          retry: false,
+          maxContentLength: maxAnswerBytes,
+          signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+        });
+        return { status, body: data };
+      } catch (error) {
+        const { message } = error as Error;
+        if (/over (?:the )?limit/.test(message)) throw new QueryFailure(tooLarge);
+        throw new QueryFailure(
+          `${name} gave no answer: ${message.replace(url, 'monitoring.googleapis.com')}`,
+          'transient',
+        );
+      }
+    },
+    close: () => {},
+  };
+}
