@@ -30,9 +30,9 @@ const alone = [
   'test/e2e/{sound-run,leader-failure,true-figures}.long.test.ts',
   'test/e2e/distant-bytes.soak.test.ts',
   // Beside other tests, their sites would be slow at random, which is an ailment too.
-  'test/apps/{ailments,replayed-log,row-locks,small-servers}.soak.test.ts',
+  'test/apps/{ailments,replayed-log,row-locks,small-servers,three-limits}.soak.test.ts',
   // The rehearsal of Compose holds the machine's only Docker engine for ten minutes.
-  'test/e2e/compose-{consul,doors}.soak.test.ts',
+  'test/e2e/compose-{consul,doors,monitoring}.soak.test.ts',
   // A machine has one Kubernetes, whose pods take the processor from other tests, and a hundred nodes need 16 GB.
   'test/e2e/{helm-chart,kube-run,large-cluster}.soak.test.ts',
 ];

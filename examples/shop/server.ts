@@ -1,6 +1,7 @@
 import { createServer } from 'node:http';
 import { listener } from './http.ts';
 import { serveLive } from './live.ts';
+import { withMetrics } from './metrics.ts';
 import { createShop } from './shop.ts';
 
 /**
@@ -11,7 +12,7 @@ import { createShop } from './shop.ts';
  *   node examples/shop/server.ts [host:port]     (127.0.0.1:18080 unless given)
  */
 const [host, port] = (process.argv[2] ?? '127.0.0.1:18080').split(':');
-const server = createServer(listener(createShop(Math.random)));
+const server = createServer(withMetrics(listener(createShop(Math.random))));
 serveLive(server);
 server.on('error', (error) => {
   console.error(`shop: ${error.message}`);

@@ -5,9 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listener, type ShopRequest } from '../../examples/shop/http.ts';
 import { createShop } from '../../examples/shop/shop.ts';
-import { askPrometheus } from '../e2e/support/prometheus.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
+import { askPrometheus, figuresOf, samplesOfRun } from '../e2e/support/prometheus.ts';
 import { blocksOf, follow, readGuide, scriptOf, withPorts } from '../e2e/support/reader.ts';
-import { openServer } from '../integration/load/generator/run-iterations.ts';
 import { availableOrSkip } from '../support/available.ts';
 import { findDebianProgram } from '../support/find-program.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
@@ -17,8 +17,9 @@ import { finishTask, startTasks } from './support/sso.ts';
 import { account, Sandbox } from './support/application.ts';
 import { record } from './support/describe-import.ts';
 import { copyWithPackages } from './support/install.ts';
+import { servePrometheus } from './support/prometheus.ts';
 
-// Follows the first guide and each recipe as the pages have them, and judges them by what the target saw.
+// Follows two guides and each recipe as the pages have them, and judges them by what the target saw.
 
 type Ports = Readonly<Record<string, number>>;
 
@@ -48,16 +49,6 @@ async function shopForTest(): Promise<{ readonly ports: Ports; readonly requests
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => server.close().closeAllConnections());
   return { ports: { 18080: (server.address() as AddressInfo).port }, requests };
-}
-
-function servePrometheus(program: string, sandbox: Sandbox, config: string): void {
-  writeFileSync(sandbox.path('prometheus.yml'), config);
-  sandbox.serve('prometheus', [
-    program,
-    `--config.file=${sandbox.path('prometheus.yml')}`,
-    `--storage.tsdb.path=${sandbox.path('data')}`,
-    `--web.listen-address=127.0.0.1:${sandbox.port}`,
-  ]);
 }
 
 const resultIn = (sandbox: Sandbox): unknown => JSON.parse(readFileSync(sandbox.path('result.json'), 'utf8'));
@@ -108,6 +99,57 @@ it('first-test.md lends a book for each visitor', { timeout: buildTimeoutMs }, a
   expect(readFileSync(sandbox.path('report.html'), 'utf8')).toContain('log out');
 });
 
+/** Before `monitoring`, the manual recommended this plan, which polls Prometheus during the load. */
+const pollingPlan = `config: { baseUrl: 'http://127.0.0.1:18080', duration: 2s }
+load: { model: rps, target: 10 }
+metrics:
+  memoryMb: { type: gauge }
+scenarios:
+  - { name: browse, steps: [{ request: { path: /products } }] }
+  - name: watch
+    measured: false
+    load: { model: concurrent, users: 1, pacing: 1s }
+    steps:
+      - request:
+          path: http://127.0.0.1:9090/api/v1/query
+          queryParams: { query: 'max(process_resident_memory_bytes{job="shop"}) / 1e6' }
+        record: { memoryMb: 'response.json.data.result[0].value[1]' }
+thresholds:
+  - { metric: failedRequests, expect: share < 1% }
+  - { metric: memoryMb, expect: max < 500 }
+`;
+
+it("target-metrics.md reports the shop's metrics, and a plan that polls them still works", async (context) => {
+  const program = await availableOrSkip(context, () => findDebianProgram('prometheus', 'prometheus'));
+  const [shop, prometheus, reader] = [await sandboxForTest(), await sandboxForTest(), await sandboxForTest()];
+  const [ports, address] = [{ 18080: shop.port, 9090: prometheus.port }, `127.0.0.1:${prometheus.port}`];
+  const guide = readGuide('target-metrics.md');
+  shop.serve('shop', ['node/bin/tutti', 'example', 'shop', `--port=${shop.port}`]);
+  const config = blocksOf(guide).find(({ file }) => file === 'prometheus.yml')!;
+  servePrometheus(program, prometheus, withPorts(config.text, ports));
+  await prometheus.until('the first scrape', async () => (await askPrometheus(address, 'up', ''))[0] === 1);
+
+  const script = scriptOf(guide, ports)
+    .replace('duration: 1m', 'duration: 5s')
+    .replace('--out', '--out result.json --out');
+  const printed = await follow(script, reader.folder);
+  expect(printed).toMatch(/passed .* cpu max < 0\.8.*\n +passed .* memoryMb max < 500/);
+  expect(printed).toMatch(/cloudRun\.instances: .*state="active"[^]*cloudSql\.cpu: .*my-project:orders/);
+  const report = resultIn(reader) as RunReport;
+  const bytes = await samplesOfRun(address, 'process_resident_memory_bytes', report);
+  expect(report.metrics![1]).toMatchObject(figuresOf(bytes.map(({ value }) => value / 1e6)));
+  expect(readFileSync(reader.path('report.html'), 'utf8')).toMatch(/<figcaption[^>]*>(<[^>]*>)*inFlight/);
+  // `tutti try` has sent one more request, and the scrapes are not counted.
+  expect(await (await fetch(`${shop.url}/metrics`)).text()).toMatch(
+    new RegExp(`^shop_requests_total ${report.totals.requests + 1}$[^]*^shop_requests_in_flight 0$`, 'm'),
+  );
+
+  writeFileSync(reader.path('watch.yaml'), withPorts(pollingPlan, ports));
+  const polled = await follow('tutti run watch.yaml --out result.json\n', reader.folder);
+  expect(polled).toMatch(/passed +[1-9][\d.]* +memoryMb max < 500/);
+  expect(resultIn(reader)).toMatchObject({ totals: { requests: (await shop.countsAt('/stats'))['GET /products'] } });
+});
+
 describe('recipes.md', { timeout: buildTimeoutMs }, () => {
   const untested = new Set(recipes.keys());
   function recipe(title: string): string {
@@ -130,33 +172,6 @@ describe('recipes.md', { timeout: buildTimeoutMs }, () => {
       tutti run short.yaml --profile ${profile} --out result.json\n`;
     expect(iterationsIn(await follow(script, sandbox.folder))).toBe(requests.length);
     expect(resultIn(sandbox)).toMatchObject({ books: { planned } });
-  });
-
-  it(recipe("The target's own metrics"), async (context) => {
-    const prometheus = await availableOrSkip(context, () => findDebianProgram('prometheus', 'prometheus'));
-    const shop = await shopForTest();
-    const sandbox = await sandboxForTest();
-    const exporter = await openServer((_, response) => {
-      response.writeHead(200, { 'content-type': 'text/plain' }).end('process_resident_memory_bytes 123000000\n');
-    });
-    onTestFinished(exporter.close);
-    const job = `{ job_name: shop, scrape_interval: 1s, static_configs: [{ targets: ['${new URL(exporter.url).host}'] }] }`;
-    servePrometheus(prometheus, sandbox, `scrape_configs: [${job}]`);
-    await sandbox.until(
-      'the first scrape',
-      async () => (await askPrometheus(`127.0.0.1:${sandbox.port}`, 'up', '1m'))[0] === 1,
-    );
-
-    const script = scriptOf(recipes.get(context.task.name)!, { ...shop.ports, 9090: sandbox.port })
-      .replace('duration: 1m', 'duration: 4s')
-      .replace('pacing: 5s', 'pacing: 1s')
-      .replace('--out', '--out result.json --out');
-    expect(await follow(script, sandbox.folder)).toMatch(/passed +123 +memoryMb max < 500/);
-    expect(resultIn(sandbox)).toMatchObject({ totals: { requests: shop.requests.length } });
-    expect(readFileSync(sandbox.path('report.html'), 'utf8')).toMatch(/<figcaption[^>]*>(<[^>]*>)*memoryMb/);
-
-    const misspelt = `sed 's/"shop"/"shopp"/' watch.yaml > wrong.yaml; tutti run wrong.yaml || echo "exit code $?"\n`;
-    expect(await follow(misspelt, sandbox.folder)).toMatch(/FAILED.*memoryMb[^]*exit code 99\n$/);
   });
 
   it(recipe('A login with a form'), async (context) => {

@@ -11,7 +11,7 @@ import { blocksOf, follow, readGuide, scriptOf } from './support/reader.ts';
 
 const guides = readdirSync('docs/guides');
 /** These need a browser and real applications, so test/apps/guides.long.test.ts follows them. */
-const followedInApps = ['first-test.md', 'recipes.md'];
+const followedInApps = ['first-test.md', 'recipes.md', 'target-metrics.md'];
 
 let folder: string;
 let shop: Processes;

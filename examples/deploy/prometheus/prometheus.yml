@@ -17,3 +17,10 @@ scrape_configs:
         type: A
         port: 8080
         refresh_interval: 5s
+
+  # The shop of the profile `target`, for examples/monitoring.yaml.
+  - job_name: shop
+    # A test of half a minute needs samples this often.
+    scrape_interval: 2s
+    static_configs:
+      - targets: ['target:18080']

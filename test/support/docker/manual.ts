@@ -17,7 +17,7 @@ type Say = (line: string) => void;
 const stopTimeoutMs = 120_000;
 
 /** Returns the first block of shell commands after a heading. */
-function commandsUnder(page: string, heading: string): string {
+export function commandsUnder(page: string, heading: string): string {
   const section = readFileSync(page, 'utf8').split(`# ${heading}\n`)[1] ?? '';
   const commands = /^```sh\n([^]*?)^```/m.exec(section)?.[1];
   assert.ok(commands !== undefined, `${page} has no commands under "${heading}"`);

@@ -45,6 +45,8 @@ export async function openProject(
   const first = await freePortRange(servicePorts + healPorts);
   const services = {
     ...Object.fromEntries(nodeServices.map((service) => [service, slowStart])),
+    // Grafana has no stand-in, and no test looks at it.
+    grafana: { image, pull_policy: 'never', deploy: { replicas: 0 } },
     // Containers of our own engine have no network access, so builds use this machine's network.
     ...(engine.isOurs && { image: { build: { network: 'host' } } }),
   };
