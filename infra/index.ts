@@ -9,6 +9,6 @@ export const { project, stack, clusterNodes, plan, planValues, results, keepResu
 export const { status, stop, profile, uploadProfile, idleMinutes = null, strictBaseline = false } = outputs;
 export const { verdict, verdictLink, verdictSummary, exitCode, reports } = outputs;
 export const { nodes, timings, cost, cloudRun, serviceAccount, apiToken, next } = outputs;
-export const { googleAudiences, signsTokens, allowsCode } = outputs;
+export const { googleAudiences, signsTokens, allowsCode, monitoredProjects = null } = outputs;
 
 if (!runtime.isDryRun() && (!isPlainUp() || keys === 'external')) void log.info(`next: ${next}`);

@@ -94,6 +94,8 @@ export const outputsSchema = z.object({
   /** Whether the nodes may sign tokens for IAP (tutti:signTokens). */
   signsTokens: z.boolean().default(false),
   allowsCode: z.boolean().default(false),
+  /** Present if plans may read the metrics of these projects. */
+  monitoredProjects: z.array(z.string()).nullish(),
   /** The existing network that the nodes have joined; null if the stack has its own. */
   network: network.nullable().default(null),
   /** The existing account that all nodes share; null if each has its own. */

@@ -22,7 +22,7 @@ import type { StackConfig } from './config/schema.ts';
 import { isUnknown } from './config/unknown.ts';
 import { secretNamesOf, type SecretSources } from './config/values.ts';
 import type { StackOutputs } from './outputs.ts';
-import { identityProblems, needsSigning, regionProblems } from './plan-limits.ts';
+import { identityProblems, needsSigning, projectProblems, regionProblems } from './plan-limits.ts';
 import { type Egress, egressOf } from './plan/egress.ts';
 import type { GivenSettings } from './plan/node-settings.ts';
 import type { NetworkChoice } from './plan/network.ts';
@@ -47,6 +47,7 @@ export interface PlanValueSources extends GivenSettings, NetworkChoice, SecretSo
   readonly secrets: Readonly<Record<string, string>>;
   readonly env: readonly string[];
   readonly signTokens?: boolean | undefined;
+  readonly monitoredProjects?: readonly string[] | undefined;
 }
 
 /** The objects that the stack itself keeps in the config bucket. */
@@ -63,13 +64,17 @@ const credentialsProblem =
   "and write ${env.TOKEN} in its place, as in -H 'Authorization: Bearer ${env.TOKEN}', or use tutti cloud run";
 
 /** What the nodes of a stack give plans. */
-export type Provisions = Pick<StackOutputs, 'planValues' | 'googleAudiences' | 'signsTokens' | 'allowsCode'>;
+export type Provisions = Pick<
+  StackOutputs,
+  'planValues' | 'googleAudiences' | 'signsTokens' | 'allowsCode' | 'monitoredProjects'
+>;
 
-export const provisionsOf = ({ env, settings, ...sources }: PlanValueSources): Provisions => ({
+export const provisionsOf = ({ env, settings, monitoredProjects = [], ...sources }: PlanValueSources): Provisions => ({
   planValues: [...secretNamesOf(sources).map((name) => `secret.${name}`), ...env.map((name) => `env.${name}`)],
   googleAudiences: settings.PLAN_GOOGLE_AUDIENCES ?? null,
   signsTokens: sources.signTokens === true,
   allowsCode: allowsCode(settings),
+  ...(monitoredProjects.length > 0 && { monitoredProjects: [...monitoredProjects] }),
 });
 
 /**
@@ -104,6 +109,7 @@ export async function checkCloudPlan(
     ...(isUnknown(given.googleAudiences) ? [] : identityProblems(plan, given.googleAudiences)),
     ...(needsSigning(plan) && !given.signsTokens ? [signingProblem] : []),
     ...(plan.code === undefined || given.allowsCode ? [] : [codeProblem]),
+    ...projectProblems(plan, given.monitoredProjects ?? []),
     ...regionProblems(plan, regions),
   ];
   if (problems.length > 0)

@@ -4,6 +4,7 @@ import { formatCount } from '../../node/src/lib/text/format-number.ts';
 import { formatDurationMs } from '../../node/src/lib/text/units.ts';
 import { knownDurationMs, regionShares } from '../../node/src/load/plan/estimates.ts';
 import { sequencesOf } from '../../node/src/load/plan/flow.ts';
+import { metricsDelayMsOf } from '../../node/src/load/plan/monitoring.ts';
 import type { Plan } from '../../node/src/load/plan/plan.ts';
 import { regionsNamedIn } from '../../node/src/load/plan/schedules.ts';
 import { audienceEntry, connectionNeeds, refusalOf, type ShareOf } from '../../node/src/load/running.ts';
@@ -74,6 +75,17 @@ export const googleAudiencesIn = (plan: Plan): readonly string[] =>
 export const needsSigning = (plan: Plan): boolean =>
   [plan, ...sequencesOf(plan)].some(({ auth }) => auth?.type === 'google' && auth.selfSigned === true);
 
+/** Returns why nodes that may read the metrics of these projects would refuse the plan. */
+export function projectProblems({ monitoring }: Plan, monitored: readonly string[]): readonly string[] {
+  const project = monitoring?.googleProject;
+  if (project === undefined || monitored.includes(project)) return [];
+  return [
+    `the nodes may not read the metrics of ${project} (monitoring.googleProject); ` +
+      `run \`pulumi config set --path 'tutti:monitoredProjects[${monitored.length}]' ${project}\`, ` +
+      `or give tutti cloud up --set 'monitoredProjects=${JSON.stringify([...monitored, project])}'`,
+  ];
+}
+
 /** Returns a problem for each region that the plan names, and in which the stack has no nodes. */
 export const regionProblems = (plan: Plan, regions: readonly string[]): readonly string[] =>
   regionsNamedIn(plan)
@@ -87,11 +99,11 @@ export const regionProblems = (plan: Plan, regions: readonly string[]): readonly
 /** Warns if the nodes stop before the end of a plan. The user may mean to stop it earlier, so this refuses nothing. */
 export function timeLimitWarnings(plan: Plan, runtime: Runtime): readonly string[] {
   const limitMs = maxRunSecs(runtime) * 1000;
-  const durationMs = knownDurationMs(plan);
+  const durationMs = knownDurationMs(plan) + metricsDelayMsOf(plan);
   if (durationMs < limitMs) return [];
   const key = runtime.maxRunMinutes === undefined ? 'maxRunHours' : 'maxRunMinutes';
   return [
-    `the plan takes ${formatDurationMs(durationMs)}, but the nodes stop after ${formatDurationMs(limitMs)}, ` +
+    `the plan takes ${formatDurationMs(durationMs)}${plan.monitoring ? ' with the wait for its metrics' : ''}, but the nodes stop after ${formatDurationMs(limitMs)}, ` +
       `so the run may end without a result; raise tutti:runtime.${key}`,
   ];
 }

@@ -26,6 +26,7 @@ import { metricsNeeds, nodeRoles } from './google-metrics.ts';
 import { liveBucketOf } from './outputs.ts';
 import { apisOf } from './plan/apis.ts';
 import { planCluster } from './plan/cluster-plan.ts';
+import { withMonitoredProjects } from './plan/monitoring.ts';
 import { poolNetworkOf } from './plan/pool-network.ts';
 import { maxRunSecs, sleepsWhenIdle } from './plan/runtime.ts';
 import { fullSecretName, keysSecretOf } from './plan/secrets.ts';
@@ -187,6 +188,7 @@ function layFoundation(
             displayName: `tutti node ${id}`,
             roles: [...nodeRoles, ...metrics.roles],
             signsTokens: config.signTokens === true,
+            monitoredProjects: config.monitoredProjects,
           }),
     ]),
   );
@@ -227,7 +229,7 @@ function layFoundation(
       return all([results.bucketName, derived(config.settings)]).apply(([resultsBucket]) => ({
         ...setup,
         resultsBucket,
-        given: metrics.given,
+        given: withMonitoredProjects(metrics.given, config.monitoredProjects),
       }));
     },
     requestTest: (after) => {

@@ -5,6 +5,7 @@ import { all, ComponentResource, type ComponentResourceOptions, type Output } fr
 import type { StackConfig } from '../config/schema.ts';
 import { signingRole } from '../plan/apis.ts';
 import type { PlannedNode } from '../plan/cluster-plan.ts';
+import { monitoringRole } from '../plan/monitoring.ts';
 import { derived } from './derived.ts';
 
 /** Google responds with 429 if a project creates more service accounts than this in a minute. */
@@ -31,6 +32,8 @@ export interface IdentityArgs {
   readonly roles: readonly string[];
   /** Whether it may sign tokens as itself. */
   readonly signsTokens?: boolean;
+  /** The projects whose metrics it may read. */
+  readonly monitoredProjects?: readonly string[] | undefined;
 }
 
 /** A service account without keys, and its project roles. The buckets and secrets grant their own roles to it. */
@@ -45,12 +48,16 @@ class Identity extends ComponentResource {
     options?: ComponentResourceOptions,
   ) {
     super('tutti:infra:Identity', name, {}, options);
-    const { project, accountId, displayName, roles, after } = args;
+    const { project, accountId, displayName, roles, after, monitoredProjects = [] } = args;
     this.account = new Account(name, { accountId, displayName }, { parent: this, dependsOn: [...after] });
     const { email, member } = this.account;
     this.grants = roles.map(
       (role) => new IAMMember(`${name}-${role.split('.')[1]!}`, { project, role, member }, { parent: this }),
     );
+    for (const monitored of monitoredProjects) {
+      const reading = { project: monitored, role: monitoringRole, member };
+      new IAMMember(`${name}-reads-${monitored}`, reading, { parent: this, dependsOn: [...this.grants] });
+    }
     if (args.signsTokens === true) {
       // The role is granted on this account alone, because on the project it would let a node act as any account.
       const signing = { serviceAccountId: this.account.name, role: signingRole, member };

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isProjectId } from '../../../node/src/lib/google-project.ts';
 import { machineTypeProblem } from '../plan/machines.ts';
 import { isRegionName } from '../plan/regions.ts';
 import { externalAddressesSchema, networkSchema } from './network.ts';
@@ -63,6 +64,14 @@ const image = z
   );
 
 const notBaseline = 'must be lastPassed, or the URL of a result, such as gs://BUCKET/TIME-RUN.json';
+
+const notProject = 'must be the id of a project, not its name or number';
+/** Sorted, so that another order changes no resource. */
+const projects = z
+  .array(z.string({ error: notProject }).refine(isProjectId, notProject), {
+    error: "must be a list; run `pulumi config set --path 'tutti:monitoredProjects[0]' PROJECT_ID`",
+  })
+  .transform((ids) => [...new Set(ids)].sort());
 
 const kinds = (...known: string[]): string =>
   `expected a map with ${known.map((kind) => `\`kind: ${kind}\``).join(' or ')}`;
@@ -138,6 +147,8 @@ export const stackSchema = z.strictObject({
   serviceAccount: serviceAccount.optional(),
   /** Lets each node sign tokens as its own service account, which plans with `selfSigned` need for IAP. */
   signTokens: z.boolean({ error: 'must be true or false' }).optional(),
+  /** The projects whose metrics plans may read from Cloud Monitoring. The nodes get the role for that on each. */
+  monitoredProjects: projects.optional(),
   /** The variables in the environment of `pulumi up` that plans may read as ${env.NAME}. */
   env: z.array(valueName, { error: 'must be a list of environment variable names' }).default([]),
   /** Settings of the nodes (../plan/node-settings.ts). A setting that names a file takes its path on this machine. */

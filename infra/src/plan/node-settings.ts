@@ -9,6 +9,10 @@ export interface GivenSettings {
 const refusals: readonly (readonly [names: RegExp, why: string])[] = [
   [/^PLAN_ENV/, 'give plans a variable with --env NAME (tutti:env)'],
   [/^PLAN_SECRETS_DIR$/, 'give plans a secret with --secret NAME=FILE (tutti:secrets)'],
+  [
+    /^PLAN_GOOGLE_(PROJECTS|ROLE_WAIT_SECS)$/,
+    'list the projects in tutti:monitoredProjects, which also grants the role',
+  ],
   [/^SAMPLES_/, 'nothing fetches samples from the nodes, so they would be deleted with the stack'],
   [/^SOURCE_ADDRESSES$/, 'each node has one address; for more addresses, add nodes with tutti:loadNodesPerRegion'],
   [/^METRICS_ADDR$/, 'push the metrics with OTLP_ENABLED, or read /metrics through tutti cloud tunnel'],
@@ -19,8 +23,8 @@ const refusals: readonly (readonly [names: RegExp, why: string])[] = [
 /** Returns a problem for each setting that a stack does not accept, or not under this key. Never shows a value. */
 export function settingProblems({ settings, secretSettings }: GivenSettings): readonly string[] {
   const refusal = (name: string): string | null => {
-    if (settingKinds.has(name)) return null;
     const why = refusals.find(([names]) => names.test(name))?.[1];
+    if (why === undefined && settingKinds.has(name)) return null;
     return `a stack does not accept this setting; ${why ?? 'see docs/reference/google-cloud.md, "Node settings"'}`;
   };
   const ofPlain = ([name, value]: readonly [string, string]): string | null => {

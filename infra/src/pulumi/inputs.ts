@@ -80,6 +80,7 @@ export const inTermsOfArguments = (message: string): string =>
   message
     .replace('the configuration of this stack has', 'its arguments have')
     .replace(/stack: the name (must .*); run `pulumi stack rename NAME`/, 'name: $1')
+    .replace(/, or give tutti cloud up --set '[^']*'/g, '')
     .replace(/run `pulumi config set (?:--path )?'?(tutti:[^\s']+)'? ([^`]+)`/g, 'set $1 to $2')
     .replace(/run `pulumi config rm (?:--path )?(tutti:[^`]+)`/g, 'remove $1')
     .replace(/create the stack with --secret (\S+)=FILE \(tutti:secrets\)/g, 'add $1 to secretValues')

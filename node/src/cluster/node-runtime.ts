@@ -158,6 +158,7 @@ function monitorOfRuns(
     },
   });
   return {
+    googleProjects: monitor.googleProjects,
     check: (run, ...rest) => monitor.check(monitored(run), ...rest),
     read: (run, ...rest) => monitor.read(monitored(run), ...rest),
   };

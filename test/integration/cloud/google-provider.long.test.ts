@@ -24,6 +24,7 @@ const stacks = {
     'tutti:runtime.idleMinutes': '20',
     'tutti:runtime.spot': 'true',
     'tutti:signTokens': 'true',
+    'tutti:monitoredProjects[0]': 'shop-project',
     'tutti:runtime.machineType': 'c4-highcpu-48',
     ...Object.fromEntries(reserved.map(({ name }) => [`tutti:externalAddresses.${name}`, name])),
   },

@@ -11,6 +11,7 @@ import {
 import { deployedStack, machinesOf, outputsIfReadable, runningNodes } from '../deployed.ts';
 import { cloudRunFindings } from '../doctor/cloud-run-quotas.ts';
 import { findingLines, regionFindings } from '../doctor/examine.ts';
+import { monitoringFindings } from '../doctor/monitoring.ts';
 import { networkFindings } from '../doctor/network.ts';
 import { describeChanges } from '../pulumi/events.ts';
 import { upWithRetries } from '../pulumi/retry.ts';
@@ -63,6 +64,7 @@ export const up: CloudCommand = {
       regionFindings(context, config),
       cloudRunFindings(context, config),
       networkFindings(context, config),
+      monitoringFindings(context, config),
     ]);
     const findings = checked.flat().filter(({ state }) => state !== 'ok');
     const warnings = findings.flatMap((one) => findingLines(one, context.printer.paint));

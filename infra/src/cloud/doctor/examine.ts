@@ -9,6 +9,7 @@ import { isProjectDenied } from '../google/project.ts';
 import type { Printer } from '../printer.ts';
 import { cloudRunFindings } from './cloud-run-quotas.ts';
 import { checked, explained, type Diagnosis, missing, ok, unknown } from './diagnosis.ts';
+import { monitoringFindings } from './monitoring.ts';
 import { networkFindings } from './network.ts';
 import { checkPolicies, constraintNames } from './policies.ts';
 import { checkQuotas, hasSpotQuota, type QuotaNeeds, quotaNeedsOf, unlistedQuotas } from './quotas.ts';
@@ -50,17 +51,18 @@ async function examineUsableProject(context: CloudContext, config: StackConfig):
   const { facts } = context;
   const { project } = config;
   const roles = rolesOf(config);
-  const [state, regions, enabled, granted, network, quotas, ofCloudRun, policies] = await Promise.all([
+  const [state, regions, enabled, granted, monitored, network, quotas, ofCloudRun, policies] = await Promise.all([
     projectFindings(context, config),
     regionFindings(context, config),
     checked(facts.enabledServices(project, neededApis(config)), (names) => checkApis(config, names)),
     checked(facts.grantedPermissions(project, permissionsToTest(roles)), (names) => checkRoles(project, roles, names)),
+    monitoringFindings(context, config),
     networkFindings(context, config),
     quotaFindings(context, config),
     cloudRunFindings(context, config),
     policyFindings(context, config),
   ]);
-  const findings = [...state, ...regions, ...enabled, ...granted, ...network, ...quotas, ...ofCloudRun, ...policies];
+  const findings = [state, regions, enabled, granted, monitored, network, quotas, ofCloudRun, policies].flat();
   return { findings, areQuotasChecked: quotas.every((finding) => finding.state !== 'unknown') };
 }
 

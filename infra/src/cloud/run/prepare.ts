@@ -5,6 +5,7 @@ import type { PlanPayload } from '../../../../node/src/for-infra/google.ts';
 import { sumBy } from '../../../../node/src/lib/sum.ts';
 import { mayUseTls } from '../../../../node/src/load/plan/destinations.ts';
 import { planLimits } from '../../../../node/src/load/plan/limits.ts';
+import { googleRoleWaitSecs, metricsDelayMsOf } from '../../../../node/src/load/plan/monitoring.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { withBaseUrl } from '../../../../node/src/load/plan/secrets.ts';
 import type { StackConfig } from '../../config/schema.ts';
@@ -12,6 +13,7 @@ import { existingAccountNotes } from '../../existing-account.ts';
 import { maxRunSecs } from '../../plan/runtime.ts';
 import { planCluster } from '../../plan/cluster-plan.ts';
 import { costOf, describeNat, spotNote, unknownPrice } from '../../plan/cost.ts';
+import { monitoringRole } from '../../plan/monitoring.ts';
 import { reachOf } from '../../plan/network.ts';
 import { describeEgress } from '../../plan/egress.ts';
 import { checkCloudPlan, type DeployedPlan, provisionsOf, readPlanValues } from '../../plan-file.ts';
@@ -69,7 +71,10 @@ export async function prepareRun(
   const loaded = await loadPlanOrUrl(file, withUploadProfile(context, options, config.uploadProfile ?? null));
   // The credentials of a URL's options take the way of --env: Pulumi inherits them, and stores them in Secret Manager.
   Object.assign(process.env, loaded.credentials);
-  const sources = { ...config, env: [...new Set([...config.env, ...Object.keys(loaded.credentials)])] };
+  // The stack exists for this one plan, and the user sees the project before confirming.
+  const monitored = config.monitoredProjects === undefined ? loaded.plan.monitoring?.googleProject : undefined;
+  const added = monitored === undefined ? {} : { monitoredProjects: [monitored] };
+  const sources = { ...config, ...added, env: [...new Set([...config.env, ...Object.keys(loaded.credentials)])] };
   const values = await orInputFailure(() => readPlanValues(sources));
   const deployed = await checkCloudPlan(loaded, provisionsOf(sources), config.regions, options);
   const problems = planRefusals(deployed.plan, config, values);
@@ -90,7 +95,8 @@ export async function prepareRun(
     planCluster(config).nodes.length * minutesPerNode;
   const maxRunMinutes = Math.ceil(allowedMsOf(deployed.plan) / 60_000 + extraMinutes);
   const env = sources.env.length === 0 ? [] : [`env=${JSON.stringify(sources.env)}`];
-  const flags = { ...options, set: [...textsOf(options, 'set'), ...env] };
+  const ofMonitoring = Object.entries(added).map(([key, value]) => `${key}=${JSON.stringify(value)}`);
+  const flags = { ...options, set: [...textsOf(options, 'set'), ...env, ...ofMonitoring] };
   const definition = definitionOf(flags, own.name, options.keep === true ? {} : { maxRunMinutes });
   const ignoresHours = options.keep !== true && textsOf(options, 'set').some((text) => text.includes('.maxRunHours='));
   const ofPlan = [
@@ -102,7 +108,7 @@ export async function prepareRun(
   ];
   const warnings = [
     ...ofPlan.map((text) => withLevel(text, 'warning')),
-    ...existingAccountNotes(config, process.env),
+    ...existingAccountNotes(definition.config, process.env),
     ...forgottenSettings(config, mayUseTls(deployed.plan, valuesByName(values)), process.env),
     ...(await requireUsableProject(context, definition.config)),
   ];
@@ -134,18 +140,23 @@ export function describeRun(prepared: PreparedRun, isKept: boolean): readonly st
   const { deployed, needsGrants } = prepared;
   const { config } = prepared.definition;
   const nodes = planCluster(config).nodes.length;
-  const { runtime, regions, project, stack } = config;
+  const { runtime, regions, project, stack, monitoredProjects = [] } = config;
   const cost = costOf(config, deployed.egress);
   const usd = (sum: number): string => `${sum.toFixed(2)} USD`;
   const kind = runtime.kind === 'gce' ? runtime.machineType : `Cloud Run, ${runtime.cpu} vCPU`;
   const minutes = maxRunSecs(runtime) / 60;
   const limit = minutes % 60 === 0 ? `${minutes / 60} h` : `${minutes} min`;
-  const likelyHours = (deployed.plan.durationMs / 60_000 + formingMinutes) / 60;
+  const likelyHours = ((deployed.plan.durationMs + metricsDelayMsOf(deployed.plan)) / 60_000 + formingMinutes) / 60;
   return [
     `stack    ${stack} in ${project}: ${nodes} nodes (${kind}) in ${regions.join(', ')}`,
     `target   ${deployed.plan.baseUrl.replace(/\/\/[^/]*@/, '//')}`,
     ...(needsGrants
       ? [`         needs ${targetRole(config)} for these accounts, once they exist: ${nodeAccounts(config).join(', ')}`]
+      : []),
+    ...(config.serviceAccount === undefined && monitoredProjects.length > 0
+      ? [
+          `metrics  grants the nodes ${monitoringRole} on ${monitoredProjects.join(', ')}, which may delay the load by ${googleRoleWaitSecs / 60} min`,
+        ]
       : []),
     cost.usdPerHour === null
       ? `nodes    ${unknownPrice}`

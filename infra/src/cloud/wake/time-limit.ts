@@ -3,10 +3,12 @@ import { GoogleFailure } from '../../../../node/src/for-infra/google.ts';
 import { visibleLines } from '../../../../node/src/lib/escape/terminal.ts';
 import { formatDurationMs } from '../../../../node/src/lib/text/units.ts';
 import { knownDurationMs } from '../../../../node/src/load/plan/estimates.ts';
+import { metricsDelayMsOf } from '../../../../node/src/load/plan/monitoring.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { bucketOf, liveBucketOf, objectOf } from '../../outputs.ts';
 import { CloudFailure } from '../failure.ts';
 import { isStopped } from '../google/compute.ts';
+import { unlessRefused } from '../google/requests.ts';
 import { readProgress } from '../uploads/live-progress.ts';
 import { unsavedRun } from '../uploads/save-run.ts';
 import { UploadTracker } from '../uploads/upload-tracker.ts';
@@ -19,14 +21,15 @@ const overheadMs = 7 * minuteMs;
 const minAgeMs = 10 * minuteMs;
 
 /**
- * Call this before an upload. If the time limit would cut the plan off, it stops idle machines, so that the upload starts
- * them with their whole limit, or else it warns. Resolves with the machines as they are afterwards.
+ * Call this before an upload. If the time limit would cut the plan off, or the nodes have yet to learn of its monitored
+ * project, it stops idle machines, so that the upload starts them afresh, or else it warns. Resolves with the machines as
+ * they are afterwards.
  */
 export async function makeTimeFor(machines: StackMachines, plan: Plan): Promise<readonly NodeMachine[]> {
   const { context, stack, tell } = machines;
   const all = await machines.list();
-  const durationMs = knownDurationMs(plan);
-  const neededMs = durationMs + allowedMsOf(plan) - plan.durationMs + overheadMs;
+  const durationMs = knownDurationMs(plan) + metricsDelayMsOf(plan);
+  const neededMs = knownDurationMs(plan) + allowedMsOf(plan) - plan.durationMs + overheadMs;
   const shortage = (leftMs: number): string =>
     `the nodes reach their time limit in ${formatDurationMs(Math.max(1, Math.round(leftMs / minuteMs)) * minuteMs)}` +
     (durationMs === 0 ? '' : `, and the plan takes ${formatDurationMs(durationMs)}`);
@@ -43,23 +46,36 @@ export async function makeTimeFor(machines: StackMachines, plan: Plan): Promise<
   const leftOf = (machine: NodeMachine): number => (machine.maxRunSecs ?? Infinity) * 1000 - ageOf(machine);
   const leastOf = (some: readonly NodeMachine[]): number => Math.min(...some.map(leftOf));
   let current = all;
-  if (all.some((machine) => leftOf(machine) < neededMs && ageOf(machine) > minAgeMs)) {
+  const unlisted = all.every(isStopped) ? null : await unlistedProject(machines, plan);
+  const outdated = unlisted && `the nodes have started before tutti:monitoredProjects listed ${unlisted}`;
+  if (outdated !== null || all.some((machine) => leftOf(machine) < neededMs && ageOf(machine) > minAgeMs)) {
     let obstacle = await whyBusy(machines);
     if (obstacle === null) {
-      tell(`${shortage(leastOf(all))}; restarting the idle machines first`);
+      tell(`${outdated ?? shortage(leastOf(all))}; restarting the idle machines first`);
       // All of them, so that they have one limit afterwards, and no remaining majority starts the plan alone.
       const errors = await Promise.all(all.filter((one) => !isStopped(one)).map((one) => machines.change('stop', one)));
       obstacle = errors.find((error) => error !== null)?.message ?? null;
       current = await machines.list();
     }
     if (obstacle !== null) {
-      warn(leastOf(current), `cannot restart the machines first: ${obstacle}`);
+      const advice = `cannot restart the machines first: ${obstacle}`;
+      if (outdated === null) warn(leastOf(current), advice);
+      else
+        tell(visibleLines(`${outdated}, so they abort this plan until tutti cloud roll --no-up; ${advice}`), 'warning');
       return current;
     }
   }
   if (leastOf(current) < durationMs + 2 * minuteMs)
     warn(leastOf(current), 'shorten the plan, or raise the limit in tutti:runtime');
   return current;
+}
+
+/** Returns the project of the plan's metrics if the leader does not list it. A machine reads its settings when it boots. */
+async function unlistedProject({ context, stack }: StackMachines, { monitoring }: Plan): Promise<string | null> {
+  const project = monitoring?.googleProject;
+  if (project === undefined) return null;
+  const progress = await unlessRefused(readProgress(context.storage, liveBucketOf(objectOf(stack.plan).bucket)));
+  return progress === null || progress.googleProjects?.includes(project) ? null : project;
 }
 
 /** Returns what a restart might cut off, or null. A standby load does not count, because the next plan ends it anyway. */

@@ -8,7 +8,7 @@ import type { LoadedPlan } from '../../load/editing.ts';
 import { isOutside, normalized } from '../../load/plan/files/plan-files.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { regionsNamedIn } from '../../load/plan/schedules.ts';
-import { secretsIn, withBaseUrl } from '../../load/plan/secrets.ts';
+import { secretsIn, withBaseUrl, withSecrets } from '../../load/plan/secrets.ts';
 import { isSecretName } from '../../load/plan/template/template.ts';
 import { neededMemoryBytes } from '../../load/running.ts';
 import { readOtlpSettings } from '../../settings/outputs.ts';
@@ -124,6 +124,13 @@ function planProblems(plan: Plan, values: JobSpec['values']): readonly string[] 
   const isDiverted = plan.proxy !== undefined || plan.resolve != null;
   if (!isDiverted && isLoopback(targetOf(plan, values)?.hostname ?? ''))
     problems.push('the target would be each pod itself; name its service: --base-url http://SERVICE.NAMESPACE:PORT');
+  const { googleProject, prometheus } = plan.monitoring ?? {};
+  if (googleProject !== undefined && !readSettings(values.settings).googleProjects.includes(googleProject))
+    problems.push(
+      `the plan reads the metrics of ${googleProject}; add --setting PLAN_GOOGLE_PROJECTS=${googleProject}, and a --service-account that has roles/monitoring.viewer there`,
+    );
+  if (prometheus !== undefined && !isDiverted && isLoopback(URL.parse(withSecrets(prometheus, given))?.hostname ?? ''))
+    problems.push('monitoring.prometheus would be each pod itself; name its service: http://SERVICE.NAMESPACE:9090');
   return problems;
 }
 

@@ -1,5 +1,6 @@
 import { type ExitCode, exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
+import { googleRoleWaitSecs, metricsDelayMsOf } from '../../load/plan/monitoring.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
@@ -102,6 +103,14 @@ const hookMs = 600_000;
 /** Returns the time that the teardown of a plan may take, also after a stop. */
 export const teardownMsOf = ({ teardown }: Plan): number => (teardown === undefined ? 0 : hookMs);
 
-/** Returns the time to allow for a run, including its setup, its `gracefulStop` and its teardown. */
+/** A run may wait for a new role before its load, and for the target's last values after it. */
+const monitoringMsOf = (plan: Plan): number =>
+  (plan.monitoring?.googleProject === undefined ? 0 : googleRoleWaitSecs * 1_000) + metricsDelayMsOf(plan);
+
+/** Returns the time to allow for a run, including its setup, its `gracefulStop`, its teardown and the target's metrics. */
 export const allowedMsOf = (plan: Plan): number =>
-  (plan.setup === undefined ? 0 : hookMs) + plan.durationMs + (plan.gracefulStopMs ?? 0) + teardownMsOf(plan);
+  (plan.setup === undefined ? 0 : hookMs) +
+  plan.durationMs +
+  (plan.gracefulStopMs ?? 0) +
+  teardownMsOf(plan) +
+  monitoringMsOf(plan);

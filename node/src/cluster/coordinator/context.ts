@@ -53,6 +53,7 @@ export interface LeaderContext {
   readonly checkPlan: CheckSubmission;
   /** Asks the queries of a run's plan, like `Monitor`. Required only for plans with `monitoring`. */
   readonly monitor?: {
+    readonly googleProjects?: readonly string[];
     check(run: Run, warn: (text: string) => void, signal: AbortSignal): ReturnType<Monitor['check']>;
     read(run: Run, time: Parameters<Monitor['read']>[1], stop: AbortSignal): ReturnType<Monitor['read']>;
   };

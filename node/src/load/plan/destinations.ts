@@ -32,7 +32,7 @@ export function hostsOf(plan: Plan, values: SecretValues): readonly Destination[
 export const mayUseTls = (plan: Plan, values: SecretValues): boolean =>
   /^https:/i.test(filled(plan.proxy ?? '', values)) || destinationsOf(plan, values).some(({ isPlain }) => !isPlain);
 
-/** Lists where the steps and the requests for tokens go. */
+/** Lists where the steps, the requests for tokens and the queries to Prometheus go. */
 function destinationsOf(plan: Plan, values: SecretValues): readonly Destination[] {
   const sequences = sequencesOf(plan).filter(({ weight }) => weight > 0);
   const changing = new Set(sequences.flatMap((each) => variablesSetIn(plan, each)));
@@ -45,7 +45,7 @@ function destinationsOf(plan: Plan, values: SecretValues): readonly Destination[
     // A variable at the start may turn out to be a path or a whole URL.
     return url.startsWith('${') ? { ...base, isPlain: false, isCertain: false } : { ...base, isCertain };
   };
-  return sequences.flatMap((sequence) => {
+  const ofSequences = sequences.flatMap((sequence) => {
     const branches = nodesOf(wholeFlowOf(sequence)).filter(({ type }) => type === 'if' || type === 'forEach');
     const optional = new Set(nodesOf(branches).flatMap((node) => ('step' in node ? node.step : [])));
     const ofSteps = sequence.steps.flatMap((step, at) => {
@@ -58,6 +58,12 @@ function destinationsOf(plan: Plan, values: SecretValues): readonly Destination[
     const auth = authsOf(plan, sequence).find(({ type }) => type === 'oauth2');
     return auth?.type === 'oauth2' ? [...ofSteps, ofUrl(auth.tokenUrl, 'in auth.tokenUrl', true)] : ofSteps;
   });
+  const { prometheus } = plan.monitoring ?? {};
+  if (prometheus === undefined) return ofSequences;
+  return [
+    ...ofSequences,
+    { ...originOf(filled(prometheus, values)), place: 'in monitoring.prometheus', isCertain: true },
+  ];
 }
 
 function ofResources(pattern: string): Destination {

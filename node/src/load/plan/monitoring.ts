@@ -16,10 +16,15 @@ export const monitoringLimits = {
 export const queryOf = ({ monitoring }: Pick<Plan, 'monitoring'>, metric: string): MetricQuery | undefined =>
   monitoring?.queries.find(({ name }) => name === metric);
 
+/** Returns how long a run may wait for the target's metrics after its load. */
+export const metricsDelayMsOf = ({ monitoring }: Pick<Plan, 'monitoring'>): number => monitoring?.delayMs ?? 0;
+
 /** Prometheus scrapes once a minute unless it is told otherwise, and a scrape may take ten seconds. */
 export const prometheusDelayMs = 75_000;
 /** Google samples once a minute, and then takes up to four minutes to show the sample. */
 export const googleDelayMs = 300_000;
+/** How long the nodes of a stack wait for Google to apply their new role. */
+export const googleRoleWaitSecs = 600;
 
 interface Preset {
   /** A minute until the next sample, and the time that Google states until that sample is visible. */

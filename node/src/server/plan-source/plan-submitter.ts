@@ -4,6 +4,7 @@ import { isFallingAsleep } from '../../cluster/state/reducer/sleep.ts';
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { knownDurationMs } from '../../load/plan/estimates.ts';
+import { metricsDelayMsOf } from '../../load/plan/monitoring.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { unlessDeposed } from '../status/leader-journal.ts';
 import { filesDigestIn, versionOf } from './names.ts';
@@ -247,7 +248,7 @@ export function timeLimitWarnings(
   // Pools stop later than announced, by the time that their update took. Long after that, the time is out of date.
   if (leftMs < -30 * minuteMs) return [];
   // The result takes up to a minute.
-  if (leftMs > knownDurationMs(plan) + minuteMs) return [];
+  if (leftMs > knownDurationMs(plan) + metricsDelayMsOf(plan) + minuteMs) return [];
   return [
     `the nodes reach their time limit in ${Math.max(1, Math.ceil(leftMs / minuteMs))} min, so the run may end without a result; ` +
       'see docs/reference/time-limits.md',

@@ -36,6 +36,8 @@ export const progressObject = 'progress.json';
 export const clusterProgress = z.object({
   /** The newest log format that all members read, which tells a stack whether its nodes are upgraded. */
   format: z.number(),
+  /** The leader's PLAN_GOOGLE_PROJECTS, which tells a stack whether its machines have their current settings. */
+  googleProjects: z.array(z.string()).readonly().optional(),
   /** Null between runs. */
   run: z
     .object({

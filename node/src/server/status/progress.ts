@@ -2,6 +2,7 @@ import type { LeaderContext } from '../../cluster/coordinator/context.ts';
 import { progressOf } from '../../cluster/coordinator/leader-runs.ts';
 import { newestFormat } from '../../cluster/state/compat/formats.ts';
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
+import type { Run } from '../../cluster/state/state.ts';
 import { sharedServiceBackoff } from '../../lib/async/backoff.ts';
 import { startPolling } from '../../lib/async/polling.ts';
 import { LastMessage } from '../../lib/log-throttle.ts';
@@ -42,13 +43,26 @@ export function publishProgress(context: LeaderContext, write: WriteProgress, ra
 
 function currentProgress(context: LeaderContext): ClusterProgress {
   const format = Math.min(newestFormat, ...context.readers().flatMap(({ readableFormat }) => readableFormat ?? []));
+  const googleProjects = context.monitor?.googleProjects ?? [];
+  const ofNodes = { format, ...(googleProjects.length > 0 && { googleProjects }) };
   const { run } = context.state();
-  if (run === null || isOver(run.phase)) return { format, run: null };
+  if (run === null || isOver(run.phase)) return { ...ofNodes, run: null };
   const progress = progressOf(context, context.runMs);
-  return {
-    format,
-    run: { id: run.id, unixMs: context.unixMs(), stage: stageOf(progress), figures: figuresOf(progress) },
-  };
+  const shown = waitForMetrics(run, progress) ?? { stage: stageOf(progress), figures: figuresOf(progress) };
+  return { ...ofNodes, run: { id: run.id, unixMs: context.unixMs(), ...shown } };
+}
+
+/** Says what a run waits for before or after its load, which may take minutes. Returns null at any other time. */
+function waitForMetrics(
+  { phase, plan: { monitoring }, setup }: Run,
+  { metricsDueInMs }: RunProgress,
+): Pick<NonNullable<ClusterProgress['run']>, 'stage' | 'figures'> | null {
+  if (metricsDueInMs === 0) return { stage: "reading the target's metrics", figures: [] };
+  if (metricsDueInMs !== undefined)
+    return { stage: "waiting for the target's metrics", figures: [`at most ${inSeconds(metricsDueInMs)} more`] };
+  if (monitoring === undefined || phase.name !== 'ready' || setup !== undefined) return null;
+  const figures = monitoring.googleProject === undefined ? [] : ['a new role may take minutes'];
+  return { stage: "checking access to the target's metrics", figures };
 }
 
 function stageOf({ state, stage, elapsedMs, durationMs, plannedIterations, percent }: RunProgress): string {

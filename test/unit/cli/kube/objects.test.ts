@@ -106,6 +106,15 @@ describe('the objects of tutti kube run', () => {
     for (const flags of ['--rate 6', '--nodes 4']) expect((await specOf(flags)).name).not.toBe(name);
   });
 
+  it('read the metrics only of a listed project, and not from themselves', async () => {
+    const google = 'monitoring: { googleProject: shop-project, cloudRun: shop }';
+    const flag = '--setting PLAN_GOOGLE_PROJECTS=shop-project';
+    await expect(specOf('', '/', google)).rejects.toThrow(`add ${flag},`);
+    await expect(specOf(flag, '/', google)).resolves.toBeDefined();
+    const local = "monitoring: { prometheus: 'http://localhost:9090' }\nmetrics: { up: { query: up } }";
+    await expect(specOf('', '/', local)).rejects.toThrow('monitoring.prometheus would be each pod itself');
+  });
+
   it('allow code only with --allow-code', async () => {
     writeFileSync(join(folder, 'helpers.ts'), 'export const sign = () => 1;');
     await expect(specOf('', '/', 'code: helpers.ts')).rejects.toThrow('add --allow-code');

@@ -31,6 +31,11 @@ export class Monitor {
     this.#roleDueMs = clock.nowMs() + 1_000 * (settings.googleRoleWaitSecs ?? 0);
   }
 
+  /** The projects whose metrics plans may read on this machine. */
+  get googleProjects(): readonly string[] {
+    return this.#settings.googleProjects ?? [];
+  }
+
   /** Asks each query once. Returns why the plan must not run, or null. A query without series only gets a warning. */
   async check(monitored: MonitoredPlan, warn: (text: string) => void, signal: AbortSignal): Promise<string | null> {
     const { checkQueries } = await import('./ask-source.ts');
