@@ -33,11 +33,11 @@ const declared = {
     files: ['integration/{cloud/**,deploy/cloud-init}', 'e2e/{cloud-*,gce-hosts,rehearse-cloud}'],
     covers: [
       'infra/**',
-      'node/src/{for-infra,integrations/google,server/plan-source,server/status,settings}/**',
+      'node/src/{for-infra,integrations/google,load/run/monitoring,server/plan-source,server/status,settings}/**',
       'examples/{pipelines,pulumi}/**',
       'test/cloud/**',
     ],
-    packages: ['debootstrap', 'e2fsprogs', 'python3-venv', 'shellcheck', 'systemd', 'systemd-container'],
+    packages: ['debootstrap', 'e2fsprogs', 'prometheus', 'python3-venv', 'shellcheck', 'systemd', 'systemd-container'],
     tools: ['debian', 'fakeGcs', 'google', 'pulumi', 'wan'],
     soak: { packages: ['jq', 'tmux'] },
   },

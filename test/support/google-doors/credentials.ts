@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -29,6 +29,8 @@ export interface FakeGoogle {
   /** The authority behind `tls`, which is valid for Google's hosts and for 127.0.0.1. */
   readonly ca: string;
   readonly tls: { readonly cert: string; readonly key: string };
+  /** Answers for further hosts of Google. */
+  readonly hosts: Map<string, RequestListener>;
   /** Each request for a token of the account, as its method and its caller. */
   readonly calls: string[];
   /** The claims that it was asked to sign. */
@@ -42,7 +44,7 @@ export interface FakeGoogle {
 /** Starts a metadata server, and a proxy that answers for Google's hosts itself, until the test ends. */
 export async function startGoogle(kind: CredentialKind): Promise<FakeGoogle> {
   const authority = makeAuthority('google', 2);
-  const hosts = ['iamcredentials', 'oauth2', 'sts'].map((name) => `DNS:${name}.googleapis.com`);
+  const hosts = ['iamcredentials', 'monitoring', 'oauth2', 'sts'].map((name) => `DNS:${name}.googleapis.com`);
   const { key, certificate: cert } = issueCertificate(authority, [...hosts, 'IP:127.0.0.1'], 2);
   const handle = (request: IncomingMessage, response: ServerResponse): void =>
     void answer(google, request).then(([status, body]) => {
@@ -50,7 +52,9 @@ export async function startGoogle(kind: CredentialKind): Promise<FakeGoogle> {
       const headers = { 'metadata-flavor': 'Google', 'content-type': isText ? 'text/plain' : 'application/json' };
       response.writeHead(status, headers).end(isText ? body : JSON.stringify(body));
     });
-  const apis = createSecureServer({ key, cert }, handle);
+  const apis = createSecureServer({ key, cert }, (request, response) =>
+    (google.hosts.get(request.headers.host!) ?? handle)(request, response),
+  );
   const server = createServer(handle).on('connect', (_, socket: Socket) => {
     socket.write('HTTP/1.1 200 OK\r\n\r\n');
     apis.emit('connection', socket);
@@ -78,7 +82,7 @@ export async function startGoogle(kind: CredentialKind): Promise<FakeGoogle> {
     NO_PROXY: '127.0.0.1',
     NODE_EXTRA_CA_CERTS: write('ca.pem', authority.certificate),
   };
-  const state = { calls: [], claims: [], maySign: true, lifetimeSecs: null };
+  const state = { hosts: new Map<string, RequestListener>(), calls: [], claims: [], maySign: true, lifetimeSecs: null };
   const google: FakeGoogle = { environment, ca: authority.certificate, tls: { cert, key }, ...state };
   return google;
 }
