@@ -11,6 +11,7 @@ export {
   type ComparedFigure,
   comparedFigures,
   isLargeRise,
+  isPlainRise,
   type ComparedMetric,
   type ComparedStep,
   type Comparison,

@@ -1,5 +1,11 @@
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
-import { comparedFigures, type ComparedStep, type Comparison, isLargeRise } from '../../load/comparisons.ts';
+import {
+  comparedFigures,
+  type ComparedStep,
+  type Comparison,
+  isLargeRise,
+  isPlainRise,
+} from '../../load/comparisons.ts';
 import { type Table, tableOf, text } from '../tables/table.ts';
 import {
   byWeight,
@@ -72,13 +78,14 @@ export function whatChanged({ steps }: Comparison, maxRows: number): WhatChanged
 const ranks: readonly ((change: Found) => boolean)[] = [
   ({ judgement }) => judgement === 'worse',
   (change) => change.judgement !== 'better' && isTelling(change) && isLargeRise(change.figure, change),
+  (change) => change.judgement === null && isPlainRise(change.figure, change),
   ({ judgement }) => judgement === 'better',
   (change) => isTelling(change) && isLargeRise(change.figure, reversed(change)),
 ];
 const rankOf = (change: Found): number => ranks.findIndex((applies) => applies(change));
 const worseFirst = (a: Found, b: Found): number => rankOf(a) - rankOf(b) || byWeight(a, b);
 
-/** A tail that has too few requests to be judged is the time of one or two of them. */
+/** A tail that has too few requests to be judged is the time of one or two of them, so only a plain rise counts. */
 const isTelling = ({ figure, judgement }: Found): boolean =>
   judgement !== null || figure === 'p50' || figure === 'failed';
 

@@ -6,6 +6,7 @@ import {
   type ComparedStep,
   type Comparison,
   isLargeRise,
+  isPlainRise,
 } from '../../load/comparisons.ts';
 import { formatBound } from '../../load/judge/figures/times.ts';
 import type { Headline } from '../../load/judge/findings/headline.ts';
@@ -98,6 +99,11 @@ function outcomeOf(comparison: Comparison): Headline {
     case 'notJudged':
       return warning('Not judged', comparison.notes[0]!, [...doubts, ...comparison.notes.slice(1)]);
     case 'unclear': {
+      const plain = changes.find((each) => each.figure !== 'p99' && isPlainRise(each.figure, each));
+      if (plain !== undefined) {
+        const others = plain === large ? comparison.notes : notes;
+        return warning('No clear change', `${sentenceOf(plain)}, but only a longer run can confirm that`, others);
+      }
       const reason = [...changes, ...metrics].some(({ judgement }) => judgement === 'better')
         ? 'some figures are better, but more requests failed'
         : 'no difference stands out from the noise';

@@ -13,6 +13,7 @@ import {
   type ComparedStep,
   type Comparison,
   isLargeRise,
+  isPlainRise,
 } from './comparison.ts';
 import { type Estimate, estimate, type Measured } from './judge-change.ts';
 import { circumstancesOf, hadNoMoreLoad, obstaclesOf, runNames, sides } from './obstacles.ts';
@@ -114,9 +115,10 @@ function outcomeOf(
   const changes = [...steps.flatMap((step) => comparedFigures.map((figure) => step[figure])), ...metrics];
   const judgements = new Set(changes.map(({ judgement }) => judgement));
   if (isInDoubt) judgements.add('unclear');
-  // A burst of failures may be no clear change, but a run that has one is not better.
-  if (steps.some(({ failed }) => isLargeRise('failed', failed)) && judgements.delete('better'))
-    judgements.add('unclear');
+  // A burst of failures or a few far slower responses may be no clear change, but a run that has them is not better.
+  const hasSetback = ({ failed, p50, p95 }: ComparedStep): boolean =>
+    isLargeRise('failed', failed) || isPlainRise('p50', p50) || isPlainRise('p95', p95);
+  if (steps.some(hasSetback) && judgements.delete('better')) judgements.add('unclear');
   return (['worse', 'better', 'unclear'] as const).find((each) => judgements.has(each)) ?? 'notJudged';
 }
 

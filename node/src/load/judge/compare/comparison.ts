@@ -74,3 +74,9 @@ export const isLargeRise = (figure: ComparedFigure, { change, before, after }: C
   figure === 'failed'
     ? (change ?? 0) > Math.max(largeRise.share, (before ?? 0) * largeRise.ratio)
     : (change ?? 0) > largeRise.ratio && after! - before! >= 1;
+
+/** A time that has grown by this factor is news even if only a few requests show it. */
+export const plainFactor = 3;
+
+export const isPlainRise = (figure: ComparedFigure, change: Change): boolean =>
+  figure !== 'failed' && isLargeRise(figure, change) && 1 + change.change! >= plainFactor;

@@ -1,7 +1,7 @@
 import { sum } from '../../../lib/sum.ts';
 import type { ComparisonBatch, StepReport } from '../../result/schema/report.ts';
 import { isLowerBound } from '../figures/times.ts';
-import type { Both, Change, ComparedFigure } from './comparison.ts';
+import { type Both, type Change, type ComparedFigure, plainFactor } from './comparison.ts';
 import { type BatchPair, chanceOfSeparation, criticalT, logQuantile, standardError } from './statistics.ts';
 
 /** The noise cannot be estimated from fewer pairs of non-empty batches than this. */
@@ -67,8 +67,9 @@ function estimateTime(runs: Both<Measured>, name: keyof typeof quantiles): Estim
   const gap = hasEnough || name === 'p50' ? gapBetween(runs, q, after / before) : null;
   if (gap === null && (!hasEnough || pairs.length < minPairs)) return { unjudged, judge: null };
   const judge = (risk: number): Change => {
-    const isGapClear =
-      gap !== null && (gap.chance <= gapShareOfRisk * risk || (hasEnough && gap.factor >= plainFactor));
+    // A wide gap is no chance, even if the step is rare, or a very slow target has left most of its batches empty.
+    const isWide = gap !== null && gap.factor >= plainFactor && (hasEnough || gap.slowBatches >= minPairs);
+    const isGapClear = gap !== null && (isWide || gap.chance <= gapShareOfRisk * risk);
     const noise = byNoise(risk);
     const interval = isGapClear && (noise === null || judgementOf(noise) === 'unclear') ? gap.interval : noise;
     if (interval === null) return unjudged;
@@ -82,14 +83,14 @@ type Interval = NonNullable<Change['interval']>;
 
 const hasTimes = ({ counts }: ComparisonBatch): boolean => sum(counts) > 0;
 
-/** A gap of this factor is no chance, even if a very slow target has left most of its batches empty. */
-const plainFactor = 3;
 /** A gap is a second way to a judgement, so it must add little to the risk of a false alarm. */
 const gapShareOfRisk = 0.2;
 
 /** The distance between the best batch of the slower run and the worst batch of the faster one. */
 interface Gap {
   readonly factor: number;
+  /** How many batches of the slower run have requests. */
+  readonly slowBatches: number;
   /** The probability that the batches of two equal runs fall into such an order. */
   readonly chance: number;
   readonly interval: Interval;
@@ -110,7 +111,12 @@ function gapBetween(runs: Both<Measured>, q: number, ratio: number): Gap | null 
   // The batches round their times, so the exact ratio may lie just outside their range.
   const least = Math.min(ratio, Math.min(...after) / Math.max(...before));
   const most = Math.max(ratio, Math.max(...after) / Math.min(...before));
-  return { factor, chance: chanceOfSeparation(fast.length, slow.length), interval: [least - 1, most - 1] };
+  return {
+    factor,
+    slowBatches: slow.length,
+    chance: chanceOfSeparation(fast.length, slow.length),
+    interval: [least - 1, most - 1],
+  };
 }
 
 /**

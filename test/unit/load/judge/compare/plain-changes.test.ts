@@ -18,6 +18,7 @@ it.for([
   ['of its own', 10, 0],
   ['among twenty', 1, 19],
   ['with twelve requests', 0.2, 0],
+  ['with six requests among twenty steps', 0.1, 19],
 ] as const)('a step %s that goes from slow to very slow is worse', ([, rate, others]) => {
   const rest = Object.fromEntries(Array.from({ length: others }, (_, at) => [`page ${at}`, {}]));
   const before = simulate(1, { rate, steps: { save: {}, ...rest } });
@@ -41,6 +42,18 @@ it('every medium has the figures of a large change that stays unclear', () => {
   const text = renderComparisonText(comparison, { color: false, width: 100, verbose: false });
   expect(text).toMatch(row);
   expect(text).toContain('1 step had no clear change: home.');
+});
+
+it('a tail that has too few requests to be judged, but is many times slower, is listed and is not better', () => {
+  const run = (seed: number, home: Steps[string], save: Steps[string]) =>
+    simulate(seed, { steps: { home, save: { rate: 1, ...save } } });
+  const comparison = compareRuns(
+    run(1, {}, {}),
+    run(2, { factor: 0.5 }, { factorAt: (second) => (second % 5 ? 1 : 30) }),
+  );
+  expect(comparison).toMatchObject({ outcome: 'unclear', steps: [{ p50: { judgement: 'better' } }, {}, {}] });
+  expect(whatChanged(comparison, 5).table.rows.map(({ cells }) => cells[0])).toContain('save');
+  expect(headlineOfComparison(comparison).reason).toContain('the p95 of step save rose by a factor');
 });
 
 it('draws the times of a low rate as lines', () => {
