@@ -23,7 +23,7 @@ import { neverBegan, plannedArrivals } from './reducer/settle.ts';
 import { awaitsTeardown } from './reducer/setup-teardown.ts';
 import { isOver } from './reducer/transitions.ts';
 import { standbyOf } from './standby.ts';
-import { agentKey, type AgentProgress, type LostSpan, type Run } from './state.ts';
+import { agentKey, type AgentProgress, type AgentRef, type LostSpan, type Run } from './state.ts';
 
 /** Returns whether the agent with this key is connected. */
 type IsConnected = (key: string) => boolean;
@@ -252,22 +252,27 @@ function drainingOf(
   isConnected: IsConnected,
 ): Pick<RunProgress, 'draining' | 'metricsDueInMs'> {
   if (run.phase.name !== 'draining') return {};
-  const awaited = run.acknowledgements
-    .map(({ agent }) => agent)
-    .filter(
-      (agent) => assignedNow(run).has(agentKey(agent)) && byAgent(run.agents).get(agentKey(agent))?.final !== true,
-    );
+  const awaited = awaitedAgents(run);
   const { atMs, deadlineMs } = run.phase.stop;
   const endsMs = awaited.map((agent) => byAgent(run.agents).get(agentKey(agent))?.brakedAtMs ?? atMs);
   const soonerMs = brakedRun(run) === null ? 0 : Math.max(0, atMs - Math.max(0, ...endsMs));
   const remainingMs = Math.max(0, deadlineMs - soonerMs - elapsedMs);
-  const { monitoring } = run.plan;
-  // The last measurements of a lost node are not awaited for long.
-  const isLoadOver = awaited.every((agent) => !isConnected(agentKey(agent))) && !awaitsTeardown(run);
-  return {
-    draining: { remainingMs, nodes: awaited.map(({ node }) => node).sort() },
-    ...(monitoring && isLoadOver && { metricsDueInMs: Math.max(0, runEndMs(run) + monitoring.delayMs - elapsedMs) }),
-  };
+  const draining = { remainingMs, nodes: awaited.map(({ node }) => node).sort() };
+  if (!awaitsOnlyMetrics(run, (agent) => isConnected(agentKey(agent)))) return { draining };
+  return { draining, metricsDueInMs: Math.max(0, runEndMs(run) + run.plan.monitoring!.delayMs - elapsedMs) };
+}
+
+/** Returns whether a run has all that it will get from its nodes, and waits for the target's metrics. */
+export function awaitsOnlyMetrics(run: Run, isConnected: (agent: AgentRef) => boolean): boolean {
+  const { phase, plan } = run;
+  if (phase.name !== 'draining' || phase.stop.abortReason !== undefined || plan.monitoring === undefined) return false;
+  return !awaitsTeardown(run) && !awaitedAgents(run).some(isConnected);
+}
+
+/** Lists the agents with a share of the load whose last measurements have not been counted. */
+function awaitedAgents(run: Run): readonly AgentRef[] {
+  const isOpen = (key: string): boolean => assignedNow(run).has(key) && byAgent(run.agents).get(key)?.final !== true;
+  return run.acknowledgements.map(({ agent }) => agent).filter((agent) => isOpen(agentKey(agent)));
 }
 
 function firingAgents(run: Run, isConnected: IsConnected): readonly string[] {

@@ -2,6 +2,8 @@ import { connectedNodes } from '../../cluster/agent/context.ts';
 import { shutDownReason } from '../../cluster/coordinator/controllers/horizon.ts';
 import { memberNames } from '../../cluster/coordinator/missing-members.ts';
 import type { NodeRuntime } from '../../cluster/node-runtime.ts';
+import type { CommandBody } from '../../cluster/state/commands.ts';
+import { awaitsOnlyMetrics } from '../../cluster/state/views.ts';
 import { unwrittenRecords, withChange } from '../../cluster/state/journal.ts';
 import { mayResume } from '../../cluster/state/reducer/horizon.ts';
 import { apply } from '../../cluster/state/reducer/reducer.ts';
@@ -100,27 +102,16 @@ export class ShutdownSaver {
     await Promise.all([this.unlessLast(() => handedOver), this.#saveIfCutOff()]);
     if (!this.#hadWork || !this.#isEndOfCluster()) return handedOver;
     log.info({}, 'all nodes are shutting down; saving the result');
-    this.#endWaitForMetrics();
     await this.#until(shares.abort, () => !this.#isMeasuring() || !this.#hasMajority());
     const run = this.#runInProgress();
     if (run !== null)
-      runtime
-        .leading()
-        ?.propose({ kind: 'abortRun', runId: run.id, reason: this.#abortReason() })
-        .catch(this.#logging('the abort was not committed'));
+      runtime.leading()?.propose(this.#endOf(run)).catch(this.#logging('the end of the run was not committed'));
     await this.#until(shares.saveAlone, () => this.#isSaved() || !this.#hasMajority());
     // A peer may have started again in the meantime.
     if (!this.#isEndOfCluster()) return handedOver;
     await this.#before(this.#atMs(shares.giveUp), (signal) => this.#saveAlone(signal)).catch((thrown: unknown) =>
       log.error({}, `shutting down before the result is saved: ${TuttiError.from(thrown).message}`),
     );
-  }
-
-  /** A run whose load is complete finishes without the target's last values, instead of being aborted. */
-  #endWaitForMetrics(): void {
-    const run = this.#runInProgress();
-    if (run?.phase.name === 'draining' && run.plan.monitoring !== undefined)
-      this.#options.runtime.leading()?.brake(run.id);
   }
 
   /** The voters that vanished without a word may never return, so this node may have the last copy of the run. */
@@ -138,7 +129,7 @@ export class ShutdownSaver {
     options.endSaving();
     const state = options.state();
     let journal = state.journal ?? firstJournal(state);
-    const ended = withAbortedRun(state, this.#abortReason());
+    const ended = state.run === null ? state : withEndedRun(state, this.#endOf(state.run));
     const late = new AbortController();
     const cancel = options.clock.at(this.#atMs(shares.lastReport), () => late.abort());
     for (const run of state.journal === undefined ? [ended.run!] : unsavedRuns(ended, journal.marks.savedRun)) {
@@ -205,6 +196,19 @@ export class ShutdownSaver {
     return run === null || isOver(run.phase) ? null : run;
   }
 
+  /** A run whose load is complete finishes without the target's metrics. Any other one is aborted. */
+  #endOf(run: Run): Ending {
+    if (!this.#awaitsOnlyMetrics(run)) return { kind: 'abortRun', runId: run.id, reason: this.#abortReason() };
+    const missing = `${shutDownReason} before its values had arrived`;
+    const readings = run.plan.monitoring!.queries.map(({ name }) => ({ name, series: [], missing }));
+    return { kind: 'finishRun', runId: run.id, readings };
+  }
+
+  #awaitsOnlyMetrics(run: Run): boolean {
+    const present = [this.#options.consensus.status().nodeId, ...this.#connected()];
+    return awaitsOnlyMetrics(run, ({ node }) => present.includes(node));
+  }
+
   /** A stopped run keeps the exit code of a stop, even if it has no time to drain. */
   #abortReason(): string {
     const run = this.#runInProgress();
@@ -213,7 +217,7 @@ export class ShutdownSaver {
 
   #isMeasuring(): boolean {
     const run = this.#runInProgress();
-    return run !== null && 'start' in run.phase;
+    return run !== null && 'start' in run.phase && !this.#awaitsOnlyMetrics(run);
   }
 
   #isSaved(): boolean {
@@ -245,12 +249,12 @@ export class ShutdownSaver {
   }
 }
 
-/** Returns the state that an abort would lead to, for a node that can no longer commit one. */
-function withAbortedRun(state: ClusterState, reason: string): ClusterState {
-  if (state.run === null) return state;
-  const abort = { kind: 'abortRun', term: 0, runId: state.run.id, reason } as const;
-  const run = apply(state, abort, { index: 0, term: 0 }).state.run!;
+type Ending = Extract<CommandBody, { readonly kind: 'abortRun' | 'finishRun' }>;
+
+/** Returns the state that the end of its run would lead to, for a node that can no longer commit that. */
+function withEndedRun(state: ClusterState, ending: Ending): ClusterState {
+  const run = apply(state, { ...ending, term: 0 }, { index: 0, term: 0 }).state.run!;
+  if (isOver(run.phase) || ending.kind === 'finishRun') return { ...state, run };
   // A run that has had its setup would wait for a teardown, which no node is left to run.
-  const phase = isOver(run.phase) ? run.phase : ({ name: 'aborted', reason, endMs: 0, lostSpans: [] } as const);
-  return { ...state, run: { ...run, phase } };
+  return { ...state, run: { ...run, phase: { name: 'aborted', reason: ending.reason, endMs: 0, lostSpans: [] } } };
 }
