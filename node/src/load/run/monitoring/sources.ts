@@ -1,5 +1,5 @@
 import { monotonicMs } from '../../../lib/clock.ts';
-import { HttpClient } from '../../generator/http/client.ts';
+import { HttpClient, type HttpPlatform } from '../../generator/http/client.ts';
 import { Exchange } from '../../generator/http/exchange.ts';
 import { HeaderSelection } from '../../generator/http/header-selection.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -13,6 +13,8 @@ import { maxAnswerBytes, type MetricSource, QueryFailure, tooLarge } from './que
 export interface SourceSettings {
   readonly allowMetadataAddresses?: boolean;
   readonly googleProjects?: readonly string[];
+  /** Tests replace the network. */
+  readonly platform?: HttpPlatform;
 }
 
 const timeoutMs = 30_000;
@@ -32,7 +34,7 @@ export function openSource(plan: Plan, secrets: SecretValues, settings: SourceSe
 function openPrometheus(
   plan: Plan,
   secrets: SecretValues,
-  { allowMetadataAddresses = false }: SourceSettings,
+  { allowMetadataAddresses = false, platform }: SourceSettings,
 ): MetricSource {
   const { prometheus: written, auth } = plan.monitoring!;
   const address = withSecrets(written!, secrets);
@@ -50,7 +52,10 @@ function openPrometheus(
     throw new QueryFailure('monitoring.auth.token contains a space or another character that a header cannot have');
 
   const { httpVersion: _, ...network } = located.value;
-  const client = new HttpClient({ ...network, timeoutMs, connections: 'perRequest' }, { allowMetadataAddresses });
+  const client = new HttpClient(
+    { ...network, timeoutMs, connections: 'perRequest' },
+    { allowMetadataAddresses, ...platform },
+  );
   const timer = setInterval(() => client.expire(monotonicMs()), expireEveryMs);
   const url = new URL(address);
   const origin = client.origin(url, true);

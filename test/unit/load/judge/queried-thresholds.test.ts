@@ -1,0 +1,116 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
+import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import { headlineOf } from '../../../../node/src/load/judge/findings/headline.ts';
+import { baselineValue } from '../../../../node/src/load/judge/thresholds/baseline.ts';
+import { measureReading } from '../../../../node/src/load/judge/thresholds/measure-reading.ts';
+import { compacted, type Reading } from '../../../../node/src/load/measure/metrics/readings.ts';
+import { resultShape } from '../../../../node/src/load/result/schema/result-shape.ts';
+import { planOf } from '../plan/a-plan.ts';
+import { metricsText, runWithMetrics } from '../result/metrics-sample.ts';
+
+const planWith = (...thresholds: string[]) =>
+  planOf(
+    metricsText(...thresholds.map((each) => `cpu, expect: ${each}`)).replace(
+      'metrics:\n',
+      "monitoring: { prometheus: 'http://prometheus' }\nmetrics:\n  cpu: { query: cpu }\n",
+    ),
+  );
+
+function reportOf(reading: Omit<Reading, 'name'> | null, ...thresholds: string[]) {
+  const input = runWithMetrics(planWith(...thresholds)).reportInput();
+  return buildReport({ ...input, ...(reading && { readings: [{ name: 'cpu', ...reading }] }) });
+}
+
+const { durationMs } = reportOf(null).run;
+const seriesOf = (labels: string, ...[first, second, last]: number[]) =>
+  ({
+    labels,
+    samples: [
+      [500, first!],
+      [2_500, second!],
+      [durationMs + 4_000, last!],
+    ],
+  }) as const;
+const one = { series: [seriesOf('', 1, 2, 9)] };
+const two = { series: [seriesOf('{a}', 1, 1, 1), seriesOf('{b}', 3, 4, 5)] };
+
+it('judges the first sample after the load too, except in a window that ends earlier', () => {
+  const report = reportOf(
+    one,
+    'max < 5',
+    'max < 5, to: 3s',
+    'mean < 5, from: 2s',
+    'last > 8',
+    'max < 5, from: 1s, to: 2s',
+  );
+  expect(report.thresholds).toMatchObject([
+    { actual: 9, passed: false },
+    { actual: 2, passed: true },
+    { actual: 5.5, passed: false },
+    { actual: 9, passed: true },
+    { actual: null, passed: false, missing: 'no sample falls into this time window' },
+  ]);
+  expect(
+    report.timeline!.flatMap(({ fromMs, metrics }) => (metrics?.['cpu'] ? [[fromMs, metrics['cpu'].max]] : [])),
+  ).toEqual([
+    [0, 1],
+    [2_000, 2],
+    [report.timeline!.at(-1)!.fromMs, 9],
+  ]);
+});
+
+it('holds for each series, and not only for their mean', () => {
+  const report = reportOf(two, 'mean < 3', 'mean > 2', 'max < 6');
+  expect(report.thresholds).toMatchObject([
+    { actual: 4, series: 'cpu{b}', passed: false },
+    { actual: 1, series: 'cpu{a}', passed: false },
+    { actual: 5, passed: true },
+  ]);
+  expect(headlineOf(report).reason).toContain('was 4 in cpu{b}');
+  expect(resultShape.parse(report)).toEqual(report);
+});
+
+it.each([
+  [{ ...one, missing: 'it ends at 0:02' }, 'it ends at 0:02'],
+  [{ series: [], missing: 'status 403' }, 'status 403'],
+  [null, 'before it was read'],
+])('fails without all values, with the reason, and leaves the verdict alone', (reading, reason) => {
+  const [report, whole] = [reportOf(reading, 'max < 100'), reportOf(one, 'max < 100')];
+  expect([exitCodeOf(report), exitCodeOf(whole)]).toEqual([99, 0]);
+  expect(headlineOf(report).reason).toContain(reason);
+  expect([report.verdict, report.totals]).toEqual([whole.verdict, whole.totals]);
+});
+
+it('takes the worst series of a baseline, and none that is incomplete', () => {
+  const { baselineThresholds } = planWith('mean <= baseline', 'mean >= baseline');
+  expect(baselineThresholds!.map((each) => baselineValue(each, reportOf(two)))).toMatchObject([
+    { value: 4 },
+    { value: 1 },
+  ]);
+  expect(baselineValue(baselineThresholds![0]!, reportOf({ ...one, missing: 'it ends early' }))).toContain(
+    'it ends early',
+  );
+});
+
+it('judges the same after the samples of a long run are merged for the log', () => {
+  const second = fc.integer({ min: 0, max: 9_000 });
+  fc.assert(
+    fc.property(second, second, fc.nat(), (from, length, seed) => {
+      const samples = Array.from(
+        { length: 10_000 },
+        (_, at) => [at * 1_000 + 217, ((at + 1) * (seed + 7)) % 1_009] as const,
+      );
+      const reading = { name: 'cpu', series: ['{a}', '{b}', '{c}'].map((labels) => ({ labels, samples })) };
+      const window = { fromMs: from * 1_000, toMs: (from + length + 1) * 1_000 };
+      const [small] = compacted([reading], () => Object.values(window));
+      expect(small!.series.flatMap((each) => each.samples).length).toBeLessThan(12_100);
+      for (const statistic of ['min', 'mean', 'max', 'last'] as const) {
+        const threshold = { metric: 'cpu', statistic, operator: '<', limit: 0, ...window } as const;
+        expect(measureReading(threshold, small!, 1e7)).toEqual(measureReading(threshold, reading, 1e7));
+      }
+    }),
+    { numRuns: 5 },
+  );
+});

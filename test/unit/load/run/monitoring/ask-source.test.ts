@@ -1,0 +1,203 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { figuresOfSamples } from '../../../../../node/src/load/measure/metrics/readings.ts';
+import { checkQueries, readQueries } from '../../../../../node/src/load/run/monitoring/ask-source.ts';
+import { type Scene, scraped, startUnixMs, type Target } from './scraped.ts';
+
+const never = new AbortController().signal;
+const steady: Target = { everyMs: 15_000, offsetMs: 3_217, valueAt: () => 1 };
+const google = { googleProject: 'my-project', delayMs: 180_000 };
+const refusal = (status: number, error: unknown = 'no') => ({ status, body: JSON.stringify({ error }) });
+
+async function read(given: Partial<Scene>, stop = never) {
+  const scene = { targets: [steady], durationMs: 120_000, ...given };
+  const asking = scraped(scene);
+  const readings = await readQueries(asking, { startUnixMs, durationMs: scene.durationMs }, stop);
+  const samples = readings[0]!.series[0]?.samples ?? [];
+  const waitedMs = asking.clock.nowMs() - scene.durationMs;
+  return { ...readings[0]!, readings, samples, max: figuresOfSamples(samples)?.max, waitedMs };
+}
+
+describe('for any targets', () => {
+  const scenes = fc.record({
+    everyMs: fc.constantFrom(2_000, 5_000, 15_000, 60_000),
+    offsets: fc.array(fc.integer({ min: 1, max: 59_999 }), { minLength: 1, maxLength: 4 }),
+    durationMs: fc.integer({ min: 30, max: 200 }).map((secs) => secs * 1_000),
+    lagMs: fc.constantFrom(0, 4_000),
+    hasNoMarkers: fc.boolean(),
+  });
+
+  it('sees what each one did in the last second, and nothing is missing', async () => {
+    await fc.assert(
+      fc.asyncProperty(scenes, async ({ everyMs, offsets, ...scene }) => {
+        const valueAt = (ms: number): number => Number(ms >= scene.durationMs - 500);
+        const reading = await read({ ...scene, targets: offsets.map((offsetMs) => ({ everyMs, offsetMs, valueAt })) });
+        expect([reading.max, reading.missing]).toEqual([offsets.length, undefined]);
+        expect(reading.notes?.join() ?? '').not.toContain('no sample before');
+        expect(reading.waitedMs).toBeLessThanOrEqual(everyMs + scene.lagMs + 3_000);
+      }),
+      { numRuns: 40 },
+    );
+  });
+
+  it('notices one that dies before the end, also if the source repeats its last value', async () => {
+    await fc.assert(
+      fc.asyncProperty(scenes, async ({ everyMs, offsets, ...scene }) => {
+        const isUp = (ms: number): boolean => ms < scene.durationMs - 1_000;
+        const targets = offsets.map((offsetMs, at) => ({ ...steady, everyMs, offsetMs, ...(at === 0 && { isUp }) }));
+        const { missing } = await read({
+          ...scene,
+          targets,
+          monitoring: { delayMs: 65_000, queries: [{ name: 'x', query: 'x' }] },
+        });
+        // A series that ends before the run is not among the results.
+        if (offsets[0]! % everyMs < scene.durationMs - 1_000) expect(missing).toMatch(/ends at .* before the load did/);
+      }),
+      { numRuns: 10 },
+    );
+  });
+});
+
+it.each([0, 40_000, -3_600_000])(
+  'places each value at its sample, with a clock that differs by %d ms',
+  async (skewMs) => {
+    const { samples, resolutionMs, notes } = await read({
+      targets: [{ ...steady, valueAt: (ms) => ms }],
+      durationMs: 40_000,
+      skewMs,
+    });
+    expect(samples).toEqual([3_217, 18_217, 33_217, 48_217].map((ms) => [ms, ms]));
+    expect([resolutionMs, notes?.length ?? 0]).toEqual([15_000, Math.abs(Math.sign(skewMs))]);
+  },
+);
+
+it('keeps a sum whose instances come and go', async () => {
+  const targets = [steady, { ...steady, offsetMs: 9_000, isUp: (ms: number) => ms < 50_000 }];
+  expect(await read({ targets, hasNoMarkers: true })).not.toHaveProperty('missing');
+});
+
+it.each([
+  [1, undefined],
+  [2, undefined],
+  [3, 'it has no samples from 0:18 to 1:18'],
+])('after %d failed scrapes in a row, says: %s', async (count, missing) => {
+  const isUp = (ms: number): boolean => ms < 30_000 || ms > 30_000 + count * 15_000;
+  expect((await read({ targets: [{ ...steady, isUp }] })).missing).toBe(missing);
+});
+
+it('only reports a late first sample, and a run that is too short', async () => {
+  const late = await read({ targets: [{ ...steady, isUp: (ms) => ms > 60_000 }] });
+  expect([late.missing, late.notes]).toEqual([undefined, ['it has no sample before 1:03']]);
+  const short = await read({ monitoring: { queries: [{ name: 'x', query: 'sum(rate(x[5m]))' }] } });
+  expect([short.missing, short.resolutionMs]).toEqual([undefined, 300_000]);
+  expect(short.notes!.join()).toContain('too short');
+});
+
+it('skips NaN, and keeps an infinite value above any limit', async () => {
+  const valueAt = (ms: number): number => (ms < 10_000 ? Infinity : NaN);
+  expect(await read({ targets: [{ ...steady, valueAt }] })).toMatchObject({ samples: [[3_217, 1e15]] });
+  expect((await read({ targets: [{ ...steady, valueAt: () => NaN }] })).missing).toBe('all its values are NaN');
+});
+
+it('names several series by the labels that differ, and refuses an eleventh', async () => {
+  const monitoring = { queries: [{ name: 'x', query: 'x' }] };
+  const { series } = await read({ targets: [steady, steady], monitoring });
+  expect(series.map(({ labels }) => labels)).toEqual(['{instance="t0"}', '{instance="t1"}']);
+  expect((await read({ targets: Array(11).fill(steady), monitoring })).missing).toContain('11 series');
+});
+
+it('reads a run of two days', async () => {
+  const { samples, missing } = await read({ targets: [{ ...steady, everyMs: 60_000 }], durationMs: 172_800_000 });
+  expect([samples.length, missing]).toEqual([2_881, undefined]);
+});
+
+it('waits out the delay if the source does not tell the times of its samples', async () => {
+  const intercept = (query: string) => (query.includes('timestamp') ? refusal(422) : undefined);
+  const targets = [{ ...steady, offsetMs: 14_000, valueAt: (ms: number) => Number(ms > 119_500) }];
+  expect(await read({ targets, intercept })).toMatchObject({ max: 1, waitedMs: 75_000 });
+});
+
+describe('after the load', () => {
+  it('a source that is back within the delay loses nothing', async () => {
+    const reading = await read({ intercept: (_, nowMs) => (nowMs < 180_000 ? refusal(503) : undefined) });
+    expect([reading.max, reading.missing]).toEqual([1, undefined]);
+  });
+
+  it.each([
+    [refusal(503), 'status 503', 75_000],
+    [refusal(401), 'grant the role', 0],
+    [refusal(400, { message: 'needs monitored_resource' }), 'needs monitored_resource', 0],
+    [{ status: 302, body: '' }, 'follows no redirect', 0],
+    [{ status: 200, body: '<html>Sign in' }, 'does not answer as Prometheus does', 0],
+  ])('the answer %j is the reason', async (answer, words, waitedMs) => {
+    expect(await read({ intercept: () => answer })).toMatchObject({
+      missing: expect.stringContaining(words) as string,
+      waitedMs,
+    });
+  });
+
+  it('a stop ends the wait, and keeps what has arrived without trusting it', async () => {
+    const reading = await read({}, AbortSignal.abort());
+    expect(reading).toMatchObject({ missing: 'the wait for its values was ended', max: 1, waitedMs: 0 });
+  });
+});
+
+describe('with the delay of Google', () => {
+  const minutely = { everyMs: 60_000, offsetMs: 41_000, valueAt: (ms: number) => Number(ms > 170_000) };
+  const scene = { targets: [minutely], durationMs: 180_000, lagMs: 120_000, hasNoMarkers: true };
+
+  it('a peak in the last seconds is seen', async () => {
+    expect(await read({ ...scene, monitoring: google })).toMatchObject({
+      max: 1,
+      waitedMs: 180_000,
+      resolutionMs: 60_000,
+    });
+  });
+
+  it('too short a delay fails, although the source repeats an older value', async () => {
+    const { max, missing } = await read({ ...scene, monitoring: { ...google, delayMs: 90_000 } });
+    expect([max, missing]).toEqual([0, expect.stringContaining('raise monitoring.delay')]);
+  });
+
+  it('a count without a series is 0 only while the other metric has one, and the source has answered', async () => {
+    const starts = { name: 'starts', query: 'sum(starts)', zeroWith: 'x' };
+    const monitoring = { ...google, queries: [starts, { name: 'x', query: 'sum(x)' }] };
+    const found = await read({ ...scene, monitoring });
+    expect([found.max, found.samples.length, found.missing]).toEqual([0, 4, undefined]);
+    expect((await read({ ...scene, targets: [], monitoring })).missing).toContain('no series');
+    const intercept = (query: string) => (query.includes('starts') ? refusal(400) : undefined);
+    expect((await read({ ...scene, monitoring, intercept })).missing).toContain('status 400');
+  });
+});
+
+describe('before the load', () => {
+  async function check(scene: Partial<Scene>, roleDueMs = 0) {
+    const warnings: string[] = [];
+    const asking = { ...scraped({ targets: [steady], durationMs: 0, ...scene }), roleDueMs };
+    const refused = await checkQueries(asking, (text) => warnings.push(text), never).catch(String);
+    return { refused, warnings, asked: asking.asked.length };
+  }
+
+  it('each query is asked once, and no series is only a warning', async () => {
+    expect(await check({})).toEqual({ refused: undefined, warnings: [], asked: 1 });
+    expect(await check({ targets: [] })).toMatchObject({
+      refused: undefined,
+      warnings: [expect.stringContaining('no series')],
+    });
+  });
+
+  it('a new role gets its time, but only from Google', async () => {
+    const intercept = (_: string, nowMs: number) => (nowMs < 400_000 ? refusal(403) : undefined);
+    expect(await check({ intercept, monitoring: google }, 600_000)).toMatchObject({
+      refused: undefined,
+      warnings: [expect.stringContaining('new role')],
+    });
+    expect((await check({ intercept, monitoring: google }, 300_000)).refused).toMatch(
+      /metric x .* 403 .*grant the role/,
+    );
+    expect(await check({ intercept }, 600_000)).toMatchObject({
+      refused: expect.stringContaining('403') as string,
+      asked: 1,
+    });
+  });
+});
