@@ -67,7 +67,7 @@ it('makes a query a gauge that no step has to record, also for one scenario alon
     thresholds: [{ type: 'gauge', limit: 0.8 }],
   });
   expect(planWarnings(plan).map(({ code }) => code)).not.toContain('metric_never_recorded');
-  const { monitoring, thresholds } = planOf(selectScenarios(text, plan, ['look']));
+  const { monitoring, thresholds } = planOf(selectScenarios(text, plan, ['look'], true));
   expect({ monitoring, thresholds }).toEqual({ monitoring: plan.monitoring, thresholds: plan.thresholds });
 });
 
