@@ -1,6 +1,7 @@
 import { csvLine } from '../lib/escape/csv.ts';
 import { sum, sumBy } from '../lib/sum.ts';
 import { groupsOf, measuredSteps, stepsOf } from '../load/judge/figures/steps.ts';
+import { isPooled } from '../load/judge/figures/gauges.ts';
 import { headlineOf } from '../load/judge/findings/headline.ts';
 import { stalledMs } from '../load/judge/findings/stalls.ts';
 import { errorCategories } from '../load/measure/measurements.ts';
@@ -155,10 +156,28 @@ const laterColumns: readonly Column[] = [
   ['stage_iterations', ({ stage }) => stage?.iterations],
   ['stage_failed_iterations', ({ stage }) => stage?.failedIterations],
 ];
-const allColumns = [...columns, ...metricColumns.map((name): Column => [name, () => null]), ...laterColumns];
+/** The last columns, which only the rows of metrics fill. */
+const queryColumns: readonly (readonly [
+  name: string,
+  cellOf: (metric: MetricReport) => string | number | undefined,
+])[] = [
+  ['metric_query', ({ query }) => query],
+  ['metric_series_of', ({ seriesOf }) => seriesOf],
+  ['metric_resolution_ms', ({ resolutionMs }) => resolutionMs],
+  ['metric_missing', ({ missing }) => missing],
+  ['metric_notes', ({ notes }) => notes?.join('; ')],
+];
+const empty = (name: string): Column => [name, () => null];
+const allColumns = [
+  ...columns,
+  ...metricColumns.map(empty),
+  ...laterColumns,
+  ...queryColumns.map(([name]) => empty(name)),
+];
 const header = allColumns.map(([name]) => name);
 /** The row of a metric repeats these cells of the row that it belongs to. */
 const placeColumns = ['run_id', 'region', 'scenario', 'step', 'from_ms', 'to_ms', 'target', 'profile'];
+const stageColumns = ['stage_load', 'stage_number'];
 
 type Cells = readonly (string | number | null)[];
 
@@ -166,9 +185,13 @@ function metricCells(metric: MetricReport, row: CsvRow, run: RunReport['run']): 
   const place = columns.map(([name, cellOf]) =>
     name === 'scope' ? `${row.scope}_metric` : placeColumns.includes(name) ? cellOf(row, run) : null,
   );
-  const known: Partial<MetricReport> = metric.count > 0 ? metric : { name: metric.name, type: metric.type, count: 0 };
+  const { name, type, count } = metric;
+  // The rows of its series have the figures of a metric with several.
+  const known: Partial<MetricReport> =
+    count > 0 && !isPooled(metric, { metrics: row.metrics ?? [] }) ? metric : { name, type, count };
   const own = [...metricFields.map((field) => known[field]), known.perSecond, metric.notRecorded?.count];
-  return [...place, ...own, ...laterColumns.map(() => null)].map((cell) =>
+  const later = laterColumns.map(([column, cellOf]) => (stageColumns.includes(column) ? cellOf(row, run) : null));
+  return [...place, ...own, ...later, ...queryColumns.map(([, cellOf]) => cellOf(metric))].map((cell) =>
     typeof cell === 'number' ? Number(cell.toPrecision(15)) : (cell ?? null),
   );
 }
@@ -247,7 +270,21 @@ function rowsOf(report: RunReport): readonly CsvRow[] {
       response: duration,
       ...(duringLoad && { duringLoad }),
     })),
-    ...(report.stages ?? []).map((stage) => ({ scope: 'stage' as const, ...stage, stage, errors: {} })),
+    ...(report.stages ?? []).map((stage) => ({
+      scope: 'stage' as const,
+      ...stage,
+      stage,
+      errors: {},
+      metrics: stage.gauges?.map(({ name, count, min = 0, mean = 0, max = 0 }) => ({
+        name,
+        type: 'gauge' as const,
+        count,
+        sum: count * mean,
+        min,
+        mean,
+        max,
+      })),
+    })),
   ];
 }
 

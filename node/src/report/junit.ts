@@ -21,6 +21,7 @@ import { kindsIn } from './kinds/kinds.ts';
 import { labelledId } from './title.ts';
 import { problemsOf } from './tables/run.ts';
 import { distanceLines } from './content/distance.ts';
+import { episodeGaugeLines } from './tables/gauges.ts';
 import { stageLines } from './tables/stages.ts';
 import { metricLines } from './tables/metrics.ts';
 import { differingOutcomes, timesText } from './content/figures.ts';
@@ -78,6 +79,7 @@ function verdictCase(report: RunReport): TestCase {
     target === undefined ? null : `target: ${target}`,
     ...distanceLines(report),
     ...metricLines(report),
+    ...episodeGaugeLines(report),
     ...stageLines(report),
     ...hookFacts(report).map(([label, text]) => `${label}: ${text}`),
     ...timeNotes(report),

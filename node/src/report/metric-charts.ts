@@ -90,20 +90,19 @@ export function timingCharts(
     : [];
 }
 
-/** The timings and gauges may explain the response times, so they are `stacked` below these on one time axis. */
+/** The timings may explain the response times, so they are `stacked` below these. Gauges are in the run's picture. */
 export function metricCharts(report: RunReport): Readonly<Record<'stacked' | 'others', readonly MetricChart[]>> {
   const { metrics = [], timeline: periods = [] } = report;
-  const chartsOf = (isGauge: boolean): readonly MetricChart[] =>
-    metrics
-      .filter(({ name, type }) => !isServerTiming(name) && (type === 'gauge') === isGauge)
-      .map((each) => ({
-        title: each.name,
-        periods,
-        lines: linesOf(each, periods),
-        limits: limitsOn(report, each.name),
-      }))
-      .filter(({ lines }) => lines.length > 0);
-  return { stacked: [...timingCharts(metrics, periods), ...chartsOf(true)], others: chartsOf(false) };
+  const others = metrics
+    .filter(({ name, type }) => !isServerTiming(name) && type !== 'gauge')
+    .map((each) => ({
+      title: each.name,
+      periods,
+      lines: linesOf(each, periods),
+      limits: limitsOn(report, each.name),
+    }))
+    .filter(({ lines }) => lines.length > 0);
+  return { stacked: timingCharts(metrics, periods), others };
 }
 
 /** Draws what each threshold judges, with its limit and window. Skips those without a timeline, or in the picture. */
@@ -127,9 +126,9 @@ export function thresholdCharts(
 }
 
 function isInPicture(report: RunReport, threshold: ThresholdReport, condition: ThresholdCondition): boolean {
-  return (
-    ['p50', 'p95', 'p99'].includes(condition.statistic) && thresholdsOn(report, 'responseTime').includes(threshold)
-  );
+  const { metric, type, statistic } = condition;
+  const isDrawn = type === 'gauge' || (metric === 'responseTime' && ['p50', 'p95', 'p99'].includes(statistic));
+  return isDrawn && thresholdsOn(report, metric).includes(threshold);
 }
 
 function timelineOf(report: RunReport, condition: ThresholdCondition): readonly Period[] | undefined {

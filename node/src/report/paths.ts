@@ -14,7 +14,11 @@ export const percent = (share: number): string => `${Number((share * 100).toFixe
 /** A value over a span of time. The value is null if nothing was measured. */
 export interface Point extends Span {
   readonly value: number | null;
+  /** When the value was measured, if not in the middle of the span. */
+  readonly atMs?: number;
 }
+
+const timeOf = ({ fromMs, toMs, atMs = (fromMs + toMs) / 2 }: Point): number => atMs;
 
 /** Draws a line through the middle of each span. The line breaks at a missing value and at a gap between spans. */
 export function linePath(points: readonly Point[], x: Scale, y: Scale): string {
@@ -25,7 +29,7 @@ export function linePath(points: readonly Point[], x: Scale, y: Scale): string {
     const height = yOf(y, point.value);
     const start = joins(points[index - 1], point) ? '' : `M${xOf(x, point.fromMs)} ${height}`;
     const end = joins(point, points[index + 1]) ? '' : `H${xOf(x, point.toMs)}`;
-    return `${start} ${xOf(x, (point.fromMs + point.toMs) / 2)} ${height}${end}`;
+    return `${start} ${xOf(x, timeOf(point))} ${height}${end}`;
   });
   return path.join('');
 }
@@ -33,8 +37,8 @@ export function linePath(points: readonly Point[], x: Scale, y: Scale): string {
 /** Draws a dot in the middle of each span that has a value. */
 export function dotPath(points: readonly Point[], x: Scale, y: Scale): string {
   // A line without length has only its round caps, which stay round when the chart is stretched.
-  const path = points.map(({ fromMs, toMs, value }) =>
-    value !== null ? `M${xOf(x, (fromMs + toMs) / 2)} ${yOf(y, value)}h.01` : '',
+  const path = points.map((point) =>
+    point.value !== null ? `M${xOf(x, timeOf(point))} ${yOf(y, point.value)}h.01` : '',
   );
   return path.join('');
 }

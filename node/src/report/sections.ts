@@ -1,8 +1,10 @@
 import type { RunReport } from '../load/result/schema/report.ts';
 import { lossList, lostRowList, warningList } from './content/problems.ts';
 import { episodeTable } from './tables/episodes.ts';
+import { episodeGaugeTable } from './tables/gauges.ts';
 import { assertionTable, classTable } from './tables/requests.ts';
 import { responseChangeTable } from './tables/response-changes.ts';
+import { queryList } from './tables/metrics.ts';
 import type { List, Table } from './tables/table.ts';
 import { dataTable, sentTable } from './tables/sent.ts';
 import { stageTable } from './tables/stages.ts';
@@ -34,7 +36,9 @@ const sections = {
   warnings:   [10,        10,           120,       170,        110,       20,        warningList],
   figures:    ['fixed',   20,           'steps',   140,        'fixed',   30],
   thresholds: [20,        30,           140,       180,        'verdict', 35],
+  gauges:     [15,        25,           135,       178,        null,      33,        episodeGaugeTable],
   metrics:    [76,        102,          100,       150,        'kinds',   80],
+  queries:    [77,        103,          null,      152,        null,      82,        queryList],
   loads:      [78,        104,          70,        20,         10,        'metrics'],
   steps:      [50,        50,           110,       160,        'fixed',   40],
   responses:  [53,        53,           null,      165,        null,      43,        responseChangeTable],

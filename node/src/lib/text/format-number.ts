@@ -9,6 +9,14 @@ export function formatNumber(value: number): string {
   return String(rounded).replace(/\d+/, (whole) => formatCount(Number(whole)));
 }
 
+/** Formats a value whose unit is unknown, such as cores or bytes: 0.823, 14.8, 1,235, 81.2M, 3G. */
+export function formatGauge(value: number): string {
+  const short = Number(value.toPrecision(3));
+  const power = Math.min(5, Math.floor(Math.log10(Math.abs(short)) / 3));
+  if (power >= 2) return formatNumber(short / 1_000 ** power) + 'MGTP'[power - 2]!;
+  return formatNumber(Math.abs(value) < 100 ? short : Math.round(value));
+}
+
 /** Formats a count with its noun: 1 step, 1,234 steps. The plural must end in s. */
 export function formatCounted(count: number, one: string): string {
   return `${formatCount(count)} ${one}${count === 1 ? '' : 's'}`;

@@ -19,6 +19,7 @@ import { examine } from '../judge/course/find-episodes.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { verdictsOf } from './build-verdicts.ts';
 import { isMeasured, choosesScenario } from '../plan/metrics.ts';
+import { withGauges } from './build-gauges.ts';
 import { withMetrics } from './build-metrics.ts';
 import { withReadings } from './build-readings.ts';
 import { regionsWithoutLoad } from '../judge/missing-regions.ts';
@@ -96,7 +97,7 @@ export function buildReport(input: ReportInput): RunReport {
     events: input.events,
   };
   const measured = withSent(withSkipped(withFindings(report, 'measurement', findings), input), summary.whole, input);
-  return withWarnings(withCourse(withResponses(measured, responses, input.settled), course), input);
+  return withWarnings(withGauges(withCourse(withResponses(measured, responses, input.settled), course)), input);
 }
 
 type Figures = Pick<RunReport, 'totals' | 'scenarios' | 'regions'>;

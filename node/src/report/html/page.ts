@@ -19,7 +19,8 @@ import { note, shortTable, table } from './table.ts';
 import { type StepRow, stepRows } from '../tables/steps.ts';
 import { slowestTable } from '../tables/details.ts';
 import { errorTable, storyTable } from '../tables/run.ts';
-import { stageTable } from '../tables/stages.ts';
+import { episodeGaugeTable, gaugeTables } from '../tables/gauges.ts';
+import { gaugedStages, stageGaugeTitle, stageTable } from '../tables/stages.ts';
 import { arrange, type Content } from '../sections.ts';
 
 /** Every HTML report starts with this text. */
@@ -94,16 +95,19 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
     marks: storyMarks(story),
     stalls: report.stalls ?? [],
   };
-  const [events, slowest] = [storyTable(story), slowestTable(report)];
+  const [events, slowest, gauges] = [storyTable(story), slowestTable(report), episodeGaugeTable(report)];
+  const stages = table(stageTable(report), { maxRows: Infinity });
   const isUnbalanced = run.ended !== null && !books.balanced;
   return arrange('html', report, draw, {
     thresholds: { title: 'Thresholds', content: sections.thresholds(report, axis, rowsShown) },
+    gauges: { title: gauges.title, content: shortTable(gauges, 3 * rowsShown) },
     metrics: { title: 'Metrics', content: sections.metrics(report, axis) },
     loads: { title: 'Loads', content: sections.loads(report, axis) },
     steps: { title: 'Steps', content: stepTable(report, 'steps', steps, axis) },
     stages: {
       title: 'Stages',
-      content: table(stageTable(report), { maxRows: Infinity }),
+      content:
+        stages && markup`${stages}${gaugeTables(stageGaugeTitle, gaugedStages(report)).map((each) => table(each))}`,
       isOpen: (report.stages?.length ?? 0) <= maxOpenStages,
     },
     errors: draw(errorTable(report)),

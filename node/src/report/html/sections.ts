@@ -90,7 +90,7 @@ export function metrics(report: RunReport, axis: TimeAxis): Markup | null {
 ${table(metricTable(report))}${metricProblems(report).map(note)}${grid(own, others)}`;
 }
 
-/** If timings or gauges may explain the response times, the chart stands above those instead. */
+/** If timings may explain the response times, the chart stands above those instead. */
 export function loads(report: RunReport, axis: TimeAxis): Markup | null {
   if (report.loads === undefined) return null;
   return markup`${metricCharts(report).stacked.length > 0 ? null : activityChart(report, axis)}${table(loadTable(report))}`;

@@ -26,9 +26,10 @@ import { figure, type Table, tableOf } from '../tables/table.ts';
 import { usageTable } from '../tables/usage.ts';
 import { loadTable } from '../tables/loads.ts';
 import { distanceBar, distanceLegend, distanceTable } from '../content/distance.ts';
-import { metricProblems, metricTable } from '../tables/metrics.ts';
+import { metricProblems, metricTable, queryList } from '../tables/metrics.ts';
 import { scenarioLabel } from '../tables/steps.ts';
-import { stageTable } from '../tables/stages.ts';
+import { gaugeTables } from '../tables/gauges.ts';
+import { gaugedStages, stageGaugeTitle, stageTable } from '../tables/stages.ts';
 import { arrange, type Content } from '../sections.ts';
 import { notableSteps } from '../content/figures.ts';
 
@@ -67,10 +68,14 @@ function body(report: RunReport, rows: number): readonly string[] {
   return arrange('markdown', report, open, {
     figures: [...markdownTable(tableOf('Figures', [report], figures)), ...timeNotes(report)],
     thresholds: open(thresholdTable(report)),
-    stages: open(stageTable(report, rows)),
+    stages: [
+      ...open(stageTable(report, rows)),
+      ...gaugeTables(stageGaugeTitle, gaugedStages(report, rows)).flatMap(blocks),
+    ],
     loads: open(loadTable(report)),
     steps: section('Steps', stepTable(report, rows)),
     metrics: [...open(metricTable(report)), ...listOf(metricProblems(report).map(inLine), rows)],
+    queries: folded('Queries', listOf(queryList(report).items.map(inLine), rows)),
     kinds: featureTables(report).flatMap(open),
     outcomes: open(outcomeTable(report)),
     errors: open(errorTable(report)),

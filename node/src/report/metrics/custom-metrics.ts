@@ -1,3 +1,4 @@
+import { isPooled, wholeOf } from '../../load/judge/figures/gauges.ts';
 import { metricsOf } from '../../load/measure/extras.ts';
 import { Histogram } from '../../load/measure/histogram/histogram.ts';
 import { type MetricValues, totalOf } from '../../load/measure/metrics/metric-values.ts';
@@ -23,6 +24,8 @@ export function customMetrics({ metrics = [] }: RunReport, measured: Measured): 
   const ofType = (type: Series['type']): readonly Series[] => series.filter((each) => each.type === type);
   const samples = (type: MetricType, valueOf: (values: MetricValues) => number, more: Labels = {}): readonly Sample[] =>
     ofType(type).map(({ labels, values }) => ({ labels: { ...labels, ...more }, value: valueOf(values) }));
+  // Of several series none is the latest, and one with missing values may have ended long ago.
+  const current = metrics.filter((each) => !isPooled(each, { metrics }) && !wholeOf(each, { metrics }).missing);
   const sum = (values: MetricValues): number => totalOf(values.sum);
   return [
     ...numbers('counter', 'custom_counter_total', 'Sum of a metric of the type count', samples('count', sum)),
@@ -30,7 +33,7 @@ export function customMetrics({ metrics = [] }: RunReport, measured: Measured): 
       ...samples('share', sum, { value: 'true' }),
       ...samples('share', (values) => values.count - sum(values), { value: 'false' }),
     ]),
-    ...numbers('gauge', 'custom_gauge', 'Latest value of a metric of the type gauge', metrics.flatMap(latestOf)),
+    ...numbers('gauge', 'custom_gauge', 'Latest value of a metric of the type gauge', current.flatMap(latestOf)),
     ...numbers(
       'gauge',
       'custom_value',
@@ -49,7 +52,7 @@ export function customMetrics({ metrics = [] }: RunReport, measured: Measured): 
       'custom_not_recorded_total',
       'How often a metric got no usable value',
       metrics
-        .filter(({ name }) => !isServerTiming(name))
+        .filter(({ name, query, seriesOf: whole }) => !isServerTiming(name) && (query ?? whole) === undefined)
         .map(({ name, notRecorded }) => ({ labels: { metric: name }, value: notRecorded?.count ?? 0 })),
     ),
     ...times('custom_time_seconds', 'A metric of the type time', ofType('time')),

@@ -1,5 +1,5 @@
-import { sumBy } from '../../lib/sum.ts';
-import { capitalized } from '../../lib/text/format-number.ts';
+import { sum } from '../../lib/sum.ts';
+import { capitalized, formatCounted } from '../../lib/text/format-number.ts';
 import { percent, size, xOf } from '../paths.ts';
 import { type Scale, timeScale } from '../scales.ts';
 import type { Span } from '../series.ts';
@@ -13,6 +13,8 @@ export type Reading = 'tooltips' | Span | null;
 const weights = { level: 4, count: 11, time: 9 } as const;
 const totalHeightPx = 305;
 const legendHeightPx = 36;
+/** Gauges share a height of their own below that, and those beyond `maxOpen` are folded. */
+const gaugeRoom = { totalPx: 170, minPx: 30, maxPx: 56, maxOpen: 8 };
 const minTickDistancePx = 16;
 const maxTimeSteps = 12.5;
 
@@ -24,11 +26,32 @@ export function drawPicture(picture: Picture, reading: Reading): readonly Shape[
   const times = x.ticks.map(({ value, label }, at) =>
     shape('text', { x: percent(x.at(value)), y: 18, ...(at % onPhone > 0 && { class: 'minor' }) }, label),
   );
+  const withAxis = (some: readonly Panel[]): readonly Shape[] =>
+    some.length === 0
+      ? []
+      : [
+          ...some.flatMap((panel) => drawPanel(panel, picture, x, reading)),
+          shape('svg', { ...frame(22), 'aria-hidden': 'true', 'text-anchor': 'middle' }, ...times),
+        ];
+  const gauges = panels.filter(isGauge);
+  const folded = gauges.slice(gaugeRoom.maxOpen);
+  const more = shape('summary', {}, formatCounted(folded.length, 'more gauge'));
   return [
-    ...panels.flatMap((panel) => drawPanel(panel, picture, x, reading)),
-    shape('svg', { ...frame(22), 'aria-hidden': 'true', 'text-anchor': 'middle' }, ...times),
+    ...withAxis(panels.filter((panel) => !isGauge(panel))),
+    ...withAxis(gauges.slice(0, gaugeRoom.maxOpen)),
+    ...(folded.length === 0 ? [] : [shape('details', {}, more, ...withAxis(folded))]),
     ...(note === undefined ? [] : [shape('p', {}, note)]),
   ];
+}
+
+const isGauge = ({ unit }: Panel): boolean => unit === 'gauge';
+
+function heightOf({ unit, traces }: Panel, panels: readonly Panel[]): number {
+  const { totalPx, minPx, maxPx } = gaugeRoom;
+  const shared = panels.flatMap((each) => (each.unit === 'gauge' ? [] : weights[each.unit]));
+  if (unit !== 'gauge') return (weights[unit] / sum(shared)) * (totalHeightPx - shared.length * legendHeightPx);
+  // Many lines need the room to be told apart.
+  return traces.length > 3 ? maxPx : Math.min(maxPx, Math.max(minPx, totalPx / (panels.length - shared.length)));
 }
 
 const frame = (height: number): Shape['attributes'] => ({
@@ -64,12 +87,11 @@ const key = (name: string, look: Parameters<typeof sample>[0], ...value: readonl
   shape('span', {}, sample(look), ` ${name} `, ...value);
 
 function drawPanel(panel: Panel, picture: Picture, x: Scale, reading: Reading): readonly Shape[] {
-  const { title, unit, traces, limits = [] } = panel;
+  const { title, traces, limits = [], remark } = panel;
   const y = scaleOf(panel);
   const { panels, labels, bands } = picture;
   const isFirst = panel === panels[0];
-  const share = weights[unit] / sumBy(panels, (each) => weights[each.unit]);
-  const height = Math.round(share * (totalHeightPx - panels.length * legendHeightPx));
+  const height = Math.round(heightOf(panel, panels));
   const period = reading === 'tooltips' ? null : reading;
   const keys = [
     ...traces.map((trace) => {
@@ -82,7 +104,7 @@ function drawPanel(panel: Panel, picture: Picture, x: Scale, reading: Reading): 
         : key(name, { color, look: 'dashed' }),
     ),
     ...bands.flatMap(({ name, color }) => (isFirst && name ? key(name, { color, look: 'area' }) : [])),
-    shape('small', {}, [y.remark, isFirst && period && spanText(period)].filter(Boolean).join(' · ')),
+    shape('small', {}, [remark, y.remark, isFirst && period && spanText(period)].filter(Boolean).join(' · ')),
   ];
   const every = Math.ceil(((y.ticks.length - 1) * minTickDistancePx) / height);
   const rows = y.ticks.flatMap(({ value, label }, index) => {
@@ -102,7 +124,7 @@ function drawPanel(panel: Panel, picture: Picture, x: Scale, reading: Reading): 
     ...(reading === 'tooltips' ? [tooltips(panel, picture, x)] : []),
   );
   return [
-    shape('div', { class: 'keys' }, shape('strong', {}, `${title} `), ...keys),
+    shape('div', { class: isGauge(panel) ? 'keys gauge' : 'keys' }, shape('strong', {}, `${title} `), ...keys),
     ...(isFirst ? [shape('div', { class: 'labels' }, ...labels.map((label) => drawLabel(label, x)))] : []),
     shape('svg', { ...frame(height), role: 'img', 'aria-label': title }, ...rows, plot),
   ];
@@ -126,18 +148,20 @@ function tooltips(panel: Panel, picture: Picture, x: Scale): Shape {
 export const pictureStyle = `
 .picture { padding: 8px 26px 6px 60px; color: var(--muted); font-size: 12px; line-height: 18px; print-color-adjust: exact }
 .picture :is(b, strong) { color: var(--text); font-weight: 600 }
-.picture > svg { display: block; overflow: visible }
+.picture > svg, .picture details > svg { display: block; overflow: visible }
 .labels { position: relative; display: grid; grid-template-columns: repeat(100, 1%); grid-auto-flow: dense; align-items: end }
 .labels div { grid-column: var(--wide); padding-bottom: 7px; font-size: 13px; text-align: var(--wide-align) }
 .labels i { position: absolute; display: block; height: 7px; border: solid; border-width: 3px 1px 0 }
 .keys { display: flex; flex-wrap: wrap; gap: 0 16px; margin: 4px 0 6px; font-variant-numeric: tabular-nums }
 svg + .keys { margin-top: 12px }
+.keys.gauge { margin-top: 6px; margin-bottom: 3px; overflow-wrap: anywhere }
 .keys svg { display: inline; overflow: visible }
 .keys small { margin-left: auto; font-size: inherit }
 @media screen and (max-width: 640px) {
   .picture { padding-inline: 52px 20px }
   .picture .minor { display: none }
   .keys { margin-left: -40px; padding-bottom: 4px }
+  .keys.gauge { margin-top: 10px }
   .labels div { grid-column: var(--narrow); text-align: var(--narrow-align) }
 }
 `;

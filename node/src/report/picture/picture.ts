@@ -1,7 +1,8 @@
-import { clockTime, formatCount, formatRate } from '../../lib/text/format-number.ts';
+import { clockTime, formatCount, formatGauge, formatRate } from '../../lib/text/format-number.ts';
 import { formatBound } from '../../load/judge/figures/times.ts';
 import { columnsOf, valueOver } from '../columns.ts';
 import type { Limit } from '../limits.ts';
+import type { Point } from '../paths.ts';
 import type { Color } from '../series-colors.ts';
 import type { Series, Span } from '../series.ts';
 
@@ -15,10 +16,12 @@ export interface Picture extends Span {
 }
 
 export interface Panel {
+  /** The title of a gauge and the names of its traces may contain what users or the target wrote. */
   readonly title: string;
-  readonly unit: 'count' | 'level' | 'time';
+  readonly unit: 'count' | 'level' | 'time' | 'gauge';
   readonly traces: readonly Trace[];
   readonly limits?: readonly Limit[];
+  readonly remark?: string;
 }
 
 /** The values of one series. */
@@ -29,7 +32,7 @@ export interface Trace {
   readonly look: 'area' | 'stacked' | 'bold' | 'thin' | 'dashed' | 'dotted';
   /** Drawn as single points, because a line would suggest a trend that was not measured. */
   readonly isSparse?: boolean;
-  readonly points: readonly (Span & { readonly value: number | null; readonly isLowerBound?: boolean })[];
+  readonly points: readonly (Point & { readonly isLowerBound?: boolean })[];
 }
 
 /** A shaded part of the run, or a vertical line if it has no length. */
@@ -77,6 +80,7 @@ export function valueText({ unit }: Panel, { points }: Trace, period: Span): str
   const { value = null, isLowerBound } = points.find((point) => covers(point, middleOf(period))) ?? {};
   if (value === null) return null;
   if (unit === 'time') return formatBound(value, isLowerBound);
+  if (unit === 'gauge') return formatGauge(value);
   if (unit === 'level') return formatCount(value);
   return value > 0 && value < 0.1 ? '<0.1' : formatRate(value);
 }

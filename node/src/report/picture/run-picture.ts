@@ -7,6 +7,7 @@ import { limitsOn } from '../limits.ts';
 import { hasResponses, isSparse, varies } from '../series-choice.ts';
 import { seriesColors } from '../series-colors.ts';
 import { counted, level, series, type Span } from '../series.ts';
+import { gaugePanels } from './gauge-panels.ts';
 import { annotationsOf } from './labels.ts';
 import { type Panel, type Picture, type Trace, traceOf } from './picture.ts';
 import { timeTrace } from './times.ts';
@@ -33,6 +34,7 @@ export function runPicture(report: RunReport, axis: Span = axisOf(report)): Pict
       traces: [...p50, ...p95, ...p99],
       limits: limitsOn(report, 'responseTime'),
     },
+    ...gaugePanels(report, axis, widthMs),
   ];
   return { ...frame, panels: panels.filter(({ traces }) => traces.length > 0) };
 }

@@ -1,4 +1,5 @@
 import { formatRate } from '../../lib/text/format-number.ts';
+import type { Limit } from '../limits.ts';
 import { dotPath, linePath, type Point, size, xOf, yOf } from '../paths.ts';
 import { countLabel, highest, linearScale, logScale, type Scale } from '../scales.ts';
 import { type Color, colors } from '../series-colors.ts';
@@ -77,6 +78,7 @@ export interface PanelScale extends Scale {
 export function scaleOf({ unit, traces, limits = [] }: Panel): PanelScale {
   const ofTraces = edgesOf(traces).map((points) => points.flatMap(({ value }) => value ?? []).sort((a, b) => a - b));
   const peak = highest(ofTraces.flat());
+  if (unit === 'gauge') return gaugeScale(ofTraces.flat(), limits);
   const maxLimit = peak * maxHeadroom;
   if (unit === 'level') {
     const top = Math.max(1, Math.ceil(peak));
@@ -100,8 +102,29 @@ export function scaleOf({ unit, traces, limits = [] }: Panel): PanelScale {
     : { ...linearScale(most, shortMs), maxLimit };
 }
 
+/** A gauge far below its limit should look low, so its axis makes more room for the limit than others do. */
+const gaugeHeadroom = 20;
+
+/** The panel of a gauge has room only for the labels at both ends. */
+function gaugeScale(values: readonly number[], limits: readonly Limit[]): PanelScale {
+  const maxLimit = gaugeHeadroom * highest(values.map(Math.abs)) || Infinity;
+  const all = [...values, ...limits.flatMap(({ value }) => value ?? []).filter((value) => value <= maxLimit)];
+  const { at, ticks } = linearScale(highest(all), countLabel, -highest(all.map((value) => -value)));
+  return { at, ticks: [ticks[0]!, ticks.at(-1)!], maxLimit };
+}
+
+/** More dots would merge into a thick line. */
+const maxDots = 40;
+
+/** Marks each of a few samples, and of many only those that no line joins. */
+function sampleDots(points: readonly Point[], x: Scale, y: Scale): Shape {
+  const isAlone = ({ fromMs, toMs }: Point, at: number): boolean =>
+    points[at - 1]?.toMs !== fromMs && points[at + 1]?.fromMs !== toMs;
+  return stroke(dotPath(points.length > maxDots ? points.filter(isAlone) : points, x, y), { width: 4 });
+}
+
 /** Draws the limits and the traces of a panel, with the lines on top of the areas. */
-export function panelShapes({ traces, limits = [] }: Panel, x: Scale, y: PanelScale): readonly Shape[] {
+export function panelShapes({ unit, traces, limits = [] }: Panel, x: Scale, y: PanelScale): readonly Shape[] {
   const edges = edgesOf(traces);
   const drawn = traces.map(({ look, color, isSparse, points }, at) => {
     const pen: Pen = looks[look];
@@ -113,6 +136,7 @@ export function panelShapes({ traces, limits = [] }: Panel, x: Scale, y: PanelSc
         paint(color),
         ...(pen.fill ? [filled(area, pen.fill)] : []),
         stroke(linePath(points, x, y), pen),
+        ...(unit === 'gauge' ? [sampleDots(points, x, y)] : []),
       );
     // One failure among a thousand requests has no visible height, so a strip under the axis marks such thin layers.
     const strip = points.flatMap(({ fromMs, toMs, value }) =>

@@ -15,6 +15,10 @@ const names: Readonly<Record<string, string>> = {
   target_stalled: 'stalled',
 };
 
+/** Names the code of an episode, or of another finding about the target, in a word or two. */
+export const troubleName = (code: string): string =>
+  Object.hasOwn(names, code) ? names[code]! : code.replace(/^target_/, '').replace(/[^a-z]+/g, ' ');
+
 function timeText({ code, figures: { slowMs, longestWaitMs, percentile } }: ReportedEpisode): string {
   if (longestWaitMs !== undefined) return `max ${formatMs(longestWaitMs)}`;
   return slowMs === undefined ? '' : `p${percentile ?? (code === 'target_overloaded' ? 95 : 50)} ${formatMs(slowMs)}`;
@@ -26,7 +30,7 @@ export function episodeTable(report: RunReport): Table {
   const column = (title: string, name: string, format: (value: number) => string): Column<ReportedEpisode> =>
     figure(title, ({ figures }) => (name in figures ? format(figures[name]!) : ''));
   const columns: readonly Column<ReportedEpisode>[] = [
-    text('Trouble', ({ code }) => names[code] ?? code),
+    text('Trouble', ({ code }) => troubleName(code)),
     text('Where', ({ subject }) => subjectWords(subject, report) ?? 'the run'),
     figure('From', ({ fromMs }) => clockTime(fromMs)),
     figure('To', ({ toMs }) => clockTime(toMs)),

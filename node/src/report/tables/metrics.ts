@@ -1,7 +1,17 @@
-import { formatCount, formatCounted, formatMs, formatNumber, formatShare } from '../../lib/text/format-number.ts';
+import { groupBy } from '../../lib/collections.ts';
+import {
+  formatCount,
+  formatCounted,
+  formatGauge,
+  formatMs,
+  formatNumber,
+  formatShare,
+  shortTime,
+} from '../../lib/text/format-number.ts';
+import { isPooled, wholeOf } from '../../load/judge/figures/gauges.ts';
 import { isServerTiming, type MetricType } from '../../load/plan/metrics.ts';
 import type { MetricReport, RunReport } from '../../load/result/schema/report.ts';
-import { type Column, figure, type Table, tableOf, text } from './table.ts';
+import { type Column, figure, type List, type Table, tableOf, text } from './table.ts';
 
 /** The plan's own metrics and the server's timings, of the run or of one of its parts. The caller escapes the texts. */
 
@@ -10,9 +20,14 @@ type Measured = Pick<RunReport, 'metrics' | 'serverTimingsLeftOut'>;
 export const formatMetric = (type: MetricType, value: number): string =>
   type === 'time' ? formatMs(value) : type === 'share' ? formatShare(value, 1) : formatNumber(value);
 
+const isQueried = ({ query, seriesOf }: MetricReport): boolean => (query ?? seriesOf) !== undefined;
+
 /** Returns the figure that sums up a metric of its type. */
-function resultOf({ type, count, sum, mean, perSecond, last }: MetricReport): string {
-  if (count === 0) return 'no values';
+function resultOf(metric: MetricReport): string {
+  const { type, count, sum, mean, perSecond, last, query, missing } = metric;
+  if (count === 0) return query !== undefined && missing === undefined ? 'read after the load' : 'no values';
+  // The last sample of a query is from after the load.
+  if (isQueried(metric)) return `mean ${formatGauge(mean)}`;
   if (type === 'share') return formatShare(sum, count);
   if (type === 'count') return formatNumber(sum) + (perSecond === undefined ? '' : ` (${formatNumber(perSecond)}/s)`);
   return last === undefined ? `mean ${formatMetric(type, mean)}` : `last ${formatNumber(last)}`;
@@ -22,13 +37,15 @@ const ranks = { Min: 'min', p50: 'p50', p95: 'p95', p99: 'p99', Max: 'max' } as 
 
 function rankText(metric: MetricReport, rank: (typeof ranks)[keyof typeof ranks]): string {
   const { type, count, [rank]: value } = metric;
-  return value === undefined || count === 0 || type === 'share' || type === 'count' ? '' : formatMetric(type, value);
+  if (value === undefined || count === 0 || type === 'share' || type === 'count') return '';
+  return isQueried(metric) ? formatGauge(value) : formatMetric(type, value);
 }
 
-/** A metric that a warm-up has recorded too gets a second row. */
+/** A metric that a warm-up has recorded too gets a second row, and one with several series a row for each. */
 const rowsOf = ({ metrics = [] }: Measured): readonly MetricReport[] =>
   metrics.flatMap((metric) => {
     const { name, type, onlyMeasured } = metric;
+    if (isPooled(metric, { metrics })) return [];
     return onlyMeasured ? [metric, { name: `${name} (only measured)`, type, ...onlyMeasured }] : metric;
   });
 
@@ -42,7 +59,7 @@ export function metricTable(measured: Measured): Table<MetricReport> {
     text('Metric', ({ name }) => name),
     figure('Values', ({ count }) => formatCount(count), {
       id: 'values',
-      tone: ({ notRecorded }) => (notRecorded ? 'warning' : null),
+      tone: (metric) => ((metric.notRecorded ?? wholeOf(metric, measured).missing) ? 'warning' : null),
     }),
     figure('Result', resultOf),
     ...spread.filter(({ cell }) => metrics.some((metric) => cell(metric) !== '')),
@@ -54,10 +71,33 @@ export const metricProblems = ({ metrics = [], serverTimingsLeftOut }: Measured)
   ...metrics.flatMap(({ name, notRecorded: missed }) =>
     missed ? [`${name} could not be recorded ${formatCounted(missed.count, 'time')}: ${missed.reason}`] : [],
   ),
+  ...queryProblems(metrics),
   ...(serverTimingsLeftOut ? ['some server timings were left out, because their step had too many names'] : []),
 ];
 
-/** Returns a line for each metric and each problem, for a format without tables. */
+/** The metrics of one source often have the same problem, so they share a sentence. */
+function queryProblems(metrics: readonly MetricReport[]): readonly string[] {
+  const problems = metrics.flatMap(({ name, missing, notes = [] }) =>
+    [...(missing === undefined ? [] : [`values are missing: ${missing}`]), ...notes].map((problem) => ({
+      name,
+      problem,
+    })),
+  );
+  return [...groupBy(problems, ({ problem }) => problem)].map(
+    ([problem, all]) => `${all.map(({ name }) => name).join(', ')}: ${problem}`,
+  );
+}
+
+/** Lists the query and the resolution of each metric that has one. */
+export const queryList = ({ metrics = [] }: Measured): List => ({
+  title: 'Queries',
+  items: metrics.flatMap(({ name, query, resolutionMs }) => {
+    const resolution = resolutionMs === undefined ? '' : ` (resolution ${shortTime(resolutionMs)})`;
+    return query === undefined ? [] : `${name}${resolution}: ${query.replace(/\s*\n\s*/g, ' ')}`;
+  }),
+});
+
+/** Returns a line for each metric, each problem and each query, for a format without tables. */
 export function metricLines(measured: Measured): readonly string[] {
   const lines = rowsOf(measured).map((metric) => {
     const spread = Object.values(ranks).flatMap(
@@ -66,7 +106,7 @@ export function metricLines(measured: Measured): readonly string[] {
     const count = metric.count > 0 && formatCounted(metric.count, 'value');
     return `${metric.name}: ${[resultOf(metric), ...spread, count].filter(Boolean).join(', ')}`;
   });
-  return [...lines, ...metricProblems(measured)];
+  return [...lines, ...metricProblems(measured), ...queryList(measured).items];
 }
 
 /** Chooses the server timings in which the most time was spent. They keep their order. */

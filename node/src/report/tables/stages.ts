@@ -8,6 +8,7 @@ import {
 } from '../../lib/text/format-number.ts';
 import type { RunReport, StageReport } from '../../load/result/schema/report.ts';
 import { formatTime } from '../content/figures.ts';
+import { type GaugedPart, gaugesText } from './gauges.ts';
 import { badIfFailed, figure, type Table, tableOf, text } from './table.ts';
 
 /**
@@ -46,6 +47,17 @@ export function stageTable(report: RunReport, most = Infinity): Table<StageRepor
     shown.some(remarksOf) ? [...columns, remarks] : columns,
     note.filter(Boolean).join(' '),
   );
+}
+
+export const stageGaugeTitle = 'Gauges by stage';
+
+/** Returns the gauges of the stages that `stageTable` shows. The stages of several loads are named by their times. */
+export function gaugedStages({ stages = [] }: RunReport, most = Infinity): readonly GaugedPart[] {
+  const hasOneLoad = stages.every(({ load }) => load === stages[0]!.load);
+  return notableStages(stages, most).map(({ number, planned, fromMs, toMs, gauges = [] }) => ({
+    heading: hasOneLoad && number && planned ? `${number}: ${amountText(planned)}` : clockSpan(fromMs, toMs),
+    gauges,
+  }));
 }
 
 /** One failed request in six can mean that half of the users never finished their journey. */
@@ -103,11 +115,12 @@ function notableStages(stages: readonly StageReport[], most: number): readonly S
 /** Returns a line for each stage, for a medium without tables. */
 export function stageLines(report: RunReport): readonly string[] {
   const { columns, rows, note } = stageTable(report);
-  const lines = rows.map(({ cells }) =>
+  const lines = rows.map(({ cells, item }) =>
     columns
       .map(({ id, title }, at) =>
         id === 'range' || id === 'state' ? cells[at] : `${title.toLowerCase()} ${cells[at]!}`,
       )
+      .concat(gaugesText(item.gauges))
       .filter(Boolean)
       .join(', '),
   );

@@ -1,6 +1,7 @@
 import type { RunReport } from '../../load/result/schema/report.ts';
-import { remarksOf, stageTable } from '../tables/stages.ts';
+import { gaugedStages, remarksOf, stageGaugeTitle, stageTable } from '../tables/stages.ts';
 import { withoutColumn } from '../tables/table.ts';
+import { gaugeLines } from './gauge-lines.ts';
 import { type Colors, type TextLines, wrap } from './layout.ts';
 import { alignTable, tableLines, withoutMinorColumns } from './table.ts';
 import { widthOf } from './width.ts';
@@ -22,5 +23,10 @@ export function stageSection(report: RunReport, colors: Colors, width: number, m
     return [line, ...wrap(`     ${remarks}`, width, '     ').map((each) => colors.yellow(each))];
   });
   const more = stages.length > most ? [`--verbose shows all ${stages.length} stages`] : [];
-  return [head, ...rows, ...(isBrief ? more : wrap(table.note!, width, '')).map((line) => colors.dim(line))];
+  return [
+    head,
+    ...rows,
+    ...(isBrief ? more : wrap(table.note!, width, '')).map((line) => colors.dim(line)),
+    ...gaugeLines(stageGaugeTitle, gaugedStages(report, most), colors, width, !isBrief),
+  ];
 }

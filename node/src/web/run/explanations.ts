@@ -20,7 +20,7 @@ export interface ExplanationsProps {
 
 const maxThresholdCharts = 4;
 
-/** Draws the failed thresholds, and then the response times above what may explain them: loads, timings and gauges. */
+/** Draws the failed thresholds, and then the response times above what may explain them: loads and timings. */
 export function Explanations({ run, lastMs }: ExplanationsProps): ComponentChild {
   const { report } = run;
   const shown = { report, lastMs };

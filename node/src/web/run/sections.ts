@@ -11,6 +11,8 @@ import type { ShownRun } from '../status.ts';
 import { type CauseCount, causeTable, liveCauses } from '../../report/tables/live.ts';
 import { figure, tableOf, text } from '../../report/tables/table.ts';
 import { connectionsText, usageTable } from '../../report/tables/usage.ts';
+import { gaugeTables } from '../../report/tables/gauges.ts';
+import { gaugedStages, stageGaugeTitle, stageTable } from '../../report/tables/stages.ts';
 import { StepTable } from './step-table.ts';
 import { TableCard } from './table.ts';
 import { card, onDemand } from '../parts.ts';
@@ -38,6 +40,9 @@ const ranges = [
   ['Last minute', 60_000],
 ] as const;
 
+/** The page draws its tables again every second. */
+const maxGaugedStages = 24;
+
 /** The verdict, figures, charts and tables of a run. */
 export function Measurements({ run, isStale }: { readonly run: ShownRun; readonly isStale: boolean }): ComponentChild {
   const { report } = run;
@@ -55,6 +60,7 @@ export function Measurements({ run, isStale }: { readonly run: ShownRun; readonl
     metrics: (report.loads ?? report.metrics ?? report.thresholds) && h(Explanations, { run, lastMs }),
     charts: h(Charts, { report, lastMs }),
     steps: h(StepTable, { run, rowsOf: 'steps', lastMs }),
+    stages: [stageTable(report), ...gaugeTables(stageGaugeTitle, gaugedStages(report, maxGaugedStages))].map(draw),
     errors: h(Errors, { run }),
     regions: report.regions.length > 1 && h(StepTable, { run, rowsOf: 'regions', lastMs }),
     distance: report.regions.length > 1 && h(Distance, { report }),

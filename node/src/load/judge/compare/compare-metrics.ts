@@ -13,6 +13,7 @@ import {
   minChangeInShare,
 } from './judge-change.ts';
 import { criticalT, standardError } from './statistics.ts';
+import { isPooled, wholeOf } from '../figures/gauges.ts';
 import { isRecordedUnmeasured } from '../figures/undiluted.ts';
 
 type Statistic = ComparedMetric['statistic'];
@@ -38,7 +39,10 @@ export function estimateMetrics(runs: Both<RunReport>): readonly MetricEstimate[
   return (runs.after.metrics ?? []).flatMap((after) => {
     const { name, type } = after;
     const before = runs.before.metrics?.find((each) => each.name === name && each.type === type);
-    if (before === undefined) return [];
+    // Each series is compared by itself, as thresholds judge it.
+    if (before === undefined || isPooled(before, runs.before) || isPooled(after, runs.after)) return [];
+    // A gap may hide the very values that differ.
+    const hasGap = (wholeOf(before, runs.before).missing ?? wholeOf(after, runs.after).missing) !== undefined;
     // Nobody has asked for a server timing without a threshold, so it must not fail a pipeline.
     const better = after.better ?? (type === 'time' && !isServerTiming(name) ? 'lower' : undefined);
     // A result of an earlier release may include its warm-up, and lack the figures without it.
@@ -52,6 +56,7 @@ export function estimateMetrics(runs: Both<RunReport>): readonly MetricEstimate[
       figure: { name, type, statistic },
       decides: better !== undefined,
       ...estimate(compared, statistic, better, drift),
+      ...(hasGap && { judge: null }),
     }));
   });
 }

@@ -16,6 +16,18 @@ export const metricPeriod = object({
 /** The values of a metric that were recorded in a period. */
 export type MetricPeriod = TypeOf<typeof metricPeriod>;
 
+export const gaugeValues = object({
+  /** The name of a gauge, or of one of its series. */
+  name: text,
+  count: amount,
+  /** Omitted if `count` is 0. */
+  ...each(optional(z.number()), 'min', 'mean', 'max'),
+  /** Why `count` is 0: no sample falls into that time, or the time is too short for the metric's resolution. */
+  gap: optional(openEnum<'noSample' | 'tooCoarse'>()),
+});
+/** The values of a gauge in a part of a run. */
+export type GaugeValues = TypeOf<typeof gaugeValues>;
+
 const metricFigures = object({
   /** As thresholds name it. A timing from the Server-Timing header has a name such as `serverTiming.db`. */
   name: text,

@@ -3,7 +3,17 @@ import { region, requestFigures, scenario, subtotals } from './request-shapes.ts
 import { amount, bins, each, list, object, openEnum, optional, runMs, span, text, type TypeOf } from './values.ts';
 import { metric } from './metric-shapes.ts';
 import { connections, iterations, node, withoutMajority } from './node-shapes.ts';
-import { episode, event, loadPeriod, outage, runPeriod, slowdown, stage, stall } from './timeline-shapes.ts';
+import {
+  episode,
+  event,
+  gravestEpisode,
+  loadPeriod,
+  outage,
+  runPeriod,
+  slowdown,
+  stage,
+  stall,
+} from './timeline-shapes.ts';
 import { finding, held, threshold, verdict } from './verdict-shapes.ts';
 import { responseChange } from './response-shapes.ts';
 import { dataUse } from './sent-shapes.ts';
@@ -183,6 +193,8 @@ export const resultShape = object({
   events: optional(list(event)),
   /** The gravest troubles of the target, in the order in which they began. Omitted if there are none. */
   episodes: optional(list(episode)),
+  /** Omitted if the target had no trouble, or if no gauge has values. */
+  gravestEpisode: optional(gravestEpisode),
   /** The steps whose responses became something else, in the order of the plan. Omitted if there are none. */
   responseChanges: optional(list(responseChange)),
   /** In chronological order. Omitted if there are none. */

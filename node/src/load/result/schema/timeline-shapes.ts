@@ -13,6 +13,7 @@ import {
   text,
   type TypeOf,
 } from './values.ts';
+import { gaugeValues } from './metric-shapes.ts';
 import { period } from './request-shapes.ts';
 
 export const runPeriod = period.extend({
@@ -47,6 +48,16 @@ export type RunEvent = TypeOf<typeof event>;
 export const episode = object({ ...each(text, 'code', 'subject'), ...span, figures: z.record(text, z.number()) });
 /** A span of run time in which the target was in trouble. The fields are those of a finding about the target. */
 export type ReportedEpisode = TypeOf<typeof episode>;
+
+export const gravestEpisode = object({
+  ...each(text, 'code', 'subject'),
+  ...span,
+  gauges: list(gaugeValues),
+  /** The last time without trouble before it. Omitted if there was none. */
+  before: optional(object({ ...span, gauges: list(gaugeValues) })),
+});
+/** The first finding about the target, or the worst stall if stalls are told first, with the values of the gauges. */
+export type GravestEpisode = TypeOf<typeof gravestEpisode>;
 
 export const stall = object({
   ...span,
@@ -110,6 +121,8 @@ export const stage = object({
   dropped: amount,
   /** The widest period of the timeline from which the figures come. */
   periodMs: runMs,
+  /** Omitted if no gauge of the run has values. */
+  gauges: optional(list(gaugeValues)),
   /** See docs/reference/stages.md. */
   ...each(
     optional(z.literal(true)),
