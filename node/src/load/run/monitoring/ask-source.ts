@@ -151,7 +151,7 @@ function timesOf(asking: Asking, run: MeasuredTime, skewMs: number): Parameters<
   const endMs = Math.min(asking.unixMs() + skewMs, startUnixMs + durationMs + asking.monitoring.delayMs + sampleMs);
   const stepMs = minStepMs * Math.max(1, Math.ceil((endMs - startUnixMs) / maxSteps / minStepMs));
   const startMs = stepMs * Math.floor(Math.min(startUnixMs, endMs) / stepMs);
-  return { startUnixMs, durationMs, sampleMs, range: { startMs, endMs, stepMs } };
+  return { startUnixMs, durationMs, sampleMs, scrapesTargets: !isGoogle(asking), range: { startMs, endMs, stepMs } };
 }
 
 /** Returns by how much the clock of the source is ahead, or 0 if it is not clearly so, or does not tell. */

@@ -19,6 +19,8 @@ export interface Answers {
   /** Empty if the server does not tell them. */
   readonly times: readonly SampleTimes[];
   readonly windowMs: number;
+  /** The time between two steps of the answers. Without it, failed scrapes look like rare ones. */
+  readonly stepMs?: number;
 }
 
 export interface QueriedRun {
@@ -30,7 +32,7 @@ export interface QueriedRun {
 }
 
 /** A series may lack this many samples in a row. An overloaded target often fails to serve its metrics. */
-const maxLostSamples = 2;
+export const maxLostSamples = 2;
 
 /** Places each value at the time of its sample. `isWhole` says that no later answer could add to the reading. */
 export function readingFrom(name: string, answers: Answers, run: QueriedRun): Reading & { readonly isWhole: boolean } {
@@ -38,7 +40,7 @@ export function readingFrom(name: string, answers: Answers, run: QueriedRun): Re
     return { name, series: [], missing: 'its query gives no series; check the names in it', isWhole: false };
   const labels = distinctLabels(answers.series);
   const placed = answers.series
-    .map((each, at) => ({ ...place(each, answers.times, run), labels: labels[at]! }))
+    .map((each, at) => ({ ...place(each, answers, run), labels: labels[at]! }))
     .sort((one, other) => (one.labels < other.labels ? -1 : 1));
   const intervalMs = Math.max(...placed.map((each) => each.intervalMs));
   const resolutionMs = 1_000 * Math.round(Math.max(intervalMs, answers.windowMs) / 1_000);
@@ -74,9 +76,11 @@ interface Placed {
   readonly reach: 'none' | 'some' | 'all';
   /** The usual time between two samples of one of those. */
   readonly intervalMs: number;
+  /** The time of the last sample before the run, if the source tells it. */
+  readonly beforeMs?: number;
 }
 
-function place(series: AnsweredSeries, all: readonly SampleTimes[], run: QueriedRun): Placed {
+function place(series: AnsweredSeries, { times: all, stepMs: everyMs }: Answers, run: QueriedRun): Placed {
   const { startUnixMs, durationMs, sampleMs } = run;
   const times = all.map(({ newest, oldest }) => ({ newest: behind(series, newest), oldest: behind(series, oldest) }));
   if (!times.some(({ newest }) => newest.some(hasOwnTimes))) {
@@ -88,20 +92,28 @@ function place(series: AnsweredSeries, all: readonly SampleTimes[], run: Queried
     groups.flatMap(({ values }) => (values.has(stepMs) ? Math.round(values.get(stepMs)! * 1_000 - startUnixMs) : []));
   const samples: MetricSample[] = [];
   const intervals: number[] = [];
-  let [newestMs, oldestMs, reachedAt] = [-Infinity, NaN, 0];
+  const untilFailures: number[] = [];
+  const groups = times.flatMap(({ newest }) => newest);
+  const ends = everyMs === undefined ? [] : endsOf(groups, everyMs).map((ms) => ms - startUnixMs);
+  let [newestMs, oldestMs, beforeMs, reachedAt] = [-Infinity, NaN, -Infinity, 0];
   const ending = (reach: Placed['reach'], kept = samples): Placed => ({
     samples: kept,
     reach,
-    intervalMs: medianOf(intervals.filter((ms) => ms > 0)) || 0,
+    intervalMs: medianOf(intervals.filter((ms) => ms > 0)) || medianOf(untilFailures.filter((ms) => ms > 0)) || 0,
+    beforeMs,
   });
   for (const [stepMs, value] of series.values) {
     const ofSelectors = times.map(({ newest }) => Math.max(...timesAt(stepMs, newest))).filter(Number.isFinite);
     const atMs = Math.max(...ofSelectors);
     if (atMs <= newestMs) continue;
+    // A failed scrape ends the series at once, and the gap that follows must not count as the usual interval.
+    const failedMs = ends.find((ms) => ms > newestMs) ?? Infinity;
+    if (failedMs < atMs) untilFailures.push(failedMs - oldestMs);
     // Several targets are scraped in turn, and the new sample replaces the oldest one.
-    intervals.push(atMs - oldestMs);
+    else intervals.push(atMs - oldestMs);
     [newestMs, oldestMs] = [atMs, Math.min(...times.flatMap(({ oldest }) => timesAt(stepMs, oldest)))];
     if (atMs >= 0) samples.push([atMs, value]);
+    else beforeMs = atMs;
     if (oldestMs >= durationMs) return ending('all');
     if (Math.min(...ofSelectors) >= durationMs) reachedAt ||= samples.length;
   }
@@ -114,6 +126,12 @@ function place(series: AnsweredSeries, all: readonly SampleTimes[], run: Queried
   );
 }
 
+/** Returns the first step of each time in which none of the groups has a sample. */
+function endsOf(groups: readonly AnsweredSeries[], stepMs: number): readonly number[] {
+  const steps = new Set(groups.flatMap(({ values }) => [...values.keys()]));
+  return [...steps].flatMap((ms) => (steps.has(ms + stepMs) ? [] : ms + stepMs)).sort((one, other) => one - other);
+}
+
 /** Some servers give each step as the time of its sample. */
 const hasOwnTimes = ({ values }: AnsweredSeries): boolean =>
   [...values].some(([stepMs, secs]) => Math.round(secs * 1_000) !== stepMs);
@@ -124,14 +142,16 @@ function behind({ labels }: AnsweredSeries, groups: readonly AnsweredSeries[]): 
   return own.length > 0 ? own : groups;
 }
 
-function gapIn({ samples, reach, intervalMs }: Placed): string | null {
+function gapIn({ samples, reach, intervalMs, beforeMs = -Infinity }: Placed): string | null {
   if (samples.length === 0) return 'it has no sample from the time of the run';
   if (reach === 'none')
     return `it ends at ${clockTime(samples.at(-1)![0])}, before the load did; if its values come late, raise monitoring.delay`;
-  const isAfterGap = ([atMs]: MetricSample, at: number): boolean =>
-    at > 0 && intervalMs > 0 && atMs - samples[at - 1]![0] > (maxLostSamples + 1.5) * intervalMs;
-  const at = samples.findIndex(isAfterGap);
-  return at < 0 ? null : `it has no samples from ${clockTime(samples[at - 1]![0])} to ${clockTime(samples[at]![0])}`;
+  // A series that was there when the load began does not start late: it is interrupted.
+  const times = [...(beforeMs > -2 * intervalMs ? [beforeMs] : []), ...samples.map(([atMs]) => atMs)];
+  const isAfterGap = (atMs: number, at: number): boolean =>
+    at > 0 && intervalMs > 0 && atMs - times[at - 1]! > (maxLostSamples + 1.5) * intervalMs;
+  const at = times.findIndex(isAfterGap);
+  return at < 0 ? null : `it has no samples from ${clockTime(Math.max(0, times[at - 1]!))} to ${clockTime(times[at]!)}`;
 }
 
 function lateStartOf({ samples: [first], intervalMs }: Placed): string | null {

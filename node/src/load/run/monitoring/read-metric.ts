@@ -1,5 +1,6 @@
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { type MetricQuery, monitoringLimits } from '../../plan/monitoring.ts';
+import { failedScrapesQuery, outageIn } from './failed-scrapes.ts';
 import { type QueriedRun, readingFrom, type SampleTimes } from './place-samples.ts';
 import { partsOf } from './promql.ts';
 import { type AnsweredSeries, type MetricSource, QueryFailure, queryRange, type QueryRange } from './query-range.ts';
@@ -21,7 +22,7 @@ export const askFor: typeof queryRange = async (...request) => {
 export async function readMetric(
   source: MetricSource,
   { name, query }: MetricQuery,
-  { range, ...run }: QueriedRun & { readonly range: QueryRange },
+  { range, scrapesTargets, ...run }: QueriedRun & { readonly range: QueryRange; readonly scrapesTargets?: boolean },
   signal: AbortSignal,
 ): Promise<ReturnType<typeof readingFrom>> {
   const { selectors, windowMs } = partsOf(query);
@@ -33,9 +34,17 @@ export async function readMetric(
   });
   // Samples arrive between the requests. Values that are older than their times would hide the end of the run.
   const { series, warnings } = await ask();
-  const reading = readingFrom(name, { series, times, windowMs }, run);
+  const reading = readingFrom(name, { series, times, windowMs, stepMs: range.stepMs }, run);
   const notes = [...(reading.notes ?? []), ...warnings.slice(0, 1).map((text) => `${source.name} warns: ${text}`)];
-  return notes.length > 0 ? { ...reading, notes } : reading;
+  let { missing } = reading;
+  if (missing === undefined && scrapesTargets && selectors.length > 0) {
+    const failed = await queryRange(source, failedScrapesQuery(selectors), range, signal).catch((error: unknown) => {
+      if (isRefusal(error)) return null;
+      throw error;
+    });
+    missing = outageIn(failed?.series ?? [], run, range.stepMs);
+  }
+  return { ...reading, ...(missing !== undefined && { missing }), ...(notes.length > 0 && { notes }) };
 }
 
 const groupingLabels = (series: readonly AnsweredSeries[]): readonly string[] =>
@@ -54,7 +63,10 @@ async function sampleTimes(
     }
     return times;
   } catch (error) {
-    if (error instanceof QueryFailure && error.kind === 'final') return [];
+    if (isRefusal(error)) return [];
     throw error;
   }
 }
+
+/** Not every server understands the queries that tutti adds to those of the plan. */
+const isRefusal = (error: unknown): boolean => error instanceof QueryFailure && error.kind === 'final';
