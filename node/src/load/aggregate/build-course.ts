@@ -1,4 +1,5 @@
 import { sumBy } from '../../lib/sum.ts';
+import { hardestHit } from '../judge/course/attribution.ts';
 import { courseOf } from '../judge/course/course.ts';
 import { overlap } from '../result/rates.ts';
 import { during, secondsOf, sharedSeconds, total, widened } from '../judge/course/division.ts';
@@ -61,7 +62,7 @@ export function withCourse(report: RunReport, { subjects, episodes, outages }: C
     [...gravestFirst(episodes).slice(0, maxEpisodesListed), ...incidents].map(({ worst }) => worst),
   );
   const listed = episodes.filter(({ worst }) => gravest.has(worst));
-  const stalls = joined(episodes.filter(isStall));
+  const stalls = joined(episodes.filter(isStall), subjects);
   const told = incidents.map((incident) => findingOf(incident, report));
   const { responseChanges = [] } = report;
   const countOf = (change: ResponseChange): number => changedResponses(change, subjects);
@@ -83,8 +84,17 @@ function changedResponses(change: ResponseChange, subjects: readonly Subject[]):
   return change.share * sumBy(change.times ?? [change], (time) => total(during(own?.points ?? [], time), 'succeeded'));
 }
 
+/** Users that all wait in one step silence the whole run, but only once can it be chance that they were in that step. */
+function stepOfAll(stalls: readonly Episode[], subjects: readonly Subject[]): Subject | undefined {
+  const stepOf = (stall: Episode): Subject | undefined =>
+    stall.subject.kind === 'step' ? stall.subject : hardestHit(stall, subjects);
+  const step = stalls.length > 1 && stalls[0]!.subject.isClosed ? stepOf(stalls[0]!) : undefined;
+  return step && stalls.every((each) => stepOf(each) === step) ? step : undefined;
+}
+
 /** Steps that hang at the same time share a stall, so that the lengths of the stalls can be added up. */
-function joined(episodes: readonly Episode[]): readonly Stall[] {
+function joined(episodes: readonly Episode[], subjects: readonly Subject[]): readonly Stall[] {
+  const step = stepOfAll(episodes, subjects);
   const groups: Episode[][] = [];
   for (const episode of episodes.toSorted((one, other) => one.fromMs - other.fromMs)) {
     if (groups.at(-1)?.some(({ toMs }) => episode.fromMs <= toMs)) groups.at(-1)!.push(episode);
@@ -92,7 +102,7 @@ function joined(episodes: readonly Episode[]): readonly Stall[] {
   }
   return groups.map((group) => {
     const isOfOne = group.every(({ subject }) => subject === group[0]!.subject);
-    const subject = (isOfOne ? group[0] : group.find(({ isFirst }) => isFirst))?.subject;
+    const subject = step ?? (isOfOne ? group[0] : group.find(({ isFirst }) => isFirst))?.subject;
     return {
       fromMs: group[0]!.fromMs,
       toMs: Math.max(...group.map(({ toMs }) => toMs)),

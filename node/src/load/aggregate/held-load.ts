@@ -27,7 +27,9 @@ import {
   widened,
   within,
 } from '../judge/course/division.ts';
-import { type Course, idOf, minSeconds, type Subject } from '../judge/course/episode.ts';
+import { type Course, hasThroughput, idOf, minSeconds, slowMsOf, type Subject } from '../judge/course/episode.ts';
+import { isMuchSlower } from '../judge/course/order.ts';
+import { medianMs } from '../judge/course/points.ts';
 import { scheduleWords } from '../judge/figures/names.ts';
 import { subjectWords } from '../judge/findings/course-words.ts';
 import { wrongPageText } from '../judge/responses/names.ts';
@@ -108,11 +110,15 @@ function givesWay(window: Judged, later: readonly Judged[], load: GrowingLoad, {
       (each) =>
         each.overload && (each.overload.cause === 'responses' || episodes.some((episode) => overlap(episode, each))),
     );
-  return (
-    broken !== undefined &&
-    sentIn(broken) <= sentIn(window) * sameLoad &&
-    sentIn(broken) * minEarlierExcess >= sentIn(window)
-  );
+  if (broken === undefined) return false;
+  const brokenAt = load.isClosed ? usersAfter(broken, load) : broken.evenPerSecond;
+  return brokenAt <= sentIn(window) * sameLoad && brokenAt * minEarlierExcess >= sentIn(window);
+}
+
+/** The first window with an overload shows it only in its last period, so most of its users are those from before. */
+function usersAfter(window: Judged, { activity }: GrowingLoad): number {
+  const { fromMs } = window.periods.at(-1)!;
+  return usersOf({ periods: during(activity, { fromMs, toMs: fromMs + window.toMs - window.fromMs }) });
 }
 
 function judgeWindows(input: ReportInput, timelines: Timelines, course: Course, load: GrowingLoad): readonly Judged[] {
@@ -143,11 +149,24 @@ function judgeWindows(input: ReportInput, timelines: Timelines, course: Course, 
       const isAnswered = total(sent, 'unanswered') <= total(sent, 'timed') * allowedFailedShare(input.plan.thresholds);
       // The mean of the rates before and after a jump was never sent.
       const spansJump = jumpsMs.some((ms) => time.fromMs < ms && ms < time.toMs);
-      const hasHeld = overload === null && perSecond !== null && isAnswered && !spansJump;
+      const hasHeld =
+        overload === null && perSecond !== null && isAnswered && !spansJump && !usersWaited(time, whole, course);
       const evenPerSecond = evenRateOf(periods);
       const rate = hasHeld ? withoutLuck(perSecond, periods, load, whole) : evenPerSecond;
       return [{ ...time, periods, ratePerSecond: Number(rate.toPrecision(6)), evenPerSecond, overload, hasHeld }];
     });
+}
+
+/** Users send less while they wait, so only their times show that the target could not serve them. */
+function usersWaited(time: TimeSpan, whole: Subject, { episodes }: Course): boolean {
+  return episodes.some((episode) => {
+    const { code, subject, figures } = episode;
+    if (!whole.isClosed || !subject.loads.some((at) => whole.loads.includes(at)) || !overlap(episode, time))
+      return false;
+    // The figure of a drift is that of its end. And up to a limit, the users get the rate that the finding gives.
+    const slowMs = code === 'target_slowing' ? medianMs(during(subject.points, time)) : slowMsOf(episode);
+    return !hasThroughput(episode) && isMuchSlower({ ...figures, slowMs });
+  });
 }
 
 /** Luck evens out over this many windows on each side. Further away, the target may have changed. */

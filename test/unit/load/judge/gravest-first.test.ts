@@ -124,3 +124,99 @@ it('the silence in which all users begin to be slow is no stall', () => {
   const report = reportOf((atMs) => (isBetween(atMs, 15, 37) ? waitMs(atMs) : 200), users(20, 65));
   expect([codesOf(report), report.stalls]).toEqual([['target_slow'], undefined]);
 });
+
+/** One journey, with a pause after each step. */
+const journey = (thinkMs: number, ...paths: string[]): string[] => [
+  paths.map((path) => step(path, thinkMs > 0 ? `, thinkTime: ${thinkMs}ms` : '')).join(),
+];
+const jump = (from: number, to: number): string =>
+  `model: concurrent, start: ${from}, stages: [{ target: ${from}, duration: 12s }, { target: ${to}, duration: 0s }, { target: ${to}, duration: 33s }]`;
+const pathOf = (request: string): string => /\/(\w+)/.exec(request)![1]!;
+
+/** Returns a site with one worker, which takes the requests in turn. */
+function oneWorker(workMs: Site['responseMs']): Site['responseMs'] {
+  let freeAtMs = 0;
+  return (atMs, request) => (freeAtMs = Math.max(freeAtMs, atMs) + workMs(atMs, request)) - atMs;
+}
+
+describe('a target that becomes much slower', () => {
+  it('gets no green headline if it stays so, and users that move in step make no waves of it', () => {
+    const site = oneWorker((atMs, request) => (atMs < 15_000 ? 15 : pathOf(request) === 'b' ? 450 : 50));
+    const threshold = '{ metric: responseTime, expect: p95 < 1m }';
+    const report = reportOf(site, users(20, 45), journey(1_000, 'a', 'b', 'c'), threshold);
+    expect(overviewOf(report).headline).toMatchObject({ outcome: 'Passed with slowdown', tone: 'warning' });
+    expect(topOf(report).slice(1)).toEqual([expect.stringMatching(/^from 0:1\d, p50 [^(]*did not recover$/)]);
+    expect(exitCodeOf(report)).toBe(0);
+  });
+
+  it.for<[string, Site['responseMs']]>([
+    ['recovers', (atMs) => (isBetween(atMs, 10, 20) ? 600 : 30)],
+    ['was only warming up', (atMs) => (atMs < 10_000 ? 600 : 30)],
+    ['is still quick', (atMs) => (atMs < 10_000 ? 5 : 60)],
+  ])('stays green if it %s', ([, site]) => {
+    const report = reportOf(site, rate(30, 40));
+    expect([codesOf(report).length, overviewOf(report).headline.tone]).toEqual([1, 'good']);
+  });
+
+  it('under ten times the users is told from the jump, with its slowest step, and did not hold them', () => {
+    let count = 0;
+    const responseMs: Site['responseMs'] = (atMs, request) => {
+      const spread = ((count++ * 7) % 10) / 10;
+      if (pathOf(request) === 'timeline') return atMs < 12_000 ? 1_200 : 9_000 + 6_000 * spread;
+      return atMs < 12_000 ? 100 : atMs < 14_000 ? 400 : 1_000 + 2_500 * spread;
+    };
+    const report = reportOf(responseMs, jump(2, 20), journey(500, 'wiki', 'timeline', 'query', 'search'));
+    expect(overviewOf(report).headline.tone).toBe('warning');
+    expect(report.episodes![0]!.fromMs).toBeLessThan(15_000);
+    expect(topOf(report).join()).toMatch(/in step "timeline".*did not recover/);
+    expect(report.held).toMatchObject({ users: 2 });
+  });
+});
+
+it.for<[string, Site['responseMs'], string, number]>([
+  ['many more', oneWorker(() => 80), jump(2, 40), 2],
+  [
+    'a ramp, at whose start the target dies',
+    (atMs) => (atMs < 15_000 ? 30 : 100_000),
+    'model: concurrent, start: 5, stages: [{ target: 5, duration: 15s }, { target: 10, duration: 15s }]',
+    5,
+  ],
+])('the users of a first stage held, although they were followed by %s', ([, site, load, held]) => {
+  expect(reportOf(site, load, journey(500, 'a', 'b')).held).toMatchObject({ users: held, limit: { cause: 'growth' } });
+});
+
+it('failures with different statuses are different troubles', () => {
+  const answer: Site['answer'] = (atMs, request) => {
+    if (pathOf(request) === 'a') return { status: isBetween(atMs, 4, 7) ? 500 : 200 };
+    return { status: isBetween(atMs, 25, 33) ? 429 : 200 };
+  };
+  const report = reportOf({ responseMs: () => 30, answer }, rate(10, 40), journey(0, 'a', 'b'));
+  expect(findingsOf(report, 'target').map(({ figures }) => figures['status'])).toEqual([429, 500]);
+});
+
+it('names the step in which all users wait again and again', () => {
+  const slowMs: Record<string, number> = { a: 1_000, b: 9_000, c: 30 };
+  const responseMs: Site['responseMs'] = (atMs, request) => (isBetween(atMs, 15, 32) ? slowMs[pathOf(request)]! : 30);
+  expect(topOf(reportOf(responseMs, users(20, 45), journey(1_000, 'a', 'b', 'c'))).join()).toContain('in step "b"');
+});
+
+describe('a leak is told as a rise', () => {
+  it('if it ends in a crash, and begins anew', () => {
+    const site: Site = {
+      responseMs: (atMs) => (isBetween(atMs, 30, 35) ? 2 : 20 + 0.012 * (atMs % 35_000)),
+      answer: (atMs) => ({ status: isBetween(atMs, 30, 35) ? 502 : 200 }),
+    };
+    const report = reportOf(site, rate(10, 45), journey(0, 'a', 'b'));
+    expect(codesOf(report)).toEqual(['target_slowing', 'target_failing', 'target_slowing']);
+  });
+
+  it.for<[string, string, number, string[]]>([
+    ['users', users(12, 45), 500, ['target_slowing']],
+    ['a rate', rate(12, 45), 0, ['target_slowing', 'target_overloaded']],
+  ])('of the whole run if its steps share the worker, under %s', ([, load, thinkMs, codes]) => {
+    const site = oneWorker((atMs) => 8 + 0.0011 * atMs);
+    const report = reportOf(site, load, journey(thinkMs, 'a', 'b'));
+    expect(findingsOf(report, 'target')).toMatchObject(codes.map((code) => ({ code, subject: 'run' })));
+    expect(overviewOf(report).headline.tone).toBe('warning');
+  });
+});

@@ -7,7 +7,9 @@ import {
   hasThroughput,
   isFailure,
   isStall,
+  minResponses,
   minSeconds,
+  ordinaryFactor,
   periodMsOf,
   reachOf,
   slowdownOf,
@@ -15,7 +17,7 @@ import {
   type Subject,
   victimsOf,
 } from './episode.ts';
-import { percentileMs, type Points, quickMs, slowestMs, upperQuartileMs } from './points.ts';
+import { medianMs, percentileMs, type Points, quickMs, slowestMs, upperQuartileMs } from './points.ts';
 
 // Compares the timelines of a run's parts, to find out where a trouble belongs.
 
@@ -76,6 +78,9 @@ export function isOfParts(episode: Episode, parts: readonly Subject[], found: re
     return true;
   if (suffering.size > (kind === 'step' && !hasThroughput(episode) ? maxStepsNamed : 1) || !isCovered(episode, own))
     return false;
+  // Users that wait in one queue leave a step without responses for a while, which only the run shows to be no stall.
+  if (episode.code === 'target_slow' && episode.subject.isClosed && suffering.size > 1 && own.some(isStall))
+    return false;
   // Trouble in one step of one region is told of the region.
   if (
     episode.subject.kind === 'region' &&
@@ -131,10 +136,25 @@ export function isChangeOfMix(episode: Episode, parts: readonly Subject[]): bool
   return expected! - before! > maxShareOfMix * rise;
 }
 
-function waitedLong({ points }: Subject, stall: Episode): boolean {
-  const then = during(points, widened(stall, periodMsOf(stall)));
+function waitedLong(step: Subject, stall: Episode): boolean {
+  const then = during(step.points, widened(stall, periodMsOf(stall)));
   const longestMs = slowestMs(then);
-  return (
-    isMost(longestMs, slowMsOf(stall)) && (total(then, 'unanswered') > 0 || longestMs > clearFactor * quickMs(points))
-  );
+  // Under many more users, most requests of a step may be those of the trouble.
+  const usualMs = Math.min(quickMs(step.points), medianMs(pointsAt(step, stall.usual)) || Infinity);
+  return isMost(longestMs, slowMsOf(stall)) && (total(then, 'unanswered') > 0 || longestMs > clearFactor * usualMs);
+}
+
+/** Returns the step that a delay of several steps lengthened far more than any other, if there is one. */
+export function hardestHit(episode: Episode, subjects: readonly Subject[]): Subject | undefined {
+  const { subject, usual } = episode;
+  if (isFailure(episode) || subject.kind === 'region' || subject.steps.length < 2) return undefined;
+  const [first, second] = subjects
+    .filter(({ kind, steps }) => kind === 'step' && subject.steps.includes(steps[0]!))
+    .map((step) => {
+      const [then, before] = [during(step.points, episode), pointsAt(step, usual)];
+      const addedMs = medianMs(then) - (medianMs(before) || quickMs(step.points)) || 0;
+      return { step, addedMs, isClear: total(then, 'timed') >= minResponses && addedMs > slowMsOf(episode) / 2 };
+    })
+    .sort((one, other) => other.addedMs - one.addedMs);
+  return second && first!.isClear && first!.addedMs > ordinaryFactor * second.addedMs ? first!.step : undefined;
 }

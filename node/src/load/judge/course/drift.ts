@@ -1,5 +1,16 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { during, onsetIn, partsOf, rateOf, secondsIn, secondsOf, thirdsOf, timeOf, total } from './division.ts';
+import {
+  during,
+  onsetIn,
+  partsOf,
+  rateOf,
+  secondsIn,
+  secondsOf,
+  thirdsOf,
+  timeOf,
+  total,
+  trendParts,
+} from './division.ts';
 import { type Episode, minResponses, type Subject } from './episode.ts';
 import { medianMs, percentileMs, type Points } from './points.ts';
 import { minLevelSeconds } from './throughput.ts';
@@ -37,8 +48,42 @@ const fitted = [10, 30, 50, 70, 90];
 const levelMs = (points: Points): number =>
   Math.exp(sumBy(fitted, (each) => Math.log(percentileMs(points, each))) / fitted.length);
 
-/** Returns an episode if the median rose along a line until the end. Each point must have times. */
+/** A leak makes the times rise faster once requests queue. That may take one of these shares of the points. */
+const steepShares = [0.15, 0.25, 0.35];
+/** A jump is no such bend, so each third of it must be this many times slower than the one before. */
+const minSteepFactor = 1.1;
+/** The rise still counts as steady if its flatter half makes this share of it. */
+const minFlatRise = 0.04;
+
+/** Returns an episode if the median rose until the end, along a line that may bend upwards. Each point must have times. */
 export function driftIn(points: Points, subject: Subject): Episode | null {
+  return steepShares.reduce((found, share) => found ?? bentLineIn(points, share, subject), lineIn(points, subject));
+}
+
+function bentLineIn(points: Points, steepShare: number, subject: Subject): Episode | null {
+  const bend = Math.round(points.length * (1 - steepShare));
+  const steep = thirdsOf(points.slice(bend));
+  const levelsMs = steep.map(medianMs);
+  const keepsRising =
+    steep.length === trendParts &&
+    steep.every((part) => total(part, 'timed') >= minResponses) &&
+    levelsMs.slice(1).every((ms, at) => ms > minSteepFactor * levelsMs[at]!);
+  const line = keepsRising ? lineIn(points.slice(0, bend), subject) : null;
+  if (line === null || levelsMs[0]! < line.figures.slowMs!) return null;
+  const time = { fromMs: line.fromMs, toMs: timeOf(points).toMs };
+  const figures = { usualMs: line.figures.usualMs!, slowMs: levelsMs.at(-1)! };
+  const bent = { ...line, ...time, worst: steep.flat(), figures };
+  return isSteady(bent, minFlatRise) ? bent : null;
+}
+
+/** Returns whether the median made this share of its rise from each third to the next. */
+function isSteady({ subject, fromMs, toMs, figures }: Episode, minShare: number): boolean {
+  const [early, mid, late] = thirdsOf(during(subject.points, { fromMs, toMs })).map(medianMs);
+  const riseMs = Math.max(figures.slowMs! - figures.usualMs!, late! - early!);
+  return Math.min(mid! - early!, late! - mid!) > minShare * riseMs;
+}
+
+function lineIn(points: Points, subject: Subject): Episode | null {
   const parts = partsOf(points, Math.min(partCount.max, Math.floor(total(points, 'timed') / minResponses)));
   if (
     parts.length < partCount.min ||
@@ -65,11 +110,8 @@ export function driftIn(points: Points, subject: Subject): Episode | null {
   const rising = parts.filter((part) => part[0]!.fromMs >= fromMs);
   const first = parts.find((part) => part.at(-1)!.toMs === fromMs) ?? rising[0]!;
   const figures = { usualMs: medianMs(first), slowMs: medianMs(rising.at(-1)!) };
-  const [early, mid, late] = thirdsOf(during(subject.points, { fromMs, toMs })).map(medianMs);
-  const isSteady =
-    Math.min(mid! - early!, late! - mid!) > minRiseInThird * Math.max(figures.slowMs - figures.usualMs, late! - early!);
-  if (!isSteady || figures.slowMs < figures.usualMs * clearRises.at(-1)!.ratio) return null;
-  return { code: 'target_slowing', subject, fromMs, toMs, usual, worst, figures };
+  const line: Episode = { code: 'target_slowing', subject, fromMs, toMs, usual, worst, figures };
+  return isSteady(line, minRiseInThird) && figures.slowMs >= figures.usualMs * clearRises.at(-1)!.ratio ? line : null;
 }
 
 /** Once a leak has used up the workers, the backlog grows at least this many times as fast as before. */
@@ -82,7 +124,7 @@ const maxStrayShare = 0.01;
  * load. So it takes a bend in the backlog that comes from a falling throughput.
  */
 export function leadingTo({ code, toMs }: Episode, timed: Points): Points {
-  const points = timed.filter((point) => point.toMs <= toMs);
+  const points = timed.filter((point) => point.toMs <= toMs && !point.isPartial);
   const meanGrowth = rateOf(points, 'queued');
   const bend = onsetIn(points, (point) => point.queued - meanGrowth * secondsOf(point));
   const [before, after] = [points.slice(0, bend), points.slice(bend)];

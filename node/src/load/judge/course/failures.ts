@@ -18,7 +18,7 @@ import {
   total,
 } from './division.ts';
 import { lead, likelier, minBad, minStandardErrors, raisedRanges, type Share, valueOf } from './shares.ts';
-import { beside, type Episode, isBrief, type Subject } from './episode.ts';
+import { beside, type Episode, isBrief, type Subject, isFailure } from './episode.ts';
 import { endedIn, failedIn, failedShareOf, type Point, type Points, targetErrors } from './points.ts';
 
 /** A lower share of failures is left to the totals. */
@@ -195,4 +195,10 @@ export function failureIn(
   if (main === undefined || !isMost(count - others, count))
     return { name: categoryNames[category], isOnly: isOnly(count) };
   return { ...main, isOnly: isOnly(count - others) };
+}
+
+/** Returns the status with which most requests of an episode failed, if that is known. */
+export function statusOf(episode: Episode): number | undefined {
+  const status = isFailure(episode) ? Number(failureIn(episode.worst, episode.subject.steps).status) : NaN;
+  return status > 0 ? status : undefined;
 }

@@ -1,7 +1,18 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { mayIdle } from './open-work.ts';
 import { overlap } from '../../result/rates.ts';
-import { during, isMost, outside, secondsIn, secondsOf, sharedSeconds, timeOf, total, widened } from './division.ts';
+import {
+  during,
+  isMost,
+  outside,
+  secondsIn,
+  secondsOf,
+  sharedSeconds,
+  timeOf,
+  total,
+  widened,
+  within,
+} from './division.ts';
 import { driftIn, leadingTo } from './drift.ts';
 import {
   type Episode,
@@ -71,7 +82,8 @@ function* findEpisodes(subject: Subject): Passes<readonly Episode[]> {
     (spell) => !causes.some((cause) => isFringe(spell, cause)),
   );
   const sloped = limits[0] ? leadingTo(limits[0], timed) : timed;
-  const drifting = withDrift(spells, outside(sloped, [...stalls, ...outages].map(reachOf)), subject);
+  const served = outside(sloped, [...stalls, ...outages].map(reachOf));
+  const drifting = withDrift(spells, served, subject);
   // Requests that a proxy gives up on look like those above a limit, but the overload already has the rates.
   const withoutRates = (each: Episode): Episode => ({
     ...each,
@@ -83,8 +95,21 @@ function* findEpisodes(subject: Subject): Passes<readonly Episode[]> {
     ...failures.map((each) =>
       limits.some((limit) => isMost(sharedSeconds(limit, each), secondsOf(each))) ? withoutRates(each) : each,
     ),
-    ...(drifting ?? spells),
+    ...withDriftBefore(outages[0], drifting ?? spells, served, subject),
   ];
+}
+
+/** A leak may end in a crash, after which the times begin anew. */
+function withDriftBefore(
+  outage: Episode | undefined,
+  spells: readonly Episode[],
+  points: Points,
+  subject: Subject,
+): readonly Episode[] {
+  if (outage === undefined) return spells;
+  const before = spells.filter(({ fromMs }) => fromMs < outage.fromMs);
+  if (before.some(({ code, toMs }) => code === 'target_slowing' || toMs > outage.toMs)) return spells;
+  return withDrift(spells, within(points, { fromMs: 0, toMs: outage.fromMs }), subject) ?? spells;
 }
 
 /** Returns a steady rise of the times in these points, with the spells that are no part of it. Null if there is none. */

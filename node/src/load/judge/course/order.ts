@@ -1,6 +1,7 @@
 import { sumBy } from '../../../lib/sum.ts';
 import type { TimeSpan } from '../../result/rates.ts';
 import type { Finding } from '../../result/schema/report.ts';
+import type { CourseFigures } from './codes.ts';
 
 // The order in which troubles are told: the gravest first, after what led up to it. This reads only a result's figures.
 
@@ -17,6 +18,13 @@ export function ledUpTo(early: Timed, { fromMs = 0, toMs = 0 }: Timed): boolean 
   const outlasts = earlyToMs - toMs > toMs - fromMs;
   return code !== 'target_slow_start' && touches && !outlasts;
 }
+
+/** A busy machine can multiply short times, and those of the tail most. */
+const much = { ratio: 5, riseMs: 100, tailRiseMs: 1_000 };
+
+/** Returns whether the figures of a trouble show times that nobody would call sound. */
+export const isMuchSlower = ({ usualMs = NaN, slowMs = NaN, percentile }: CourseFigures): boolean =>
+  slowMs >= Math.max(usualMs * much.ratio, usualMs + (percentile ? much.tailRiseMs : much.riseMs));
 
 /** The results of 0.8.0 and earlier lack this figure. */
 const spoiledBy = ({ figures }: Finding): number => figures['spoiledRequests'] ?? 0;

@@ -2,18 +2,18 @@ import { clockTime, formatCount, formatCounted, formatMs, formatShare } from '..
 import type { Finding, ReportedEpisode, RunReport } from '../../result/schema/report.ts';
 import { attemptNoun } from '../figures/steps.ts';
 import { everyWords, roundRate, subjectWords } from '../findings/course-words.ts';
-import { rateOf, thirdsOf, total } from './division.ts';
-import { type Episode, hasThroughput, idOf, isFailure, lastsToEnd } from './episode.ts';
-import { failureIn } from './failures.ts';
-import type { Points } from './points.ts';
+import { during, rateOf, thirdsOf, total } from './division.ts';
+import { type Episode, hasThroughput, idOf, lastsToEnd } from './episode.ts';
+import { failureIn, statusOf } from './failures.ts';
+import { medianMs, type Points } from './points.ts';
 import type { Incident } from './told.ts';
 import { beganWithBurst } from './chance.ts';
 
 /** Returns an episode as the result lists it. */
 export function reportedEpisode(episode: Episode): ReportedEpisode {
-  const { code, subject, fromMs, toMs, worst } = episode;
-  const status = isFailure(episode) ? Number(failureIn(worst, subject.steps).status) : NaN;
-  const figures = Object.entries({ ...episode.figures, ...(status > 0 && { status }) }).filter(([, value]) =>
+  const { code, subject, fromMs, toMs } = episode;
+  const status = statusOf(episode);
+  const figures = Object.entries({ ...episode.figures, ...(status !== undefined && { status }) }).filter(([, value]) =>
     Number.isFinite(value),
   );
   const rounded = figures.map(([name, value]) => [name, Math.round(value * 1_000) / 1_000] as const);
@@ -26,7 +26,7 @@ export function findingOf(exact: Incident, report: RunReport): Finding {
   const incident = { ...exact, figures };
   const part = subjectWords(subject, report);
   const where = part === null ? '' : `${incident.isAlone ? 'only ' : ''}in ${part}, `;
-  const text = `${when(incident)}, ${where}${what(incident, attemptNoun(report))}${outcome(incident, report.run.ended !== null)}`;
+  const text = `${when(incident)}, ${where}${what(incident, attemptNoun(report))}${outcome(incident, report)}`;
   return { code, subject, effect: 'note', text, figures, fromMs, toMs };
 }
 
@@ -97,10 +97,12 @@ function load({ usual, worst, subject }: Incident): string | null {
   return `, under ${ratio > 1 ? 'more' : 'less'} load than before`;
 }
 
-function outcome(incident: Incident, isOver: boolean): string {
-  const { code, toMs, isShared, isOpen, figures } = incident;
+function outcome(incident: Incident, report: RunReport): string {
+  const { code, toMs, isShared, isOpen, hardestHit, figures } = incident;
   const { recoveredAtMs, occurrences, periodMs, firstFromMs = 0, lastToMs = 0 } = figures;
   const remarks = [
+    hardestHit &&
+      `${formatMs(medianMs(during(hardestHit.points, incident)))} in ${subjectWords(idOf(hardestHit), report)}`,
     occurrences &&
       `the worst of ${formatCount(occurrences)} such periods between ${clockTime(firstFromMs)} and ${clockTime(lastToMs)}${everyWords(periodMs)}`,
     isShared && 'other steps suffered too',
@@ -111,5 +113,5 @@ function outcome(incident: Incident, isOver: boolean): string {
     return `${aside}; ${recoveredAtMs === toMs ? 'then the target recovered' : `the target had recovered by ${clockTime(recoveredAtMs)}`}`;
   // A limit or a drift is not expected to pass.
   if (!isOpen || hasThroughput(incident) || code === 'target_slowing') return aside;
-  return `${aside}; the target ${isOver ? 'did not recover' : 'has not recovered yet'}`;
+  return `${aside}; the target ${report.run.ended === null ? 'has not recovered yet' : 'did not recover'}`;
 }

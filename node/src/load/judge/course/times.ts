@@ -1,7 +1,19 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { overlap, type TimeSpan } from '../../result/rates.ts';
 import type { CourseFigures } from './codes.ts';
-import { between, cutAt, outside, partsOf, slices, rateOf, secondsIn, stretchesOf, timeOf, total } from './division.ts';
+import {
+  between,
+  cutAt,
+  outside,
+  partsOf,
+  slices,
+  rateOf,
+  secondsIn,
+  stretchesOf,
+  timeOf,
+  total,
+  within,
+} from './division.ts';
 import { lead, minBad, minStandardErrors, raisedRanges, type Share, sumOfShares } from './shares.ts';
 import { beside, type Episode, isBrief, minResponses, minSeconds, type Passes, type Subject } from './episode.ts';
 import {
@@ -104,6 +116,17 @@ function slowCore(stretch: Points, figures: CourseFigures | null): Points {
   return stretch.slice(isSlow.indexOf(true), isSlow.lastIndexOf(true) + 1);
 }
 
+/** Users that move in step can all reach a quick step at once, but a trouble goes on while its slow requests still wait. */
+function acrossLulls(stretches: readonly Points[], points: Points, { isClosed }: Subject): readonly Points[] {
+  if (!isClosed) return stretches;
+  const lulls = stretches.slice(1).flatMap((next, at) => {
+    const lull = { fromMs: timeOf(stretches[at]!).toMs, toMs: timeOf(next).fromMs };
+    return stretches[at]!.some((point) => point.toMs + slowestMs([point]) > lull.toMs) ? within(points, lull) : [];
+  });
+  const slow = new Set([...stretches.flat(), ...lulls]);
+  return stretchesOf(points, (point) => slow.has(point));
+}
+
 /** A step that gets no requests for a while, because an earlier step fails, is not slow in that time. */
 function cutAtPauses(stretch: Points): readonly Points[] {
   const pieces: Point[][] = [];
@@ -126,7 +149,7 @@ export function* slowSpells(
   subject: Subject,
 ): Passes<readonly Episode[]> {
   const points = outside(timed, explained);
-  const slow = new Set((yield* slowStretches(points, limits)).flat());
+  const slow = new Set(acrossLulls(yield* slowStretches(points, limits), points, subject).flat());
   const quick = points.filter((point) => !slow.has(point));
   // Failures distort the times, so they are part of the usual ones only if little else is left.
   const sound = outside(quick, failures);
@@ -135,7 +158,8 @@ export function* slowSpells(
   const stretches = stretchesOf(timed, (point) => slow.has(point)).flatMap(cutAtPauses);
   const calm = between(timed, [...explained, ...stretches.map(timeOf)]);
   const peaks: (readonly Points[])[] = [];
-  for (const stretch of stretches) peaks.push(yield* slowStretches(stretch, strictLimits));
+  for (const stretch of stretches)
+    peaks.push(acrossLulls(yield* slowStretches(stretch, strictLimits), stretch, subject));
   const spells = stretches.flatMap((stretch, at) => {
     const usual = beside(timeOf(stretch), calm);
     const worse = peaks[at]!.filter((piece) => {

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import { overlap, type TimeSpan } from '../../result/rates.ts';
-import { clearFactor } from './attribution.ts';
+import { clearFactor, hardestHit } from './attribution.ts';
 import type { FindingCode } from './codes.ts';
 import { isMost, secondsOf, widened } from './division.ts';
 import {
@@ -18,10 +18,11 @@ import {
   reachOf,
   type Subject,
 } from './episode.ts';
+import { statusOf } from './failures.ts';
 import { recoveryMs, sufferedAlone } from './good-news.ts';
 import { ledUpTo } from './order.ts';
 import { slowestMs } from './points.ts';
-import { periodOf, startsOf } from './waves.ts';
+import { minWaves, periodOf, startsOf } from './waves.ts';
 
 /** An episode that gets a sentence. It stands for all recurrences of its trouble. */
 export interface Incident extends Episode {
@@ -30,6 +31,8 @@ export interface Incident extends Episode {
   readonly isAlone: boolean;
   /** Whether the trouble went on until the end of the load, or until now. */
   readonly isOpen: boolean;
+  /** The step that it slowed far more than the others. */
+  readonly hardestHit: Subject | undefined;
 }
 
 /** The episodes of one trouble, in the order in which they began. */
@@ -89,6 +92,7 @@ export function incidentsOf(
       },
       isAlone: !hasHitRun && sufferedAlone(worst, time, subjects),
       isOpen: lastsToEnd(trouble.at(-1)!),
+      hardestHit: worst.code === 'target_slow' ? hardestHit(worst, subjects) : undefined,
     };
   });
 }
@@ -120,7 +124,8 @@ function recurrenceOf(trouble: Trouble): Episode['figures'] {
 function troublesIn(episodes: readonly Episode[]): readonly Trouble[] {
   const kindOf = ({ code, worst }: Episode): string =>
     code === 'target_slow' && isBrief(worst) ? 'target_slow_tail' : code;
-  const groups = [...groupBy(episodes, (each) => `${kindOf(each)} ${idOf(each.subject)}`).values()].flatMap(byPhase);
+  const keyOf = (each: Episode): string => `${kindOf(each)} ${statusOf(each)} ${idOf(each.subject)}`;
+  const groups = [...groupBy(episodes, keyOf).values()].flatMap(byPhase);
   const inOrder = (some: readonly Trouble[]): Trouble => {
     const members = new Set(some.flat());
     return episodes.filter((each) => members.has(each));
@@ -134,7 +139,11 @@ function troublesIn(episodes: readonly Episode[]): readonly Trouble[] {
     const alike = [first, ...others.filter((group) => mayBeSameWave(worst.get(group)!, worst.get(first)!))];
     const waves = inOrder(alike);
     const edges = others.filter((group) => group.every((each) => waves.some((wave) => isEdgeOf(wave, each))));
-    const joined = startsOf(waves).length > 1 ? [...alike, ...edges] : [first];
+    // A slow time that begins while a stall drains is its sequel, and no second wave.
+    const reaches = waves.map((each) => (isStall(each) ? widened(reachOf(each), periodMsOf(each) / 2) : each));
+    // A warm-up and one later trouble are a coincidence.
+    const needed = waves.some(({ code }) => code === 'target_slow_start') ? minWaves : 2;
+    const joined = startsOf(reaches).length >= needed ? [...alike, ...edges] : [first];
     troubles.push(inOrder(joined));
     left = others.filter((group) => !joined.includes(group));
   }
@@ -156,7 +165,9 @@ function mayBeSameWave(one: Episode, other: Episode): boolean {
     Math.max(of(one), of(other)) <= clearFactor * Math.min(of(one), of(other));
   const comesAndGoes = (episode: Episode): boolean => !hasThroughput(episode) && episode.code !== 'target_slowing';
   const sharesStep = one.subject.steps.some((step) => other.subject.steps.includes(step));
-  const isSameKind = isFailure(one) ? isFailure(other) : !isFailure(other) && isNear(({ worst }) => slowestMs(worst));
+  const isSameKind = isFailure(one)
+    ? isFailure(other) && (statusOf(one) ?? statusOf(other)) === (statusOf(other) ?? statusOf(one))
+    : !isFailure(other) && isNear(({ worst }) => slowestMs(worst));
   return comesAndGoes(one) && comesAndGoes(other) && sharesStep && isSameKind && isNear(secondsOf);
 }
 
@@ -165,5 +176,7 @@ const maxPhases = 3;
 /** A few adjoining episodes are phases, such as an outage and a partial recovery, and each needs its own sentence. */
 function byPhase(group: Trouble): readonly Trouble[] {
   const adjoins = group.some((each, at) => each.fromMs === group[at - 1]?.toMs);
-  return adjoins && group.length <= maxPhases ? group.map((each) => [each]) : [group];
+  // A drift that begins anew after a restart is no wave.
+  const arePhases = adjoins || group[0]!.code === 'target_slowing';
+  return arePhases && group.length <= maxPhases ? group.map((each) => [each]) : [group];
 }

@@ -3,7 +3,7 @@ import { clockTime, formatCounted } from '../../../lib/text/format-number.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { findingsOf } from '../../result/findings.ts';
 import { isLimitedByTarget } from '../blame.ts';
-import { placeAmong } from '../course/order.ts';
+import { isMuchSlower, placeAmong } from '../course/order.ts';
 import { attemptNoun } from '../figures/steps.ts';
 import { exitCodeOf, isLossAllowed } from '../exit-code.ts';
 import { doubtText } from '../responses/names.ts';
@@ -171,6 +171,8 @@ function outcomeOf(report: RunReport): Headline<Note> {
     const notes = problems.filter((note) => !isSameFact(note, stalls));
     return { outcome: `${word} with stalls`, tone: 'warning', reason: stalls.text, notes };
   }
+  if (staysSlow(report))
+    return headline(`${word} with slowdown`, 'warning', 'the target became much slower, and was not seen to recover');
   if (isJudged) return headline(word, 'good', thresholdCount(report, 'passed'));
   const skipped = skippedThresholds.length;
   const unjudged =
@@ -190,6 +192,12 @@ function overloadText(report: RunReport): string | null {
   const hasPiledUp = stalls === undefined && held?.limit?.cause === 'growth';
   return isFound || hasPiledUp ? 'the load was more than the target could serve' : null;
 }
+
+/** Users wait instead of piling up requests, so their overload often shows only in the times. */
+const staysSlow = (report: RunReport): boolean =>
+  findingsOf(report, 'target').some(
+    ({ code, figures }) => code !== 'target_slow_start' && isMuchSlower(figures) && !('recoveredAtMs' in figures),
+  );
 
 /** Returns the headline as one sentence, without a full stop. */
 export const headlineText = ({ outcome, reason }: Headline): string => `${outcome}: ${reason}`;

@@ -6,7 +6,7 @@ describe('normal responses', () => {
   const html = ['Content-Type: text/html'];
   const cases: Record<string, readonly [Answers, readonly object[], object?]> = {
     'a smaller page that is no quicker': [from(8_000, { bytes: 49, ms: 40 }), [get('/')]],
-    'a smaller page that is slower': [from(8_000, { bytes: 49, ms: 400 }), [get('/')]],
+    'a smaller page that is slower': [from(8_000, { bytes: 49, ms: 120 }), [get('/')]],
     'searches, a third of which find nothing': [
       ({ number }) => (number % 3 === 0 ? { bytes: 400, ms: 1 } : page),
       [get('/search?q=${iteration}')],
