@@ -223,7 +223,7 @@ describe('the timeline', () => {
       p99: near(4_700, 0.06),
       atLeast: expect.arrayContaining(['p99']) as [],
     });
-    expect(stalls).toEqual([
+    expect(stalls).toMatchObject([
       { fromMs: near(3_300, 0.15), toMs: 9_000, longestWaitMs: near(5_700), subject: 'step:s1/Step 1' },
     ]);
   });

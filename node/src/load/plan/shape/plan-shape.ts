@@ -192,18 +192,21 @@ export const planShape = z.strictObject({
     28,
     z.strictObject({
       /** Like `baseUrl`, this and `auth` may contain secrets such as `${env.NAME}`. */
-      prometheus: z.string().exactOptional(),
-      auth: z
-        .discriminatedUnion('type', [
+      prometheus: optionalSince(28, z.string()),
+      auth: optionalSince(
+        28,
+        z.discriminatedUnion('type', [
           z.strictObject({ type: z.literal('basic'), user: z.string(), password: z.string() }),
           z.strictObject({ type: z.literal('bearer'), token: z.string() }),
-        ])
-        .exactOptional(),
-      googleProject: z.string().exactOptional(),
+        ]),
+      ),
+      googleProject: optionalSince(28, z.string()),
       /** The longest wait after the load. */
       delayMs: z.number(),
       /** A metric with `zeroWith` is 0 wherever only that other metric has a sample. */
-      queries: z.array(z.strictObject({ name: z.string(), query: z.string(), zeroWith: z.string().exactOptional() })),
+      queries: z.array(
+        z.strictObject({ name: z.string(), query: z.string(), zeroWith: optionalSince(28, z.string()) }),
+      ),
     }),
   ),
   /** The first module exports the `functions`, which the steps call. */
