@@ -60,10 +60,11 @@ it(
       expect(verdict).toMatch(/p95 response time in scenario "readers" from 0:03 on was .*, but must be below 200 ms/);
       expect(verdict).toMatch(/while load "export" ran, step "read an article" slowed .* "pool" explains \d+ %/);
       await page.getByText('limit: p95 < 200 ms from 0:03').first().waitFor();
-      const charts = ['p95 of each scenario', 'Where the server spent its time', 'poolWaiting'];
+      const charts = ['p95 of each scenario', 'Where the server spent its time'];
       // The details of a step, further up, have a chart of the same name.
       const boxes = await Promise.all(charts.map((name) => page.getByRole('img', { name }).last().boundingBox()));
       expect(new Set(boxes.map((box) => `${box!.x} ${box!.width}`)).size).toBe(1);
+      await page.locator('.picture').getByRole('img', { name: 'poolWaiting' }).waitFor();
       const link = await page.locator('a[href*="/traces/"]').first().getAttribute('href');
       const spans = await page.request.get(link!, { ignoreHTTPSErrors: true });
       expect(await spans.json()).toMatchObject([{ name: 'pool' }, { name: 'query' }, { name: 'total' }]);

@@ -1,10 +1,10 @@
 import type { RunReport } from '../load/result/schema/report.ts';
 import { lossList, lostRowList, warningList } from './content/problems.ts';
+import { queryList } from './content/queries.ts';
 import { episodeTable } from './tables/episodes.ts';
 import { episodeGaugeTable } from './tables/gauges.ts';
 import { assertionTable, classTable } from './tables/requests.ts';
 import { responseChangeTable } from './tables/response-changes.ts';
-import { queryList } from './tables/metrics.ts';
 import type { List, Table } from './tables/table.ts';
 import { dataTable, sentTable } from './tables/sent.ts';
 import { stageTable } from './tables/stages.ts';

@@ -14,6 +14,7 @@ import {
   section,
   sentenceOf,
 } from './markdown-blocks.ts';
+import { queryList } from '../content/queries.ts';
 import { storyOf } from '../content/story.ts';
 import { factsOf, keyFigures } from '../content/summary.ts';
 import { titleOf } from '../title.ts';
@@ -26,7 +27,7 @@ import { figure, type Table, tableOf } from '../tables/table.ts';
 import { usageTable } from '../tables/usage.ts';
 import { loadTable } from '../tables/loads.ts';
 import { distanceBar, distanceLegend, distanceTable } from '../content/distance.ts';
-import { metricProblems, metricTable, queryList } from '../tables/metrics.ts';
+import { metricProblems, metricTable } from '../tables/metrics.ts';
 import { scenarioLabel } from '../tables/steps.ts';
 import { gaugeTables } from '../tables/gauges.ts';
 import { gaugedStages, stageGaugeTitle, stageTable } from '../tables/stages.ts';

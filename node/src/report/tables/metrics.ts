@@ -6,12 +6,12 @@ import {
   formatMs,
   formatNumber,
   formatShare,
-  shortTime,
 } from '../../lib/text/format-number.ts';
 import { isPooled, wholeOf } from '../../load/judge/figures/gauges.ts';
 import { isServerTiming, type MetricType } from '../../load/plan/metrics.ts';
 import type { MetricReport, RunReport } from '../../load/result/schema/report.ts';
-import { type Column, figure, type List, type Table, tableOf, text } from './table.ts';
+import { queryList } from '../content/queries.ts';
+import { type Column, figure, type Table, tableOf, text } from './table.ts';
 
 /** The plan's own metrics and the server's timings, of the run or of one of its parts. The caller escapes the texts. */
 
@@ -87,15 +87,6 @@ function queryProblems(metrics: readonly MetricReport[]): readonly string[] {
     ([problem, all]) => `${all.map(({ name }) => name).join(', ')}: ${problem}`,
   );
 }
-
-/** Lists the query and the resolution of each metric that has one. */
-export const queryList = ({ metrics = [] }: Measured): List => ({
-  title: 'Queries',
-  items: metrics.flatMap(({ name, query, resolutionMs }) => {
-    const resolution = resolutionMs === undefined ? '' : ` (resolution ${shortTime(resolutionMs)})`;
-    return query === undefined ? [] : `${name}${resolution}: ${query.replace(/\s*\n\s*/g, ' ')}`;
-  }),
-});
 
 /** Returns a line for each metric, each problem and each query, for a format without tables. */
 export function metricLines(measured: Measured): readonly string[] {

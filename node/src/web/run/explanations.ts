@@ -1,6 +1,6 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { Period, RunReport } from '../../load/result/schema/report.ts';
+import type { Period, RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import { activityOf, type Lane } from '../../report/activity.ts';
 import { loadTable } from '../../report/tables/loads.ts';
 import { spanOf, times } from '../charts/charts.ts';
@@ -20,6 +20,9 @@ export interface ExplanationsProps {
 
 const maxThresholdCharts = 4;
 
+const failedIn = ({ thresholds = [] }: RunReport): readonly ThresholdReport[] =>
+  thresholds.filter(({ passed }) => passed === false);
+
 /** Draws the failed thresholds, and then the response times above what may explain them: loads and timings. */
 export function Explanations({ run, lastMs }: ExplanationsProps): ComponentChild {
   const { report } = run;
@@ -28,14 +31,13 @@ export function Explanations({ run, lastMs }: ExplanationsProps): ComponentChild
   const activity = activityOf(report, span);
   const below = activity?.lanes.map(lane);
   const { stacked, others } = metricCharts(report);
-  const failed = (report.thresholds ?? []).filter(({ passed }) => passed === false);
   // The timelines of steps and regions are too large to fetch again and again during a run.
-  const whole = useWholeReport(run, failed.length > 0 && report.run.ended !== null);
+  const whole = useWholeReport(run, failedIn(report).length > 0 && report.run.ended !== null);
   const timed = typeof whole === 'object' && whole?.run.id === report.run.id ? whole : report;
   const limits = limitsOn(report, 'responseTime');
   const ofRun = { title: 'All responses', periods: report.timeline ?? [], lines: times, limits };
   return [
-    h('div', { class: 'charts' }, drawCharts(thresholdCharts(timed, failed, maxThresholdCharts), shown)),
+    h('div', { class: 'charts' }, drawCharts(thresholdCharts(timed, failedIn(timed), maxThresholdCharts), shown)),
     activity && h(TimeChart<Period>, { ...activity, span, below, unit: 'response times', kind: 'times' }),
     drawCharts(activity === null && stacked.length > 0 ? [ofRun, ...stacked] : stacked, shown),
     h(TableCard, { table: metricTable(report) }),
