@@ -14,4 +14,4 @@ export { selectScenarios } from './plan/select/select-scenarios.ts';
 
 // Choose the load that a search for the capacity raises, and write the plan for each run of the search.
 export { arrivalsInSearch, describeLoads, type SearchedPlan, withRaisedLoad } from './edit/raised-load.ts';
-export { notesOn, planFor, thinkTimeMs, warmUpMs } from './edit/search-plan.ts';
+export { notesOn, planFor, skippedMonitoringOf, thinkTimeMs, warmUpMs } from './edit/search-plan.ts';

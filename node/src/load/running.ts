@@ -39,6 +39,9 @@ export { withShownTarget } from './run/shown-target.ts';
 
 // One machine reads the target's own metrics.
 export { Monitor, type MonitoredPlan } from './run/monitoring/monitor.ts';
+/** Returns how far a query looks back. Most plans never need the parser, so it is loaded here. */
+export const queryWindowMs = async (query: string): Promise<number> =>
+  (await import('./run/monitoring/promql.ts')).partsOf(query).windowMs;
 
 // Outputs pass measurements and samples of requests to other tools during the run.
 export { type SampleBatch, samplesHeader } from './generator/sample-recorder.ts';

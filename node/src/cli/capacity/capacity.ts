@@ -5,12 +5,19 @@ import { type ExitCode, exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import { parseDurationMs } from '../../lib/text/units.ts';
 import type { Capacity, SearchLimits } from '../../load/comparisons.ts';
-import { describeLoads, notesOn, type PlanOverrides, thinkTimeMs, withRaisedLoad } from '../../load/editing.ts';
+import {
+  describeLoads,
+  notesOn,
+  type PlanOverrides,
+  skippedMonitoringOf,
+  thinkTimeMs,
+  withRaisedLoad,
+} from '../../load/editing.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { planOf } from '../../load/plan/schedules.ts';
 import { renderCapacityHtml, renderCapacityMarkdown, renderCapacityText } from '../../report/capacity/render.ts';
-import { loadNotes } from '../../report/capacity/words.ts';
+import { planNotes } from '../../report/capacity/words.ts';
 import { formatOfName } from '../../report/formats.ts';
 import { clientOf, type ClusterOptions, variable } from '../cluster/connect.ts';
 import { type PassEnvOptions, readPassedEnv } from '../plan/pass-env.ts';
@@ -76,7 +83,8 @@ export async function capacity(file: string, options: CapacityOptions): Promise<
   await checkTargets(out);
   if (!isCluster && variable('TUTTI_NODES') !== null)
     printNote('note: the load comes from this machine; to use TUTTI_NODES, add --cluster');
-  for (const note of [...loadNotes(describeLoads(loaded)), ...notesOn(loaded)]) printNote(`note: ${visibleText(note)}`);
+  const notes = [...planNotes({ ...describeLoads(loaded), ...skippedMonitoringOf(loaded.plan) }), ...notesOn(loaded)];
+  for (const note of notes) printNote(`note: ${visibleText(note)}`);
 
   const stop = new AbortController();
   const { signal } = stop;

@@ -11,12 +11,21 @@ import {
   type SearchLimits,
   type SearchRun,
 } from '../../load/comparisons.ts';
-import { arrivalsInSearch, describeLoads, planFor, type SearchedPlan, warmUpMs } from '../../load/editing.ts';
+import {
+  arrivalsInSearch,
+  describeLoads,
+  planFor,
+  type SearchedPlan,
+  skippedMonitoringOf,
+  warmUpMs,
+} from '../../load/editing.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { planOf } from '../../load/plan/schedules.ts';
 import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
 import { resultText } from '../../report/capacity/words.ts';
+import { metricProblems } from '../../report/tables/metrics.ts';
 import type { Overload, RunReport } from '../../load/result/schema/report.ts';
+import { queryWindowMs } from '../../load/running.ts';
 import { PlanValueMask } from '../../load/secrets/plan-value-mask.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
@@ -42,7 +51,10 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
   const accounts = (loaded.plan.sets ?? [])
     .filter(({ per, strategy }) => per === 'user' && strategy === 'unique')
     .map(({ name }) => name);
+  const windowsMs = new Map<string, number>();
+  for (const { name, query } of loaded.plan.monitoring?.queries ?? []) windowsMs.set(name, await queryWindowMs(query));
   let thresholds: readonly Threshold[] | undefined;
+  let metricNotes: readonly string[] | undefined;
   const resultOf = (conclusion: Conclusion): Capacity => ({
     schema: 'tutti.capacity/1',
     planName: loaded.plan.metadata.name,
@@ -53,10 +65,12 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     ...conclusion,
     ...limits,
     thresholds: (thresholds ?? []).map(describeThreshold),
+    ...skippedMonitoringOf(loaded.plan),
+    ...(metricNotes?.[0] !== undefined && { metricNotes }),
     runs,
   });
   const runAndJudge = async (planned: PlannedRun, line: ProgressLine): Promise<SearchRun> => {
-    const plan = await planFor(loaded, planned, { number: runs.length + 1, fromMs });
+    const plan = await planFor(loaded, planned, { number: runs.length + 1, fromMs, windowsMs });
     thresholds ??= plan.plan.thresholds ?? [];
     const usual = runs.find(({ result }) => result === 'held');
     const criteria = {
@@ -79,6 +93,7 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     };
     const signal = AbortSignal.any([effects.signal, overloaded.signal]);
     const report = await effects.run(plan, { ...line, usesLive: true, show }, signal);
+    metricNotes ??= metricProblems(report);
     const judged = judgeRun(planned, report, criteria, overload);
     if (judged.result === 'held') heldReports.push(report);
     return judged;

@@ -7,7 +7,7 @@ import { configuredOutputs } from '../../outputs/configured.ts';
 import { readSettings } from '../../settings/read.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 import type { ProgressLine } from '../terminal/progress-line.ts';
-import { localSecretReader, type PassedEnv } from '../plan/pass-env.ts';
+import { envNamesIn, localSecretReader, type PassedEnv } from '../plan/pass-env.ts';
 import { followRun } from '../cluster/follow-run.ts';
 import { notesOn, sendPlan } from '../cluster/submit.ts';
 
@@ -40,7 +40,9 @@ export function localRunner(generators: string | undefined, allowCode: boolean, 
 /** Sends the load from a cluster. The runner rejects as `sendPlan` and `followRun` do. */
 export function clusterRunner(client: ClusterClient, passedEnv: PassedEnv = {}): Runner {
   return async (plan, line, signal) => {
-    const accepted = await sendPlan(client, plan, randomUUID(), passedEnv);
+    // A run without the plan's `monitoring` must not carry its credentials.
+    const used = Object.entries(passedEnv).filter(([name]) => envNamesIn(plan.plan).includes(name));
+    const accepted = await sendPlan(client, plan, randomUUID(), Object.fromEntries(used));
     for (const note of notesOn(accepted)) line.say(note);
     return followRun(client, accepted.run_id, { line, cancelled: signal, onCancel: 'stop' });
   };

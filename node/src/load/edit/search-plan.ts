@@ -1,8 +1,9 @@
 import { sumBy } from '../../lib/sum.ts';
-import type { PlannedRun } from '../judge/capacity/capacity.ts';
+import type { Capacity, PlannedRun } from '../judge/capacity/capacity.ts';
 import { covers } from '../judge/thresholds/each.ts';
 import { rateOf } from '../plan/estimates.ts';
 import { planLimits } from '../plan/limits.ts';
+import { monitoringLimits, queryOf } from '../plan/monitoring.ts';
 import type { Plan } from '../plan/plan.ts';
 import { at, listAt } from '../plan/raw-values.ts';
 import { type Schedule, schedulesOf } from '../plan/schedules.ts';
@@ -37,6 +38,24 @@ function judgesLoad(threshold: Threshold): boolean {
   return countsAll || !isUpperLimit(threshold);
 }
 
+const isTooLate = ({ monitoring }: Plan): boolean => (monitoring?.delayMs ?? 0) > monitoringLimits.delayInSearchMs;
+const isSkippedQuery = ({ metric }: Threshold, plan: Plan): boolean =>
+  isTooLate(plan) && queryOf(plan, metric) !== undefined;
+
+/** Lists the thresholds that a search skips, if it runs without the plan's `monitoring`. */
+export function skippedMonitoringOf(plan: Plan): Pick<Capacity, 'skippedMonitoring'> {
+  const thresholds = (plan.thresholds ?? []).filter((each) => isSkippedQuery(each, plan)).map(describeThreshold);
+  return isTooLate(plan) ? { skippedMonitoring: { delayMs: plan.monitoring!.delayMs, thresholds } } : {};
+}
+
+function withoutMonitoring(text: string, plan: Plan): string {
+  const recorded = (plan.metrics ?? []).flatMap(({ name, type }) =>
+    queryOf(plan, name) ? [] : [[name, { type }] as const],
+  );
+  const metrics = recorded.length === 0 ? undefined : Object.fromEntries(recorded);
+  return withValue(withValue(text, ['monitoring']), ['metrics'], metrics);
+}
+
 const ownLimitOf = ({ isClosed, workers }: Schedule): number | null => (isClosed ? null : workers);
 
 /** Says what the search does with the parts of a plan that were written for a single run. */
@@ -51,25 +70,34 @@ export function notesOn(searched: SearchedPlan): readonly string[] {
     ownLimitOf(raised) !== null && `the plan limits the raised load to ${raised.workers} iterations in flight`,
     standby !== undefined && 'no standby load is sent, so that the target can recover',
     (setup ?? teardown) !== undefined && 'setup and teardown are repeated for every run of the search',
-    ...thresholds.map((each) =>
-      judgesLoad(each)
-        ? `skipping a threshold that depends on the rate: ${describeThreshold(each)}`
-        : (each.fromMs ?? each.toMs) !== undefined &&
-          `this threshold applies to every rate: ${describeThreshold(each)}`,
-    ),
+    ...thresholds
+      .filter((each) => !isSkippedQuery(each, plan))
+      .map((each) =>
+        judgesLoad(each)
+          ? `skipping a threshold that depends on the rate: ${describeThreshold(each)}`
+          : (each.fromMs ?? each.toMs) !== undefined &&
+            `this threshold applies to every rate: ${describeThreshold(each)}`,
+      ),
   ].filter((note) => note !== false);
+}
+
+interface Timing {
+  /** The end of the warm-up. */
+  readonly fromMs: number;
+  /** How far the query of each metric looks back. */
+  readonly windowsMs?: ReadonlyMap<string, number>;
 }
 
 /** Returns the plan for one run of the search. Rejects with PLAN_INVALID or SETTINGS_INVALID if it is not valid. */
 export async function planFor(
   searched: SearchedPlan,
   { purpose, ratePerSecond, durationMs }: PlannedRun,
-  { number, fromMs }: { readonly number: number; readonly fromMs: number },
+  { number, ...timing }: Timing & { readonly number: number },
 ): Promise<LoadedPlan> {
   const { plan, raised } = searched;
   const { metadata } = plan;
   const root = readDocument(searched.text).document?.value;
-  const thresholds = purpose === 'probe' ? [] : thresholdsFor(searched, root, fromMs);
+  const thresholds = purpose === 'probe' ? [] : thresholdsFor(searched, root, timing, durationMs);
   let text = withValue(searched.text, ['config', 'duration'], `${durationMs}ms`);
   for (const schedule of schedulesOf(plan)) {
     const position = schedule.scenarios[0]!;
@@ -92,6 +120,8 @@ export async function planFor(
           });
   }
   text = withValue(text, ['standby']);
+  // A probe has no thresholds, and is over before most sources take a sample.
+  if (plan.monitoring && (purpose === 'probe' || isTooLate(plan))) text = withoutMonitoring(text, plan);
   text = withValue(text, ['thresholds'], thresholds.length === 0 ? undefined : thresholds);
   if (metadata.runId !== null) text = withValue(text, ['metadata', 'run_id'], `${metadata.runId}-${number}`);
   return withText(searched, text);
@@ -108,16 +138,25 @@ const roomFor = (ratePerSecond: number, durationMs: number): number =>
  * Returns the thresholds in their YAML form, adapted to a run of the search. Their time windows were written for the
  * plan's own load, so `to` is removed and `from` becomes the end of the warm-up.
  */
-function thresholdsFor({ plan, raised }: SearchedPlan, root: unknown, fromMs: number): object[] {
+function thresholdsFor(
+  { plan, raised }: SearchedPlan,
+  root: unknown,
+  { fromMs, windowsMs }: Timing,
+  durationMs: number,
+): object[] {
   const { scenarios, thresholds = [], baselineThresholds = [] } = plan;
   const written = listAt(root, 'thresholds').filter((_, index) =>
     baselineThresholds.every(({ position }) => position !== index),
   );
   return thresholds.flatMap((threshold, index) => {
-    if (judgesLoad(threshold)) return [];
+    if (judgesLoad(threshold) || isSkippedQuery(threshold, plan)) return [];
     // A background load may have used up its iterations by the end of the warm-up.
     const isOfRaised = raised.scenarios.some((position) => covers(threshold, scenarios[position]!));
-    const from = threshold.fromMs === undefined || !isOfRaised ? undefined : `${fromMs}ms`;
+    const ownMs = threshold.fromMs === undefined || !isOfRaised ? undefined : fromMs;
+    // The first values of a query with a window would judge the run before this one, which may have been an overload.
+    const windowMs = Math.min(windowsMs?.get(threshold.metric) ?? 0, durationMs - 1_000);
+    const startMs = windowMs > (ownMs ?? 0) ? windowMs : ownMs;
+    const from = startMs === undefined ? undefined : `${startMs}ms`;
     const abortOnFail = isKnownOnlyAtEnd(threshold) ? undefined : at(written[index], 'abortOnFail');
     return [{ ...(written[index] as object), from, to: undefined, abortOnFail }];
   });

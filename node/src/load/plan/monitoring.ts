@@ -10,6 +10,8 @@ export const monitoringLimits = {
   series: 10,
   queryLength: 4_000,
   delayMs: 1_800_000,
+  /** A capacity search has a dozen runs or more, so it does not wait longer than this after each. */
+  delayInSearchMs: 90_000,
 };
 
 /** Returns the query of a metric, or undefined if steps record it. */

@@ -12,14 +12,18 @@ export interface Plot {
 
 /** Returns the runs and axes for a chart of response time over rate, or null if there is too little to draw. */
 export function plotOf(capacity: Capacity, lowest: 'p50' | 'p95'): Plot | null {
-  const runs = capacity.runs.filter((run) => isConclusive(run) && run.response.count > 0);
+  // The run that aborted a search proves nothing about its rate, but its times may show that the target slowed down.
+  const isDrawn = (run: SearchRun): boolean =>
+    isConclusive(run) || (run.result === 'aborted' && run.purpose !== 'probe');
+  const runs = capacity.runs.filter((run) => isDrawn(run) && run.response.count > 0);
   const line = decisiveRuns(runs);
-  if (line.length < 2) return null;
+  const rates = runs.map(({ ratePerSecond }) => ratePerSecond);
+  if (line.length === 0 || new Set(rates).size < 2) return null;
   const y = logScale(
     Math.min(...runs.map(({ response }) => response[lowest])),
     highest(runs.map(({ response }) => response.p95)),
   );
-  return { runs, line, x: linearScale(line.at(-1)!.ratePerSecond, countLabel), y };
+  return { runs, line, x: linearScale(highest(rates), countLabel), y };
 }
 
 const height = 11;
@@ -50,7 +54,9 @@ export function chartLines({ runs, line, x, y }: Plot, colors: Colors, width: nu
     const { row, column } = placeOf(run);
     grid[row]![column] = run.result === 'held' ? held : run.result === 'failed' ? failed : notSent;
   }
-  const hasNotSent = runs.some(({ result }) => result !== 'held' && result !== 'failed');
+  const others = runs.flatMap(({ result }) =>
+    result === 'held' || result === 'failed' ? [] : result === 'aborted' ? result : 'not sent in full',
+  );
   const labels = new Map(y.ticks.map(({ value, label }) => [rowOf(value), label]));
   const ticks = new Set(x.ticks.map(({ value }) => columnOf(value)));
   const rates = x.ticks.reduce(
@@ -58,7 +64,7 @@ export function chartLines({ runs, line, x, y }: Plot, colors: Colors, width: nu
     '',
   );
   return [
-    `${colors.bold('p95 over iterations/s')}   ${held} held  ${failed} failed${hasNotSent ? `  ${notSent} not sent in full` : ''}`,
+    `${colors.bold('p95 over iterations/s')}   ${held} held  ${failed} failed${others.length > 0 ? `  ${notSent} ${[...new Set(others)].join(' or ')}` : ''}`,
     ...grid.map((cells, row) =>
       (
         colors.dim(`${(labels.get(row) ?? '').padStart(labelWidth)}${labels.has(row) ? '┤' : '│'}`) + cells.join('')

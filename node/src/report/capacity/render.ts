@@ -1,6 +1,6 @@
 import { type Markup, markup } from '../../lib/escape/markup.ts';
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import { commentOf, headlineBlocks, inLine, markdownTable } from '../markdown/markdown-blocks.ts';
+import { commentOf, headlineBlocks, inLine, markdownTable, section } from '../markdown/markdown-blocks.ts';
 import { chart, stroke } from '../html/chart.ts';
 import { xOf, yOf } from '../paths.ts';
 import { documentOf } from '../html/document.ts';
@@ -13,8 +13,19 @@ import type { TextOptions } from '../text/render-report.ts';
 import { clip } from '../text/width.ts';
 import { shortRate } from '../../load/judge/findings/held-text.ts';
 import { chartLines, type Plot, plotOf } from './chart.ts';
-import { headlineOfCapacity, runTable, resultText, ruleNote, titleOf, toneOf } from './words.ts';
-import { alignTable } from '../text/table.ts';
+import {
+  gaugedRuns,
+  headlineOfCapacity,
+  runGaugeTitle,
+  runTable,
+  resultText,
+  ruleNote,
+  titleOf,
+  toneOf,
+} from './words.ts';
+import { gaugeTables } from '../tables/gauges.ts';
+import { gaugeLines } from '../text/gauge-lines.ts';
+import { alignTable, withoutMinorColumns } from '../text/table.ts';
 import { timesText } from '../content/figures.ts';
 
 /** Every HTML or Markdown report of a capacity search starts with one of these texts. */
@@ -25,7 +36,11 @@ export const capacityMarkdownStart = '<!-- tutti.capacity/1 -->\n';
 export function renderCapacityText(given: Capacity, { color, width }: TextOptions): string {
   const capacity = mapTexts(given, visibleText);
   const colors = colorsFor(color);
-  const [head = '', ...lines] = alignTable(runTable(capacity), width, '');
+  const [head = '', ...lines] = alignTable(
+    withoutMinorColumns(runTable(capacity), width, ['p99', 'range', 'p50']),
+    width,
+    '',
+  );
   const painted = lines.map((line, at) => {
     const tone = toneOf(capacity.runs[at]!);
     return tone === 'bad' ? colors.red(line) : tone === 'warning' ? colors.yellow(line) : line;
@@ -34,6 +49,7 @@ export function renderCapacityText(given: Capacity, { color, width }: TextOption
   return joinSections([
     [colors.bold(clip(titleOf(capacity), width)), ...wrap(ruleNote(capacity), width, '').map(colors.dim)],
     lines.length === 0 ? [] : [colors.bold(head), ...painted],
+    gaugeLines(runGaugeTitle, gaugedRuns(capacity), colors, width, true),
     plot === null ? [] : chartLines(plot, colors, width),
     headlineLines(headlineOfCapacity(capacity), colors, width),
   ]);
@@ -45,10 +61,15 @@ const markdownWidth = 80;
 export function renderCapacityMarkdown(capacity: Capacity): string {
   const headline = headlineOfCapacity(capacity);
   const plot = plotOf(capacity, 'p95');
+  const gauges = gaugeTables(runGaugeTitle, gaugedRuns(capacity));
   return commentOf(capacityMarkdownStart, (rows) => [
     ...headlineBlocks(titleOf(capacity), { ...headline, reason: capitalized(headline.reason) }),
     ...(plot === null ? [] : [['```text', ...chartLines(plot, colorsFor(false), markdownWidth), '```'].join('\n')]),
     ...markdownTable(runTable(capacity), rows),
+    ...section(
+      runGaugeTitle,
+      gauges.flatMap((each) => [...markdownTable(each, rows), ...(each.note ? [each.note] : [])]),
+    ),
     inLine(ruleNote(capacity)),
   ]);
 }
@@ -58,6 +79,7 @@ export function renderCapacityHtml(capacity: Capacity): string {
   const { target, minPerSecond, maxPerSecond, runs } = capacity;
   const plot = plotOf(capacity, 'p50');
   const rows = table(runTable(capacity));
+  const gauges = gaugeTables(runGaugeTitle, gaugedRuns(capacity)).map((each) => table(each));
   const document = documentOf({
     caption: 'Capacity test',
     title: titleOf(capacity),
@@ -68,7 +90,9 @@ export function renderCapacityHtml(capacity: Capacity): string {
     ],
     headline: headlineOfCapacity(capacity),
     explanation: note(ruleNote(capacity)),
-    content: rows && markup`<h2>Runs</h2>${plot && markup`${rateChart(plot, capacity.held)}<br>`}${rows}`,
+    content:
+      rows &&
+      markup`<h2>Runs</h2>${plot && markup`${rateChart(plot, capacity.held)}<br>`}${rows}${gauges.length > 0 ? markup`<h2>${runGaugeTitle}</h2>${gauges}` : null}`,
   });
   return capacityHtmlStart + document;
 }
@@ -82,8 +106,8 @@ function rateChart({ runs, line, x, y }: Plot, held: SearchRun | null): Markup {
     stroke(`M${line.map((run) => pointOf(run, name)).join(' ')}`, seriesColors[name]),
     ...runs.map((run) => stroke(`M${pointOf(run, name)}h0`, seriesColors[run.result === 'held' ? name : 'failed'], 7)),
   ]);
-  const halfWay = (at: number): number =>
-    ((line[at - 1]?.ratePerSecond ?? 0) + (line[at]?.ratePerSecond ?? Infinity)) / 2;
+  const rates = [...new Set(runs.map(({ ratePerSecond }) => ratePerSecond))].sort((one, other) => one - other);
+  const halfWay = (at: number): number => ((rates[at - 1] ?? 0) + (rates[at] ?? Infinity)) / 2;
   const tip = 'the highest rate that held';
   const hasFailed = runs.some(({ result }) => result !== 'held');
   return chart({
@@ -96,7 +120,7 @@ function rateChart({ runs, line, x, y }: Plot, held: SearchRun | null): Markup {
       ...(hasFailed ? [{ name: 'did not hold', color: seriesColors.failed }] : []),
     ],
     marks: held === null ? [] : [{ value: held.ratePerSecond, label: `${shortRate(held.ratePerSecond)}/s`, tip }],
-    tips: line.map(({ ratePerSecond }, at) => {
+    tips: rates.map((ratePerSecond, at) => {
       const own = runs.filter((run) => run.ratePerSecond === ratePerSecond);
       const results = own.map((run) => `${resultText(run)}: ${timesText(run.response)}`);
       return {

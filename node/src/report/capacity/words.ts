@@ -2,8 +2,10 @@ import { type Capacity, type Disagreement, disagreementsIn, type SearchRun } fro
 import type { Headline } from '../../load/judge/findings/headline.ts';
 import { loadWords } from '../../load/judge/figures/names.ts';
 import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
-import { formatCount, formatCounted, formatRunTime, formatShare } from '../../lib/text/format-number.ts';
+import { formatCount, formatCounted, formatRunTime, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { shortName } from '../../load/plan/limits.ts';
+import { monitoringLimits } from '../../load/plan/monitoring.ts';
+import type { GaugedPart } from '../tables/gauges.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 import { formatTime } from '../content/figures.ts';
 
@@ -14,8 +16,23 @@ export const titleOf = ({ planName, profile, target }: Capacity): string =>
 
 const atRate = ({ ratePerSecond }: SearchRun): string => `at ${shortRate(ratePerSecond)}/s`;
 
+/** Says which parts of the plan the search leaves out or treats differently. */
+export const planNotes = (capacity: Pick<Capacity, 'loads' | 'skippedMonitoring'>): readonly string[] => [
+  ...monitoringNotes(capacity),
+  ...loadNotes(capacity),
+];
+
+function monitoringNotes({ skippedMonitoring: skipped }: Pick<Capacity, 'skippedMonitoring'>): readonly string[] {
+  if (skipped === undefined) return [];
+  const [delay, most] = [skipped.delayMs, monitoringLimits.delayInSearchMs].map(shortTime);
+  return [
+    `the search reads no metrics from monitoring, because each run would wait up to ${delay!} for them, and it waits at most ${most!}`,
+    ...skipped.thresholds.map((threshold) => `it therefore skips the threshold ${threshold}`),
+  ];
+}
+
 /** Says which of several loads the search raises, and what it does with the others. */
-export function loadNotes({ loads }: Pick<Capacity, 'loads'>): readonly string[] {
+function loadNotes({ loads }: Pick<Capacity, 'loads'>): readonly string[] {
   if (loads === undefined) return [];
   // A load is named after its scenarios, joined by commas.
   const nameOf = (name: string): string => loadWords(name.split(', '));
@@ -30,7 +47,7 @@ export function loadNotes({ loads }: Pick<Capacity, 'loads'>): readonly string[]
 export function headlineOfCapacity(capacity: Capacity): Headline {
   const headline = outcomeOf(capacity);
   const [first, ...others] = disagreementsIn(capacity.runs);
-  const notes = [...headline.notes, ...loadNotes(capacity)];
+  const notes = [...headline.notes, ...planNotes(capacity), ...(capacity.metricNotes ?? [])];
   if (first === undefined) return { ...headline, notes };
   const more = others.length === 0 ? '' : `; they also disagree about ${formatCounted(others.length, 'more failure')}`;
   const noted = { ...headline, notes: [disagreementText(first, capacity.runs) + more, ...notes] };
@@ -45,8 +62,10 @@ const numberOf = (run: SearchRun, runs: readonly SearchRun[]): string => formatC
 
 function disagreementText({ failed, held }: Disagreement, runs: readonly SearchRun[]): string {
   const figures = (run: SearchRun): string => `${atRate(run)} with p95 ${formatTime(run.response, 'p95')}`;
+  // The reason has the time already if a threshold on p95 failed.
+  const hasTime = failed.reason?.includes(formatTime(failed.response, 'p95')) === true;
   return (
-    `the runs disagree: run ${numberOf(failed, runs)} failed ${figures(failed)} (${failed.reason}), ` +
+    `the runs disagree: run ${numberOf(failed, runs)} failed ${(hasTime ? atRate : figures)(failed)} (${failed.reason}), ` +
     `but run ${numberOf(held, runs)} held ${figures(held)}`
   );
 }
@@ -135,14 +154,26 @@ export function runTable({ runs }: Capacity): Table<SearchRun> {
     figure('Run', (run) => numberOf(run, runs)),
     figure('Iterations/s', (run) => shortRate(run.ratePerSecond)),
     figure('Requests/s', (run) => shortRate(run.requestsPerSecond)),
-    ...(['p50', 'p95', 'p99'] as const).map((name) => figure(name, (run: SearchRun) => formatTime(run.response, name))),
+    ...(['p50', 'p95', 'p99'] as const).map((name) =>
+      figure(name, (run: SearchRun) => formatTime(run.response, name), { id: name }),
+    ),
     figure('Failed', (run) => formatShare(run.failedShare, 1)),
-    figure('Time', (run) => formatRunTime(run.sentMs)),
+    figure('Time', (run) => formatRunTime(run.sentMs), { id: 'range' }),
     text('Result', resultText, { tone: toneOf }),
     // A terminal has no room for this column, and the progress has already said why each run failed.
     text('Why', (run) => run.reason ?? '', { minWidth: Infinity }),
   ]);
 }
+
+export const runGaugeTitle = 'Gauges by run';
+
+/** Returns the runs that have gauges, from the lowest rate to the highest. */
+export const gaugedRuns = ({ runs }: Capacity): readonly GaugedPart[] =>
+  runs
+    .toSorted((one, other) => one.ratePerSecond - other.ratePerSecond)
+    .flatMap((run) =>
+      run.gauges ? { heading: `${numberOf(run, runs)}: ${shortRate(run.ratePerSecond)}/s`, gauges: run.gauges } : [],
+    );
 
 export function toneOf({ result, purpose }: SearchRun): Tone {
   if (result === 'held') return purpose === 'confirm' ? 'good' : null;

@@ -1,4 +1,4 @@
-import type { Percentiles } from '../../result/schema/report.ts';
+import type { GaugeValues, Percentiles } from '../../result/schema/report.ts';
 
 /** The limits of a search. Rates are iterations per second. */
 export interface SearchLimits {
@@ -35,6 +35,8 @@ export interface SearchRun extends PlannedRun {
   readonly failedShare: number;
   readonly response: Percentiles;
   readonly service: Percentiles;
+  /** The values of the gauges after the warm-up. Omitted if no gauge has values, and for a probe. */
+  readonly gauges?: readonly GaugeValues[];
 }
 
 export interface Conclusion {
@@ -76,6 +78,10 @@ export interface Capacity extends Conclusion, SearchLimits {
   };
   /** The thresholds that each run had to meet. */
   readonly thresholds: readonly string[];
+  /** Present if the values of the plan's `monitoring` come too late to wait for them after each run. */
+  readonly skippedMonitoring?: { readonly delayMs: number; readonly thresholds: readonly string[] };
+  /** What the metrics of the first run lack, such as a resolution that suits the length of a run. Omitted if nothing. */
+  readonly metricNotes?: readonly string[];
   /** In chronological order. */
   readonly runs: readonly SearchRun[];
 }

@@ -5,7 +5,8 @@ import type { DataUse, Overload, Period, RunReport } from '../../result/schema/r
 import { clip } from '../../../lib/text/clip.ts';
 import { formatCount, formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import { teardownFailure } from '../findings/setup-teardown.ts';
-import { describeActual } from '../findings/thresholds.ts';
+import { describeActual, onlyLacksValues } from '../findings/thresholds.ts';
+import { gaugesIn } from '../figures/gauges.ts';
 import { worstFailures } from '../figures/undiluted.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
 import { chanceIn, growthIn, judgeGrowth } from '../course/open-work.ts';
@@ -112,7 +113,10 @@ export function judgeRun(
   // later steps.
   const requestsPerSecond = perSecondOf(totals.requests, run);
   const figures = { sentMs: run.durationMs, requestsPerSecond, failedShare: failedShareOf(totals), response, service };
-  return { ...planned, runId: run.id, result, reason, ...figures };
+  // A run that was stopped early may have ended within its warm-up.
+  const steady = { fromMs: Math.min(criteria.warmUpMs, run.durationMs / 2), toMs: run.durationMs };
+  const gauges = planned.purpose === 'probe' ? [] : gaugesIn(report, steady);
+  return { ...planned, runId: run.id, result, reason, ...figures, ...(gauges.length > 0 && { gauges }) };
 }
 
 type Result = readonly [result: SearchRun['result'], reason?: string | undefined];
@@ -162,7 +166,15 @@ function unbuiltOf(report: RunReport, criteria: Criteria): Result | null {
   if (busy !== undefined)
     return ['failed', `requests piled up until all ${formatCount(busy.rows)} rows of "${clip(busy.name)}" were in use`];
   const [reason] = measuredSteps(report).flatMap(({ errorReasons }) => errorReasons?.template_error ?? []);
-  return ['aborted', `${share} of the requests could not be built: ${reason ?? 'tutti try shows why'}`];
+  const unbuilt = `${share} of the requests could not be built: ${reason ?? 'tutti try shows why'}`;
+  return ['aborted', unbuilt + slowdownIn(report, criteria)];
+}
+
+/** The fault of a plan must not hide that the target was in trouble too. */
+function slowdownIn(report: RunReport, criteria: Criteria): string {
+  const [{ p50 }, usual] = [totalsOf(report, criteria).response, criteria.usual?.response];
+  if (usual === undefined || !isSlowerThan(p50, usual.p50)) return '';
+  return `; the target had also slowed down in that run: p50 was ${formatMs(p50)}, and ${formatMs(usual.p50)} at first`;
 }
 
 /**
@@ -202,7 +214,7 @@ function recoveryOf(report: RunReport, criteria: Criteria): Result {
 function resultOf(planned: PlannedRun, report: RunReport, criteria: Criteria, stoppedFor: Overload | null): Result {
   const { run, verdict, totals, thresholds = [] } = report;
   const allowed = allowedFailedShare(criteria.thresholds);
-  const failed = thresholds.find(({ passed }) => passed === false);
+  const failed = thresholds.find((each) => each.passed === false && !onlyLacksValues(each));
   const isLongest = planned.durationMs >= criteria.longestMs;
   const kept = keepingUp(report, stoppedFor ? 0 : Math.max(criteria.warmUpMs, run.durationMs * warmUpShare), allowed);
   const drops = dropsIn(within(report.timeline, { fromMs: criteria.warmUpMs, toMs: run.durationMs }));
@@ -210,13 +222,16 @@ function resultOf(planned: PlannedRun, report: RunReport, criteria: Criteria, st
   const reason =
     // The whole result can name the step, which a run in progress cannot.
     (stoppedFor?.cause === 'growth' ? (growth ?? stoppedFor) : stoppedFor)?.text ??
-    (failed && `${failed.text} failed with ${describeActual(failed)}`) ??
+    (failed && `${failed.text} failed with ${describeActual(failed)}${failed.series ? ` in ${failed.series}` : ''}`) ??
     failuresOfLoads(report, allowed) ??
     (kept.state === 'behind' || isLongest || drops ? growth?.text : undefined) ??
     failuresOfSteps(report, { fromMs: 0, toMs: Infinity }, allowed)?.text ??
     drops?.text;
   if (verdict.kind !== 'generator-limited') {
     if (reason !== undefined) return ['failed', reason];
+    // Missing values prove no overload, and confirm no rate. A longer run may yet show the overload that hid them.
+    const blind = growth ? undefined : thresholds.find(onlyLacksValues);
+    if (blind) return ['aborted', `${blind.text} cannot be judged, because values are missing: ${blind.missing!}`];
     // Only the answer of the search has to be proven.
     const needsProof = kept.state === 'unproven' && planned.purpose === 'confirm' && !isLongest;
     return growth || needsProof ? ['unclear'] : ['held'];

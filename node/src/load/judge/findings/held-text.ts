@@ -54,7 +54,7 @@ export function heldText(report: RunReport): string | null {
   if (held === undefined) return null;
   const ofLoad = held.load === undefined ? '' : ` of ${subjectWords(`load:${held.load}`, report)}`;
   const told = throughputFinding(held, report);
-  if (told !== undefined) return otherLimitText(held, told, ofLoad);
+  if (told !== undefined) return otherLimitText(held, told, ofLoad)?.concat(ignoredText(report)) ?? null;
   const { ratePerSecond, requestsPerSecond, users, limit } = held;
   const doubt = hasOwnDelays(report) ? '; the generators could not keep up, so the target may hold more' : '';
   const rate = `rate${ofLoad}`;
@@ -62,5 +62,12 @@ export function heldText(report: RunReport): string | null {
   const withUsers = users === undefined ? '' : `, with ${formatCounted(users, 'user')}`;
   const noHigherLoad = users === undefined ? '; no higher load lasted long enough to judge' : '';
   const beyond = limit ? `; beyond that, ${limit.text}` : noHigherLoad;
-  return `the highest ${rate} that held was ${ratesText(ratePerSecond, requestsPerSecond)}${withUsers}${beyond}${doubt}`;
+  return `the highest ${rate} that held was ${ratesText(ratePerSecond, requestsPerSecond)}${withUsers}${beyond}${doubt}${ignoredText(report)}`;
+}
+
+/** The windows that prove a rate are too short for most gauges, so their thresholds may have failed at that rate. */
+function ignoredText({ thresholds = [] }: RunReport): string {
+  const [first, other] = thresholds.filter(({ condition, passed }) => condition?.type === 'gauge' && passed === false);
+  if (first === undefined) return '';
+  return `; this ignores ${other ? 'failed thresholds on gauges, such as' : 'the failed threshold'} ${first.text}`;
 }

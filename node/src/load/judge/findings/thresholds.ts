@@ -66,8 +66,8 @@ export function thresholdSentence(threshold: ThresholdReport, report: RunReport)
   const rounded = describeActual(threshold);
   if (condition === undefined) return `${text}, ${actual === null ? '' : 'measured '}${rounded}`;
   const demand = `must be ${demands.get(condition.operator) ?? condition.operator} ${exactValue(limit, unit)}`;
-  if (missing !== undefined && (actual === null || isWithinLimit(condition, actual, limit)))
-    return `${subjectOf(condition)} ${demand}, but its values are ${actual === null ? 'missing' : 'incomplete'}: ${missing}`;
+  if (onlyLacksValues(threshold))
+    return `${subjectOf(condition)} ${demand}, but its values are ${actual === null ? 'missing' : 'incomplete'}: ${missing!}`;
   if (actual === null)
     return `${subjectOf(condition)} ${demand}, but nothing was measured${whyNothing(condition, report)}`;
   const looksEqual = rounded === describeActual({ unit, passed, actual: limit });
@@ -79,6 +79,10 @@ export function thresholdSentence(threshold: ThresholdReport, report: RunReport)
   if (isWithin && atLeast) return `${measured} and ${demand}, but requests got no response`;
   return isWithin && stoppedRun ? `${measured} in the end, but ${demand} throughout` : `${measured}, but ${demand}`;
 }
+
+/** Returns whether a threshold has failed because values are missing, and not because of those that are there. */
+export const onlyLacksValues = ({ condition, actual, limit, missing }: ThresholdReport): boolean =>
+  missing !== undefined && (actual === null || (condition !== undefined && isWithinLimit(condition, actual, limit)));
 
 const isWithinLimit = ({ operator }: ThresholdCondition, actual: number, limit: number): boolean =>
   actual === limit ? operator.endsWith('=') : actual < limit === operator.startsWith('<');

@@ -37,6 +37,17 @@ describe('a search', () => {
       );
   });
 
+  it('fits its longest results into 80 columns, and gives the time of a failure once', async () => {
+    const capacity = await searchAgainst({ responseMs: () => 1_500 }, { min: 10, max: 10 });
+    const held = capacity.runs.at(-1)!;
+    const reason = 'responseTime p95 < 500ms failed with 1.50 s';
+    const runs = (['unclear', 'generators', 'failed'] as const).map((result) => ({ ...held, result, reason }));
+    const text = renderCapacityText({ ...capacity, runs: [...runs, held] }, { color: false, width: 80 });
+    expect(text.split('\n').filter(({ length }) => length > 80)).toEqual([]);
+    expect(text).toMatch(/too short to tell\n.*generators too slow\n/);
+    expect(text.replace(/\s+/g, ' ')).toContain(`run 3 failed at 10/s (${reason}), but`);
+  });
+
   it('has no doubt if its runs agree', async () => {
     const capacity = await searchAgainst(siteOf(3, 100, 1, 0), { min: 6, max: 24 });
     expect(headlineOfCapacity(capacity)).toMatchObject({ tone: 'good', notes: ['raise --max to find its limit'] });
@@ -76,5 +87,8 @@ describe('when all accounts are in use', () => {
     const capacity = await searchAgainst({ responseMs: () => 50 * runs }, { min: 4, max: 40, plan, alter });
     expect([capacity.outcome, capacity.held?.ratePerSecond]).toEqual(['aborted', 4]);
     expect(capacity.reason).toContain(remedy);
+    expect(capacity.reason).toMatch(/also slowed down in that run: p50 was 10\d ms, and 5\d\.\d ms at first$/);
+    expect(plotOf(capacity, 'p95')!.runs.map(({ result }) => result)).toEqual(['held', 'aborted']);
+    expect(renderCapacityText(capacity, { color: false, width: 80 })).toContain('○ aborted');
   });
 });

@@ -5,7 +5,7 @@ import { notesOn, planFor } from '../../../../../node/src/load/edit/search-plan.
 import { applyOverrides } from '../../../../../node/src/load/edit/apply-overrides.ts';
 import { schedulesOf } from '../../../../../node/src/load/plan/schedules.ts';
 import { renderCapacityMarkdown } from '../../../../../node/src/report/capacity/render.ts';
-import { loadNotes } from '../../../../../node/src/report/capacity/words.ts';
+import { planNotes } from '../../../../../node/src/report/capacity/words.ts';
 import { runAgainst, type Site } from '../../generator/simulated-site.ts';
 import { mix, rate, users } from '../../plan/a-mix.ts';
 import { planOf } from '../../plan/a-plan.ts';
@@ -46,7 +46,7 @@ thresholds: [{ metric: responseTime, scenario: a, expect: p95 < 1s }, { metric: 
     d: { model: 'rps', ratePerSecond: 8 },
   });
   expect(plan).toMatchObject({ durationMs: 20_000, profile: 'big', thresholds: [{ limit: 4_000 }] });
-  expect([...loadNotes(describeLoads(searched)), ...notesOn(searched)].join('\n')).toMatch(
+  expect([...planNotes(describeLoads(searched)), ...notesOn(searched)].join('\n')).toMatch(
     /load "b".*\nload "d" runs in the background: 8 iterations\/s\nload "c" .*\nload "a" is left out/,
   );
 });

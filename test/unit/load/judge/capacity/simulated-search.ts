@@ -6,6 +6,9 @@ import type { Runner } from '../../../../../node/src/cli/capacity/runners.ts';
 import { progressLine } from '../../../../../node/src/cli/terminal/progress-line.ts';
 import { checkPlanHere } from '../../../../../node/src/load/validate/check-plan.ts';
 import type { Capacity } from '../../../../../node/src/load/judge/capacity/capacity.ts';
+import { buildReport } from '../../../../../node/src/load/aggregate/build-report.ts';
+import type { Reading } from '../../../../../node/src/load/measure/metrics/readings.ts';
+import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import type { LiveRun, RunProgress } from '../../../../../node/src/load/result/progress.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
 import { Random } from '../../../../simulation/world/random.ts';
@@ -40,6 +43,8 @@ export interface SearchOptions {
   readonly max: number;
   readonly min?: number;
   readonly plan?: Readonly<Record<string, string>>;
+  /** Answers the queries of a run that has `monitoring`. */
+  readonly read?: (plan: Plan, endMs: number) => readonly Reading[];
   /** Changes the report of the run with this index. */
   readonly alter?: (report: RunReport, index: number) => RunReport;
 }
@@ -55,10 +60,12 @@ export async function searchAgainst(site: Site, options: SearchOptions): Promise
       responseMs: (atMs, request) => responseMs(startMs + atMs, request),
       ...(answer && { answer: (atMs, request) => answer(startMs + atMs, request) }),
     };
-    const report = runAgainst(shifted, plan, (soFar) => {
+    const input = runAgainst(shifted, plan, (soFar) => {
       line.show({ state: 'running' } as RunProgress, () => ({ report: soFar }) as LiveRun);
       return signal.aborted;
-    }).report();
+    }).reportInput();
+    const readings = plan.monitoring && options.read?.(plan, input.run.durationMs);
+    const report = buildReport({ ...input, ...(readings && { readings }) });
     startMs += report.timeline!.at(-1)!.toMs;
     return Promise.resolve(options.alter?.(report, index++) ?? report);
   };
