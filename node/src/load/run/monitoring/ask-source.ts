@@ -27,6 +27,8 @@ const isGoogle = ({ monitoring }: Asking): boolean => monitoring.googleProject !
 
 const retryEveryMs = { transient: 1_000, forbidden: 10_000 };
 const maxAttempts = 4;
+/** Prometheus answers 503 until it has read its log, and Compose starts it together with the nodes. */
+const startingMs = 60_000;
 
 const interrupted = (): QueryFailure => new QueryFailure('the wait for its values was ended');
 
@@ -56,17 +58,25 @@ async function patiently<Result>(
 
 /** Asks each query once. Rejects with a `QueryFailure` that names the metric if the source refuses one. */
 export async function checkQueries(asking: Asking, warn: (text: string) => void, signal: AbortSignal): Promise<void> {
-  const { source, monitoring, unixMs } = asking;
+  const { source, monitoring, clock, unixMs } = asking;
+  const patientUntilMs = clock.nowMs() + startingMs;
   const onForbidden = (reason: string): void => warn(`waiting for a new role to take effect: ${reason}`);
   for (const { name, query, zeroWith } of monitoring.queries) {
     const atMs = unixMs() - (isGoogle(asking) ? monitoring.delayMs : 0);
     const request = (): ReturnType<typeof askFor> =>
       askFor(source, query, { startMs: atMs, endMs: atMs, stepMs: 60_000 }, signal);
-    const { series } = await patiently(asking, request, signal, { onForbidden }).catch((error: unknown) => {
-      throw error instanceof QueryFailure
-        ? new QueryFailure(`the metric ${name} cannot be read: ${error.message}`)
-        : error;
-    });
+    const awaitStart = (error: unknown): ReturnType<typeof askFor> => {
+      if (!(error instanceof QueryFailure) || error.status !== 503 || isGoogle(asking)) throw error;
+      warn(`${error.message}; it may be starting, so tutti keeps asking for a minute`);
+      return patiently(asking, request, signal, { patientUntilMs });
+    };
+    const { series } = await patiently(asking, request, signal, { onForbidden })
+      .catch(awaitStart)
+      .catch((error: unknown) => {
+        throw error instanceof QueryFailure
+          ? new QueryFailure(`the metric ${name} cannot be read: ${error.message}`)
+          : error;
+      });
     if (series.length === 0 && zeroWith === undefined)
       warn(`the metric ${name} has no series yet; unless the service is at zero, check the names in its query`);
   }

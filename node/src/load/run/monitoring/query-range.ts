@@ -11,10 +11,12 @@ export const tooLarge = `its answer is larger than ${maxAnswerBytes / 2 ** 20} M
 export class QueryFailure extends Error {
   /** `transient` may pass by itself, and `forbidden` once a new role has taken effect. */
   readonly kind: 'transient' | 'forbidden' | 'final';
+  readonly status: number | undefined;
 
-  constructor(message: string, kind: QueryFailure['kind'] = 'final') {
+  constructor(message: string, kind: QueryFailure['kind'] = 'final', status?: number) {
     super(message);
     this.kind = kind;
+    this.status = status;
   }
 }
 
@@ -99,5 +101,5 @@ async function ask(source: MetricSource, path: string, signal: AbortSignal): Pro
   if (status >= 300 && status < 400)
     throw new QueryFailure(`${text}, and tutti follows no redirect; check its address and the credentials`);
   if (status === 404) throw new QueryFailure(`${text}; check its address`);
-  throw new QueryFailure(text, status === 429 || status >= 500 ? 'transient' : 'final');
+  throw new QueryFailure(text, status === 429 || status >= 500 ? 'transient' : 'final', status);
 }

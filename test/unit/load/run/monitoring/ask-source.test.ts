@@ -186,6 +186,18 @@ describe('before the load', () => {
     });
   });
 
+  it('a Prometheus that is starting gets a minute, and other failures a few seconds', async () => {
+    const until = (untilMs: number, status: number): Partial<Scene> => ({
+      intercept: (_, nowMs) => (nowMs < untilMs ? refusal(status) : undefined),
+    });
+    expect(await check(until(50_000, 503))).toMatchObject({
+      refused: undefined,
+      warnings: [expect.stringContaining('may be starting')],
+    });
+    expect((await check(until(70_000, 503))).refused).toContain('status 503');
+    expect((await check(until(10_000, 502))).refused).toContain('status 502');
+  });
+
   it('a new role gets its time, but only from Google', async () => {
     const intercept = (_: string, nowMs: number) => (nowMs < 400_000 ? refusal(403) : undefined);
     expect(await check({ intercept, monitoring: google }, 600_000)).toMatchObject({
