@@ -11,7 +11,7 @@ export type Reading = 'tooltips' | Span | null;
 
 /** The panels share a fixed height by these weights, so that the picture stays on the first screen. */
 const weights = { level: 4, count: 11, time: 9 } as const;
-const totalHeightPx = 305;
+const totalHeightPx = 295;
 const legendHeightPx = 36;
 /** Gauges share a height of their own below that, and those beyond `maxOpen` are folded. */
 const gaugeRoom = { totalPx: 170, minPx: 30, maxPx: 56, maxOpen: 8 };
