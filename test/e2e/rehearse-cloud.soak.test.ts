@@ -12,6 +12,8 @@ it.for([
   ['an upgraded stack tests each revision with the nodes of 0.6.0', 'old-nodes'],
   ['a stack in a new project sleeps between its tests, and is destroyed while asleep', 'three-days'],
   ['pulumi up says why six machines start no node, and they recover without a reboot', 'broken-boots'],
+  ["a late peak in the target's metrics fails pulumi up on Compute Engine, also if the leader dies", 'metrics-gce'],
+  ["a late peak in the target's metrics fails pulumi up on Cloud Run, also if the leader dies", 'metrics-cloudrun'],
 ] as const)('%s', { timeout }, ([, scenario], context) => expectRehearsed(context, { scenario }));
 
 it.for([

@@ -182,8 +182,9 @@ export class FakeProject {
   #requirePermissions(type: string, action: Action, inputs: Values): void {
     const needs = needsOfResource(type, action, inputs);
     const isInHost = ({ permissions }: Need): boolean =>
-      /^compute\.((sub)?networks|firewalls|globalOperations)\./.test(permissions[0]!) &&
-      JSON.stringify(inputs).includes(hostProject);
+      /^(compute\.((sub)?networks|firewalls|globalOperations)\.|resourcemanager\.projects\.getIamPolicy)/.test(
+        permissions[0]!,
+      ) && JSON.stringify({ ...inputs, metadata: null }).includes(hostProject);
     const refusal =
       this.userInHost.refusal(...needs.filter(isInHost)) ?? this.user.refusal(...needs.filter((one) => !isInHost(one)));
     if (refusal !== null) throw new ProviderError(`Error 403: ${refusal}, forbidden`);

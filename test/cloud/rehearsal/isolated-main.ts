@@ -8,6 +8,7 @@ import { rehearseBrokenBoots } from './deployments/broken-boots.ts';
 import { Deployer } from './deployments/deployer.ts';
 import { rehearseOldNodes } from './deployments/old-nodes.ts';
 import { rehearseRevisions } from './deployments/revisions.ts';
+import { rehearseTargetMetrics } from './deployments/target-metrics.ts';
 import { rehearseThreeDays } from './deployments/three-days.ts';
 import { rehearseOneCommand } from './one-command.ts';
 import { rehearseOwnNetwork } from './own-network.ts';
@@ -65,6 +66,10 @@ const rehearsals: Readonly<Record<Scenario, () => Promise<void>>> = {
     Deployer.rehearse(withRolesFor('sleeping'), signal, (deployer) => rehearseThreeDays(deployer, say)),
   'broken-boots': () =>
     Deployer.rehearse(withRolesFor('gce'), signal, (deployer) => rehearseBrokenBoots(deployer, say)),
+  'metrics-gce': () =>
+    Deployer.rehearse(withRolesFor('sleeping'), signal, (deployer) => rehearseTargetMetrics(deployer, 'gce', say)),
+  'metrics-cloudrun': () =>
+    Deployer.rehearse(withRolesFor('cloudrun'), signal, (deployer) => rehearseTargetMetrics(deployer, 'cloudrun', say)),
   'own-network': () => rehearseOwnNetwork(asOwner, values.tutti!, say, signal),
   'run-gce': () => rehearseOneCommand(asOwner, { tutti: values.tutti!, runtime: 'gce' }, say, signal),
   'run-cloudrun': () =>

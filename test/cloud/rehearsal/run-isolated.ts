@@ -31,8 +31,8 @@ const namespaces = ['--net', '--mount', '--uts', '--ipc', '--pid', '--mount-proc
 /** These need installed packages: `tutti cloud run` on each runtime, and the component in an existing network. */
 export const installedScenarios = ['run-gce', 'run-cloudrun', 'own-network'] as const;
 /**
- * The others use plain Pulumi commands: those of the README, five deployments in a row, an upgrade, sleep, and
- * machines that cannot boot.
+ * The others use plain Pulumi commands: those of the README, five deployments in a row, an upgrade, sleep,
+ * machines that cannot boot, and the target's metrics.
  */
 export const scenarios = [
   'pulumi-gce',
@@ -42,6 +42,8 @@ export const scenarios = [
   'old-nodes',
   'three-days',
   'broken-boots',
+  'metrics-gce',
+  'metrics-cloudrun',
   ...installedScenarios,
 ] as const;
 export type Scenario = (typeof scenarios)[number];

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import type { RequestListener } from 'node:http';
 import { join } from 'node:path';
 import type { Principal } from '../../support/cloud/iam/principal.ts';
 import { FakeGcsServer } from '../../support/gcs/server.ts';
@@ -11,7 +12,7 @@ import { accountOf } from './google/accounts.ts';
 import { BucketStore } from './google/bucket-store.ts';
 import { makeCertificates } from './google/certificates.ts';
 import { serveCompute } from './google/compute.ts';
-import { GoogleApis, registryHost, type SecretVersion, servedNames } from './google/google-apis.ts';
+import { GoogleApis, refuse, registryHost, type SecretVersion, servedNames } from './google/google-apis.ts';
 import { Machines } from './machines.ts';
 import { MetadataServer } from './google/metadata-server.ts';
 import { googleApis, metadataAddress, targetAddress, Vpc } from './network/vpc.ts';
@@ -48,6 +49,10 @@ export class SimulatedCloud {
   readonly services: PrivateServices;
   /** Whether Google ignores this grant of the stack, as under a deny policy. */
   revoked: (grant: Resource) => boolean = () => false;
+  /** A scenario that needs Cloud Monitoring puts its stand-in here. */
+  monitoring: RequestListener = (_request, response) => refuse(response, 404, 'this scenario has no Cloud Monitoring');
+  /** Returns the account of an access token, or null. */
+  readonly emailOf: (token: string) => string | null;
   readonly #closing: readonly (() => Promise<void>)[];
 
   private constructor(
@@ -58,10 +63,12 @@ export class SimulatedCloud {
       store,
       vpc,
       services,
-    }: Pick<SimulatedCloud, 'sandbox' | 'machines' | 'cloudRun' | 'store' | 'vpc' | 'services'>,
+      emailOf,
+    }: Pick<SimulatedCloud, 'sandbox' | 'machines' | 'cloudRun' | 'store' | 'vpc' | 'services' | 'emailOf'>,
     closing: readonly (() => Promise<void>)[],
   ) {
     this.services = services;
+    this.emailOf = emailOf;
     this.sandbox = sandbox;
     this.machines = machines;
     this.cloudRun = cloudRun;
@@ -93,10 +100,12 @@ export class SimulatedCloud {
       (address) => machines.identityOf(project, address) ?? cloudRun.identityOf(project, address),
     );
     const services = new PrivateServices(sandbox.project, (name) => void (hosts[name] = googleApis));
+    const emailOf = (token: string): string | null => metadata.emailOf(token);
     const apis = new GoogleApis({
       certificates: sandbox.directory,
       storagePort: Number(new URL(storage.endpoint).port),
-      emailOf: (token) => metadata.emailOf(token),
+      emailOf,
+      monitoring: (request, response) => cloud.monitoring(request, response),
       otherHosts: (request, response) =>
         request.headers.host === registryHost
           ? serveImage(image, sandbox.project.resources, metadata, request, response)
@@ -128,7 +137,7 @@ export class SimulatedCloud {
     hooks.push(machines, cloudRun, services);
     await metadata.listen(metadataAddress);
     await apis.listen(googleApis);
-    const cloud: SimulatedCloud = new SimulatedCloud({ sandbox, machines, cloudRun, store, vpc, services }, [
+    const cloud: SimulatedCloud = new SimulatedCloud({ sandbox, machines, cloudRun, store, vpc, services, emailOf }, [
       () => machines.powerOffAll(),
       () => cloudRun.powerOffAll(),
       () => apis.close(),

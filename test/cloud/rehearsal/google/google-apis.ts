@@ -3,6 +3,7 @@ import { request as plainRequest } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { join } from 'node:path';
+import { monitoringHost } from '../../../support/cloud-monitoring.ts';
 import type { Principal } from '../../../support/cloud/iam/principal.ts';
 import { needsOfRequest } from '../../../support/cloud/iam/requests.ts';
 
@@ -11,7 +12,7 @@ const secretsHost = 'secretmanager.googleapis.com';
 const computeHost = 'compute.googleapis.com';
 export const registryHost = 'us-docker.pkg.dev';
 /** The host names that machines resolve to this server. */
-export const servedNames = [storageHost, secretsHost, computeHost, registryHost];
+export const servedNames = [storageHost, secretsHost, computeHost, monitoringHost, registryHost];
 
 export interface SecretVersion {
   readonly name: string;
@@ -28,6 +29,8 @@ export interface GoogleApisOptions {
   readonly otherHosts: RequestListener;
   /** Answers the requests to Compute Engine that IAM has admitted. */
   readonly compute: RequestListener;
+  /** Answers the requests to Cloud Monitoring, and checks their roles itself. */
+  readonly monitoring: RequestListener;
   readonly accountOf: (email: string) => Principal;
   /** Returns the newest version of a secret, by its full name. */
   readonly newestVersion: (secret: string) => SecretVersion | null;
@@ -63,6 +66,7 @@ export class GoogleApis {
     const { accountOf, emailOf, newestVersion, storagePort } = this.#options;
     const { host = '' } = request.headers;
     if (!host.endsWith('.googleapis.com')) return this.#options.otherHosts(request, response);
+    if (host === monitoringHost) return this.#options.monitoring(request, response);
     const url = new URL(request.url!, `https://${host}`);
     const needs = needsOfRequest(request.method!, host.replace('.googleapis.com', ''), url);
     const secret = /^\/v1\/(.+)\/versions\/latest:access$/.exec(url.pathname)?.[1];
