@@ -102,7 +102,7 @@ const declared = {
       'proto/**',
       'test/linearizability/**',
     ],
-    packages: [...browser, 'e2fsprogs', 'pgbouncer', 'postgresql', 'strace', 'tmux', 'zsh'],
+    packages: [...browser, 'e2fsprogs', 'pgbouncer', 'postgresql', 'prometheus', 'strace', 'tmux', 'zsh'],
     tools: ['checker', 'consul', 'fakeGcs', 'grpcurl', 'wan'],
   },
 } satisfies Record<string, Suite>;
