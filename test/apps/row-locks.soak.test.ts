@@ -81,7 +81,7 @@ describe('with a real PostgreSQL, tutti tells the truth about', { timeout: 900_0
   });
 
   it('a checkout that exhausts the pool', async (context) => {
-    const shop = await startShop(context, true);
+    const shop = await startShop(context, { SHARES_POOL: 'true' });
     // At this rate, waiting checkouts take the last connection after five seconds.
     const { claims } = await checkedRun(shop, { target: 8 }, 40, () => lockRow(shop, 13));
     expect(claims.toSorted((one, other) => extentOf(one).fromMs - extentOf(other).fromMs)[0]?.subject).toBe(checkout);

@@ -32,10 +32,8 @@ export interface Shop {
 /** nginx logs this status if the client closed the connection first. */
 const clientClosed = '499';
 
-/**
- * Starts test/apps/row-locks with PostgreSQL, behind nginx. Unless it `sharesPool`, checkout has its own connections.
- */
-export async function startShop(context: TestContext, sharesPool = false): Promise<Shop> {
+/** Starts test/apps/row-locks with PostgreSQL, behind nginx. `settings` are the variables that its server.mjs reads. */
+export async function startShop(context: TestContext, settings: Record<string, string> = {}): Promise<Shop> {
   const nginx = await availableOrSkip(context, () => findDebianProgram('nginx', 'nginx'));
   const database = await availableOrSkip(context, () => PostgresServer.start());
   onTestFinished(() => database.close());
@@ -105,7 +103,7 @@ export async function startShop(context: TestContext, sharesPool = false): Promi
   sandbox.serve('shop', [process.execPath, sandbox.path('app/server.mjs')], {
     DATABASE_URL: database.url,
     PORT: String(port),
-    SHARES_POOL: String(sharesPool),
+    ...settings,
   });
   const { cert, key, ca } = makeTlsIdentity();
   for (const [name, pem] of Object.entries({ cert, key, ca })) writeFileSync(sandbox.path(`${name}.pem`), pem);
