@@ -138,7 +138,7 @@ it("target-metrics.md reports the shop's metrics, and a plan that polls them sti
   const report = resultIn(reader) as RunReport;
   const bytes = await samplesOfRun(address, 'process_resident_memory_bytes', report);
   expect(report.metrics![1]).toMatchObject(figuresOf(bytes.map(({ value }) => value / 1e6)));
-  expect(readFileSync(reader.path('report.html'), 'utf8')).toMatch(/<figcaption[^>]*>(<[^>]*>)*inFlight/);
+  expect(readFileSync(reader.path('report.html'), 'utf8')).toMatch(/<svg [^>]*aria-label="inFlight"/);
   // `tutti try` has sent one more request, and the scrapes are not counted.
   expect(await (await fetch(`${shop.url}/metrics`)).text()).toMatch(
     new RegExp(`^shop_requests_total ${report.totals.requests + 1}$[^]*^shop_requests_in_flight 0$`, 'm'),

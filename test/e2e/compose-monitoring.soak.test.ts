@@ -25,7 +25,7 @@ const addressOf = ({ ports }: Container, port: number): string => `127.0.0.1:${p
 const starts = {
   async consul(project: ComposeProject): Promise<void> {
     await project.shell(commandsUnder('docs/guides/target-metrics.md', 'With Docker Compose'));
-    expect(readFileSync(join(project.directory, 'report.html'), 'utf8')).toMatch(/<figcaption[^>]*>(<[^>]*>)*inFlight/);
+    expect(readFileSync(join(project.directory, 'report.html'), 'utf8')).toMatch(/<svg [^>]*aria-label="inFlight"/);
   },
   async gcs(project: ComposeProject): Promise<void> {
     const examples = join(project.directory, 'examples');
