@@ -75,8 +75,8 @@ afterAll(async () => {
 });
 
 const planText = ({ query = 'served', limit = 20, delay = '2m' } = {}): string => `
-config: { baseUrl: 'http://${host}', duration: 2s }
-load: { model: rps, target: 10 }
+config: { baseUrl: 'http://${host}', duration: 4s }
+load: { model: rps, target: 5 }
 monitoring: { prometheus: 'http://${host}', delay: ${delay} }
 metrics: { served: { query: '${query}' } }
 setup: [request: { path: /setup }]

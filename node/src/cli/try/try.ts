@@ -115,7 +115,7 @@ async function tryPlan(file: string, options: TryOptions): Promise<void> {
       const names = plan.monitoring.queries.map(({ name }) => name).join(', ');
       printLine(
         refusal === null
-          ? `monitoring: ${names} can be read`
+          ? `monitoring: no query was refused (${names})`
           : colors.red(`monitoring: FAILED, because ${visibleText(refusal)}`),
       );
       if (refusal !== null) process.exitCode = exitCodes.unexpected;

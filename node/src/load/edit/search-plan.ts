@@ -1,4 +1,6 @@
+import { TuttiError } from '../../lib/errors.ts';
 import { sumBy } from '../../lib/sum.ts';
+import { formatDurationMs } from '../../lib/text/units.ts';
 import type { Capacity, PlannedRun } from '../judge/capacity/capacity.ts';
 import { covers } from '../judge/thresholds/each.ts';
 import { rateOf } from '../plan/estimates.ts';
@@ -154,7 +156,12 @@ function thresholdsFor(
     const isOfRaised = raised.scenarios.some((position) => covers(threshold, scenarios[position]!));
     const ownMs = threshold.fromMs === undefined || !isOfRaised ? undefined : fromMs;
     // The first values of a query with a window would judge the run before this one, which may have been an overload.
-    const windowMs = Math.min(windowsMs?.get(threshold.metric) ?? 0, durationMs - 1_000);
+    const windowMs = 1_000 * Math.ceil((windowsMs?.get(threshold.metric) ?? 0) / 1_000);
+    if (windowMs >= durationMs)
+      throw new TuttiError(
+        'SETTINGS_INVALID',
+        `the query of ${threshold.metric} looks back ${formatDurationMs(windowMs)}, so a run of ${formatDurationMs(durationMs)} cannot judge its threshold; shorten its window, or add --duration ${formatDurationMs(2 * windowMs)}`,
+      );
     const startMs = windowMs > (ownMs ?? 0) ? windowMs : ownMs;
     const from = startMs === undefined ? undefined : `${startMs}ms`;
     const abortOnFail = isKnownOnlyAtEnd(threshold) ? undefined : at(written[index], 'abortOnFail');

@@ -41,7 +41,8 @@ it('a metric is missing if a target behind it fails three scrapes in a row', asy
   const address = `127.0.0.1:${sandbox.port}`;
   await sandbox.until('all targets', async () => (await askPrometheus(address, 'queue', '')).length === jobs.length);
 
-  const startUnixMs = Date.now();
+  // A scrape has the time at which it began, and one may be under way.
+  const startUnixMs = Date.now() - 1_000;
   for (const name of Object.keys(targets)) scrapes.set(name, 0);
   await sandbox.until('the scrapes', () => Promise.resolve(Math.min(...scrapes.values()) >= targets.sound.length));
   const run = { startUnixMs, durationMs: Date.now() - startUnixMs };
@@ -62,7 +63,7 @@ it('a metric is missing if a target behind it fails three scrapes in a row', asy
   );
   const monitored = { plan, secrets: () => Promise.resolve({}) };
   const readings = await new Monitor({}).read(monitored, run, context.signal);
-  const gap: unknown = expect.stringMatching(/^it has no samples from 0:0\d to 0:\d\d$/);
+  const gap: unknown = expect.stringContaining('could not scrape');
   expect(Object.fromEntries(readings.map(({ name, missing }) => [name, missing]))).toEqual({
     sound: undefined,
     rarely: undefined,

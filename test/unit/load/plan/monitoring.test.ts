@@ -29,6 +29,7 @@ it.each([
   ['needs "googleProject"', textOf("{ prometheus: 'http://a', cloudSql: orders }")],
   ["machine's own credentials", textOf('{ googleProject: my-project, auth: { type: bearer, token: a } }')],
   ['is not the id of a project', textOf('{ googleProject: my-project/../other }')],
+  ['without its project', textOf("{ googleProject: my-project, cloudSql: 'my-project:us-central1:orders' }")],
   ['remove /api/v1', textOf("{ prometheus: 'http://a/api/v1/query' }")],
   ['does not start with http', textOf('{ prometheus: "prometheus:9090" }')],
   ['contains a user name or password', textOf("{ prometheus: 'http://me:secret@a' }")],

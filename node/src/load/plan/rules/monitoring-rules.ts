@@ -41,7 +41,9 @@ function sourceViolations(plan: PlanDraft): readonly Violation[] {
   }
   const stray =
     source === 'prometheus'
-      ? keysIn(monitoring, presetKeys).map((key) => atKey(['monitoring', key], 'needs "googleProject"; remove it'))
+      ? keysIn(monitoring, presetKeys).map((key) =>
+          atKey(['monitoring', key], 'needs "googleProject" in place of "prometheus"'),
+        )
       : keysIn(monitoring, ['auth']).map((key) =>
           atKey(['monitoring', key], "has no effect, because Google gets the machine's own credentials; remove it"),
         );

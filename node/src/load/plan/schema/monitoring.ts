@@ -21,7 +21,7 @@ const secret = (description: string): ReturnType<typeof scalarText> =>
 
 const resourceName = (description: string): z.ZodType<string, string> =>
   checkedText({ title: 'a name', description, mask: 'prose' }, (text) =>
-    text.length > 100 ? 'is longer than 100 characters; write the name alone' : null,
+    text.length > 100 || /[:/]/.test(text) ? 'is not a name; write it without its project, region or URL' : null,
   );
 
 const auth = z

@@ -3,7 +3,8 @@ import { formatRunTime } from '../../../lib/text/format-number.ts';
 import { unlessAborted } from '../../../lib/async/deferred.ts';
 import type { Reading } from '../../measure/metrics/readings.ts';
 import type { MetricQuery, Monitoring } from '../../plan/monitoring.ts';
-import { withZeros } from './place-samples.ts';
+import { noSeriesAdvice, withZeros } from './place-samples.ts';
+import { partsOf } from './promql.ts';
 import { type MetricSource, QueryFailure, serverTimeMs } from './query-range.ts';
 import { askFor, readMetric } from './read-metric.ts';
 
@@ -78,7 +79,9 @@ export async function checkQueries(asking: Asking, warn: (text: string) => void,
           : error;
       });
     if (series.length === 0 && zeroWith === undefined)
-      warn(`the metric ${name} has no series yet; unless the service is at zero, check the names in its query`);
+      warn(
+        `the metric ${name} has no series yet; unless the service is at zero, ${noSeriesAdvice(partsOf(query).windowMs)}`,
+      );
   }
 }
 
@@ -161,7 +164,7 @@ function timesOf(asking: Asking, run: MeasuredTime, skewMs: number): Parameters<
   const endMs = Math.min(asking.unixMs() + skewMs, startUnixMs + durationMs + asking.monitoring.delayMs + sampleMs);
   const stepMs = minStepMs * Math.max(1, Math.ceil((endMs - startUnixMs) / maxSteps / minStepMs));
   const startMs = stepMs * Math.floor(Math.min(startUnixMs, endMs) / stepMs);
-  return { startUnixMs, durationMs, sampleMs, scrapesTargets: !isGoogle(asking), range: { startMs, endMs, stepMs } };
+  return { startUnixMs, durationMs, sampleMs, isPrometheus: !isGoogle(asking), range: { startMs, endMs, stepMs } };
 }
 
 /** Returns by how much the clock of the source is ahead, or 0 if it is not clearly so, or does not tell. */

@@ -1,6 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { clockTime, formatRunTime } from '../../../lib/text/format-number.ts';
-import { medianOf } from '../../judge/course/division.ts';
+import { clockTime, formatCount, formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
+import { formatDurationMs } from '../../../lib/text/units.ts';
+import { medianOf, stretchesOf } from '../../judge/course/division.ts';
 import type { MetricSample, Reading } from '../../measure/metrics/readings.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { AnsweredSeries } from './query-range.ts';
@@ -34,25 +35,47 @@ export interface QueriedRun {
 /** A series may lack this many samples in a row. An overloaded target often fails to serve its metrics. */
 export const maxLostSamples = 2;
 
-/** Places each value at the time of its sample. `isWhole` says that no later answer could add to the reading. */
-export function readingFrom(name: string, answers: Answers, run: QueriedRun): Reading & { readonly isWhole: boolean } {
-  if (answers.series.length === 0)
-    return { name, series: [], missing: 'its query gives no series; check the names in it', isWhole: false };
+/** A function such as `rate` gives nothing unless its window holds two samples. */
+export const noSeriesAdvice = (windowMs: number): string =>
+  `check the names in its query${windowMs > 0 ? `, and that its window of ${formatDurationMs(windowMs)} holds several scrapes` : ''}`;
+
+interface PlacedReading extends Reading {
+  /** Whether no later answer could add to it. */
+  readonly isWhole: boolean;
+  /** The usual time between two samples, or 0 if that is unknown. */
+  readonly intervalMs: number;
+}
+
+/** Places each value at the time of its sample. */
+export function readingFrom(name: string, answers: Answers, run: QueriedRun): PlacedReading {
+  const { times, windowMs } = answers;
+  const hasSamples = times.some(({ newest }) => newest.length > 0);
+  if (answers.series.length === 0) {
+    const missing =
+      hasSamples && windowMs > 0
+        ? `its query gives no series, although there are samples; make its window of ${formatDurationMs(windowMs)} three times as long as the time between two scrapes`
+        : `it has no series; ${noSeriesAdvice(0)}`;
+    return { name, series: [], missing, isWhole: false, intervalMs: 0 };
+  }
   const labels = distinctLabels(answers.series);
   const placed = answers.series
     .map((each, at) => ({ ...place(each, answers, run), labels: labels[at]! }))
     .sort((one, other) => (one.labels < other.labels ? -1 : 1));
   const intervalMs = Math.max(...placed.map((each) => each.intervalMs));
-  const resolutionMs = 1_000 * Math.round(Math.max(intervalMs, answers.windowMs) / 1_000);
+  const resolutionMs = 1_000 * Math.round(Math.max(intervalMs, windowMs) / 1_000);
   const series = placed.map((each) => ({ labels: each.labels, samples: numbersIn(each.samples) }));
   const about = (text: (each: Placed) => string | null): readonly string[] =>
     placed.flatMap(
       (each) => text(each)?.replace(/^it/, () => (each.labels ? `its series ${each.labels}` : 'it')) ?? [],
     );
   const hasNumbers = series.some(({ samples }) => samples.length > 0);
-  const [missing = hasNumbers ? undefined : 'all its values are NaN'] = about(gapIn);
+  const [missing = hasNumbers ? undefined : 'all its values are NaN'] = about(
+    (each) => gapIn(each) ?? unseenLoad(each, run.durationMs + windowMs) ?? nanGapIn(each, run.durationMs),
+  );
   const notes = [
     ...about(lateStartOf).slice(0, 1),
+    ...(hasNumbers ? about(nanCountOf).slice(0, 1) : []),
+    ...(times.length > 0 && !hasSamples ? ['no series matches the names in its query'] : []),
     ...(run.durationMs < 2 * resolutionMs
       ? [
           `the run is too short for its resolution of ${formatRunTime(resolutionMs)}, so its values include the time around the run`,
@@ -66,6 +89,7 @@ export function readingFrom(name: string, answers: Answers, run: QueriedRun): Re
     ...(missing !== undefined && { missing }),
     ...(notes.length > 0 && { notes }),
     isWhole: placed.every(({ reach }) => reach === 'all'),
+    intervalMs,
   };
 }
 
@@ -154,11 +178,29 @@ function gapIn({ samples, reach, intervalMs, beforeMs = -Infinity }: Placed): st
   return at < 0 ? null : `it has no samples from ${clockTime(Math.max(0, times[at - 1]!))} to ${clockTime(times[at]!)}`;
 }
 
+/** A sample from after the load says nothing about it, unless the query looks back that far. */
+const unseenLoad = ({ samples }: Placed, untilMs: number): string | null =>
+  samples[0]![0] >= untilMs ? 'it was not sampled during the load; run for longer, or scrape more often' : null;
+
+/** A quantile or a ratio is NaN while a target that hangs completes nothing. Before its first number, it is just late. */
+function nanGapIn({ samples }: Placed, durationMs: number): string | null {
+  const first = samples.findIndex(([, value]) => !Number.isNaN(value));
+  const gap = stretchesOf(samples, ([atMs, value], at) => at > first && atMs < durationMs && Number.isNaN(value)).find(
+    ({ length }) => length > maxLostSamples,
+  );
+  return first >= 0 && gap ? `it is NaN from ${clockTime(gap[0]![0])} to ${clockTime(gap.at(-1)![0])}` : null;
+}
+
+function nanCountOf({ samples }: Placed): string | null {
+  const count = samples.filter(([, value]) => Number.isNaN(value)).length;
+  return count > 0 ? `it is NaN in ${formatCount(count)} of ${formatCounted(samples.length, 'sample')}` : null;
+}
+
 function lateStartOf({ samples: [first], intervalMs }: Placed): string | null {
   return first && first[0] > 1.5 * intervalMs + 1_000 ? `it has no sample before ${clockTime(first[0])}` : null;
 }
 
-/** NaN means that nothing happened, as in the share of errors among no requests. JSON has no infinite numbers. */
+/** JSON has neither NaN nor infinite numbers. */
 const numbersIn = (samples: readonly MetricSample[]): readonly MetricSample[] =>
   samples
     .filter(([, value]) => !Number.isNaN(value))

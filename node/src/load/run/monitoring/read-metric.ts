@@ -1,6 +1,6 @@
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { type MetricQuery, monitoringLimits } from '../../plan/monitoring.ts';
-import { failedScrapesQuery, outageIn } from './failed-scrapes.ts';
+import { failedScrapesIn, failedScrapesQuery } from './failed-scrapes.ts';
 import { type QueriedRun, readingFrom, type SampleTimes } from './place-samples.ts';
 import { partsOf } from './promql.ts';
 import { type AnsweredSeries, type MetricSource, QueryFailure, queryRange, type QueryRange } from './query-range.ts';
@@ -22,9 +22,9 @@ export const askFor: typeof queryRange = async (...request) => {
 export async function readMetric(
   source: MetricSource,
   { name, query }: MetricQuery,
-  { range, scrapesTargets, ...run }: QueriedRun & { readonly range: QueryRange; readonly scrapesTargets?: boolean },
+  { range, isPrometheus, ...run }: QueriedRun & { readonly range: QueryRange; readonly isPrometheus?: boolean },
   signal: AbortSignal,
-): Promise<ReturnType<typeof readingFrom>> {
+): Promise<Omit<ReturnType<typeof readingFrom>, 'intervalMs'>> {
   const { selectors, windowMs } = partsOf(query);
   const ask = (): ReturnType<typeof askFor> => askFor(source, query, range, signal);
   const labels = groupingLabels((await ask()).series);
@@ -34,17 +34,26 @@ export async function readMetric(
   });
   // Samples arrive between the requests. Values that are older than their times would hide the end of the run.
   const { series, warnings } = await ask();
-  const reading = readingFrom(name, { series, times, windowMs, stepMs: range.stepMs }, run);
-  const notes = [...(reading.notes ?? []), ...warnings.slice(0, 1).map((text) => `${source.name} warns: ${text}`)];
-  let { missing } = reading;
-  if (missing === undefined && scrapesTargets && selectors.length > 0) {
-    const failed = await queryRange(source, failedScrapesQuery(selectors), range, signal).catch((error: unknown) => {
-      if (isRefusal(error)) return null;
-      throw error;
-    });
-    missing = outageIn(failed?.series ?? [], run, range.stepMs);
-  }
-  return { ...reading, ...(missing !== undefined && { missing }), ...(notes.length > 0 && { notes }) };
+  const { intervalMs, ...reading } = readingFrom(name, { series, times, windowMs, stepMs: range.stepMs }, run);
+  const failed =
+    isPrometheus && selectors.length > 0
+      ? await queryRange(source, failedScrapesQuery(selectors), range, signal).catch((error: unknown) => {
+          if (isRefusal(error)) return null;
+          throw error;
+        })
+      : null;
+  const scrapes = failedScrapesIn(failed?.series ?? [], run, { stepMs: range.stepMs, intervalMs });
+  // Apart from remarks on the query, Prometheus and its relatives warn if one of their stores has not answered.
+  const partial = isPrometheus ? warnings.find((text) => !text.startsWith('PromQL ')) : undefined;
+  const warned = (text: string | undefined): string | undefined => text && `${source.name} warns: ${text}`;
+  const missing = scrapes.missing ?? reading.missing ?? warned(partial);
+  const notes = [
+    ...(reading.notes ?? []),
+    scrapes.note ?? [],
+    (partial ? undefined : warned(warnings[0])) ?? [],
+  ].flat();
+  const isWhole = reading.isWhole && partial === undefined;
+  return { ...reading, isWhole, ...(missing !== undefined && { missing }), ...(notes.length > 0 && { notes }) };
 }
 
 const groupingLabels = (series: readonly AnsweredSeries[]): readonly string[] =>

@@ -57,6 +57,11 @@ it('finds the rate at which a threshold on a query fails, and shows the gauges o
   expect(lines.filter(({ length }) => length > 80)).toEqual([]);
 });
 
+it('refuses runs that are no longer than the window of a judged query', async () => {
+  const plan = { ...planOf(), metrics: '{ cpu: { query: "rate(cpu[5m])" }, status: { type: gauge } }' };
+  await expect(searchAgainst(quick, { min: 5, max: 40, plan })).rejects.toThrow('add --duration 10m');
+});
+
 it('runs without a source whose values come late, and says which thresholds it skips', async () => {
   const read = (): never => expect.unreachable('no run has monitoring');
   const capacity = await searchAgainst(quick, { min: 20, max: 20, plan: planOf('91s'), read });

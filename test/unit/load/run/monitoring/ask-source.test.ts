@@ -32,7 +32,8 @@ describe('for any targets', () => {
       fc.asyncProperty(scenes, async ({ everyMs, offsets, ...scene }) => {
         const valueAt = (ms: number): number => Number(ms >= scene.durationMs - 500);
         const reading = await read({ ...scene, targets: offsets.map((offsetMs) => ({ everyMs, offsetMs, valueAt })) });
-        expect([reading.max, reading.missing]).toEqual([offsets.length, undefined]);
+        const isSampled = offsets.some((ms) => ms % everyMs < scene.durationMs);
+        expect([reading.max, reading.missing === undefined]).toEqual([offsets.length, isSampled]);
         expect(reading.notes?.join() ?? '').not.toContain('no sample before');
         expect(reading.waitedMs).toBeLessThanOrEqual(everyMs + scene.lagMs + 3_000);
       }),
@@ -51,7 +52,8 @@ describe('for any targets', () => {
           monitoring: { delayMs: 65_000, queries: [{ name: 'x', query: 'x' }] },
         });
         // A series that ends before the run is not among the results.
-        if (offsets[0]! % everyMs < scene.durationMs - 1_000) expect(missing).toMatch(/ends at .* before the load did/);
+        if (offsets[0]! % everyMs < scene.durationMs - 1_000)
+          expect(missing).toMatch(/ends at .* before the load did|could not scrape/);
       }),
       { numRuns: 10 },
     );
@@ -77,26 +79,71 @@ it('keeps a sum whose instances come and go', async () => {
 });
 
 it.each([
-  [1, undefined],
-  [2, undefined],
-  [3, 'it has no samples from 0:18 to 1:18'],
-])('after %d failed scrapes in a row, says: %s', async (count, missing) => {
-  const isUp = (ms: number): boolean => ms < 30_000 || ms > 30_000 + count * 15_000;
-  expect((await read({ targets: [{ ...steady, isUp }] })).missing).toBe(missing);
+  ['once', 600_000, [33_000, 34_000], { notes: ['Prometheus could not scrape t1 (job a) at 0:33'] }],
+  ['twice', 600_000, [33_000, 49_000], { notes: [expect.stringContaining('from 0:33 to 0:48')] }],
+  ['since before the load', 600_000, [-60_000, Infinity], { notes: [expect.stringContaining('when the load began')] }],
+  ['after the sample of the end', 600_000, [610_000, Infinity], {}],
+  ['three times', 600_000, [33_000, 64_000], { missing: 'Prometheus could not scrape t1 (job a) from 0:33 to 1:03' }],
+  ['in the last second', 600_000, [599_000, Infinity], { missing: expect.stringContaining('at 10:03') as string }],
+  ['throughout a short load', 28_000, [0, 28_000], { missing: expect.stringContaining('0:03 to 0:18') as string }],
+])('judges one of two instances whose scrapes fail %s', async (_, durationMs, [fromMs, toMs], expected) => {
+  const failing = { ...steady, isUp: (ms: number) => ms < fromMs! || ms >= toMs! };
+  const { missing, notes } = await read({ targets: [{ ...steady, offsetMs: 1_000 }, failing], durationMs });
+  expect({ missing, notes: missing === undefined ? notes : undefined }).toEqual(expected);
+});
+
+it('notices a gap in a source that does not scrape', async () => {
+  const isUp = (ms: number): boolean => ms < 30_000 || ms > 75_000;
+  const { missing } = await read({ targets: [{ ...steady, isUp }], hasNoMarkers: true });
+  expect(missing).toBe('it has no samples from 0:18 to 1:18');
+});
+
+it('takes no sample from after the load for the load, unless its window reaches back', async () => {
+  const scene = { targets: [{ ...steady, everyMs: 60_000, offsetMs: 40_000 }], durationMs: 10_000 };
+  expect((await read(scene)).missing).toContain('not sampled during the load');
+  const monitoring = { queries: [{ name: 'x', query: 'sum(rate(x[3m]))' }] };
+  expect(await read({ ...scene, monitoring })).not.toHaveProperty('missing');
+});
+
+it('names a window that holds too few samples', async () => {
+  const { missing } = await read({ monitoring: { queries: [{ name: 'x', query: 'sum(rate(x[15s]))' }] } });
+  expect(missing).toContain('make its window of 15s three times as long');
+});
+
+it.each([
+  ['partial response: a store is unreachable', 'missing'],
+  ['PromQL warning: bucket label is missing', 'notes'],
+] as const)('takes the warning "%s" as %s', async (warning, field) => {
+  const asking = scraped({ targets: [steady], durationMs: 120_000 });
+  const get: typeof asking.source.get = async (...request) => {
+    const { status, body } = await asking.source.get(...request);
+    return { status, body: JSON.stringify({ ...(JSON.parse(body) as object), warnings: [warning] }) };
+  };
+  const time = { startUnixMs, durationMs: 120_000 };
+  const [{ missing, notes } = {}] = await readQueries({ ...asking, source: { ...asking.source, get } }, time, never);
+  const text = `the source warns: ${warning}`;
+  expect({ missing, notes }).toEqual({ [field]: field === 'notes' ? [text] : text });
 });
 
 it('only reports a late first sample, and a run that is too short', async () => {
-  const late = await read({ targets: [{ ...steady, isUp: (ms) => ms > 60_000 }] });
+  const late = await read({ targets: [{ ...steady, isUp: (ms) => ms > 60_000 }], hasNoMarkers: true });
   expect([late.missing, late.notes]).toEqual([undefined, ['it has no sample before 1:03']]);
   const short = await read({ monitoring: { queries: [{ name: 'x', query: 'sum(rate(x[5m]))' }] } });
   expect([short.missing, short.resolutionMs]).toEqual([undefined, 300_000]);
   expect(short.notes!.join()).toContain('too short');
 });
 
-it('skips NaN, and keeps an infinite value above any limit', async () => {
-  const valueAt = (ms: number): number => (ms < 10_000 ? Infinity : NaN);
-  expect(await read({ targets: [{ ...steady, valueAt }] })).toMatchObject({ samples: [[3_217, 1e15]] });
-  expect((await read({ targets: [{ ...steady, valueAt: () => NaN }] })).missing).toBe('all its values are NaN');
+it('skips NaN at the start and briefly later, but not for long', async () => {
+  const withNan = (isNan: (ms: number) => boolean) =>
+    read({ targets: [{ ...steady, valueAt: (ms) => (isNan(ms) ? NaN : 1) }] });
+  const brief = await withNan((ms) => ms < 50_000 || ms > 100_000);
+  expect([brief.missing, brief.notes]).toEqual([undefined, ['it is NaN in 6 of 9 samples']]);
+  expect((await withNan((ms) => ms > 70_000)).missing).toBe('it is NaN from 1:18 to 1:48');
+  expect((await withNan(() => true)).missing).toBe('all its values are NaN');
+});
+
+it('keeps an infinite value above any limit', async () => {
+  expect((await read({ targets: [{ ...steady, valueAt: () => Infinity }] })).max).toBe(1e15);
 });
 
 it('names several series by the labels that differ, and refuses an eleventh', async () => {

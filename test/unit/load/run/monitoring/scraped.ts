@@ -30,7 +30,7 @@ const lookbackMs = 300_000;
 
 /**
  * A Prometheus as its manual describes it, on a clock that jumps to each timer. It knows the queries `x`, `sum(x)` and
- * those for their times. The clock stands at the end of the load.
+ * those for their times and their failed scrapes. The clock stands at the end of the load.
  */
 export function scraped(scene: Scene): Asking & { readonly asked: string[] } {
   const { targets, durationMs, lagMs = 0, skewMs = 0 } = scene;
@@ -48,8 +48,18 @@ export function scraped(scene: Scene): Asking & { readonly asked: string[] } {
     while (scene.hasNoMarkers && !isUp(atMs) && atMs > stepMs - lookbackMs) atMs -= everyMs;
     return isUp(atMs) && atMs > stepMs - lookbackMs ? atMs : null;
   };
+  const failedScrapes = (stepsMs: readonly number[]): readonly object[] =>
+    targets.flatMap(({ isUp = () => true, ...target }, at) => {
+      const values = stepsMs.flatMap((stepMs) => {
+        const atMs = sampleOf(target, stepMs - zeroMs)!;
+        return isUp(atMs) ? [] : [[stepMs / 1_000, String((zeroMs + atMs) / 1_000)]];
+      });
+      return values.length === 0 ? [] : { metric: { instance: `t${at}`, job: 'a' }, values };
+    });
   function evaluate(query: string, stepsMs: readonly number[]): readonly object[] {
-    if (!/\bx\b/.test(query)) return [];
+    if (query.startsWith('timestamp(up)')) return scene.hasNoMarkers ? [] : failedScrapes(stepsMs);
+    const isTooNarrow = targets.some(({ everyMs }) => everyMs >= 1_000 * Number(/\[(\d+)s\]/.exec(query)?.[1]));
+    if (!/\bx\b/.test(query) || isTooNarrow) return [];
     const edge = /^(min|max) by/.exec(query)?.[1] as 'min' | 'max' | undefined;
     const isSplit = query === 'x' || query.includes('by (instance)');
     return (isSplit ? targets.map((each) => [each]) : [targets]).flatMap((group, at) => {
