@@ -165,8 +165,12 @@ function mayBeSameWave(one: Episode, other: Episode): boolean {
     Math.max(of(one), of(other)) <= clearFactor * Math.min(of(one), of(other));
   const comesAndGoes = (episode: Episode): boolean => !hasThroughput(episode) && episode.code !== 'target_slowing';
   const sharesStep = one.subject.steps.some((step) => other.subject.steps.includes(step));
+  const statuses = [one, other].map(statusOf);
+  // Without its status, only its share tells an outage from some errors.
+  const failsAlike = (): boolean =>
+    statuses[0] === statuses[1] || (statuses.includes(undefined) && isNear(({ figures }) => figures.failedShare!));
   const isSameKind = isFailure(one)
-    ? isFailure(other) && (statusOf(one) ?? statusOf(other)) === (statusOf(other) ?? statusOf(one))
+    ? isFailure(other) && failsAlike()
     : !isFailure(other) && isNear(({ worst }) => slowestMs(worst));
   return comesAndGoes(one) && comesAndGoes(other) && sharesStep && isSameKind && isNear(secondsOf);
 }
