@@ -2,3 +2,4 @@
 
 export type { Grants, LoadSources, LoadTestArgs } from './args.ts';
 export { LoadTest } from './load-test.ts';
+export { servedImage } from './served-image.ts';

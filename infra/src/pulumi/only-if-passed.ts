@@ -1,7 +1,7 @@
-import { log, type Output, output, runtime, unknown } from '@pulumi/pulumi';
+import { type Output, output, runtime, unknown } from '@pulumi/pulumi';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { failedAfterLogging } from '../plain-up/context.ts';
 import type { Outputs } from '../describe-stack.ts';
+import { holdBack } from './hold-back.ts';
 import { resolveInputs } from './inputs.ts';
 
 export const needsWait = 'passed: needs the result of the test; set wait to true';
@@ -26,12 +26,4 @@ export function onlyIfPassed(
     return holdBack(reword(`the resources that need a pass stay as they are. ${outcome}`));
   });
   return output(decided) as unknown as Output<true>;
-}
-
-/** Lets the rest of the program finish, and then fails it. After a regular end, Pulumi would delete the waiting resources. */
-function holdBack(message: string): Promise<never> {
-  void log.error(message);
-  process.exitCode = failedAfterLogging;
-  process.prependOnceListener('beforeExit', () => process.exit(failedAfterLogging));
-  return new Promise(() => undefined);
 }
