@@ -15,7 +15,6 @@ export { collectPlanFiles, type FileReader } from './validate/collect-files.ts';
 export { summarizeFile } from './validate/summarize-file.ts';
 
 // Commands tell the user what a valid plan will do, and what will probably not work.
-export { skippedBaselines } from './judge/thresholds/baseline.ts';
 export { describeLoad } from './plan/describe-load.ts';
 export { describeLoadAndLength, describePlan } from './validate/describe-plan.ts';
 export { withWarnings } from './validate/warnings/plan-warnings.ts';

@@ -112,7 +112,10 @@ describe('their report', () => {
     expect(judged).toMatchObject(expected);
     if (threshold.metric === 'responseTime' && (given.status ?? given.outcome) !== undefined) return;
     const baseline = { ...threshold, position: 0, baseline: { factor: 1, offset: 0 } };
-    expect(baselineValue(baseline, report)).toEqual({ value: judged!.actual, isLowerBound: judged!.atLeast === true });
+    expect(baselineValue(baseline, report)).toMatchObject({
+      value: judged!.actual,
+      isLowerBound: judged!.atLeast === true,
+    });
   });
 
   it.each(['text', 'html', 'md', 'xml'] as const)('shows them in %s', (format) => {

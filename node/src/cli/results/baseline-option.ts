@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { withLevel } from '../../lib/progress.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { ConnectionOptions } from '../cluster/connect.ts';
 import { printNote } from '../output.ts';
@@ -24,14 +25,20 @@ export async function withBaseline(
   options: BaselineOptions & ConnectionOptions,
 ): Promise<LoadedPlan> {
   const { baseline } = options;
+  const { length: count } = loaded.plan.baselineThresholds ?? [];
   if (baseline !== undefined) {
     const result = await (await import('./open-result.ts')).openResult(baseline, options);
+    if (count === 0)
+      printNote(
+        'warning: no threshold refers to --baseline, so no time is compared with it; write, for example, "p95 < baseline + 10%"',
+      );
     return (await import('../../load/editing.ts')).applyBaseline(loaded, result, (...line) =>
       printNote(withLevel(...line)),
     );
   }
-  if (loaded.plan.baselineThresholds === undefined) return loaded;
-  const { skippedBaselines } = await import('../../load/parsing.ts');
-  for (const { text } of skippedBaselines(loaded.plan)) printNote(`warning: ${text}`);
+  if (count > 0)
+    printNote(
+      `warning: skipping ${formatCounted(count, 'threshold')} with a baseline; to compare with an earlier result, pass --baseline`,
+    );
   return loaded;
 }

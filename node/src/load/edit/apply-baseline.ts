@@ -1,12 +1,14 @@
 import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap } from 'yaml';
 import type { Progress } from '../../lib/progress.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
 import { describeActual } from '../judge/findings/thresholds.ts';
 import { responsesTagOf } from '../judge/responses/baseline-bins.ts';
 import { doubtText } from '../judge/responses/names.ts';
 import { baselineTag, originTagOf } from '../judge/thresholds/applied-baseline.ts';
-import { baselineValue, limitFrom } from '../judge/thresholds/baseline.ts';
+import { limitFrom } from '../judge/thresholds/baseline.ts';
 import { splitByPlan, splitByRegion } from '../judge/thresholds/each.ts';
+import { shortTestWarning, typicalValue } from '../judge/thresholds/margin.ts';
 import { describeLoad } from '../plan/describe-load.ts';
 import { planLimits } from '../plan/limits.ts';
 import { isMeasured } from '../plan/metrics.ts';
@@ -25,26 +27,29 @@ const responsesTag = { maxLength: 200_000, shareOfRoom: 0.25 };
 /**
  * Turns the thresholds that refer to the baseline into numbers, in the text of the plan, so that nodes and reports see
  * ordinary thresholds. Adds the baseline's responses too. Prints each limit, and warns about the thresholds that it has
- * to skip.
+ * to skip. With `older` results, each limit follows from the median of them all.
  */
-export async function applyBaseline(loaded: LoadedPlan, baseline: RunReport, say: Progress): Promise<LoadedPlan> {
-  const { baselineThresholds = [], largeFiles, fileName } = loaded.plan;
-  if (baselineThresholds.length === 0)
-    say(
-      'no threshold refers to --baseline, so no time is compared with it; write, for example, "p95 < baseline + 10%"',
-      'warning',
-    );
+export async function applyBaseline(
+  loaded: LoadedPlan,
+  baseline: RunReport,
+  say: Progress,
+  older: readonly RunReport[] = [],
+): Promise<LoadedPlan> {
+  const { baselineThresholds = [], durationMs, largeFiles, fileName } = loaded.plan;
+  const baselines = [baseline, ...older];
   for (const doubt of doubtsAbout(baseline, loaded.plan)) say(`the baseline ${doubt}`, 'warning');
   const parts = baselineThresholds
     .flatMap((written) => splitByPlan(written, loaded.plan))
     .flatMap((part) => splitByRegion(part, baseline.regions))
-    .map((part) => ({ ...part, condition: conditionOf(part, baseline, say) }));
+    .map((part) => ({ ...part, condition: conditionOf(part, baselines, say) }));
+  const tooShort = shortTestWarning(parts, baselines, durationMs);
+  if (tooShort !== null) say(tooShort, 'warning');
   const hasEach = baselineThresholds.some(({ each }) => each !== undefined);
   let text = (hasEach ? withParts : withConditions)(textToEdit(loaded), parts);
   const limited = parts.filter(({ condition }) => condition !== null);
   const room = (planLimits.textBytes - Buffer.byteLength(text)) * responsesTag.shareOfRoom;
   const responses = responsesTagOf(baseline, loaded.plan, Math.min(responsesTag.maxLength, room)) ?? [];
-  const added = [responses, limited.length > 0 ? tagOf(baseline) : []].flat();
+  const added = [responses, limited.length > 0 ? tagOf(baseline, older.length) : []].flat();
   if (added.length === 0 && baselineThresholds.length === 0) return loaded;
   if (added.length > 0) {
     const origin = originTagOf(loaded.plan, await checkPlanHere(text, loaded.displayName, loaded.files), limited);
@@ -56,9 +61,12 @@ export async function applyBaseline(loaded: LoadedPlan, baseline: RunReport, say
   return { ...loaded, text, plan: { ...located, ...(fileName !== undefined && { fileName }) } };
 }
 
-function tagOf({ run: { id, label, startedAt, target, incomplete } }: RunReport): string {
+function tagOf({ run: { id, label, startedAt, target, incomplete } }: RunReport, older: number): string {
   const started = startedAt && `${startedAt.slice(0, 16).replace('T', ' ')} UTC`;
-  return baselineTag + [incomplete ? `${id} (incomplete)` : id, label, started, target].filter(Boolean).join(', ');
+  const others = older > 0 && `and ${formatCounted(older, 'earlier run')}, by their median`;
+  return (
+    baselineTag + [incomplete ? `${id} (incomplete)` : id, label, started, target, others].filter(Boolean).join(', ')
+  );
 }
 
 function doubtsAbout(baseline: RunReport, plan: Plan): readonly string[] {
@@ -77,9 +85,9 @@ function doubtsAbout(baseline: RunReport, plan: Plan): readonly string[] {
 }
 
 /** Returns the condition with its limit as a number, or null if the baseline lacks the figure. */
-function conditionOf(threshold: BaselineThreshold, baseline: RunReport, say: Progress): string | null {
+function conditionOf(threshold: BaselineThreshold, baselines: readonly RunReport[], say: Progress): string | null {
   const { statistic, operator, position, metric } = threshold;
-  const found = baselineValue(threshold, baseline);
+  const found = typicalValue(threshold, baselines);
   if (typeof found === 'string') {
     const names = [threshold.scenario, threshold.step, threshold.region].filter((name) => name !== undefined);
     const where = names.length === 0 ? '' : ` of ${[...new Set(names)].join(' / ')}`;

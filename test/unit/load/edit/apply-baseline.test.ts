@@ -1,6 +1,10 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { withLevel } from '../../../../node/src/lib/progress.ts';
 import { applyBaseline } from '../../../../node/src/load/edit/apply-baseline.ts';
+import { withBaseline } from '../../../../node/src/cli/results/baseline-option.ts';
 import { openResult } from '../../../../node/src/cli/results/open-result.ts';
 import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import { describeThreshold } from '../../../../node/src/load/plan/thresholds.ts';
@@ -81,14 +85,37 @@ describe('--baseline', () => {
     );
   });
 
-  it('warns of a baseline that is doubtful or sets no limit', async () => {
+  it('warns of a baseline that is doubtful', async () => {
     const degraded = buildReport({ ...degradedInput(), run: { ...valid.run, load: '5 iterations/s' } });
     const { said } = await resolve('  - { metric: responseTime, expect: p95 < baseline }', degraded);
     expect(said).toContain('warning: the baseline is not valid (degraded)');
     expect(said).toContain('warning: the baseline had another load: 5 iterations/s, and not 100 iterations/s');
-    expect((await resolve('  - { metric: responseTime, expect: p95 < 1s }')).said).toContain(
-      'no time is compared with it',
-    );
+  });
+
+  it('warns of a test that is too short for its margin', async () => {
+    const saidOf = async (margin: string) =>
+      (await resolve(`  - { metric: responseTime, expect: p50 < baseline + ${margin} }`)).said;
+    expect(await saidOf('1%')).toContain('warning: the test is too short for the margin of responseTime p50');
+    expect(await saidOf('30%')).not.toContain('too short');
+  });
+
+  it.each([
+    ['baseline + 30%', {}, /^warning: skipping 1 threshold with a baseline; .* pass --baseline$/],
+    ['1s', { baseline: 'main.json' }, /^warning: no threshold refers to --baseline/],
+  ])('warns once of the limit %s with %j', async (limit, options: { baseline?: string }, warning) => {
+    const folder = mkdtempSync(join(tmpdir(), 'tutti-baseline-'));
+    writeFileSync(join(folder, 'main.json'), JSON.stringify(valid));
+    const printed = vi.spyOn(console, 'error').mockImplementation(() => undefined);
+    onTestFinished(() => (printed.mockRestore(), rmSync(folder, { recursive: true })));
+    const text = `config: { baseUrl: 'http://127.0.0.1:1', duration: 20s }
+load: { model: rps, target: 100 }
+scenarios: [{ name: buy, steps: [{ request: { path: / } }] }]
+thresholds: [{ metric: responseTime, expect: p95 < ${limit} }]`;
+    const given = options.baseline === undefined ? {} : { baseline: join(folder, options.baseline) };
+    await withBaseline({ text, displayName: 'plan.yaml', plan: await checkPlanHere(text) }, given);
+    expect(printed.mock.calls.flat().filter((line) => !String(line).includes('another load'))).toEqual([
+      expect.stringMatching(warning),
+    ]);
   });
 });
 

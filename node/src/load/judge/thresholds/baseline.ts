@@ -35,6 +35,8 @@ import { type Warning, warning } from '../../plan/warning.ts';
 export interface BaselineValue {
   readonly value: number;
   readonly isLowerBound: boolean;
+  /** For a time, how many were measured. */
+  readonly count?: number;
 }
 
 /** Returns the warning for a plan that runs without a baseline, or nothing if it needs none. */
@@ -45,7 +47,7 @@ export function skippedBaselines({ baselineThresholds = [] }: Pick<Plan, 'baseli
     warning(
       'baseline_missing',
       'run',
-      `skipping ${skipped} with a baseline, unless --baseline or a stack's tutti:baseline names a result that has measured the same metric`,
+      `skipping ${skipped} with a baseline, unless the run is compared with an earlier result that has measured the same metric`,
       { thresholds: baselineThresholds.length },
     ),
   ];
@@ -143,7 +145,7 @@ function timeIn(candidates: readonly (Times | undefined)[], statistic: TimeStati
   const name = statistic.replace('.', '') as Rank | 'mean';
   const value = times?.[name];
   if (value === undefined) return nothing;
-  return { value, isLowerBound: name !== 'mean' && (times!.atLeast ?? []).includes(name) };
+  return { value, isLowerBound: name !== 'mean' && (times!.atLeast ?? []).includes(name), count: times!.count };
 }
 
 function chosenTimes(
