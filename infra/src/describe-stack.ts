@@ -1,5 +1,6 @@
 import type { Output, Unwrap } from '@pulumi/pulumi';
 import { statusFolder, stopNameOf } from '../../node/src/for-infra/nodes.ts';
+import { hasStrictBaseline } from './config/gate.ts';
 import type { StackConfig } from './config/schema.ts';
 import type { CloudRunOutputs, NodeOutputs, StackOutputs } from './outputs.ts';
 import type { ClusterPlan } from './plan/cluster-plan.ts';
@@ -82,7 +83,7 @@ export function describeStack(
     ...provisionsOf(config),
     serviceAccount: config.serviceAccount ?? null,
     ...(sleepsWhenIdle(config.runtime) && { idleMinutes: config.runtime.idleMinutes }),
-    ...(config.strictBaseline && { strictBaseline: true }),
+    ...(hasStrictBaseline(config) && { strictBaseline: true }),
     apiToken: keys === 'none' ? null : fullSecretName(project, tokenSecretOf(cluster)),
     next: nextCommand(config),
     verdict: outcome.apply((known) => known?.verdict ?? null),

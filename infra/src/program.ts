@@ -19,6 +19,7 @@ import { findExistingNetwork } from './components/cloud-run/pool-network.ts';
 import { derived } from './components/derived.ts';
 import { accountKeyOf, existingAccount, Identities } from './components/identity.ts';
 import { unsupportedOptions, StackConfigError } from './config/parse.ts';
+import { triggersOf } from './config/gate.ts';
 import type { StackConfig } from './config/schema.ts';
 import { describeStack, type NodeOutput, type Outputs, type TestOutcome } from './describe-stack.ts';
 import { createCredentials } from './create-credentials.ts';
@@ -234,7 +235,7 @@ function layFoundation(
     },
     requestTest: (after) => {
       const needed = all([granted, credentials?.delivered]).apply(([grants]) => [...after, ...grants]);
-      return plan === null ? null : plans.requestTest({ ...plan, triggers: config.triggers ?? [] }, place, needed);
+      return plan === null ? null : plans.requestTest({ ...plan, triggers: triggersOf(config) }, place, needed);
     },
   };
 }

@@ -33,7 +33,7 @@ export async function outputsIfReadable({
 export function requireOwnProgram(outputs: StackOutputs | null | 'unread'): void {
   if (outputs === 'unread' || outputs?.component === undefined) return;
   throw CloudFailure.input(
-    `this cluster is the LoadTest ${outputs.component} of your own program; change or remove it there, and run pulumi up; ` +
+    `this cluster is the LoadTest ${outputs.component} of your own program; change or remove it there, and deploy that program as usual; ` +
       'to restart its machines afterwards: tutti cloud roll --no-up',
   );
 }

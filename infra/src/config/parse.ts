@@ -153,6 +153,7 @@ function planProblems({
   baseline,
   strictBaseline,
   label,
+  revision,
   wait,
   variables = {},
   triggers = [],
@@ -169,11 +170,15 @@ function planProblems({
   for (const [key, values] of Object.entries({ variables: uploadVariables ? {} : variables, triggers }))
     if (plan === undefined && Object.keys(values).length > 0)
       problems.push(`tutti:${key}: apply only to tutti:plan; set that too, or remove them`);
-  for (const [key, value] of Object.entries({ baseline, label }))
+  for (const [key, value] of Object.entries({ baseline, label, revision }))
     if (plan === undefined && value !== undefined)
       problems.push(`tutti:${key}: applies only to tutti:plan; set that too, or remove it`);
   if (strictBaseline && baseline === undefined)
-    problems.push('tutti:strictBaseline: needs a baseline; run `pulumi config set tutti:baseline lastPassed`');
+    problems.push('tutti:strictBaseline: needs a baseline; run `pulumi config set tutti:baseline recent`');
+  if (strictBaseline === false && baseline === 'recent')
+    problems.push(
+      'tutti:strictBaseline: cannot be false, because a recent baseline is always strict; run `pulumi config rm tutti:strictBaseline`',
+    );
   if (wait && plan === undefined)
     problems.push('tutti:wait: waits for the result of tutti:plan; set that too, or run `pulumi config rm tutti:wait`');
   return problems;
@@ -192,7 +197,15 @@ const count = (amount: number, noun: string): string => `${amount} ${noun}${amou
 export const readValues = (values: RawConfig['values']): Readonly<Record<string, unknown>> =>
   Object.fromEntries(Object.entries(values).map(([key, text]) => [key, readValue(key, text)]));
 
-const texts: ReadonlySet<string> = new Set(['plan', 'profile', 'uploadProfile', 'label', 'keys', 'bucketLocation']);
+const texts: ReadonlySet<string> = new Set([
+  'plan',
+  'profile',
+  'uploadProfile',
+  'label',
+  'revision',
+  'keys',
+  'bucketLocation',
+]);
 
 /**
  * Parses a value as JSON, which Pulumi uses for lists, maps, numbers and booleans. Other text stays as it is, for the

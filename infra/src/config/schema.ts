@@ -63,7 +63,7 @@ const image = z
     'must name an image by its digest, host/path@sha256:..., since a tag can change; to see the digest: `docker buildx imagetools inspect IMAGE`',
   );
 
-const notBaseline = 'must be lastPassed, or the URL of a result, such as gs://BUCKET/TIME-RUN.json';
+const notBaseline = 'must be recent, lastPassed, or the URL of a result, such as gs://BUCKET/TIME-RUN.json';
 
 const notProject = 'must be the id of a project, not its name or number';
 /** Sorted, so that another order changes no resource. */
@@ -101,6 +101,10 @@ export const stackSchema = z.strictObject({
   profile: z.string().min(1, "must be the name of one of the plan's profiles").optional(),
   /** Values for the variables of `plan`. They are written into the plan, so they must not be secret. */
   variables: variables.optional(),
+  /** The image or commit that is tested. `plan` runs again when it changes, and results show it. */
+  revision: scalar
+    .refine((text) => /^\P{Cc}{1,1000}$/u.test(text), 'must be one line of 1 to 1000 characters')
+    .optional(),
   /** `plan` runs again whenever one of these values changes. */
   triggers: z.array(scalar, { error: 'must be a list' }).optional(),
   /** The profile with which every plan in the bucket runs, including the stack's own plan. */
@@ -111,11 +115,11 @@ export const stackSchema = z.strictObject({
   baseline: orUnknown(
     z
       .string({ error: notBaseline })
-      .regex(/^lastPassed$|^(gs:\/|https:\/\/storage\.cloud\.google\.com)\/[^/]+\/.*[^/]$/, notBaseline),
+      .regex(/^recent$|^lastPassed$|^(gs:\/|https:\/\/storage\.cloud\.google\.com)\/[^/]+\/.*[^/]$/, notBaseline),
   ).optional(),
   /** Whether a test that cannot be compared with the baseline fails until its run is accepted. A change starts no run. */
   strictBaseline: z.boolean({ error: 'must be true or false' }).optional(),
-  /** Names the revision in results and status records. A change starts no run. */
+  /** Names the test in results and status records, in place of `revision`. A change starts no run. */
   label: scalar.refine((text) => /^\P{Cc}{1,200}$/u.test(text), 'must be one line of 1 to 200 characters').optional(),
   /** Whether plain `pulumi up` waits for the result of `plan`, and fails if the test does. */
   wait: z.boolean({ error: 'must be true or false' }).default(false),

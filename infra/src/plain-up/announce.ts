@@ -11,7 +11,7 @@ export function changeOf(before: StackVersions, identity: TestIdentity): string 
   if ('test' in last && last.test !== undefined) return 'the stack has a plan again';
   const { files, triggers } = identityMetadata(identity);
   const changes = [
-    last.metadata.triggers !== triggers && 'a trigger has changed',
+    last.metadata.triggers !== triggers && 'the revision or a trigger has changed',
     !hasTextOf(last, identity) && 'the plan or a variable has changed',
     last.metadata.files !== files && 'a file of the plan has changed',
   ].filter((change) => change !== false);
@@ -23,14 +23,14 @@ export const startsRun = (change: string | null): string =>
   `this update starts a run, because ${change ?? 'it replaces the test'}`;
 
 export const startsNoRun = ({ uploadedAt }: TestVersion): string =>
-  `this update starts no new run, because the plan, its files and the triggers are the same as on ${dateOf(uploadedAt)}`;
+  `this update starts no new run, because the revision, the triggers, the plan and its files are the same as on ${dateOf(uploadedAt)}`;
 
 /** Returns the sentence of a preview. `identity` is null while a variable is unknown. */
 export function forecast(before: StackVersions | null, identity: TestIdentity | null, isReplaced: boolean): string {
   if (before === null) return 'this update starts a run if the test has changed, which this preview could not check';
   if (before.isNew) return startsRun("this is the stack's first test");
   if (identity === null || identity.triggers.some(isUnknown))
-    return 'this update starts a run if a trigger or a variable changes; some of them are not known yet';
+    return 'this update starts a run if the revision, a trigger or a variable changes; some of them are not known yet';
   const change = changeOf(before, identity);
   return change === null && !isReplaced ? startsNoRun(latestTest(before)!) : startsRun(change);
 }

@@ -76,12 +76,12 @@ export async function checkKeys(
   const { baseline, uploadProfile, uploadVariables, variables = {} } = config;
   if (baseline === undefined && plan.baselineThresholds !== undefined)
     progress(
-      'the thresholds on the baseline are skipped; set tutti:baseline to lastPassed, or to the URL of a result',
+      'the thresholds on the baseline are skipped; set tutti:baseline to recent, or to the URL of a result',
       'warning',
     );
   if (baseline !== undefined && plan.baselineThresholds === undefined)
     progress(
-      'tutti:baseline has no effect, because no threshold refers to it; write, for example, "p95 < baseline + 10%"',
+      'no threshold refers to tutti:baseline, so no time is compared with it; write, for example, "p95 < baseline + 10%"',
       'warning',
     );
   // The plan may also be a URL.
@@ -94,9 +94,11 @@ export async function checkKeys(
 
 /** Warns of the keys that nodes up to 0.6.0 ignore, unless the leader of this existing stack has said that it has none. */
 export async function checkUpgraded(context: UpContext, config: StackConfig): Promise<void> {
-  const { deploy, label, runtime, uploadVariables, variables = {} } = config;
+  const { deploy, label, revision, runtime, uploadVariables, variables = {} } = config;
   const keys = [
-    ...(label === undefined ? [] : ['tutti:label']),
+    ...((label ?? revision) === undefined
+      ? []
+      : [label === undefined ? 'the label from tutti:revision' : 'tutti:label']),
     ...(uploadVariables && Object.keys(variables).length > 0 ? ['tutti:uploadVariables'] : []),
     ...(sleepsWhenIdle(runtime) ? ['tutti:runtime.idleMinutes'] : []),
   ];

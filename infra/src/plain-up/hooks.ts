@@ -4,6 +4,7 @@ import { isResultDeleted } from '../cloud/gate/earlier-outcome.ts';
 import { isStopped } from '../cloud/google/compute.ts';
 import { requireUsableMachineType } from '../cloud/machine-type.ts';
 import { configBucketOf } from '../components/buckets.ts';
+import { hasStrictBaseline, labelOf } from '../config/gate.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
 import { sleepsWhenIdle } from '../plan/runtime.ts';
@@ -56,14 +57,14 @@ export function updateHooks(
         await unlessUnreadable(context, 'whether the last test overlaps this update', () =>
           noteNewRevision(storage, configBucket, versions, identity),
         );
-      if (versions?.isNew === false && config.strictBaseline && !versions.wasStrict && !isPreview)
+      if (versions?.isNew === false && hasStrictBaseline(config) && !versions.wasStrict && !isPreview)
         await unlessUnreadable(context, 'whether the baseline is strict', () =>
           storage.write(configBucket, strictObject, 'strict\n', 'text/plain'),
         );
       const place = versions === null ? requestPlaces.unreachable : placeFor(versions, identity);
-      if (place.object !== planObject || (config.baseline ?? config.label) === undefined) return place;
+      if (place.object !== planObject || (config.baseline ?? labelOf(config)) === undefined) return place;
       // A test that the provider uploads has neither, and could pass without its thresholds.
-      const keys = 'tutti:baseline and tutti:label';
+      const keys = `tutti:baseline and ${config.revision === undefined ? 'tutti:label' : 'the label from tutti:revision'}`;
       if (versions === null)
         await context.abort(`${keys} need access to gs://${configBucket}; try again, or remove them`);
       progress(
@@ -80,9 +81,7 @@ export function updateHooks(
         test && (await unlessUnreadable(context, 'whether the result exists', () => isResultDeleted(context, test)));
       if (!isGone) return shouldWakePools(context, config);
       // Pulumi decides on a replacement only after the pools.
-      progress(
-        'stopped pools stay stopped, because the result is gone; after --replace, one more pulumi up starts them',
-      );
+      progress('stopped pools stay stopped, because the result is gone; after --replace, one more update starts them');
       return false;
     },
     afterRequest(isPlanned) {

@@ -46,7 +46,7 @@ export function errorHandler(context: Context, config: StackConfig): (failure: F
     const secs = retryPausesSecs[errors.length - 1];
     // A second attempt would fail with "already exists", and Pulumi would then forget the resource.
     if (secs === undefined || (isNew && !isIdempotent(type) && isAfterCreation(error))) {
-      await context.warn(`${name}: if the API or the account is new, run pulumi up again in a few minutes`);
+      await context.warn(`${name}: if the API or the account is new, repeat this update in a few minutes`);
       return false;
     }
     // A mistyped account gives the same error, so the user should see it before the wait.
@@ -68,6 +68,6 @@ async function adviseOnZone({ warn }: Context, config: StackConfig, { name, newI
   const other = next === zone ? zonesOf(node.region).find((one) => one !== zone)! : next;
   await warn(
     `${zone} has no capacity for node ${node.id}. If the node has never started, run \`pulumi config set --path tutti:nodeZones.${node.id} ${other}\`, ` +
-      'and then pulumi up again. Otherwise try later, because a node that moves loses its disk',
+      'and then repeat this update. Otherwise try later, because a node that moves loses its disk',
   );
 }

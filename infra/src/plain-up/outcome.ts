@@ -4,11 +4,12 @@ import { exitCodeMeanings, exitCodes } from '../../../node/src/lib/exit-codes.ts
 import { courseTexts } from '../../../node/src/load/judge/findings/headline.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { filesDigest } from '../../../node/src/load/running.ts';
-import { comparisonLines, testHeadline } from '../cloud/gate/describe.ts';
+import { comparisonLines, ownOutcome, testHeadline } from '../cloud/gate/describe.ts';
 import { type Judgement, judgeTest } from '../cloud/gate/judge-test.ts';
 import type { UploadOutcome } from '../cloud/results.ts';
 import { isOwnRun, withoutOwnRun } from '../cloud/uploads/deviation.ts';
 import type { TestVersion } from '../cloud/uploads/stack-tests.ts';
+import { hasStrictBaseline } from '../config/gate.ts';
 import type { TestOutcome } from '../describe-stack.ts';
 import { linkPrefix } from '../outputs.ts';
 import { planObject } from '../plan/test-request.ts';
@@ -24,51 +25,60 @@ export interface FollowedTest {
   readonly outcome: UploadOutcome;
   /** Further lines to show with the verdict. */
   readonly remarks: readonly string[];
+  /** Whether the test had ended before this update. */
+  readonly isOld?: true;
 }
 
 /** Prints the outcome of a test, and fails the update unless the test has passed. */
 export function showOutcome(
   context: UpContext,
   wanted: WantedTest,
-  { outcome, version, remarks }: FollowedTest,
+  { outcome, version, remarks, isOld }: FollowedTest,
 ): TestOutcome {
   const judged = outputsOf(outcome, version, wanted);
   const report = outcome.kind === 'result' ? outcome.report : outcome.incomplete?.report;
-  if (report !== undefined && judged.reports.length > 0)
-    context.progress(renderReport(report, { color: false, width: 100 }));
-  // Only a refresh makes the provider restore the files of a plan that it uploads itself.
-  const refresh = wanted.object === planObject && wanted.deployed.files.length > 0 ? ' --refresh' : '';
-  const again = `to run the same plan again: pulumi up${refresh} --replace '**tutti-${wanted.config.stack}-config-plan'`;
+  const judgement =
+    outcome.kind === 'result' && isOwnRun(outcome.report, version)
+      ? judgementOf(outcome.report, version, wanted)
+      : null;
+  if (report !== undefined && judged.reports.length > 0) {
+    const own = judgement === null ? undefined : ownOutcome(report, judgement);
+    context.progress(renderReport(report, { color: false, width: 100, outcome: own }));
+  }
+  const again = repeatAdvice(wanted);
   if (outcome.kind !== 'result') {
-    context.fail([visibleLines(outcome.message), ...remarks, again, costNote].join('\n'));
+    // A test that is still awaited needs no second run.
+    const next = outcome.kind === 'timeout' ? [] : [again];
+    context.fail([visibleLines(outcome.message), ...remarks, ...next, costNote].join('\n'));
     return judged;
   }
-  const details = isOwnRun(outcome.report, version)
-    ? [
-        ...courseTexts(outcome.report),
-        ...comparisonLines(outcome.report, version, judgementOf(outcome.report, version, wanted)),
-        `report: ${judged.link}`,
-      ]
+  const details = judgement
+    ? [...courseTexts(outcome.report), `report: ${judged.link}`, ...comparisonLines(outcome.report, version, judgement)]
     : [];
   const verdict = [...remarks, judged.summary, ...details.map(asOutput)];
-  if (judged.exitCode === exitCodes.ok) context.progress([again, '', ...verdict].join('\n'));
+  if (judged.exitCode === exitCodes.ok) context.progress([...(isOld ? [again, ''] : []), ...verdict].join('\n'));
   else {
-    const other =
-      judged.exitCode === exitCodes.thresholdsFailed
-        ? 'it could not be compared with its baseline'
-        : 'it did not run as the stack asked';
-    const meaning = judged.exitCode === outcome.exitCode ? exitCodeMeanings[outcome.exitCode] : other;
+    const meaning = judged.exitCode === outcome.exitCode ? `: ${exitCodeMeanings[outcome.exitCode]}` : '';
+    // A run that can be accepted has measured the revision well, so another try would only hope for luck.
+    const next = judgement !== null && judgement.unacceptable === undefined ? [] : [again];
     context.fail(
-      [`the test failed with exit code ${judged.exitCode}: ${meaning}`, again, costNote, '', ...verdict].join('\n'),
+      [`the test failed with exit code ${judged.exitCode}${meaning}`, costNote, '', ...verdict, ...next].join('\n'),
     );
   }
   return judged;
 }
 
+/** An update from another checkout may deploy another revision, so the advice is never a bare `pulumi up`. */
+function repeatAdvice({ config, deployed, object }: WantedTest): string {
+  // Only a refresh makes the provider restore the files of a plan that it uploads itself.
+  const refresh = object === planObject && deployed.files.length > 0 ? '--refresh ' : '';
+  return `to test again, repeat this update with ${refresh}--replace '**tutti-${config.stack}-config-plan'`;
+}
+
 const judgementOf = (report: RunReport, version: TestVersion, { config, deployed }: WantedTest): Judgement =>
   judgeTest(report, version, {
     files: version.test?.files ?? filesDigest(deployed.loaded.files),
-    isStrict: config.strictBaseline,
+    isStrict: hasStrictBaseline(config),
   });
 
 /** Returns the stack's outputs for an outcome. */

@@ -57,7 +57,8 @@ export async function runTest(
     const waker = version && (await wakerFor(machines, wanted, version, declare));
     if (version === null || waker === null) {
       // A failure would keep `pulumi destroy --run-program` from deleting the stack.
-      const message = 'the test has not run, because this command has left it out; to run it: pulumi up';
+      const message =
+        'the test has not run, because this command has left it out; a whole update with the same revision runs it';
       context.progress(message, 'warning');
       return waits ? withoutResult('unknown', exitCodes.unexpected, message) : null;
     }
@@ -69,7 +70,7 @@ export async function runTest(
   } catch (thrown) {
     machines.warnOfUnfinishedRestart();
     const message = visibleLines(`cannot ${step}: ${(thrown as Error).message}`);
-    context.fail(`${message}\nto try again, run pulumi up\n${costNote}`);
+    context.fail(`${message}\nto try again, repeat this update\n${costNote}`);
     return waits
       ? withoutResult('unknown', thrown instanceof CloudFailure ? thrown.exitCode : exitCodes.unexpected, message)
       : null;
@@ -109,6 +110,7 @@ async function endedEarlier(
   return {
     version,
     outcome,
+    isOld: true,
     remarks: [`OLD RESULT from ${dateOf(startedAt ?? version.uploadedAt)}: no test ran in this update`],
   };
 }
@@ -123,7 +125,10 @@ async function conclude(context: UpContext, wanted: WantedTest, followed: Follow
     });
     for (const [run, time] of version.acceptedRuns ?? [])
       if (run !== note.run && Date.parse(time) > Date.parse(version.uploadedAt))
-        context.progress(visibleLines(`"${run}" was accepted, but the run of this test is ${note.run}`), 'warning');
+        context.progress(
+          visibleLines(`"${run}" was accepted, but the run of this test is ${note.run}, so its outcome stays`),
+          'warning',
+        );
   }
   return showOutcome(context, wanted, followed);
 }
@@ -140,7 +145,9 @@ function warnOfLaterChanges({ progress }: UpContext, { config }: WantedTest, { t
   if (test === undefined) return;
   const added = [
     ...config.regions.filter((region) => !(region in test.nodes)),
-    ...(config.baseline === undefined || config.baseline === test.baseline ? [] : ['tutti:baseline']),
+    ...(config.baseline === undefined || config.baseline === test.baseline
+      ? []
+      : [test.baseline === undefined ? 'tutti:baseline' : 'this value of tutti:baseline']),
     ...(config.strictBaseline && !test.comparison?.isStrict ? ['tutti:strictBaseline'] : []),
   ];
   if (added.length > 0)
@@ -178,7 +185,7 @@ async function waitForTest(
     const absent = nodes.machines.stack.nodes.map(({ id }) => id).filter((id) => !present.includes(id));
     return { version, outcome, remarks: await explainAbsence(nodes.machines, absent) };
   }
-  const longer = nodes.isStopped ? 'the nodes have stopped' : 'to wait longer, run pulumi up again';
+  const longer = nodes.isStopped ? 'the nodes have stopped' : 'to wait longer, repeat this update';
   return { version, outcome, remarks: outcome.kind === 'timeout' ? [longer] : [] };
 }
 

@@ -6,7 +6,7 @@ const noVerdict = {
   exitCode: exitCodes.unexpected,
   reports: [],
   verdictLink: '',
-  verdictSummary: 'No result: the last update ended early; run pulumi up again',
+  verdictSummary: 'No result: the last update ended early; repeat it',
 };
 
 /**

@@ -34,6 +34,25 @@ export function mixDigest({ scenarios }: Plan): string {
   return digestOf(JSON.stringify(mix)).slice(0, 16);
 }
 
+/**
+ * Says which region has left or joined the load since an earlier run, or returns null. The mix of distances sets the
+ * percentiles, so a slower service could pass after either. `nodesThen` has the stack's regions at that time, if they are known.
+ */
+export function regionChange(
+  plan: Plan,
+  regions: readonly string[],
+  report: Pick<RunReport, 'nodes' | 'regions'>,
+  nodesThen: Readonly<Record<string, number>> = {},
+): string | null {
+  const removed = report.regions.find(({ region }) => !regions.includes(region));
+  if (removed !== undefined) return `the load no longer comes from ${removed.region}`;
+  const wasThere = (name: string): boolean => name in nodesThen || report.nodes.some(({ region }) => region === name);
+  const sendsLoad = (name: string): boolean =>
+    schedulesOf(plan).some(({ load }) => load.regions?.some((region) => region.name === name) ?? true);
+  const added = regions.filter((name) => sendsLoad(name) && !wasThere(name));
+  return added.length === 0 ? null : `the load now also comes from ${added.join(', ')}`;
+}
+
 /** A quiet end that makes a test longer by more than this factor can push its peak out of the percentiles. */
 const maxDilution = 1.1;
 

@@ -7,6 +7,7 @@ import { filesDigest } from '../../../node/src/load/running.ts';
 import { CloudFailure } from '../cloud/failure.ts';
 import { mayRetry } from '../cloud/google/requests.ts';
 import type { Storage } from '../cloud/google/storage.ts';
+import { labelOf, triggersOf } from '../config/gate.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
 import { identityMetadata, planObject, revisionObject, type TestIdentity } from '../plan/test-request.ts';
@@ -30,6 +31,7 @@ const retryAfterMs = 2_000;
 export interface TestContext {
   readonly storage: Storage;
   readonly progress: Progress;
+  readonly unixMs: () => number;
   readonly pause: (ms: number) => Promise<void>;
 }
 
@@ -45,10 +47,10 @@ export interface WantedTest {
   readonly before: StackVersions | null;
 }
 
-export const identityOf = ({ text, files }: DeployedPlan, { triggers = [] }: StackConfig): TestIdentity => ({
+export const identityOf = ({ text, files }: DeployedPlan, config: StackConfig): TestIdentity => ({
   text,
   files,
-  triggers,
+  triggers: triggersOf(config),
 });
 
 /** Returns whether an earlier update has uploaded this version. */
@@ -164,7 +166,8 @@ function describeTest(
   const last = ownTests(versions).at(-1);
   const isNewLoad = last !== undefined && hasTriggersOf(last, identity) && last.test?.load !== load;
   return {
-    label: config.label,
+    label: labelOf(config),
+    revision: config.revision,
     baseline: config.baseline,
     triggers,
     load,

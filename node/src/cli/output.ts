@@ -107,7 +107,7 @@ export interface OutputFlags {
   readonly out?: readonly string[];
 }
 
-export interface ReportOptions {
+export interface ReportOptions extends Pick<TextOptions, 'outcome'> {
   readonly json?: boolean;
   readonly verbose?: boolean;
   readonly out?: readonly string[];
@@ -121,10 +121,10 @@ export interface ReportOptions {
  * the others and then rejects with OUTPUT_FAILED. With `--out -`, JSON goes to stdout and the summary to stderr.
  */
 export async function printReport(report: RunReport, options: ReportOptions): Promise<void> {
-  const { json, verbose, out = [], plan, forTerminal = report } = options;
+  const { json, verbose, outcome, out = [], plan, forTerminal = report } = options;
   const isPiped = out.includes(standardOutput);
   const summaryFor = (stream: NodeJS.WriteStream): string =>
-    renderReport(forTerminal, { ...textOptionsFor(stream), verbose });
+    renderReport(forTerminal, { ...textOptionsFor(stream), verbose, outcome });
   if (json || isPiped) printJson(report, true);
   else console.log(summaryFor(process.stdout));
   if (isPiped && !json) console.error(summaryFor(process.stderr));

@@ -99,7 +99,7 @@ it('a disk that the provider could not read back is still destroyed', { timeout 
   expect(all('Disk')).not.toEqual([]);
   await stack.destroy();
   expect(left()).toEqual([]);
-  expect(failure).toContain('run pulumi up again');
+  expect(failure).toContain('repeat this update');
 });
 
 it('Ctrl-C ends the retries, and destroy deletes what exists by then', { timeout }, async (test) => {
@@ -117,7 +117,7 @@ it('Ctrl-C ends the retries, and destroy deletes what exists by then', { timeout
   // Pulumi's current language host then interrupts its child, but the one of these tests is too old for that.
   for (const program of childrenOf(up.pid!).flatMap(childrenOf)) process.kill(program, 'SIGINT');
   await once(up, 'exit');
-  expect(printed).not.toContain('run pulumi up again');
+  expect(printed).not.toContain('repeat this update');
   await stack.destroy();
   expect(left()).toEqual([]);
 });

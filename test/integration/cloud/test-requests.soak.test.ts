@@ -117,6 +117,29 @@ it('a stack of 0.7.0 gains strictBaseline without a run, and keeps its baseline'
   expect(await stack.run('up', '--yes', '--skip-preview')).toContain('the baseline is run-2');
 });
 
+it('a stack of 0.8.0 changes to revision and recent without a run, and keeps its passes', { timeout }, async (test) => {
+  const { sandbox, stack, up } = await open(test);
+  appendFileSync(
+    join(sandbox.directory, 'plan.yaml'),
+    'thresholds: [{ metric: responseTime, expect: p95 < baseline + 20% }]\n',
+  );
+  await stack.configure({ 'tutti:baseline': 'lastPassed', 'tutti:strictBaseline': 'true' });
+  const useCurrent = useRelease(sandbox, 'eighth');
+  // A commit may look like a number.
+  for (const commit of ['3f9c2ab', '1234e56']) {
+    await stack.configure({ 'tutti:triggers[0]': commit });
+    await up();
+  }
+  useCurrent();
+  expect(await up()).toEqual([0, 'run-2']);
+  for (const key of ['tutti:triggers', 'tutti:strictBaseline']) await stack.unset(key);
+  await stack.configure({ 'tutti:baseline': 'recent', 'tutti:revision': '1234e56' });
+  expect(await up()).toEqual([0, 'run-2']);
+  const deploy = (commit: string) => stack.run('up', '--yes', '--skip-preview', '--config', `tutti:revision=${commit}`);
+  expect(await deploy('b71d004')).toContain('the baseline is the median of run-2, run-1');
+  expect(await deploy('1234e56')).toContain('returns to that time: the baseline is run-1');
+});
+
 it(
   'an update warns of a revision that serves empty pages, and the next one of its baseline',
   { timeout },

@@ -3,8 +3,13 @@ import type { SharedValues } from '../../../node/src/load/generator/run-context.
 import type { HookResult } from '../../../node/src/load/generator/single-iteration.ts';
 import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
 import { metricOf, countExtra, type ExtraCounter } from '../../../node/src/load/measure/extras.ts';
-import { zeroCounts, type EncodedInterval } from '../../../node/src/load/measure/measurements.ts';
+import {
+  zeroCounts,
+  type EncodedInterval,
+  type StepMeasurements,
+} from '../../../node/src/load/measure/measurements.ts';
 import { createMeasurements } from '../../../node/src/load/measure/merge.ts';
+import { ownAddress, recordInBin } from '../../../node/src/load/measure/response-bins.ts';
 import { noUsage } from '../../../node/src/load/measure/usage.ts';
 import { countsByLoad } from '../../../node/src/load/plan/schedules.ts';
 import type { Hook } from '../../../node/src/load/aggregate/setup-teardown.ts';
@@ -69,6 +74,10 @@ export interface SimulatedTarget {
   counts?: readonly ExtraCounter[];
   /** Sees each request of a rate, and returns the response time that is recorded for it. */
   respond?: (job: GeneratorsJob) => number;
+  /** Returns the response time of a later step of a rate. Without it, only the first step is recorded. */
+  laterStepMs?: (job: GeneratorsJob, step: number) => number;
+  /** The size of each response to a rate's first step. Without it, the responses are not followed. */
+  bodyBytes?: number;
   /** The share of a rate's requests that fail, rounded up in each second. */
   failedShare?: number;
 }
@@ -188,8 +197,10 @@ class FakeGenerator {
     measurements.scenarios[0]!.steps[0]!.requests = ended;
     measurements.scenarios[0]!.steps[0]!.failed = Math.ceil(ended * (this.#target.failedShare ?? 0));
     const { responseUs } = measurements.scenarios[0]!.steps[0]!;
-    if (this.#target.respond) for (const ms of this.#responsesMs.splice(0, ended)) responseUs.record(ms * 1_000);
+    const responsesMs = this.#responsesMs.splice(0, ended);
+    if (this.#target.respond) for (const ms of responsesMs) responseUs.record(ms * 1_000);
     else responseUs.record(1_000 + this.#second!, ended);
+    this.#recordDetails(measurements.scenarios[0]!.steps, responsesMs);
     for (const name of this.#target.counts ?? []) countExtra(measurements.scenarios[0]!.steps[0]!, name, ended);
     // Each response records the number of its second in every metric.
     for (const { name, type } of this.#job.plan.metrics ?? [])
@@ -205,6 +216,18 @@ class FakeGenerator {
     this.#books = zeroCounts();
     this.#onCut(cut);
     return final;
+  }
+
+  #recordDetails([first, ...later]: readonly StepMeasurements[], responsesMs: readonly number[]): void {
+    const { bodyBytes: bytes, laterStepMs } = this.#target;
+    if (bytes !== undefined && responsesMs.length > 0) {
+      first!.statuses.set(200, responsesMs.length);
+      for (const ms of responsesMs) recordInBin((first!.responseBins ??= []), bytes, 0, ownAddress, ms * 1_000, 0);
+    }
+    if (laterStepMs === undefined) return;
+    for (const [at, step] of later.entries())
+      for (; step.requests < responsesMs.length; step.requests++)
+        step.responseUs.record(laterStepMs(this.#job, at + 1) * 1_000);
   }
 }
 

@@ -1,22 +1,10 @@
 // The cases that the histories of revisions.ts do not draw.
 import { expect, it, vi } from 'vitest';
-import { result } from '../../../infra/src/cloud/commands/result.ts';
-import { settled } from '../cluster-run/simulated-client.ts';
 import { buckets } from './buckets.ts';
 import { Stack } from './test-stack.ts';
 
 const lenient = { baseline: 'lastPassed' };
 const keys = { ...lenient, strictBaseline: true };
-
-function accept(stack: Stack, { printed }: { readonly printed: string }): void {
-  stack.storage.put(buckets.config, /^to accept this run: .* gs:\/\/[^/]+\/(\S+)$/m.exec(printed)![1]!, '');
-}
-
-function follow(stack: Stack): Promise<unknown> {
-  const { context } = stack.command();
-  const engine = { ...context.engine, outputs: () => Promise.resolve(stack.outputs()) };
-  return settled(stack.sim, result.run({ ...context, engine }, [], { wait: true, test: true, timeout: '60' }));
-}
 
 it('without strictBaseline, a broken run is no baseline either, and a slow one can be accepted', async () => {
   const stack = new Stack({ keys: lenient, responseMs: 300 });
@@ -26,7 +14,7 @@ it('without strictBaseline, a broken run is no baseline either, and a slow one c
   const slow = await stack.deploy({ revision: 3, responseMs: 600 });
   stack.storage.put(buckets.config, 'plan.yaml.accepted/run-typo', '');
   expect((await stack.deploy()).printed).toMatch(/"run-typo" was accepted, but[^]*exit code 99/);
-  accept(stack, slow);
+  stack.accept(slow);
   expect((await stack.deploy()).summary).toMatch(/^Accepted on 1970-01-01/);
   expect((await stack.deploy({ revision: 4 })).exitCode).toBe(0);
 });
@@ -49,7 +37,7 @@ it('a plan without a threshold on the baseline says so, and sets only the first 
 });
 
 it.for([
-  [{ regions: 4, each: 'region' }, 'region us-west1) compared nothing'],
+  [{ regions: 4, each: 'region' }, 'now also comes from us-west1'],
   [{ threshold: 'metric: responseTime, outcome: failed, expect: p50 < baseline + 1%' }, 'compared nothing'],
   [{ threshold: 'metric: requests, expect: count >= baseline', seconds: 9 }, 'compares a count'],
   [{ thinkTime: '1s' }, 'pauses have changed'],
@@ -58,17 +46,17 @@ it.for([
   await stack.deploy();
   const failed = await stack.deploy({ revision: 2, ...changes });
   expect([failed.exitCode, failed.summary]).toEqual([99, expect.stringContaining(reason)]);
-  expect(await follow(stack)).toBe(99);
-  accept(stack, failed);
-  expect([await follow(stack), (await stack.deploy()).exitCode, stack.runs]).toEqual([0, 0, 2]);
+  expect(await stack.follow()).toBe(99);
+  stack.accept(failed);
+  expect([await stack.follow(), (await stack.deploy()).exitCode, stack.runs]).toEqual([0, 0, 2]);
 });
 
 it('a test does not pass because a checkout without the keys has started it first', async () => {
   const stack = new Stack({ keys });
   await stack.deploy();
   await stack.deploy({ revision: 2, responseMs: 600, keys: {} });
-  expect((await stack.deploy({ keys })).summary).toMatch(/^Failed: an update without strictBaseline/);
-  expect(await follow(stack)).toBe(99);
+  expect((await stack.deploy({ keys })).summary).toMatch(/^Failed: an update without a strict baseline/);
+  expect(await stack.follow()).toBe(99);
 });
 
 it.for([{ keys: {} }, { keys: lenient, seconds: 5 }])(
@@ -78,7 +66,7 @@ it.for([{ keys: {} }, { keys: lenient, seconds: 5 }])(
     await stack.deploy();
     await stack.deploy({ keys });
     await stack.deploy({ revision: 2, responseMs: 600, ...stale });
-    expect((await stack.deploy({ keys })).summary).toMatch(/^Failed: an update without strictBaseline/);
+    expect((await stack.deploy({ keys })).summary).toMatch(/^Failed: an update without a strict baseline/);
     expect((await stack.deploy({ revision: 3 })).printed).toMatch(/the baseline is revision-1[^]*exit code 99/);
   },
 );
@@ -91,7 +79,7 @@ it('a run that a region has left early fails until it is accepted', async () => 
   const failed = await stack.end(update);
   expect([failed.verdict, failed.exitCode]).toEqual(['valid', 99]);
   expect(failed.summary).toMatch(/took part in only \d+ % of the run/);
-  accept(stack, failed);
+  stack.accept(failed);
   expect((await stack.deploy()).exitCode).toBe(0);
 });
 
@@ -107,14 +95,14 @@ it('a run with a laxer threshold becomes the baseline only once it is accepted',
   const threshold = 'metric: responseTime, expect: p50 < baseline + 700ms';
   const lax = await stack.deploy({ revision: 2, responseMs: 600, threshold });
   expect([lax.exitCode, (await stack.deploy({ revision: 3, threshold: undefined })).exitCode]).toEqual([0, 99]);
-  accept(stack, lax);
+  stack.accept(lax);
   expect((await stack.deploy({ revision: 4 })).exitCode).toBe(0);
 });
 
 it('a broken run with another load is no baseline, even if it is accepted', async () => {
   const stack = new Stack({ keys });
   await stack.deploy();
-  accept(stack, await stack.deploy({ revision: 2, rate: 9, responseMs: 5, isBroken: true }));
+  stack.accept(await stack.deploy({ revision: 2, rate: 9, responseMs: 5, isBroken: true }));
   expect((await stack.deploy({ revision: 3, rate: 5, responseMs: 100, isBroken: false })).exitCode).toBe(0);
 });
 
@@ -153,7 +141,7 @@ it('a preview and its update give the same reason for a run', async () => {
     [{}, false, "a run, because this is the stack's first test"],
     [{ regions: 4 }, false, 'no new run'],
     [{}, true, 'a run, because it replaces the test'],
-    [{ revision: 2 }, false, 'a run, because a trigger'],
+    [{ revision: 2 }, false, 'a run, because the revision or a trigger'],
     [{ path: 'other' }, false, 'a run, because the plan or a variable'],
     [{ page: 'other' }, false, 'a run, because a file'],
   ] as const)

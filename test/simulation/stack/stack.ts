@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CloudContext } from '../../../infra/src/cloud/command.ts';
+import { hasStrictBaseline } from '../../../infra/src/config/gate.ts';
 import type { StackConfig } from '../../../infra/src/config/schema.ts';
 import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
 import type { StackOutputs } from '../../../infra/src/outputs.ts';
@@ -34,6 +35,8 @@ export interface PlanChoice {
   readonly allowLost?: string | undefined;
   /** Replaces the threshold on the baseline. */
   readonly threshold?: string | undefined;
+  /** Replaces the whole plan, and has no file. */
+  readonly text?: string;
 }
 
 /** A response time above this fails every plan. */
@@ -79,6 +82,8 @@ export interface UpOptions {
   readonly hasPools?: boolean;
   /** The update fails at a machine. */
   readonly fails?: boolean;
+  /** The service goes on serving what it did, as after a failed rollout. */
+  readonly keepsService?: boolean;
   /** Pulumi's provider uploads the plan, as in 0.6.0. */
   readonly asReleased?: boolean;
   /** How long a new machine takes to boot. */
@@ -132,7 +137,7 @@ export class SimulatedStack extends StackNodes {
       return { ...stackOutputs.nodes[0]!, id, instance, role, region: allRegions[at]! };
     });
     const idleMinutes = this.machines.hasWaker ? 1 : null;
-    const { strictBaseline } = this.checkout.keys;
+    const strictBaseline = hasStrictBaseline({ ...defaults, ...this.checkout.keys });
     return { ...stackOutputs, strictBaseline, plan: planUrl, results: `gs://${buckets.results}`, nodes, idleMinutes };
   }
 
@@ -157,8 +162,8 @@ export class SimulatedStack extends StackNodes {
     const folder = join(this.#folder, choice.page);
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'pages.csv'), rowsOf(choice.page));
-    const { text } = applyOverrides(planText(choice), overrides);
-    const files = { 'pages.csv': btoa(rowsOf(choice.page)) };
+    const { text } = choice.text === undefined ? applyOverrides(planText(choice), overrides) : { text: choice.text };
+    const files = choice.text === undefined ? { 'pages.csv': btoa(rowsOf(choice.page)) } : {};
     const loaded = {
       displayName: 'plan.yaml',
       text,
@@ -179,8 +184,9 @@ export class SimulatedStack extends StackNodes {
       votingRegions: 3,
       variables: { site: 'https://staging.example' },
       uploadVariables: true,
-      triggers: [`trigger-${checkout.revision}`],
-      label: `revision-${checkout.revision}`,
+      ...(checkout.keys.baseline === 'recent'
+        ? { revision: `revision-${checkout.revision}` }
+        : { triggers: [`trigger-${checkout.revision}`], label: `revision-${checkout.revision}` }),
       wait: true,
       ...checkout.keys,
     };
@@ -205,10 +211,11 @@ export class SimulatedStack extends StackNodes {
     hooks.afterRequest?.(options.replace === true);
     if (options.preview || options.onlyProgram) return hooks.afterChanges(buckets.results, place.object);
 
-    this.service = { revision: checkout.revision, responseMs: checkout.responseMs };
+    if (!options.keepsService) this.service = { revision: checkout.revision, responseMs: checkout.responseMs };
     this.sim.target.failedShare = checkout.isBroken ? 0.5 : 0;
     this.#apply('settings', plainly('plan.yaml.profiles/'), JSON.stringify(settingsOf(config, buckets.live)), options);
-    this.#apply('file', plainly('pages.csv'), readFileSync(deployed.files[0]!.location, 'utf8'), options);
+    for (const { location } of deployed.files)
+      this.#apply('file', plainly('pages.csv'), readFileSync(location, 'utf8'), options);
     await context.pause(1_000);
     if (options.fails) return null;
     this.machines.hasWaker = 'idleMinutes' in config.runtime;

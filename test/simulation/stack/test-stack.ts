@@ -1,4 +1,5 @@
 import { onTestFinished } from 'vitest';
+import { result } from '../../../infra/src/cloud/commands/result.ts';
 import type { TestOutcome } from '../../../infra/src/describe-stack.ts';
 import { settled } from '../cluster-run/simulated-client.ts';
 import { buckets } from './buckets.ts';
@@ -34,6 +35,18 @@ export class Stack extends SimulatedStack {
   upload(changes: Partial<Checkout> = {}): Promise<void> {
     this.storage.put(buckets.config, 'plan.yaml', planText({ ...this.checkout, ...changes }));
     return this.pass(25_000);
+  }
+
+  /** Does what an update has printed to accept its run. */
+  accept({ printed }: Pick<Ended, 'printed'>): void {
+    this.storage.put(buckets.config, /^to accept this run: .* gs:\/\/[^/]+\/(\S+)$/m.exec(printed)![1]!, '');
+  }
+
+  /** Resolves with the exit code of `tutti cloud result --wait --test`. */
+  follow(): Promise<unknown> {
+    const { context } = this.command();
+    const engine = { ...context.engine, outputs: () => Promise.resolve(this.outputs()) };
+    return settled(this.sim, result.run({ ...context, engine }, [], { wait: true, test: true, timeout: '60' }));
   }
 
   get runs(): number {

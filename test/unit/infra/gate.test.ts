@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { fixedConditions, isBroken, judgeTest } from '../../../infra/src/cloud/gate/judge-test.ts';
-import { loadDigest, loadObstacle, mixDigest } from '../../../infra/src/stack-test/same-load.ts';
+import { hasStrictBaseline, labelOf, triggersOf } from '../../../infra/src/config/gate.ts';
+import { parseStackConfig } from '../../../infra/src/config/parse.ts';
+import { loadDigest, loadObstacle, mixDigest, regionChange } from '../../../infra/src/stack-test/same-load.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { describeLoad } from '../../../node/src/load/parsing.ts';
 import { planOf } from '../load/plan/a-plan.ts';
@@ -193,5 +195,45 @@ describe('the load of a baseline', () => {
     expect(mixDigest(planWith({ steps: `{ name: both, steps: [${get}, ${get}] }` }))).toBe(
       mixDigest(planWith({ steps: mixes[0] })),
     );
+  });
+});
+
+describe('the keys of a gate', () => {
+  const configWith = (values: Record<string, string>) =>
+    parseStackConfig({
+      project: 'my-project',
+      stack: 'dev',
+      values: { regions: '["us-east1"]', nodesPerRegion: '3', plan: 'plan.yaml', ...values },
+    });
+
+  it.each(['3f9c2ab', '1234e56', '0012345', 'true', 'europe-docker.pkg.dev/p/r/shop@sha256:4f'])(
+    'the revision %s is the first trigger and the label',
+    (revision) => {
+      const config = configWith({ revision, triggers: '[2]' });
+      expect([triggersOf(config), labelOf(config)]).toEqual([[revision, '2'], revision]);
+    },
+  );
+
+  it('a label takes the place of the revision, and a long revision keeps its end', () => {
+    expect(labelOf(configWith({ revision: 'a', label: 'b' }))).toBe('b');
+    expect(labelOf(configWith({ revision: `${'x'.repeat(300)}:v2` }))).toBe(`...${'x'.repeat(194)}:v2`);
+    expect(labelOf(configWith({}))).toBeUndefined();
+  });
+
+  it('recent is strict, and cannot be told otherwise', () => {
+    expect(['recent', 'lastPassed'].map((baseline) => hasStrictBaseline(configWith({ baseline })))).toEqual([
+      true,
+      false,
+    ]);
+    expect(() => configWith({ baseline: 'recent', strictBaseline: 'false' })).toThrow('always strict');
+    expect(() => configWith({ revision: '' })).toThrow('tutti:revision: must be one line');
+  });
+
+  it('a region that no load uses is no change of the regions', () => {
+    const report = buildReport(input());
+    const regions = [...report.regions.map(({ region }) => region), 'mars'];
+    expect(regionChange(planWith({}), regions, report)).toBe('the load now also comes from mars');
+    expect(regionChange(planWith({}), regions, report, { mars: 1 })).toBeNull();
+    expect(regionChange(planWith({ load: 'rps, target: 7, regions: { eu: 1 }' }), regions, report)).toBeNull();
   });
 });

@@ -70,7 +70,7 @@ describe('tutti:wait', () => {
     ],
     ['refused', 104, record('refused'), /refused: the reason/],
     ['superseded', 1, record('superseded'), /superseded: the reason/],
-    ['timeout', 122, record('queued'), /within 120 s[^]*pulumi up again/],
+    ['timeout', 122, record('queued'), /within 120 s[^]*repeat this update\n/],
     ['unknown', 1, [['2026-11-22T000001Z-run-1.json', '{']], /is not JSON/],
   ])('ends with the verdict %s and the code %d', async (verdict, exitCode, objects, failure) => {
     const { afterChanges, storage, failures } = await update({ wait: true, waitMinutes: 2 });

@@ -43,7 +43,7 @@ it.each([undefined, 'gs://results/main.json'])(
     const storage = new FakeStorage();
     storage.put('config', requestObject, deployed.text, { metadata: identityMetadata(identityOf(deployed, config)) });
     storage.put('results', 'main.json', storedRun('earlier', 1, 'valid').find(([name]) => name.endsWith('.json'))![1]);
-    const context = { storage, progress: () => undefined, pause: () => Promise.resolve() };
+    const context = { storage, progress: () => undefined, unixMs: () => 0, pause: () => Promise.resolve() };
     const version = await startTest(
       context,
       { config, deployed, configBucket: 'config', resultsBucket: 'results', before: null, object: requestObject },

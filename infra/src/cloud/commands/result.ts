@@ -5,7 +5,7 @@ import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
 import { CloudFailure } from '../failure.ts';
-import { comparisonLines, testHeadline } from '../gate/describe.ts';
+import { comparisonLines, ownOutcome, testHeadline } from '../gate/describe.ts';
 import { earlierOutcome } from '../gate/earlier-outcome.ts';
 import { judgeTest } from '../gate/judge-test.ts';
 import { unlessRefused } from '../google/requests.ts';
@@ -56,10 +56,14 @@ export const result: CloudCommand = {
       return exitCodes.ok;
     }
     const run = textOf(options, 'run');
-    const show = ({ name, report }: StoredResult, print: typeof printReport): Promise<void> => {
+    const show = (
+      { name, report }: StoredResult,
+      print: typeof printReport,
+      outcome?: ReturnType<typeof ownOutcome>,
+    ): Promise<void> => {
       printer.progress(`gs://${bucket}/${name}`);
       const plan = { missing: `the results bucket has it only in ${name.replace(/json$/, 'html')}` };
-      return print(report, { json: printer.json, verbose: options.verbose === true, out, plan });
+      return print(report, { json: printer.json, verbose: options.verbose === true, out, plan, outcome });
     };
     const onIncomplete: OnIncomplete = (incomplete) => show(incomplete, printBeforeFailure);
     if (options.test === true) {
@@ -76,8 +80,8 @@ export const result: CloudCommand = {
         throw new CloudFailure(`${earlier.message}; to test again, change a trigger`, earlier.exitCode);
       const own = await awaitResult(context, { ...version, bucket, timeoutMs, maxQueuedMs: timeoutMs }, onIncomplete);
       if (!isOwnRun(own.report, version)) throw new CloudFailure(withoutOwnRun(own.report));
-      await show(own, printReport);
       const judgement = judgeTest(own.report, version, { isStrict: source.outputs.strictBaseline });
+      await show(own, printReport, ownOutcome(own.report, judgement));
       if (judgement.reason !== undefined) printer.progress(visibleText(`the test failed: ${judgement.reason}`));
       if (judgement.acceptedAt !== undefined) printer.progress(visibleText(testHeadline(own.report, judgement)));
       for (const line of comparisonLines(own.report, version, judgement)) printer.progress(visibleText(line));

@@ -1,43 +1,62 @@
 // The sentences beside the verdict of a stack's test. They contain labels, so the caller must escape them.
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { formatBound, isLowerBound } from '../../../../node/src/load/judge/figures/times.ts';
-import { headlineOf, headlineText } from '../../../../node/src/load/judge/findings/headline.ts';
+import { type Headline, headlineOf, headlineText } from '../../../../node/src/load/judge/findings/headline.ts';
 import { doubtText } from '../../../../node/src/load/judge/responses/names.ts';
+import { isMeasured } from '../../../../node/src/load/plan/metrics.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { objectOf } from '../../outputs.ts';
 import { acceptedFolder } from '../../plan/test-request.ts';
 import type { TestVersion } from '../uploads/stack-tests.ts';
-import { isBroken, type Judgement } from './judge-test.ts';
+import { absenceIn, isBroken, type Judgement } from './judge-test.ts';
 
 export const dateOf = (time: string): string => `${time.slice(0, 16).replace('T', ' ')} UTC`;
 
 export const runNameOf = ({ run: { id, label } }: RunReport): string => (label === undefined ? id : `${label} (${id})`);
 
-/** Returns the outcome in one sentence. */
-export function testHeadline(report: RunReport, { reason, acceptedAt }: Judgement): string {
-  if (reason !== undefined) return `Failed: ${reason}`;
-  const headline = headlineOf(report);
-  return acceptedAt === undefined ? headlineText(headline) : `Accepted on ${dateOf(acceptedAt)}: ${headline.reason}`;
+/** Returns the outcome of a test where it differs from that of its run, and otherwise undefined. */
+export function ownOutcome(report: RunReport, { reason, acceptedAt }: Judgement): Omit<Headline, 'notes'> | undefined {
+  if (reason !== undefined) return { outcome: 'Failed', reason, tone: 'bad' };
+  if (acceptedAt === undefined) return undefined;
+  return { outcome: `Accepted on ${dateOf(acceptedAt)}`, reason: headlineOf(report).reason, tone: 'warning' };
 }
+
+/** Returns the outcome in one sentence. */
+export const testHeadline = (report: RunReport, judgement: Judgement): string =>
+  headlineText({ ...headlineOf(report), ...ownOutcome(report, judgement) });
 
 /** Says what the comparison is worth, and how to accept a run that has failed it. */
 export function comparisonLines(report: RunReport, version: TestVersion, judgement: Judgement): readonly string[] {
-  const { kind, lacksThreshold } = version.test?.comparison ?? {};
+  const { isStrict, kind, lacksThreshold } = version.test?.comparison ?? {};
   const hasPassed = judgement.exitCode === exitCodes.ok;
-  const keepsBaseline = hasPassed && lacksThreshold && judgement.acceptedAt === undefined;
+  const isOwnPass = hasPassed && judgement.acceptedAt === undefined;
+  const absence = isOwnPass && isStrict ? absenceIn(report) : null;
+  const keepsBaseline = isOwnPass && lacksThreshold;
   return [
     kind === 'first' &&
       'NOT COMPARED: there was no baseline for this load yet; the first test that passes sets it, however slow it is',
     kind === 'unused' && 'NOT COMPARED: the plan has no threshold on the baseline, such as "p95 < baseline + 20%"',
     hasPassed && wrongPageLine(report, version),
+    isOwnPass && uncheckedLine(report, version),
     driftLine(report, version),
     keepsBaseline &&
       'this run replaces its baseline only if you accept it, because a threshold on the baseline has changed',
     hasPassed &&
       isBroken(report, version) &&
       'this run does not replace its baseline, because far more of its requests failed',
-    (!hasPassed || keepsBaseline) && acceptanceLine(report, version, judgement),
+    absence !== null && `this run does not become the baseline, because ${absence}`,
+    ...(!hasPassed || keepsBaseline ? acceptanceLines(report, version, judgement) : []),
   ].filter((line) => typeof line === 'string');
+}
+
+/** Nodes up to 0.8.0 do not follow the responses, and the machines of an upgraded stack keep their release until they restart. */
+function uncheckedLine(report: RunReport, { test }: TestVersion): string | null {
+  const steps = report.scenarios.filter(isMeasured).flatMap((scenario) => scenario.steps);
+  const pages = steps.filter(({ statuses, stream }) => '200' in statuses && stream === undefined);
+  const isUnchecked = pages.length > 0 && pages.every(({ responses }) => responses === undefined);
+  return test?.baseline === 'recent' && isUnchecked
+    ? 'WARNING: a wrong page would have passed, because some nodes have an older release; to restart them: tutti cloud roll --no-up'
+    : null;
 }
 
 function wrongPageLine(report: RunReport, { test }: TestVersion): string | null {
@@ -58,14 +77,16 @@ function driftLine({ totals: { response } }: RunReport, { test }: TestVersion): 
   return `p95 is ${now}: ${percent < 0 ? '' : '+'}${percent} % against ${formatBound(origin.p95, false)} in ${which}, ${origin.name}`;
 }
 
-function acceptanceLine(
+function acceptanceLines(
   { run }: RunReport,
   version: TestVersion,
   { exitCode, unacceptable }: Judgement,
-): string | null {
+): readonly string[] {
   const record = `gs://${objectOf(version.submission).bucket}/${acceptedFolder}${run.id}`;
-  if (unacceptable === undefined) return `to accept this run: whoami | gcloud storage cp - ${record}`;
+  // An update from another checkout may deploy another revision, so the advice is never a bare `pulumi up`.
+  const then = exitCode === exitCodes.ok ? [] : ['then repeat this update, with the same revision'];
+  if (unacceptable === undefined) return [`to accept this run: whoami | gcloud storage cp - ${record}`, ...then];
   const mayTry =
     version.acceptedRuns?.has(run.id) || (run.baseline !== undefined && exitCode === exitCodes.thresholdsFailed);
-  return mayTry ? `this run cannot be accepted: ${unacceptable}` : null;
+  return mayTry ? [`this run cannot be accepted: ${unacceptable}`] : [];
 }

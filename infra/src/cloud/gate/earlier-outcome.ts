@@ -31,8 +31,14 @@ export async function earlierOutcome(context: Context, test: TestVersion & Uploa
   return conclusion.graceMs === 0 ? conclusion.outcome : null;
 }
 
-/** Recognizes a test for which no update has waited: a leader was at work after the upload, but no record is that old. */
-async function wasCleanedUp({ storage, unixMs }: Context, test: TestVersion & Upload): Promise<boolean> {
+/**
+ * Recognizes the clean-up of a test for which no update has waited: a leader was at work after the upload, but no record
+ * is that old. Rejects as Storage does.
+ */
+export async function wasCleanedUp(
+  { storage, unixMs }: Context,
+  test: TestVersion & Pick<Upload, 'bucket'>,
+): Promise<boolean> {
   const progress = await unlessRefused(storage.stat(liveBucketOf(objectOf(test.submission).bucket), progressObject));
   if (progress === null) return false;
   const [uploadedMs, activeMs] = [Date.parse(test.uploadedAt), Date.parse(progress.updated)];

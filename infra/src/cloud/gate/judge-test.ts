@@ -4,6 +4,7 @@ import { sumBy } from '../../../../node/src/lib/sum.ts';
 import { hashOfText } from '../../../../node/src/lib/text/hash.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { worstFailures } from '../../../../node/src/load/judge/figures/undiluted.ts';
+import { doubtText } from '../../../../node/src/load/judge/responses/names.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { describeThreshold } from '../../../../node/src/load/plan/thresholds.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
@@ -43,7 +44,8 @@ export function judgeTest(report: RunReport, version: TestVersion, { files, isSt
   if (unacceptable !== null) return { exitCode, unacceptable };
   const acceptedAt = version.acceptedRuns?.get(report.run.id);
   if (acceptedAt !== undefined) return { exitCode: exitCodes.ok, acceptedAt };
-  const reason = exitCode === exitCodes.ok ? whyNotCompared(report, version, isStrict) : null;
+  const reason =
+    exitCode === exitCodes.ok ? (wrongPages(report, version) ?? whyNotCompared(report, version, isStrict)) : null;
   return reason === null ? { exitCode } : { exitCode: exitCodes.thresholdsFailed, reason };
 }
 
@@ -76,14 +78,18 @@ function failureBesideBaseline(report: RunReport, version: TestVersion): string 
   return `even without its baseline, it has exit code ${exitCode}: ${exitCodeMeanings[exitCode]}`;
 }
 
+const wrongPages = (report: RunReport, { test }: TestVersion): string | null =>
+  test?.baseline === 'recent' ? doubtText(report) : null;
+
 function whyNotCompared(report: RunReport, version: TestVersion, isStrict = false): string | null {
   const comparison = version.test?.comparison;
   if (!comparison?.isStrict)
-    return isStrict && version.followsStrictUpdate ? 'an update without strictBaseline started this test' : null;
+    return isStrict && version.followsStrictUpdate ? 'an update without a strict baseline started this test' : null;
   if (comparison.kind === 'first') return null;
   if (comparison.obstacle !== undefined) return `nothing was compared, because ${comparison.obstacle}`;
-  const absence = absenceIn(report);
-  if (absence !== null) return absence;
+  // `allowLost` has its own limit for what may pass.
+  const absence = report.verdict.lost === undefined ? absenceIn(report) : null;
+  if (absence !== null) return `${absence}, so the load was not the baseline's`;
   const { thresholds = [], skippedThresholds = [] } = report;
   const empty =
     skippedThresholds[0] ?? thresholds.find(({ passed, text }) => passed === null && !isFixed(text, version));
@@ -91,11 +97,10 @@ function whyNotCompared(report: RunReport, version: TestVersion, isStrict = fals
 }
 
 /**
- * A node that shuts down hands its load to other regions, so the run is valid. But the most distant region sets the
- * percentiles, and a slower service could pass without it. `allowLost` has its own limit for this.
+ * Says which region missed much of a run, or returns null. Other regions take over its load, so the run may be valid. But
+ * the most distant region sets the percentiles, and a slower service could pass without it.
  */
-function absenceIn({ nodes, verdict }: RunReport): string | null {
-  if (verdict.lost !== undefined) return null;
+export function absenceIn({ nodes }: RunReport): string | null {
   const presence = [...groupBy(nodes, ({ node }) => node).values()].map((sessions) => ({
     region: sessions[0]!.region,
     hasSent: sessions.some(({ books }) => books.fired > 0),
@@ -105,7 +110,7 @@ function absenceIn({ nodes, verdict }: RunReport): string | null {
   for (const [region, own] of groupBy(presence, (each) => each.region)) {
     const share = longestOf(own) / longestOf(presence);
     if (share < minPresence && own.some(({ hasSent }) => hasSent))
-      return `${region} took part in only ${Math.floor(share * 100)} % of the run, so the load was not the baseline's`;
+      return `${region} took part in only ${Math.floor(share * 100)} % of the run`;
   }
   return null;
 }

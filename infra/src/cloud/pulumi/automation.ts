@@ -135,7 +135,7 @@ async function outputsOf(stack: Stack): Promise<StackOutputs | null> {
   // Every version of tutti's own program exports `clusterNodes`.
   if ((outputs.tutti ?? outputs.clusterNodes) === undefined)
     throw CloudFailure.input(
-      'the outputs of this stack name no cluster; if its program has a LoadTest, add `export const tutti = test.outputs` and run pulumi up',
+      'the outputs of this stack name no cluster; if its program has a LoadTest, add `export const tutti = test.outputs` and deploy it as usual',
     );
   const problems = parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; ');
   throw new CloudFailure(

@@ -51,7 +51,10 @@ export class UploadWaker {
       tell(`${consequence}: ${this.#remedy(stopped)}`, 'warning');
     }
     if (votersIn(existing) * 2 <= all)
-      tell('Google lists too few nodes to run a plan; to restore deleted nodes: pulumi up --refresh', 'warning');
+      tell(
+        'Google lists too few nodes to run a plan; to restore deleted nodes, repeat the last pulumi up with --refresh',
+        'warning',
+      );
     if (!hasMajority) return stopped.length > 0 ? 'stopped' : 'missing';
     return context.nowMs() - (this.#startedMs ?? -Infinity) < bootsWithinMs ? 'starting' : 'running';
   };
@@ -84,7 +87,7 @@ export class UploadWaker {
       const verb = wakeVerbOf(machine) === 'resume' ? 'resume' : 'start';
       return `gcloud compute instances ${verb} ${machine.instance} --zone=${machine.zone} --project=${project}`;
     });
-    return this.#upCommand ?? (cloudRun === null ? starts.join('; ') : 'pulumi up');
+    return this.#upCommand ?? (cloudRun === null ? starts.join('; ') : 'repeat the last pulumi up');
   }
 
   async #isPending(): Promise<boolean> {

@@ -2,9 +2,11 @@ import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
 import { isLimitedByTarget } from '../../load/judge/blame.ts';
 import { stepsOf } from '../../load/judge/figures/steps.ts';
 import { ownDelayNote } from '../../load/judge/figures/times.ts';
+import type { Headline } from '../../load/judge/findings/headline.ts';
 import { overviewOf } from '../../load/judge/findings/overview.ts';
 import { isDoubtful, runTimeText, verdictText } from '../../load/judge/findings/verdict-text.ts';
 import { shortName } from '../../load/plan/limits.ts';
+import { findingsOf } from '../../load/result/findings.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { type Detail, fullDetail, levelsOfLong, levelsOfShort } from './detail.ts';
 import { failuresByStep, slowest, whatFailed } from './failure-sections.ts';
@@ -34,6 +36,8 @@ export interface TextOptions {
   readonly height?: number | undefined;
   /** Whether to show every section, and not only those that explain the outcome. */
   readonly verbose?: boolean | undefined;
+  /** Replaces the run's own outcome, for a caller that judges more than the run, as a stack does. */
+  readonly outcome?: Omit<Headline, 'notes'> | undefined;
 }
 
 type Section = (report: RunReport, colors: Colors, width: number) => TextLines;
@@ -54,7 +58,9 @@ export function renderReport(given: RunReport, options: TextOptions): string {
   const report = mapTexts(given, visibleText);
   const { color, width, height = Infinity, verbose } = options;
   if (report.verdict.kind === 'aborted')
-    return joinSections([title, ...allSections(report), outcome].map((each) => each(report, colorsFor(color), width)));
+    return joinSections(
+      [title, ...allSections(report), outcomeWith(options)].map((each) => each(report, colorsFor(color), width)),
+    );
   const draw = (detail: Detail): Page => pageOf(report, options, detail);
   if (verbose) return draw(fullDetail).text;
   const rows = Math.max(height, oneScreen.height) - rowsAfterSummary;
@@ -77,7 +83,7 @@ function pageOf(report: RunReport, options: TextOptions, detail: Detail): Page {
   const colors = colorsFor(options.color);
   const lines = (section: Section): TextLines => section(report, colors, width);
   const join = (sections: readonly TextLines[]): TextLines =>
-    joinSections([...(detail.hasGaps ? sections : [sections.flat()]), lines(outcome)]).split('\n');
+    joinSections([...(detail.hasGaps ? sections : [sections.flat()]), lines(outcomeWith(options))]).split('\n');
   const sections = verbose ? allSections(report) : summarySections(report, detail);
   const explanations = sections.slice(0, sections.indexOf(placeOfSteps)).map(lines);
   const findings = sections.slice(explanations.length + 1).map(lines);
@@ -193,7 +199,9 @@ function titleWithHint(report: RunReport, colors: Colors, width: number, isShort
 const maxBriefWarnings = 3;
 
 function warnings(report: RunReport, colors: Colors, width: number, most = Infinity): TextLines {
-  const all = report.warnings ?? [];
+  // The command has warned of skipped thresholds before the run, and the list of thresholds shows them.
+  const told = findingsOf(report, 'warning').filter(({ code }) => code === 'baseline_missing');
+  const all = (report.warnings ?? []).filter((warning) => told.every(({ text }) => text !== warning));
   const lines = all.slice(0, most).flatMap((text) => wrap(`warning: ${text}`, width, '  '));
   const more = all.length > most ? [colors.dim(`--verbose shows all ${all.length} warnings`)] : [];
   return [...lines.map((line) => colors.yellow(line)), ...more];
@@ -205,12 +213,14 @@ function details(report: RunReport, _colors: Colors, width: number): TextLines {
 }
 
 /** The verdict starts a line of its own, because scripts look for it there. */
-function outcome(report: RunReport, colors: Colors, width: number): TextLines {
-  const { headline, why, trust } = overviewOf(report);
-  return [
-    ...headlineLines(headline, colors, width),
-    ...why.flatMap((text) => wrap(`WHY: ${text}`, width, '  ')),
-    ...wrap(verdictText(report).sentence, width, '  '),
-    ...trust.reasons.flatMap((each) => wrap(`  - ${each}`, width, '    ')),
-  ];
-}
+const outcomeWith =
+  ({ outcome }: TextOptions): Section =>
+  (report, colors, width) => {
+    const { headline, why, trust } = overviewOf(report);
+    return [
+      ...headlineLines({ ...headline, ...(outcome && mapTexts(outcome, visibleText)) }, colors, width),
+      ...why.flatMap((text) => wrap(`WHY: ${text}`, width, '  ')),
+      ...wrap(verdictText(report).sentence, width, '  '),
+      ...trust.reasons.flatMap((each) => wrap(`  - ${each}`, width, '    ')),
+    ];
+  };

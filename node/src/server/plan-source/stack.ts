@@ -41,12 +41,17 @@ const comparison = z.object({
   failedShare: z.number().optional(),
   /** The last accepted run, or else the first baseline. Each test passes it on, so it outlasts its result. */
   origin: z.object({ name: z.string(), p95: z.number(), isAccepted: z.boolean() }).optional(),
+  /** For a rollback, the version of the plan with which its revision had passed. */
+  rollsBackTo: z.string().optional(),
+  /** Present if no node had read the previous test, which therefore has left nothing that a clean-up could delete. */
+  followsUnread: z.boolean().optional(),
 });
 
 const stackTest = z.object({
   /** The generation of the object with which the stack has asked for this test. */
   request: z.string(),
   label: z.string().optional(),
+  revision: z.string().optional(),
   /** tutti:baseline at the time of the upload. */
   baseline: z.string().optional(),
   /** Absent without a baseline, and up to 0.7.0. */
