@@ -17,12 +17,16 @@ it('generated histories send no load unasked, answer each request once, and pass
 
 it("under the README's settings, no slower revision passes unaccepted, and no sound one is stuck", async () => {
   const events = new Set<string>();
-  for (let seed = 1; seed <= byDepth({ all: 3, soak: 60 }); seed++)
+  for (let seed = 1; seed <= byDepth({ all: 4, soak: 60 }); seed++)
     for (const event of await runRevisions(seed)) events.add(event);
   const expected = [
     'compared 0',
     'compared 99',
     'not compared 99',
+    'rollback 0',
+    'median of 5',
+    'failed rollout',
+    'lacks a region',
     'other checkout',
     'result gone',
     'lost a node: degraded 0',

@@ -46,8 +46,23 @@ const past = 'infra/src/stack-test/past-tests.ts';
 /** The faults of the comparison with a baseline, which the histories of revisions find. */
 export const undoneInGate: Faults = {
   'uncompared-test-passes': fault(/false pass/, judge, 'return reason === null', 'return true'),
-  'plain-up-sets-baseline': fault(/false pass|wrong drift/, past, 'isAccepted || wasGated(version)', 'true'),
-  'broken-run-sets-baseline': fault(/needless failure/, past, 'isBroken(report, version)', 'false'),
+  'plain-up-sets-baseline': fault(/false pass|wrong baseline/, past, 'isAccepted || !isSinceStrict(version)', 'true'),
+  'broken-run-sets-baseline': fault(/needless failure|wrong baseline/, past, 'isBroken(report, version)', 'false'),
+  'last-run-is-baseline': fault(
+    /needless failure|false pass/,
+    'node/src/load/judge/thresholds/margin.ts',
+    'reports.map(',
+    'reports.slice(0, 1).map(',
+  ),
+  'median-ignores-acceptance': fault(/needless failure|wrong baseline/, past, 'pass.isAccepted || passes', 'passes'),
+  'rollback-is-forgotten': fault(/false pass|wrong baseline/, past, 'returnedTo < 0 ?', 'true ?'),
+  'absent-region-sets-baseline': fault(/wrong baseline/, past, 'absenceIn(report) === null', 'true'),
+  'failed-rollout-is-promoted': fault(
+    /has not reached/,
+    'infra/src/pulumi/rollout.ts',
+    ' && ready === created) return null',
+    ') return null',
+  ),
   'failed-threshold-hides-lost-node': fault(
     /a lost node/,
     judge,

@@ -26,8 +26,8 @@ const growthOf = (before: Counts, after: Counts): Counts =>
   );
 
 /**
- * Rehearses five deployments of a service, each compared with the last one that passed. The third is too slow, somebody
- * uploads another file before the fourth, and the fifth adds a region. A sixth is slow too, and is accepted.
+ * Rehearses the deployments of a service, each compared with the recent passes. The third is too slow, somebody uploads
+ * another file before the fourth, and the fifth rolls back. The sixth adds a region and the seventh is slow, and both are accepted.
  */
 export async function rehearseRevisions(deployer: Deployer, runtime: 'gce' | 'cloudrun', say: Say): Promise<void> {
   const { world, stack } = deployer;
@@ -37,8 +37,7 @@ export async function rehearseRevisions(deployer: Deployer, runtime: 'gce' | 'cl
     'tutti:runtime.kind': runtime,
     ...(runtime === 'cloudrun' && { 'tutti:runtime.cpu': '1' }),
     'tutti:variables.site': 'staging',
-    'tutti:baseline': 'lastPassed',
-    'tutti:strictBaseline': 'true',
+    'tutti:baseline': 'recent',
     'tutti:uploadVariables': 'true',
   });
   const history: Deployed[] = [];
@@ -55,14 +54,25 @@ export async function rehearseRevisions(deployer: Deployer, runtime: 'gce' | 'cl
   await world.slowTarget(0);
   await uploadOtherPages(deployer, say);
   await deploy();
+  history.push(
+    await rollBack(
+      deployer,
+      history.find(({ exitCode }) => exitCode === 0)!,
+      say,
+    ),
+  );
   await stack.configure({ 'tutti:regions[3]': 'us-west1' });
-  await deploy();
+  await deploy([thresholdFailed, ...passedOrLate.slice(1)]);
+  assert.match(history.at(-1)!.printed, /the load now also comes from us-west1/);
+  if (history.at(-1)!.exitCode === thresholdFailed) history.push(await acceptRun(deployer, history.pop()!, say));
   await uploadOtherPages(deployer, say);
   await changeNothing(deployer, history.at(-1)!, say);
   await world.slowTarget(slowdownMs);
-  await deploy([thresholdFailed]);
-  await acceptRun(deployer, history.at(-1)!, say);
-  assert.equal((await deployer.records('started')).length, 8);
+  if (history.at(-1)!.exitCode === 0) {
+    await deploy([thresholdFailed]);
+    await acceptRun(deployer, history.at(-1)!, say);
+  }
+  assert.equal((await deployer.records('started')).length, history.length + 2);
   assert.match(history.map(({ printed }) => printed).join(), /left, [\d.]+\/s, p95 .*, \d+ failed/);
 }
 
@@ -72,15 +82,12 @@ async function deployNext(
   exitCodes: readonly number[],
   say: Say,
 ): Promise<Deployed> {
-  const { world, stack } = deployer;
-  const label = `revision-${earlier.length + 1}`;
+  const { world } = deployer;
   const [paths, addresses] = [await world.seenByPath(), await world.seenByTarget()];
-  await stack.configure({ 'tutti:label': label });
   const deployed = await deployer.outcomeOf(deployer.startRevision(), exitCodes);
   const { printed, outputs, report } = deployed;
-  assert.equal(report.run.label, label, printed);
+  assert.match(report.run.label ?? '', /^deployed-\d+$/, printed);
   assert.ok(printed.includes(`echo stop | gcloud storage cp -`), printed);
-  assert.doesNotMatch(printed + JSON.stringify(report), /deployed-\d/);
 
   const { '/staging/own': received, ...others } = growthOf(paths, await world.seenByPath());
   assert.deepEqual(others, {});
@@ -88,7 +95,8 @@ async function deployNext(
   const senders = Object.keys(growthOf(addresses, await world.seenByTarget()));
   assert.deepEqual(new Set(senders), new Set(outputsSchema.parse(outputs).nodes.map(({ externalIp }) => externalIp)));
 
-  const baseline = earlier.findLast(({ exitCode }) => exitCode === 0)?.report.run;
+  const isCompared = !printed.includes('the load now also comes from');
+  const baseline = earlier.findLast(({ exitCode }) => isCompared && exitCode === 0)?.report.run;
   assert.equal(/run-\w+/.exec(report.run.baseline ?? '')?.[0], baseline?.id, printed);
   say(
     `pulumi up: ${outputs.verdictSummary as string}; ${received!} requests from ${senders.length} addresses; baseline: ${baseline?.label ?? 'none'}`,
@@ -97,14 +105,26 @@ async function deployNext(
   return deployed;
 }
 
-async function acceptRun(deployer: Deployer, slow: Deployed, say: Say): Promise<void> {
+/** The first pass had no baseline, so its own run stands in. */
+async function rollBack(deployer: Deployer, { report: { run } }: Deployed, say: Say): Promise<Deployed> {
+  const back = await deployer.outcomeOf(deployer.startUp('--config', `tutti:revision=${run.label!}`));
+  assert.notEqual(back.report.run.id, run.id);
+  assert.ok(back.printed.includes(`returns to that time: the baseline is ${run.label!} (${run.id})`), back.printed);
+  say(`pulumi up: rolled back: ${back.outputs.verdictSummary as string}`);
+  return back;
+}
+
+async function acceptRun(deployer: Deployer, slow: Deployed, say: Say): Promise<Deployed> {
   // A busy machine may send its load late, and nobody can accept such a run.
-  if (slow.report.verdict.kind !== 'valid')
-    return assert.match(slow.printed, /cannot be accepted: .* exit code 12[01]/);
+  if (slow.report.verdict.kind !== 'valid') {
+    assert.match(slow.printed, /cannot be accepted: .* exit code 12[01]/);
+    return slow;
+  }
   await deployer.accept(slow);
-  const { outputs, report } = await deployer.outcomeOf(deployer.startUp(), [0]);
-  assert.equal(report.run.id, slow.report.run.id);
-  say(`gcloud storage, pulumi up: ${outputs.verdictSummary as string}`);
+  const accepted = await deployer.outcomeOf(deployer.startUp(), [0]);
+  assert.equal(accepted.report.run.id, slow.report.run.id);
+  say(`gcloud storage, pulumi up: ${accepted.outputs.verdictSummary as string}`);
+  return accepted;
 }
 
 async function uploadOtherPages(deployer: Deployer, say: Say): Promise<void> {
@@ -128,7 +148,7 @@ async function changeNothing(deployer: Deployer, last: Deployed, say: Say): Prom
   ];
   const before = await observe();
   assert.doesNotMatch(await stack.run('preview'), /^ +[-+~] (verdict|exitCode|reports)/m);
-  const { outputs } = await deployer.outcomeOf(deployer.startUp('--refresh'));
+  const { outputs } = await deployer.outcomeOf(deployer.startUp('--refresh'), [last.exitCode]);
   // Each update postpones the time limit on Cloud Run.
   assert.deepEqual({ ...outputs, cloudRun: null }, { ...last.outputs, cloudRun: null });
   assert.deepEqual(await observe(), before);
