@@ -34,7 +34,7 @@ afterAll(() => {
 
 /** Returns the lines of a summary without their figures. */
 const wordsOf = (text: string): readonly string[] =>
-  text.split('\n').map((line) => line.replaceAll(/ +[\d.]+ ?(ms|s|m)?\b/g, '').replaceAll(/ +/g, ' '));
+  text.split('\n').map((line) => line.replaceAll(/ +\d(?:[\d.]|,\d)* ?(ms|s|m)?\b/g, '').replaceAll(/ +/g, ' '));
 
 async function ended(command: string): Promise<{ readonly code: number | null; readonly text: string }> {
   const child = spawn('sh', ['-c', command.replace('plan.yaml', join(folder, 'plan.yaml'))], {
@@ -60,7 +60,8 @@ describe('README.md', () => {
     const late = /DEGRADED(?! SO FAR)/.test(text) ? exitCodes.nodesLost : exitCodes.generatorLimited;
     expect(code, text).toBe(/(DEGRADED|-LIMITED)(?! SO FAR)/.test(text) ? late : exitCodes.ok);
     if (!command.includes(' run ')) return;
-    expect(text).toMatch(/(planned|iterations) +200\b/);
+    expect(text.match(/warning: skipping.*/g)).toEqual([expect.stringMatching(/pass --baseline$/)]);
+    expect(text).toMatch(/(planned|iterations) +1,200\b/);
     // The README shows the result of a valid run, which ends with its headline and its verdict.
     const shown = wordsOf(result.trimEnd());
     expect(wordsOf(text)).toEqual(expect.arrayContaining(shown.slice(0, code === exitCodes.ok ? undefined : -2)));
