@@ -7,8 +7,8 @@ import { expectRehearsed, timeout } from './support/cloud-rehearsal.ts';
 
 it.for([
   ['tutti cloud run works on the simulated Cloud Run, through the loss of a leader and Ctrl-C', 'run-cloudrun'],
-  ['of six deployments on Compute Engine, the slow ones fail', 'revisions-gce'],
-  ['of six deployments on Cloud Run, the slow ones fail', 'revisions-cloudrun'],
+  ['of seven deployments on Compute Engine, the slow ones fail', 'revisions-gce'],
+  ['of seven deployments on Cloud Run, the slow ones fail', 'revisions-cloudrun'],
   ['an upgraded stack tests each revision with the nodes of 0.6.0', 'old-nodes'],
   ['a stack in a new project sleeps between its tests, and is destroyed while asleep', 'three-days'],
   ['pulumi up says why six machines start no node, and they recover without a reboot', 'broken-boots'],

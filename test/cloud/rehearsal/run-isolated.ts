@@ -31,7 +31,7 @@ const namespaces = ['--net', '--mount', '--uts', '--ipc', '--pid', '--mount-proc
 /** These need installed packages: `tutti cloud run` on each runtime, and the component in an existing network. */
 export const installedScenarios = ['run-gce', 'run-cloudrun', 'own-network'] as const;
 /**
- * The others use plain Pulumi commands: those of the README, five deployments in a row, an upgrade, sleep,
+ * The others use plain Pulumi commands: those of the README, seven deployments in a row, an upgrade, sleep,
  * machines that cannot boot, and the target's metrics.
  */
 export const scenarios = [
