@@ -1,11 +1,11 @@
 import * as z from 'zod';
-import { formatDurationMs, type ParseResult, refused } from '../../../lib/text/units.ts';
+import { formatDurationMs } from '../../../lib/text/units.ts';
 import { baseUrlProblem, parseResolveTarget, proxyProblem, traceUrlProblem } from '../values/addresses.ts';
 import { parseCustomHeaders } from '../values/headers.ts';
 import { defaultGracefulStopMs } from '../graceful-stop.ts';
 import { planLimits } from '../limits.ts';
 import { authSchema } from './auth.ts';
-import { checkedText, duration, parsedText, scalarText, wholeNumber } from './fields.ts';
+import { checkedText, duration, parsedText, scalarText, share, wholeNumber } from './fields.ts';
 
 const pool = z
   .strictObject({
@@ -30,14 +30,6 @@ const pool = z
 /** The key `cookies`, which the plan and each scenario can have. */
 export const cookieLifetime = (description: string): z.ZodEnum<{ perUser: 'perUser'; perIteration: 'perIteration' }> =>
   z.enum(['perUser', 'perIteration']).meta({ title: 'perUser or perIteration', description, mask: 'prose' });
-
-/** A bare 1 could mean all or a hundredth, so the percent sign is required. */
-function parseShare(text: string): ParseResult<number> {
-  const percent = /^\s*(\d\d?(?:\.\d+)?)\s*%\s*$/.exec(text)?.[1];
-  return percent === undefined
-    ? refused('expected a share below 100%, such as 1%')
-    : { ok: true, value: Number(`${percent}e-2`) };
-}
 
 export const configSchema = z
   .strictObject({
@@ -64,13 +56,8 @@ export const configSchema = z
       minMs: 0,
       maxMs: planLimits.gracefulStopMs,
     }).prefault(formatDurationMs(defaultGracefulStopMs)),
-    allowLost: parsedText(
-      {
-        title: 'a share such as 1%',
-        description: 'How much of any load or region lost nodes may cost in a run that passes.',
-        mask: 'prose',
-      },
-      parseShare,
+    allowLost: share(
+      'How much of any load or region lost nodes may cost in a run that passes: overall, in the window of each threshold, and at the peak.',
     ).optional(),
     skipTlsVerify: z
       .boolean()

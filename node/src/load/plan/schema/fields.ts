@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { clip } from '../../../lib/text/clip.ts';
 import {
   durationSyntax,
   formatDurationMs,
@@ -102,6 +103,18 @@ export function size(description: string, maxBytes: number): z.ZodType<number, s
     const parsed = parseSizeBytes(text);
     if (!parsed.ok || (parsed.value > 0 && parsed.value <= maxBytes)) return parsed;
     return { ok: false, message: `"${text}" is out of range; use 1B to ${maxBytes / 1024 / 1024}MB` };
+  });
+}
+
+export const shareSyntax = 'a share such as 1%';
+
+/** A share below 100% as a fraction of 1. A bare 1 could mean all or a hundredth, so the percent sign is required. */
+export function share(description: string): z.ZodType<number, string> {
+  return parsedText({ title: shareSyntax, description, mask: 'prose' }, (text) => {
+    const percent = /^\s*(\d\d?(?:\.\d+)?)\s*%\s*$/.exec(text)?.[1];
+    return percent === undefined
+      ? { ok: false, message: `expected a share below 100%, such as 1%, found "${clip(text)}"` }
+      : { ok: true, value: Number(`${percent}e-2`) };
   });
 }
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { sizeSyntax } from '../../../lib/text/units.ts';
 import type { Path } from '../problems.ts';
-import type { Mask } from './fields.ts';
+import { type Mask, shareSyntax } from './fields.ts';
 import { planSchema } from './schema.ts';
 
 /** The part of JSON Schema (2020-12) that zod generates for the plan. */
@@ -73,12 +73,12 @@ function allowVariables(field: JsonSchema): void {
 export const typesOf = ({ type = [], anyOf = [] }: JsonSchema): readonly string[] =>
   [type, ...anyOf.map(typesOf)].flat();
 
-/** Returns whether a field takes a number, a duration, a size or a switch, and so may use the plan's variables. */
+/** Returns whether a field takes a number, a share, a duration, a size or a switch, and so may use the plan's variables. */
 export function isFigure(field: JsonSchema): boolean {
   const types = typesOf(field);
   // A field that takes any scalar is text, such as the value of a header.
   if (types.includes('boolean')) return !types.includes('string');
-  return types.includes('number') || types.includes('integer') || field.title === sizeSyntax;
+  return types.includes('number') || types.includes('integer') || [sizeSyntax, shareSyntax].includes(field.title ?? '');
 }
 
 let annotated: JsonSchema | null = null;
