@@ -1,7 +1,7 @@
 import type { Threshold } from '../plan/thresholds.ts';
 import { describeStatus } from '../plan/values/statuses.ts';
 import { heldLoadOf } from './held-load.ts';
-import type { RunReport, ThresholdCondition } from '../result/schema/report.ts';
+import type { Finding, RunReport, ThresholdCondition, Verdict } from '../result/schema/report.ts';
 import { connectionsOf, nodesOf, roundTripOf } from './build-nodes.ts';
 import { neverRan, tooShortFor, withLoadTimes } from './build-rates.ts';
 import { totalsOf } from './build-steps.ts';
@@ -29,7 +29,7 @@ import { choosesStep } from '../plan/step-classes.ts';
 import { withFindings } from '../result/findings.ts';
 import { withSent } from './build-sent.ts';
 import { stagesOf } from './stages/build-stages.ts';
-import { hasOnlyLostNodes } from '../judge/blame.ts';
+import { flawsBeyondLostNodes } from '../judge/blame.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -53,16 +53,11 @@ export function buildReport(input: ReportInput): RunReport {
   const { possibleOverlaps = [] } = input;
   const nodes = nodesOf(input);
   const missingRegions = regionsWithoutLoad({ ...accounts, nodes }, input.expectedRegions ?? []);
-  const [region] = missingRegions;
-  const lost =
-    input.lostLoad && region !== undefined
-      ? { share: 1, allowedShare: input.lostLoad.allowedShare, region }
-      : input.lostLoad;
   const stages = stagesOf(input, seconds, course);
   const report: RunReport = {
     schema: 'tutti.report/1',
     run: input.run,
-    verdict: lost && hasOnlyLostNodes(findings) ? { ...verdict, lost } : verdict,
+    verdict: verdict.kind === 'degraded' ? { ...verdict, ...allowanceOf(input, findings, missingRegions) } : verdict,
     findings: [],
     ...tooShortFor(input, scenarios),
     ...(input.setup && { setup: input.setup }),
@@ -98,6 +93,18 @@ export function buildReport(input: ReportInput): RunReport {
   };
   const measured = withSent(withSkipped(withFindings(report, 'measurement', findings), input), summary.whole, input);
   return withWarnings(withGauges(withCourse(withResponses(measured, responses, input.settled), course)), input);
+}
+
+/** Says what lost nodes have cost a degraded run whose plan has `allowLost`, or else why that key does not apply. */
+function allowanceOf(
+  { lostLoad }: ReportInput,
+  findings: readonly Finding[],
+  [region]: readonly string[],
+): Pick<Verdict, 'lost' | 'beyondAllowance'> {
+  if (lostLoad === undefined) return {};
+  const others = flawsBeyondLostNodes(findings);
+  if (others.length > 0) return { beyondAllowance: [...new Set(others.map(({ code }) => code))] };
+  return { lost: region === undefined ? lostLoad : { share: 1, allowedShare: lostLoad.allowedShare, region } };
 }
 
 type Figures = Pick<RunReport, 'totals' | 'scenarios' | 'regions'>;

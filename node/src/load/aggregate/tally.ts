@@ -102,8 +102,14 @@ export function reportInputOf(
   const planned = loads.map((load) => load.planned);
   const iterations = fixedIterations(plan);
   const arrivals = arrivalsOf(schedulesOf(plan));
+  const termsOfLoads = loads.map(({ schedule }) =>
+    tablesOf(plan, schedule, tables).map(({ fromMs }, at, all) => ({ fromMs, terms: termsAt(schedule, all, at) })),
+  );
   const allowedShare = state === 'finished' ? plan.allowedLostShare : undefined;
-  const lostLoad = allowedShare !== undefined && { ...worstLoss(tally, loads, rest.nodes), allowedShare };
+  const lostLoad = allowedShare !== undefined && {
+    ...worstLoss({ ...tally, ...rest, loads, termsOfLoads }),
+    allowedShare,
+  };
   const baseline = valueOfTag(plan, baselineTag);
   return {
     run: {
@@ -145,9 +151,7 @@ export function reportInputOf(
     ...(tally.readings && { readings: tally.readings }),
     ...(lostLoad && { lostLoad }),
     regions: tally.regions,
-    termsOfLoads: loads.map(({ schedule }) =>
-      tablesOf(plan, schedule, tables).map(({ fromMs }, at, all) => ({ fromMs, terms: termsAt(schedule, all, at) })),
-    ),
+    termsOfLoads,
     loadChanges: loadChangesIn(plan, tables),
     timeline: tally.timeline,
     reportedSeconds: tally.reportedSeconds,

@@ -23,11 +23,11 @@ export function limitOf(limiting: readonly Finding[]): Verdict['limitedBy'] {
   return limiting.some(isAtLimit) ? 'inFlight' : 'stall';
 }
 
-/** Returns whether a run has defects, and all of them come from lost nodes and their elections. */
-export function hasOnlyLostNodes(findings: readonly Finding[]): boolean {
-  const flaws = findings.filter(({ effect }) => effect !== 'note');
-  return flaws.length > 0 && flaws.every(hasCode('node_lost', 'no_majority', 'load_not_started'));
-}
+const isOfLostNodes = hasCode('node_lost', 'no_majority', 'load_not_started');
+
+/** Lists the defects that do not come from lost nodes and their elections, so that `allowLost` cannot cover them. */
+export const flawsBeyondLostNodes = (findings: readonly Finding[]): readonly Finding[] =>
+  findings.filter((finding) => finding.effect !== 'note' && !isOfLostNodes(finding));
 
 /** Returns the findings that count against the measurement, also for the result of an earlier release. */
 export function flawsOf(report: RunReport): readonly Finding[] {

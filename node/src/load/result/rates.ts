@@ -18,6 +18,34 @@ export interface TimeSpan {
 export const overlap = (one: TimeSpan, other: TimeSpan): boolean =>
   Math.max(one.fromMs, other.fromMs) < Math.min(one.toMs, other.toMs);
 
+/** Returns the time that any of these spans covers, as spans that are in order and apart. */
+export function unitedTimes(spans: readonly TimeSpan[]): readonly TimeSpan[] {
+  const united: TimeSpan[] = [];
+  for (const { fromMs, toMs } of spans.toSorted((one, other) => one.fromMs - other.fromMs)) {
+    const last = united.at(-1);
+    if (last !== undefined && fromMs <= last.toMs)
+      united[united.length - 1] = { fromMs: last.fromMs, toMs: Math.max(last.toMs, toMs) };
+    else if (fromMs < toMs) united.push({ fromMs, toMs });
+  }
+  return united;
+}
+
+/** Returns the parts of `spans` that lie within `times`. Each list must be in order, and without overlaps. */
+export function commonTimes<Span extends TimeSpan>(
+  spans: readonly Span[],
+  times: readonly TimeSpan[],
+): readonly Span[] {
+  const common: Span[] = [];
+  for (let [one, other] = [0, 0]; one < spans.length && other < times.length;) {
+    const [span, time] = [spans[one]!, times[other]!];
+    if (overlap(span, time))
+      common.push({ ...span, fromMs: Math.max(span.fromMs, time.fromMs), toMs: Math.min(span.toMs, time.toMs) });
+    if (span.toMs < time.toMs) one++;
+    else other++;
+  }
+  return common;
+}
+
 /** Returns for how long at least one of these loads was on within a window, by default the whole run. */
 export function activeMs(loads: readonly TimeSpan[], window: Partial<TimeSpan> = {}): number {
   let [sum, countedToMs] = [0, window.fromMs ?? 0];

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import {
-  hasOnlyLostNodes,
+  flawsBeyondLostNodes,
   hasOwnDelays,
   isLimitedByTarget,
   limitOf,
@@ -42,13 +42,12 @@ it.each<[MeasurementCode[], string | undefined]>([
   expect(limitOf(findingsOf(codes))).toBe(limit);
 });
 
-it.each<[MeasurementCode[], boolean]>([
-  [['node_lost', 'no_majority', 'load_not_started', 'users_may_overlap'], true],
-  [['users_may_overlap'], false],
-  [['node_lost', 'generator_failed'], false],
-  [['node_lost', 'sent_late'], false],
-])('allowLost may cover %j: %s', (codes, mayCover) => {
-  expect(hasOnlyLostNodes(findingsOf(codes))).toBe(mayCover);
+it.each<[MeasurementCode[], MeasurementCode[]]>([
+  [['node_lost', 'no_majority', 'load_not_started', 'users_may_overlap'], []],
+  [['node_lost', 'generator_failed'], ['generator_failed']],
+  [['node_lost', 'sent_late'], ['sent_late']],
+])('of %j, allowLost cannot cover %j', (codes, others) => {
+  expect(flawsBeyondLostNodes(findingsOf(codes)).map(({ code }) => code)).toEqual(others);
 });
 
 describe("the generators' own delays", () => {

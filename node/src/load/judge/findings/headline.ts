@@ -17,7 +17,7 @@ import { cappedIterations, teardownFailure } from './setup-teardown.ts';
 import { slowdownNotes } from './slowdown-text.ts';
 import { stallNote } from './stalls.ts';
 import { flatteredThresholds, thresholdCount, thresholdFailure } from './thresholds.ts';
-import { isDoubtful, lostLoadText, runTimeText } from './verdict-text.ts';
+import { allowanceText, isDoubtful, runTimeText } from './verdict-text.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller must escape them for its output format. */
 export interface Headline<Each = string> {
@@ -142,7 +142,7 @@ function outcomeOf(report: RunReport): Headline<Note> {
   const isTooSlow = isLimitedByTarget(report);
   const doubt = isTooSlow
     ? 'the target did not take all of the planned load'
-    : (lostLoadText(verdict) ?? 'the load was not sent or measured as planned');
+    : (allowanceText(report) ?? 'the load was not sent or measured as planned');
 
   if (run.ended === null) {
     if (failures.length > 0) return headline('Failing', 'bad');
@@ -155,7 +155,11 @@ function outcomeOf(report: RunReport): Headline<Note> {
   if (code === exitCodes.stopped)
     return headline('Stopped', 'warning', `the run ended at ${runTimeText(run, clockTime)}`);
   if (code === exitCodes.aborted) return headline('Aborted', 'bad', run.ended);
-  if (failures.length > 0) return headline('Failed', 'bad');
+  if (failures.length > 0) {
+    // Mending the failure would not be enough, and the missing load may even be its cause.
+    const excess = remarks(isLossAllowed(verdict) || isTooSlow ? null : allowanceText(report));
+    return { ...headline('Failed', 'bad'), notes: [...problems.slice(1), ...excess] };
+  }
   if (isTooSlow) return headline('Too slow', 'bad', doubt);
   if (isDoubtful(verdict) && !isLossAllowed(verdict)) return headline('Inconclusive', 'warning', doubt);
   // Without thresholds, nothing has judged the target.

@@ -1,6 +1,7 @@
 import type { NodeReport, RunReport, Verdict } from '../../result/schema/report.ts';
-import { clockTime, formatNumber, formatRunTime, formatShare } from '../../../lib/text/format-number.ts';
-import { isLimitedByTarget } from '../blame.ts';
+import type { LostLoad } from '../../result/schema/verdict-shapes.ts';
+import { clockSpan, clockTime, formatNumber, formatRunTime, formatShare } from '../../../lib/text/format-number.ts';
+import { flawsOf, isLimitedByTarget } from '../blame.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { unansweredText } from './outages.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
@@ -89,10 +90,24 @@ export function lostTimeText({ fromMs, toMs }: NonNullable<NodeReport['lost']>):
   return from === to ? `no measurements after ${from}` : `no measurements from ${from} to ${to}`;
 }
 
-/** Compares what lost nodes have cost with the plan's `allowLost`. Null if that key does not apply. */
-export function lostLoadText({ lost }: Verdict): string | null {
+/**
+ * Compares what lost nodes have cost with the plan's `allowLost`, or says why that key does not apply. Null if the plan
+ * lacks the key, or if nothing is missing.
+ */
+export function allowanceText(report: RunReport): string | null {
+  const { lost, beyondAllowance } = report.verdict;
+  const other = flawsOf(report).find(({ code }) => beyondAllowance?.includes(code));
+  if (other !== undefined) return `allowLost covers only lost nodes, but ${other.text}`;
   if (lost === undefined) return null;
   const load = lost.load === undefined ? 'the load' : `load "${clip(lost.load)}"`;
   const where = lost.region === undefined ? '' : ` in region ${clip(lost.region)}`;
-  return `${formatShare(lost.share, 1)} of ${load}${where} is missing, and the plan allows ${formatNumber(lost.allowedShare * 100)} %`;
+  const why = lost.hadNoNode ? ', because the region had no node for a time' : '';
+  const allowed = `the plan allows ${formatNumber(lost.allowedShare * 100)} %`;
+  return `${formatShare(lost.share, 1)} of ${load}${where} is missing${lostWhen(lost)}${why}, and ${allowed}`;
+}
+
+function lostWhen({ during, fromMs, toMs }: LostLoad): string {
+  if (during === undefined) return '';
+  if (fromMs === undefined || toMs === undefined) return ' at its peaks';
+  return ` ${during === 'peak' ? 'at its peak' : 'in the window of a threshold'} (${clockSpan(fromMs, toMs)})`;
 }

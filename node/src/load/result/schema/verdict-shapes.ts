@@ -2,10 +2,16 @@ import * as z from 'zod';
 import { amount, each, list, object, openEnum, optional, runMs, text, type TypeOf } from './values.ts';
 
 const lost = object({
-  /** The largest share that any load lacks in any region, and the plan's limit for it. Both are fractions of 1. */
+  /** The largest share that any load lacks in any region and time, and the plan's limit for it. Both are fractions of 1. */
   ...each(amount, 'share', 'allowedShare'),
   /** Where that share is missing. Each is present if the run has several. */
   ...each(optional(text), 'load', 'region'),
+  /** Present if that is the share in the window of a threshold or at the load's peak, and not in the whole run. */
+  during: optional(openEnum<'window' | 'peak'>()),
+  /** The time of that window or peak. Omitted for a peak that comes several times. */
+  ...each(optional(runMs), 'fromMs', 'toMs'),
+  /** Present if most of that share is missing because the region had no node. */
+  hadNoNode: optional(z.literal(true)),
 });
 export type LostLoad = TypeOf<typeof lost>;
 
@@ -18,6 +24,8 @@ export const verdict = object({
   regions: optional(list(text)),
   /** Present if the plan has `allowLost`, and lost nodes are the only defect of a finished run. */
   lost: optional(lost),
+  /** Present instead of `lost` if a degraded run has other defects too. These are the codes of their findings. */
+  beyondAllowance: optional(list(text)),
   /** Delays that do not count against the run. Omitted if there are none. */
   notes: optional(list(text)),
 });
