@@ -1,27 +1,29 @@
 import { hidden } from './known-values.ts';
 import { planLimits } from '../plan/limits.ts';
-import { celString, quotedName } from '../plan/template/expression-text.ts';
+import { endsValue, replaceTokens, type Token, withContent } from '../plan/template/expression-text.ts';
 import { placeholdersOf, scanTemplate } from '../plan/template/template.ts';
 
 const mentionsCredential = /hmac|base64|auth|token|passw|secret|key|cookie|session|credential/i;
-const quotedCookie = String.raw`["'][\w.-]+["']`;
-/** Matches a path whose segments are too short to be tokens. */
-const plainPath = String.raw`(?:/[\w.%~-]{0,19})+`;
-/** Captures a string, unless it is a key in brackets, the name of a cookie, or the path that a response should have. */
-const keysAndStrings = new RegExp(
-  [
-    String.raw`\[\s*${quotedName}\s*\]`,
-    String.raw`${quotedCookie}\s+in\s+response\.cookies\b|\bresponse\.cookies\[${quotedCookie}\]`,
-    String.raw`\bresponse\.path\s*(?:[=!]=|\.\w+\()\s*(?:"${plainPath}"|'${plainPath}')`,
-    `(${celString.source})`,
-  ].join('|'),
-  'g',
-);
+
+/** Returns whether a string is a key in brackets, the name of a cookie, or the path that a response should have. */
+function isHarmless({ text }: Token, index: number, tokens: readonly Token[]): boolean {
+  const textOf = (from: number, to: number): string =>
+    tokens.slice(Math.max(0, index + from), index + to).reduce((all, each) => all + each.text, '');
+  const [before, after] = [textOf(-6, 0), textOf(1, 5)];
+  // The segments of such a path are too short to be tokens.
+  if (/response\.path(?:[=!]=|\.\w+\()$/.test(before)) return /^["'](?:\/[\w.%~-]{0,19})+["']$/.test(text);
+  if (before.endsWith('response.cookies[') || after === 'inresponse.cookies') return /^["'][\w.-]+["']$/.test(text);
+  const isKey = before.endsWith('[') && after.startsWith(']') && endsValue(tokens[index - 2]);
+  return isKey && /^["'][A-Za-z_][\w-]*["']$/.test(text);
+}
 
 /** Hides the strings in a CEL expression if the expression mentions a credential. */
 export function maskExpression(expression: string): string {
   if (!mentionsCredential.test(expression)) return expression;
-  return expression.replace(keysAndStrings, (all, _key, text?: string) => (text === undefined ? all : `"${hidden}"`));
+  return replaceTokens(
+    expression,
+    (token, ...place) => token.kind === 'string' && !isHarmless(token, ...place) && withContent(token, hidden),
+  );
 }
 
 /** Applies `maskExpression` to each `${...}` of a template. */

@@ -5,7 +5,7 @@ import { childrenOf, columnVariables, iterationFlowOf, nodesOf } from '../../pla
 import { resourceLimits } from '../../plan/kinds/request/resources-step.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
-import { namesIn } from '../../plan/template/expression-text.ts';
+import { namesIn, tokensOf } from '../../plan/template/expression-text.ts';
 import { placeholdersOf, variablesOf } from '../../plan/template/template.ts';
 import { sentTemplates } from '../../plan/template/used-variables.ts';
 import type { RunReport, ScenarioReport } from '../../result/schema/report.ts';
@@ -149,8 +149,8 @@ function equalRequests({ plan, planned, report, changing }: ObservedScenario): r
 
 /** Recognizes an expression such as `iteration / 100` in a run of 50 iterations. */
 const needsLongerRun = (expression: string, { succeeded }: ScenarioReport): boolean =>
-  /\b(?:i|scenarioI)teration\b/.test(expression) &&
-  (expression.match(/\d+/g) ?? []).some((digits) => Number(digits) >= succeeded);
+  namesIn(expression).variables.some((name) => name === 'iteration' || name === 'scenarioIteration') &&
+  tokensOf(expression).some(({ kind, text }) => kind === 'number' && parseFloat(text) >= succeeded);
 
 /** A branch that depends on a response or on a setting is often meant to stay unused, so it gets no warning. */
 function skippedBlocks(scenario: ObservedScenario, flow: readonly FlowNode[]): readonly Warning[] {

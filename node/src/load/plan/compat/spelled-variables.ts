@@ -2,7 +2,7 @@ import { groupBy } from '../../../lib/collections.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { nodesOf, sequencesOf, wholeFlowOf } from '../flow.ts';
 import type { Plan } from '../plan.ts';
-import { celString } from '../template/expression-text.ts';
+import { replaceTokens, withContent } from '../template/expression-text.ts';
 import { jsonValuesAt } from '../template/sent-values.ts';
 import { isSecretName } from '../template/template.ts';
 import { bareExpressions, expressionsIn } from '../template/used-variables.ts';
@@ -73,8 +73,7 @@ function textUsesIn(plan: Plan, sentAsText: (source: string) => boolean): Readon
   const booleans = new Set(plan.variables?.filter(({ text }) => spellsBoolean(text)).map(({ name }) => name));
   const isOnlyText = new Map<string, boolean>();
   for (const source of new Set(expressionsIn(plan))) {
-    const code = source
-      .replace(new RegExp(celString, 'g'), '""')
+    const code = replaceTokens(source, (token) => token.kind === 'string' && withContent(token, ''))
       .replace(/\bbool\([\w.\s]+\)|(?<![\w.])vars\./g, '')
       .replace(/[\w.]+\(?/g, (name) => (texts.has(name) || isSecretName(name) ? '""' : name));
     for (const { 0: name, index } of code.matchAll(/(?<![\w.])\w+/g)) {

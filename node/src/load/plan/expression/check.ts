@@ -2,7 +2,7 @@ import type { ASTNode, Environment, ParseError } from '@marcbachmann/cel-js';
 import { clip, clipWord } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
-import { celString, functionNames, namesIn, typeNames } from '../template/expression-text.ts';
+import { functionNames, namesIn, replaceTokens, tokensOf, typeNames } from '../template/expression-text.ts';
 import { compileRegex } from '../values/regex.ts';
 import { planLimits } from '../limits.ts';
 import { isSecretName } from '../template/template.ts';
@@ -87,16 +87,19 @@ export function checkExpression(source: string, place: Place): CheckedExpression
       0,
       `is longer than ${planLimits.expressionLength} characters; compute parts of it in a step with "set"`,
     );
-  const code = source.replace(new RegExp(celString, 'g'), (text) => '"'.repeat(text.length));
-  if (code.includes('${')) return refused(code.indexOf('${'), 'is already an expression; write variables without ${}');
-  if (code.includes('//'))
-    return refused(code.indexOf('//'), 'has a comment; write it in YAML, after #, and put a URL in quotes');
+  const tokens = tokensOf(source);
+  const [opening, comment] = ['${', '//'].map((sign) => tokens.find(({ text }) => text === sign));
+  if (opening) return refused(opening.at, 'is already an expression; write variables without ${}');
+  if (comment) return refused(comment.at, 'has a comment; write it in YAML, after #, and put a URL in quotes');
   let root: ASTNode;
   try {
     root = environment().parse(source).ast;
   } catch (error) {
     const { summary = 'too complex', range } = error as Partial<ParseError>;
-    return refused(range?.start ?? 0, `is not a valid expression (${clip(summary, 80)}); ${syntaxRemedy(code, place)}`);
+    return refused(
+      range?.start ?? 0,
+      `is not a valid expression (${clip(summary, 80)}); ${syntaxRemedy(source, place)}`,
+    );
   }
   const uses = usesOf(root);
   const isType = ({ name }: Reference): boolean => typeNames.includes(name);
@@ -127,9 +130,10 @@ export function checkExpression(source: string, place: Place): CheckedExpression
 const problemAt = ({ start }: ASTNode, message: string | null): readonly ExpressionProblem[] =>
   message === null ? [] : [{ at: start, message }];
 
-function syntaxRemedy(code: string, { result }: Place): string {
-  if (/(?<![=!<>])=(?!=)|===|!==/.test(code)) return 'compare with == or !=';
-  if (/\b(?:and|or|not)\b/.test(code)) return 'write &&, || and ! for and, or and not';
+function syntaxRemedy(source: string, { result }: Place): string {
+  const has = (...texts: string[]): boolean => tokensOf(source).some(({ text }) => texts.includes(text));
+  if (has('=', '===', '!==')) return 'compare with == or !=';
+  if (has('and', 'or', 'not')) return 'write &&, || and ! for and, or and not';
   if (result === undefined) return 'write, for example, ${name} or ${n + 1}, or $${ for a literal ${';
   return `write, for example, ${results[result].example}`;
 }
@@ -215,17 +219,20 @@ function typeProblems(
   }
   // The library refuses `ok ? 1 : null`, so where null is a result, it gets an untyped variable of the same length.
   const takesNull = result !== undefined && results[result].types.test('null');
-  const { type = 'dyn', error } = checker.check(takesNull ? source.replace(/(?<!\.)\bnull\b/g, '_nil') : source);
+  const { type = 'dyn', error } = checker.check(
+    replaceTokens(source, ({ text }) => takesNull && text === 'null' && '_nil'),
+  );
   // The library fails on the elements of an empty list, as in `[].all(e, e > 0)`. Those types are checked at run time.
   if (error !== undefined && !Reflect.has(error, 'summary')) return [];
   if (error !== undefined) {
     const isText = (name: string): boolean => isSecretName(name) || typeOf(name) === 'string';
-    const texts = namesIn(source, { has: isText }).variables.filter(isText);
+    const textIn = (part: string): string | undefined => namesIn(part, { has: isText }).variables.find(isText);
+    const culprit = textIn(source.slice(error.range?.start, error.range?.end)) ?? textIn(source);
     const remedy =
       error.code === 'invalid_macro_argument'
         ? "write, for example, has(vars.id), has(response.json.id) or 'shop-token' in vars"
-        : texts.length > 0
-          ? conversionOf(culpritAmong(texts, source, error.range), error.summary)
+        : culprit !== undefined
+          ? conversionOf(culprit, error.summary)
           : 'check the arguments, or convert a value with int(), double(), string() or hex()';
     return [
       {
@@ -237,11 +244,6 @@ function typeProblems(
   if (result === undefined || type === 'dyn' || results[result].types.test(type)) return [];
   return [{ at: 0, message: `has the type ${type}, but ${results[result].remedy}` }];
 }
-
-const culpritAmong = (names: readonly string[], source: string, range?: { start: number; end: number }): string => {
-  const words = source.slice(range?.start, range?.end).split(/[^\w.]+/);
-  return names.find((name) => words.includes(name)) ?? names[0]!;
-};
 
 const conversionOf = (name: string, mismatch: string): string =>
   /\bbool\b|!string/.test(mismatch)

@@ -1,7 +1,7 @@
 import { conversions } from './conversions.ts';
 import { adaptedMethods, extensions } from './functions.ts';
 import { noOverload, operators } from './operators.ts';
-import { loopNames } from './parse-tree.ts';
+import { loopNames } from '../template/expression-text.ts';
 import { bytesMethods, textFunctions } from './text.ts';
 import { timeFunctions } from './time.ts';
 import { typeOf, types } from './types.ts';

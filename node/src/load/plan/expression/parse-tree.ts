@@ -1,6 +1,7 @@
 import type * as cel from '@marcbachmann/cel-js';
 import type { ASTNode } from '@marcbachmann/cel-js';
 import { requirePackage } from '../../../lib/process/require-package.ts';
+import { loopNames } from '../template/expression-text.ts';
 
 let loaded: cel.Environment | undefined;
 
@@ -33,8 +34,6 @@ export interface Uses {
   /** The keys of all map literals. */
   readonly keys: ASTNode[];
 }
-
-export const loopNames = ['all', 'exists', 'exists_one', 'filter', 'map'];
 
 /** Returns the variable of a loop such as `map`, or null if the node is not a well-formed loop. */
 export function loopVariableOf(node: ASTNode): string | null {

@@ -1,4 +1,4 @@
-import { celString, closingBrace, quotedName } from '../template/expression-text.ts';
+import { closingBrace, referencesIn, replaceTokens } from '../template/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { isVariableName } from '../template/template.ts';
 
@@ -34,27 +34,18 @@ export function renameInTemplate(text: string, rename: Rename, isRegex = false):
   return renamed + text.slice(done);
 }
 
-const word = String.raw`[A-Za-z_]\w*`;
-const tokens = new RegExp(
-  [
-    String.raw`\bvars\s*(?:\.\s*(${word})|\[\s*${quotedName})`,
-    String.raw`${quotedName}(?=\s*in\s+vars\b(?!\s*[.[]))`,
-    `[bB]?(?:${celString.source})`,
-    String.raw`\.\s*${word}|\d\w*|${word}\s*\(`,
-    `(${word})`,
-  ].join('|'),
-  'g',
-);
-
 /** Renames the variables of an expression. `bound` are names that mean something else there, such as `response`. */
 export function renameInCel(source: string, rename: Rename, bound: readonly string[] = []): string {
   // The rules refuse a longer expression.
   if (source.length > planLimits.expressionLength) return source;
-  return source.replace(tokens, (token, field?: string, key?: string, tested?: string, plain?: string) => {
-    const name = field ?? key ?? tested ?? plain;
-    if (name === undefined || (plain !== undefined && bound.includes(plain))) return token;
-    const start = token.lastIndexOf(name);
-    return token.slice(0, start) + rename(name) + token.slice(start + name.length);
+  const ofVars = referencesIn(source).filter(({ text, key }) => text === 'vars' && key);
+  // The variable of a loop is renamed too, with all its uses, so that a plan keeps the text that earlier versions stored.
+  return replaceTokens(source, ({ kind, text, at }, index, tokens) => {
+    const key = ofVars.find((each) => each.key!.at === at)?.key!.name;
+    if (key !== undefined)
+      return text.includes(key) ? text.replace(/[\w-]+(?=["']*$)/, () => rename(key)) : `'${rename(key)}'`;
+    const isVariable = kind === 'name' && tokens[index + 1]?.text !== '(' && !ofVars.some((each) => each.at === at);
+    return isVariable && !bound.includes(text) && rename(text);
   });
 }
 

@@ -1,4 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
+import { responseFieldsIn } from '../template/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { isServerTiming, isTimingName, serverTimingPrefix, type MetricType } from '../metrics.ts';
 import { type Violation, didYouMean, atKey } from '../problems.ts';
@@ -100,7 +101,8 @@ function conversationViolations(placed: PlacedStep): readonly Violation[] {
   if (placed.step.stream === undefined || !opensScope(placed.step)) return violations;
   const message = 'looks at the body, but the events go to the inner steps; move it to "onMessage" or to a "receive"';
   const ofBody = Object.entries(placed.step.record ?? {}).filter(
-    ([, source]) => typeof source === 'string' && /\bresponse\.(?:body|json)\b/.test(source),
+    ([, source]) =>
+      typeof source === 'string' && responseFieldsIn(source).some((field) => field === 'body' || field === 'json'),
   );
   return [...violations, ...ofBody.map(([name]) => atKey([...placed.path, 'record', name], message))];
 }

@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { checkExpression, type CheckedExpression, type Place } from '../expression/check.ts';
-import { celString, namesIn } from '../template/expression-text.ts';
+import { namesIn, referencesIn } from '../template/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { expressionAdvice } from '../other-tools/words.ts';
 import { keepOnlyLikelyVariables } from '../template/literal-text.ts';
@@ -151,11 +151,13 @@ export class TemplateChecker {
   }
 
   #hyphenatedColumnIn(source: string): string | undefined {
-    const code = source.slice(0, planLimits.expressionLength).replace(new RegExp(celString, 'g'), '');
-    return code.match(/(?<![\w.])\w+\.\w+-[\w-]+/g)?.find((name) => {
-      const named = this.#columnOf(name);
-      return named?.columns?.includes(named.column);
-    });
+    const references = referencesIn(source.slice(0, planLimits.expressionLength));
+    return references
+      .flatMap(({ at }) => /^\w+\.\w+-[\w-]+/.exec(source.slice(at))?.[0] ?? [])
+      .find((name) => {
+        const named = this.#columnOf(name);
+        return named?.columns?.includes(named.column);
+      });
   }
 
   /** Notes that a set is used, and returns the problem with that use if there is one. */

@@ -1,13 +1,7 @@
 /**
- * Analyzes CEL expressions from their text alone, without the CEL library. So plans without expressions, and the
- * replicated state, never load that library.
+ * The one reader of CEL expressions that does without the CEL library. So plans without expressions, and the replicated
+ * state, never load that library. It reads any text, and agrees with the library on every expression that a plan may have.
  */
-
-/** Matches a CEL string literal. */
-export const celString =
-  /\b[bB]?[rR](?:"""[^]*?"""|'''[^]*?'''|"[^"\n]*"|'[^'\n]*')|"""(?:[^\\]|\\[^])*?"""|'''(?:[^\\]|\\[^])*?'''|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'/;
-/** Matches the start of a loop such as `.map(item,`, and captures its variable. */
-const celLoop = /\.\s*(?:all|exists|exists_one|filter|map)\s*\(\s*([A-Za-z_]\w*)\s*,/;
 
 /**
  * The functions that version 0.3.0 lacks. In lenient fields (literal-text.ts), a call to one of them stays literal
@@ -30,19 +24,27 @@ export const functionNames: readonly string[] = [
   ...strictOnlyFunctions,
 ];
 
+/** The methods that take a variable, as in `ids.map(id, id + 1)`. */
+export const loopNames: readonly string[] = ['all', 'exists', 'exists_one', 'filter', 'map'];
+
 /** Types are values in CEL, as in `type(x) == string`. */
 export const typeNames = 'bool bytes double int list map null_type string type uint cel google optional'.split(' ');
 
+const keywords = ['true', 'false', 'null', 'in'];
 const reservedWords = new Set([
   ...typeNames,
-  ...'true false null in as break const continue else for function if import let loop package namespace'.split(' '),
+  ...keywords,
+  ...'as break const continue else for function if import let loop package namespace'.split(' '),
   ...'return var void while __proto__ prototype vars env secret'.split(' '),
 ]);
 
 /** Returns whether an expression can use a name as it is. */
 export const isIdentifier = (text: string): boolean => /^[A-Za-z_]\w*$/.test(text) && !reservedWords.has(text);
 
-const bracesAndStrings = new RegExp(`${celString.source}|[{}]`, 'g');
+const quoted = /"""(?:[^\\]|\\[^])*?"""|'''(?:[^\\]|\\[^])*?'''|"(?:[^"\\\n]|\\[^])*"|'(?:[^'\\\n]|\\[^])*'/.source;
+// Unlike in the library, any quote ends a raw string here, because nodes of all versions must cut a template alike.
+const raw = /\b[bB]?[rR](?:"""[^]*?"""|'''[^]*?'''|"[^"\n]*"|'[^'\n]*')/.source;
+const bracesAndStrings = new RegExp(`${raw}|${quoted}|[{}]`, 'g');
 
 /** Returns the position of the brace that closes the `${` at `open`, or -1 if none does within `maxLength`. */
 export function closingBrace(text: string, open: number, maxLength: number): number {
@@ -54,17 +56,80 @@ export function closingBrace(text: string, open: number, maxLength: number): num
   return -1;
 }
 
-const name = String.raw`[A-Za-z_]\w*`;
-export const quotedName = String.raw`["']([A-Za-z_][\w-]*)["']`;
-const words = new RegExp(
-  [
-    String.raw`\b(vars|env|secret)\s*(?:\.\s*(${name})|\[\s*${quotedName}\s*\])`,
-    `[bB]?(?:${celString.source})`,
-    String.raw`\.\s*${name}|\d\w*`,
-    String.raw`(${name})(?:(\s*\()|\s*\.\s*(${name})|\s*\[\s*${quotedName}\s*\])?`,
-  ].join('|'),
-  'g',
-);
+export interface Token {
+  /** A field is a name after a dot. Plans have no comments, so `//` is a sign, as is any unknown character. */
+  readonly kind: 'string' | 'number' | 'name' | 'field' | 'sign';
+  readonly text: string;
+  readonly at: number;
+}
+
+const number = /0[xX][\da-fA-F]*[uU]?|\d+(?:\.\d+)?(?:[eE][+-]?\d+)?[uU]?/.source;
+const token = new RegExp(String.raw`([bB]?[rR]?(?:${quoted}))|(${number})|(\w+)|[=!]==?|[<>]=|&&|\|\||//|\$\{|\S`, 'g');
+
+export function tokensOf(source: string): readonly Token[] {
+  return [...source.matchAll(token)].map(({ 0: text, 1: string, 2: digits, 3: word, index: at }, index, all) => {
+    if (word !== undefined) return { kind: all[index - 1]?.[0] === '.' ? 'field' : 'name', text, at };
+    return { kind: string ? 'string' : digits ? 'number' : 'sign', text, at };
+  });
+}
+
+/** Returns an expression with other texts for the tokens for which `replace` returns one. */
+export function replaceTokens(
+  source: string,
+  replace: (token: Token, index: number, tokens: readonly Token[]) => string | false,
+): string {
+  let index = 0;
+  const tokens = tokensOf(source);
+  return source.replace(token, (text) => replace(tokens[index]!, index++, tokens) || text);
+}
+
+/** Spells a string with another content. Bytes stay bytes. */
+export const withContent = ({ text }: Token, content: string): string => `${/^b?/i.exec(text)![0]}"${content}"`;
+
+/** Returns whether a token ends a value, so that a bracket after it begins arguments or a key. */
+export const endsValue = (token: Token | undefined): boolean =>
+  token !== undefined && (token.kind === 'sign' ? ')]}'.includes(token.text) : token.text !== 'in');
+
+/** Returns the content of a string, if that could be the name of a variable, a column or a field. */
+function nameIn(token: Token | undefined): string | undefined {
+  const [, isRaw, , written = ''] = /^(r?)("{3}|'{3}|"|')(.*)\2$/i.exec(token?.text ?? '') ?? [];
+  const text = written.replace(/\\(?:[xX]|u00|U0{6})([\da-fA-F]{2})|\\[0-7]{3}/g, (all, hex?: string) =>
+    isRaw ? all : String.fromCharCode(hex ? parseInt(hex, 16) : parseInt(all.slice(1), 8)),
+  );
+  return /^[A-Za-z_][\w-]*$/.test(text) ? text : undefined;
+}
+
+/** A name that stands for a value. */
+export interface Reference extends Token {
+  /** The literal key, as in `account.name`, `account['name']` or `'name' in vars`. */
+  readonly key?: { readonly name: string; readonly at: number };
+  /** The name belongs to a loop around it, and so not to the plan. */
+  readonly isOfLoop: boolean;
+}
+
+export function referencesIn(source: string): readonly Reference[] {
+  const tokens: Token[] = [];
+  for (const each of tokensOf(source)) {
+    // Parentheses around a single token change nothing.
+    if (each.text === ')' && tokens.at(-2)?.text === '(' && !endsValue(tokens.at(-3))) tokens.splice(-2, 1);
+    else tokens.push(each);
+  }
+  // For each open parenthesis, the variable that it declares.
+  const scopes: (string | undefined)[] = [];
+  return tokens.flatMap((each, index) => {
+    const [before, next, second, third] = [-1, 1, 2, 3].map((offset) => tokens[index + offset]);
+    const isLoop = before?.kind === 'field' && loopNames.includes(before.text) && second?.text === ',';
+    if (each.text === '(') scopes.push(isLoop ? next!.text : undefined);
+    if (each.text === ')') scopes.pop();
+    if (each.kind !== 'name' || next?.text === '(' || keywords.includes(each.text)) return [];
+    const isField = second?.kind === 'field' && third?.text !== '(';
+    const isTest = each.text === 'vars' && before?.text === 'in';
+    const key =
+      isField || (next?.text === '[' && third?.text === ']') ? second : isTest ? tokens[index - 2] : undefined;
+    const name = isField ? second.text : nameIn(key);
+    return { ...each, isOfLoop: scopes.includes(each.text), ...(name && { key: { name, at: key!.at } }) };
+  });
+}
 
 /** Tells the columns of data sets, such as `account.name`, from the fields of variables. */
 export type Columns = Pick<ReadonlySet<string>, 'has'>;
@@ -80,33 +145,42 @@ export function namesIn(
   readonly variables: readonly string[];
   readonly calls: readonly string[];
 } {
-  const ofLoops = [...expression.matchAll(new RegExp(celLoop, 'g'))].map(([, variable]) => variable);
-  const notVariables = new Set([...ofLoops, 'true', 'false', 'null', 'in']);
-  const variables: string[] = [];
-  const calls: string[] = [];
-  for (const [, source, field, key, word, call, ownField, ownKey] of expression.matchAll(words)) {
-    if (source !== undefined) variables.push(source === 'vars' ? (field ?? key)! : `${source}.${(field ?? key)!}`);
-    else if (word !== undefined && !notVariables.has(word)) {
-      const column = `${word}.${ownField ?? ownKey ?? ''}`;
-      (call === undefined ? variables : calls).push(columns?.has(column) === true ? column : word);
-    }
-  }
-  return { variables, calls };
+  const references = referencesIn(expression).filter(({ isOfLoop }) => !isOfLoop);
+  return { variables: references.map((each) => variableOf(each, columns)), calls: callsIn(expression) };
 }
 
-const fieldsOf = (subject: string): ((condition: string) => readonly string[]) => {
-  const fields = new RegExp(
-    String.raw`${celString.source}|\.\s*${name}|\b${subject}[\s)]*(?:\.\s*(${name})|\[[\s(]*(${celString.source}))`,
-    'g',
+export function variableOf({ text, key }: Reference, columns?: Columns): string {
+  if (key === undefined) return text;
+  if (text === 'vars') return key.name;
+  const whole = `${text}.${key.name}`;
+  return text === 'env' || text === 'secret' || columns?.has(whole) === true ? whole : text;
+}
+
+const callsIn = (source: string): readonly string[] =>
+  tokensOf(source).flatMap(({ kind, text }, index, tokens) =>
+    kind === 'name' && tokens[index + 1]?.text === '(' && !keywords.includes(text) ? text : [],
   );
-  return (condition) =>
-    [...condition.matchAll(fields)].flatMap(([, field, key]) => field ?? key?.replace(/^\w*["']+|["']+$/g, '') ?? []);
-};
+
+/**
+ * Spells an expression in one way, for warnings that look for a pattern: every string is `""`, the variable of a loop is
+ * `_`, `vars.` is left out, and only `in` has spaces.
+ */
+export function outlineOf(source: string): string {
+  const ofLoops = new Set(referencesIn(source).flatMap(({ at, isOfLoop }) => (isOfLoop ? at : [])));
+  const texts = tokensOf(source).map((each) => {
+    if (each.kind === 'string') return withContent(each, '');
+    return ofLoops.has(each.at) ? '_' : each.text === 'in' ? ' in ' : each.text;
+  });
+  return texts.join('').replace(/(?<![\w.])vars\./g, '');
+}
+
+const fieldsOf = (subject: string, condition: string): readonly string[] =>
+  referencesIn(condition).flatMap(({ text, key, isOfLoop }) => (text === subject && key && !isOfLoop ? key.name : []));
 
 /** The fields of a response, an event or a message that have its content. */
 export const bodyFields: readonly string[] = ['body', 'data', 'text', 'json', 'bytes'];
 
 /** Lists the fields of `response` that a condition reads, such as `status`. */
-export const responseFieldsIn = fieldsOf('response');
+export const responseFieldsIn = (condition: string): readonly string[] => fieldsOf('response', condition);
 /** Lists the fields of `message` that a condition reads, such as `json`. */
-export const messageFieldsIn = fieldsOf('message');
+export const messageFieldsIn = (condition: string): readonly string[] => fieldsOf('message', condition);

@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { editDistance } from '../../../lib/text/nearest.ts';
-import { closingBrace, functionNames, namesIn, strictOnlyFunctions } from './expression-text.ts';
+import { closingBrace, functionNames, namesIn, referencesIn, strictOnlyFunctions } from './expression-text.ts';
 import { sequencesOf, sharedVariables, variablesSetIn } from '../flow.ts';
 import { planLimits } from '../limits.ts';
 import type { Assertion, Extraction, Plan, Scenario, Step } from '../plan.ts';
@@ -28,12 +28,20 @@ interface Opening {
 const isLenientFunction = (name: string): boolean =>
   functionNames.includes(name) && !strictOnlyFunctions.includes(name);
 
+/** Up to version 0.8, only `env.A` and `env['A']` had a key. So with `(env).A` or `'a' in vars`, the text stays text. */
+const namesUnderKeys = (source: string): readonly string[] =>
+  referencesIn(source)
+    .filter(({ at, key, isOfLoop }) => key && !isOfLoop && !/^\w+\s*(?:\.|\[\s*["'][\w-]+["'])/.test(source.slice(at)))
+    .map(({ text }) => text);
+
 function openingAt(text: string, open: number, following: string, brace: string | undefined): Opening {
   const isCall: Opening['isCall'] = (isVariable) => {
     if (!following.includes('(')) return false;
     const close = closingBrace(text, open, planLimits.expressionLength);
-    const { calls, variables } = namesIn(close === -1 ? '' : text.slice(open + 2, close), { has: isVariable });
-    return calls.length > 0 && calls.every(isLenientFunction) && variables.every(isVariable);
+    const source = close === -1 ? '' : text.slice(open + 2, close);
+    const { calls, variables } = namesIn(source, { has: isVariable });
+    const isKnown = calls.length > 0 && calls.every(isLenientFunction) && variables.every(isVariable);
+    return isKnown && namesUnderKeys(source).every(isVariable);
   };
   return { name: brace === '' ? null : following, following, isCall };
 }

@@ -1,14 +1,14 @@
 import { clip } from '../../../lib/text/clip.ts';
 import type { Cell } from '../../plan/files/table.ts';
 import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
+import { outlineOf } from '../../plan/template/expression-text.ts';
 import { rowsOf } from './url-warnings.ts';
 import type { SequenceUses } from './variable-uses.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
 const sampledRows = 100;
-const quoted = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/g;
 /** Matches names that are compared or added, as in `a < b` or `a + b + c`. A quoted text counts as a name. */
-const operation = /(?<![\w.])[\w.]+(?:\s*(?:[<>]=?|\+)\s*[\w.]+)+/g;
+const operation = /(?<![\w."])[\w."]+(?:(?:[<>]=?|\+)[\w."]+)+/g;
 /** Digits with a leading zero are a code, such as a part of a telephone number. */
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 
@@ -21,9 +21,9 @@ export function columnWarnings(plan: Plan, uses: readonly SequenceUses[]): reado
   return uses.flatMap(({ sequence, all }) => {
     const written = new Set(all.flatMap(({ writes }) => writes));
     return [...new Set(all.flatMap(({ placeholders }) => placeholders))]
-      .flatMap((source) => source.replace(quoted, '_').match(operation) ?? [])
+      .flatMap((source) => outlineOf(source).match(operation) ?? [])
       .flatMap((found) => {
-        const names = found.split(/[^\w.]+/);
+        const names = found.split(/[<>]=?|\+/);
         if (!names.every((name) => !written.has(name) && holdsNumbers(sequence, name))) return [];
         const effect = found.includes('+') ? '9 + 10 is 910' : '9 is greater than 10';
         return warning(

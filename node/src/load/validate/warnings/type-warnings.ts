@@ -3,7 +3,7 @@ import { checkExpression, type Place } from '../../plan/expression/check.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../plan/resolve/parameters.ts';
-import { namesIn } from '../../plan/template/expression-text.ts';
+import { namesIn, outlineOf, referencesIn } from '../../plan/template/expression-text.ts';
 import { isExpression } from '../../plan/template/template.ts';
 import { builtinNumbers, isText, type ValueType, type ValueTypes, valueTypes } from './value-types.ts';
 import type { SequenceUses } from './variable-uses.ts';
@@ -31,7 +31,10 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
       return name;
     };
     const mistaken = sources.flatMap((written) => {
-      const source = written.replace(fieldPath, asVariable);
+      const starts = referencesIn(written).flatMap(({ at, text, key, isOfLoop }) =>
+        isOfLoop ? [] : text === 'vars' && key ? key.at : at,
+      );
+      const source = written.replace(fieldPath, (path, at: number) => (starts.includes(at) ? asVariable(path) : path));
       const { variables } = namesIn(source);
       const texts = [...new Set(variables)].filter((name) => isText(origins.get(name)));
       if (texts.length === 0) return [];
@@ -44,7 +47,7 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
       ...mistaken.map((name) =>
         describeMistake(sequence, clip(withWrittenNames(fields.get(name) ?? name)), origins.get(name)!),
       ),
-      ...(sources.some(dropsSeconds)
+      ...(sources.map(outlineOf).some(dropsSeconds)
         ? [
             warning(
               'whole_seconds_dropped',
@@ -61,8 +64,8 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
 const fieldPath = /(?<!has\()\b(?!vars\.)[A-Za-z_]\w*(?:\.\w+\b(?!\()|\[\d+\])+/g;
 const bindings = ['response', 'message', 'event'] as const;
 
-const dropsSeconds = (source: string): boolean =>
-  /-\s*(?:[\w.]+|timestamp\([^()]*\))\s*\)\.getMilliseconds\(/.test(source) && !source.includes('getSeconds');
+const dropsSeconds = (outline: string): boolean =>
+  /-(?:[\w.]+|timestamp\([^()]*\))\)\.getMilliseconds\(/.test(outline) && !outline.includes('getSeconds');
 
 function describeMistake(sequence: Scenario, name: string, origin: ValueType): Warning {
   if (origin === 'time')

@@ -4,7 +4,7 @@ import { plainValue, typedValue, type Value } from '../../plan/expression/values
 import { bodyOf, requestOf } from '../../plan/kinds/kinds.ts';
 import { formOf, type Plan } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../plan/resolve/parameters.ts';
-import { celString } from '../../plan/template/expression-text.ts';
+import { outlineOf } from '../../plan/template/expression-text.ts';
 import {
   inExpression,
   jsonValuesAt,
@@ -61,17 +61,15 @@ function neverEqual({ sequence, all }: SequenceUses, types: ValueTypes): readonl
   };
   const sources = new Set(all.flatMap(({ placeholders }) => placeholders).filter((each) => /[=!]=/.test(each)));
   return [...sources].flatMap((source) => {
-    const code = source.replace(new RegExp(celString, 'g'), '""').replace(/\s|(?<![\w.])vars\./g, '');
-    const comparisons = [...code.matchAll(equality)].map(([, left = '', right = '']) => {
+    const comparisons = [...outlineOf(source).matchAll(equality)].map(([, left = '', right = '']) => {
       const [name, other] = types.has(left) ? [left, right] : [right, left];
       return { name, has: typeOf(name), wanted: typeOf(other) };
     });
     return comparisons.flatMap(({ name, has, wanted }) => {
       // Text that is used as a number has a warning of its own (type-warnings.ts).
       if (has === null || wanted === null || !types.has(name) || (has === 'text' && wanted === 'number')) return [];
-      // `on == true || on == "yes"` is prepared for several types, and the variable of a loop hides that of the plan.
-      if (comparisons.some((each) => each.name === name && each.wanted === has) || code.includes(`(${name},`))
-        return [];
+      // `on == true || on == "yes"` is prepared for several types.
+      if (comparisons.some((each) => each.name === name && each.wanted === has)) return [];
       const remedy = {
         boolean: 'give it the value true or false, without quotes',
         number: 'compare it with true or false',
