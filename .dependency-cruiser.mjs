@@ -42,12 +42,11 @@ const onlyInfra = (folder, ...allowed) => ({
 });
 
 /** Each folder of load/ may import only those before it. */
-const loadLayers = 'plan schedule result measure secrets generator judge validate aggregate edit history run'.split(
-  ' ',
-);
+const loadLayers =
+  'plan schedule result measure secrets generator figures judge validate aggregate edit history run'.split(' ');
 
-/** These folders of load/ only compute, so other parts may import any of their files. */
-const pureFolders = '(plan|schedule|result|measure|secrets|judge|aggregate)';
+/** Other parts may import any file of these folders of load/, which only compute. The judge is not among them. */
+const pureFolders = '(plan|schedule|result|measure|secrets|figures|aggregate)';
 const pureLoad = `load/${pureFolders}/`;
 
 export default {
@@ -95,9 +94,10 @@ export default {
       'lib/',
     ),
     only('load/generator/http', 'load/generator/(event-loop|queue|response)', 'load/(plan|measure|secrets)/', 'lib/'),
+    only('load/figures', 'load/(plan|result|measure)/', 'lib/'),
     only('load', 'settings/', 'lib/'),
-    only('report', pureLoad, 'load/(plan-text|comparisons|saved-results).ts', 'lib/'),
-    only('cluster/state', pureLoad, 'load/stored-plans.ts', 'lib/'),
+    only('report', pureLoad, 'load/(plan-text|judgement|comparisons|saved-results).ts', 'lib/'),
+    only('cluster/state', pureLoad, 'load/(stored-plans|live-thresholds).ts', 'lib/'),
     only('cluster/coordinator', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster/agent', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster', 'consensus/', 'load/', 'lib/'),
@@ -106,7 +106,7 @@ export default {
     // Only a replay's play sends anything. The rest reads a page with the generators' parser, so that it finds what they do.
     except(only('import', 'load/(plan|secrets)/', 'load/parsing.ts', 'lib/'), 'import/replay/play.ts'),
     only('import/replay', 'import/', 'load/', 'settings/', 'lib/'),
-    only('web', 'report/', pureLoad, 'load/comparisons.ts', 'lib/'),
+    only('web', 'report/', pureLoad, 'load/(judgement|comparisons).ts', 'lib/'),
     only('outputs', 'report/', 'load/', 'integrations/google/credentials.ts', 'settings/', 'lib/'),
     only('server', 'cluster/', 'consensus/', 'integrations/', 'outputs/', 'report/', 'load/', 'settings/', 'lib/'),
     {
@@ -120,8 +120,8 @@ export default {
         dependencyTypesNot: ['type-only'],
       },
     },
-    ...['consensus/raft', 'load/(schedule|result|measure|judge|secrets|aggregate)', 'cluster/state'].map((folder) =>
-      pureOfPlatform(folder),
+    ...['consensus/raft', 'load/(schedule|result|measure|figures|judge|secrets|aggregate)', 'cluster/state'].map(
+      (folder) => pureOfPlatform(folder),
     ),
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
     except(pureOfPlatform('load/plan'), 'load/plan/expression/'),

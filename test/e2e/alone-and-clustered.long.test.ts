@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { stepsOf } from '../../node/src/load/judge/figures/steps.ts';
+import { stepsOf } from '../../node/src/load/figures/steps.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 import { planFile } from './support/plan-file.ts';

@@ -7,7 +7,7 @@ import type { Page } from 'playwright-core';
 import { expect, it, type TestContext } from 'vitest';
 import type { LiveView } from '../../node/src/load/result/progress.ts';
 import type { RunPeriod } from '../../node/src/load/result/schema/report.ts';
-import { mapSteps } from '../../node/src/load/judge/figures/steps.ts';
+import { mapSteps } from '../../node/src/load/aggregate/report-input.ts';
 import { withoutSettings } from '../../scripts/lib/processes.ts';
 import { waitFor } from '../../scripts/lib/wait-for.ts';
 import { accessibilityProblems, browserTimeoutMs } from '../support/browser.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { ErrorBody } from '../../node/src/server/api/http/errors.ts';
-import { regionsWithoutLoad } from '../../node/src/load/judge/missing-regions.ts';
+import { regionsWithoutLoad } from '../../node/src/load/figures/missing-regions.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { depth } from '../support/depth.ts';
 import { releaseOrSkip } from '../support/releases.ts';

@@ -1,6 +1,6 @@
 import { type StatusRecord, versionOf } from '../../../node/src/for-infra/nodes.ts';
 import { mapTexts, visibleText } from '../../../node/src/lib/escape/terminal.ts';
-import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
+import { headlineOf } from '../../../node/src/load/judgement.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { NodeOutputs, StackOutputs } from '../outputs.ts';
 import type { Machine } from './google/compute.ts';

@@ -1,7 +1,7 @@
 import { renderReport } from '../../../node/src/for-infra/commands.ts';
 import { visibleLines, visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { exitCodeMeanings, exitCodes } from '../../../node/src/lib/exit-codes.ts';
-import { courseTexts } from '../../../node/src/load/judge/findings/headline.ts';
+import { courseTexts } from '../../../node/src/load/judgement.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { filesDigest } from '../../../node/src/load/running.ts';
 import { comparisonLines, ownOutcome, testHeadline } from '../cloud/gate/describe.ts';

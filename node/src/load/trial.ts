@@ -6,6 +6,7 @@ export type { Decision } from './generator/scenario/flow/observer.ts';
 export type { RecordedValue } from './generator/scenario/metrics/metric-sink.ts';
 export type { Variables } from './generator/scenario/values/variables.ts';
 export type { EndedIteration } from './generator/single-iteration.ts';
+export { doubtsAboutTrial } from './judge/responses/one-page.ts';
 export { foundRowsProblem } from './plan/files/read-list.ts';
 export { generatorEnvironment } from './run/generators/generator-environment.ts';
 export type { ReceivedResponse, SentRequest } from './run/trial/recording-client.ts';

@@ -1,6 +1,6 @@
 import { clip } from '../lib/text/clip.ts';
 import { formatCounted } from '../lib/text/format-number.ts';
-import { ratesText } from '../load/judge/findings/held-text.ts';
+import { ratesText } from '../load/figures/run.ts';
 import type { LoadPeriod, LoadReport, Period, RunReport, ScenarioReport } from '../load/result/schema/report.ts';
 import { columnsOf, valueOver } from './columns.ts';
 import type { Color } from './series-colors.ts';

@@ -1,9 +1,8 @@
 import { csvLine } from '../lib/escape/csv.ts';
 import { sum, sumBy } from '../lib/sum.ts';
-import { groupsOf, measuredSteps, stepsOf } from '../load/judge/figures/steps.ts';
-import { isPooled } from '../load/judge/figures/gauges.ts';
-import { headlineOf } from '../load/judge/findings/headline.ts';
-import { stalledMs } from '../load/judge/findings/stalls.ts';
+import { groupsOf, measuredSteps, stepsOf } from '../load/figures/steps.ts';
+import { isPooled } from '../load/figures/gauges.ts';
+import { headlineOf, stalledMs } from '../load/judgement.ts';
 import { errorCategories } from '../load/measure/measurements.ts';
 import { phases } from '../load/measure/phases.ts';
 import { requestRateOf, timeOfScenario } from '../load/result/rates.ts';

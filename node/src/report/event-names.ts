@@ -1,4 +1,4 @@
-import type { TimelineEvent } from '../load/judge/findings/stalls.ts';
+import type { TimelineEvent } from '../load/judgement.ts';
 
 const eventNames = {
   nodeLost: 'Node lost',

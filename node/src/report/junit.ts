@@ -1,14 +1,18 @@
 import { visibleText } from '../lib/escape/terminal.ts';
 import { type Markup, markup, markupLines } from '../lib/escape/markup.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
-import { exitCodeOf } from '../load/judge/exit-code.ts';
-import { attemptsOf, timeNotes } from '../load/judge/figures/times.ts';
-import { totalFailure } from '../load/judge/findings/failed-requests.ts';
-import { headlineOf, headlineText } from '../load/judge/findings/headline.ts';
-import { teardownFailure } from '../load/judge/findings/setup-teardown.ts';
-import { caveatOf, describeActual, type ListedThreshold, listedThresholds } from '../load/judge/findings/thresholds.ts';
-import { verdictText } from '../load/judge/findings/verdict-text.ts';
-import { isTotalFailure } from '../load/judge/total-failure.ts';
+import {
+  exitCodeOf,
+  headlineOf,
+  headlineText,
+  isTotalFailure,
+  teardownFailure,
+  timeNotes,
+  totalFailure,
+  verdictText,
+} from '../load/judgement.ts';
+import { attemptsOf } from '../load/figures/times.ts';
+import { caveatOf, describeActual, type ListedThreshold, listedThresholds } from '../load/figures/thresholds.ts';
 import { wordsOf } from '../load/measure/kinds/kinds.ts';
 import { phases } from '../load/measure/phases.ts';
 import type { GroupReport, RunReport, StepReport } from '../load/result/schema/report.ts';

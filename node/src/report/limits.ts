@@ -1,5 +1,5 @@
 import { clockTime } from '../lib/text/format-number.ts';
-import { exactValue } from '../load/judge/findings/thresholds.ts';
+import { exactValue } from '../load/figures/thresholds.ts';
 import type { RunReport, ThresholdCondition, ThresholdReport } from '../load/result/schema/report.ts';
 import type { Color } from './series-colors.ts';
 import type { Span } from './series.ts';

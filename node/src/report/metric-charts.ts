@@ -1,7 +1,7 @@
 import { capitalized } from '../lib/text/format-number.ts';
-import { stepsOf } from '../load/judge/figures/steps.ts';
-import { attemptsOf } from '../load/judge/figures/times.ts';
-import { thresholdSentence } from '../load/judge/findings/thresholds.ts';
+import { stepsOf } from '../load/figures/steps.ts';
+import { attemptsOf } from '../load/figures/times.ts';
+import { thresholdSentence } from '../load/figures/thresholds.ts';
 import { isServerTiming, serverTimingPrefix } from '../load/plan/metrics.ts';
 import { choosesStep } from '../load/plan/step-classes.ts';
 import type {

@@ -1,4 +1,4 @@
-import { errorsByCount } from '../load/judge/findings/errors.ts';
+import { errorsByCount } from '../load/figures/errors.ts';
 import type { Bins, Period, RunReport } from '../load/result/schema/report.ts';
 import type { KindReport } from './kinds/kind.ts';
 import { kindsIn } from './kinds/kinds.ts';

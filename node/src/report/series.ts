@@ -1,4 +1,4 @@
-import { isLowerBound } from '../load/judge/figures/times.ts';
+import { isLowerBound } from '../load/figures/times.ts';
 import type { ErrorCategory } from '../load/measure/measurements.ts';
 import type { Bins, Period, RunPeriod } from '../load/result/schema/report.ts';
 import { type Color, colorOfCause, seriesColors } from './series-colors.ts';

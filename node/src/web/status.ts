@@ -1,4 +1,4 @@
-import { outageAlert } from '../load/judge/findings/outages.ts';
+import { outageAlert } from '../load/judgement.ts';
 import type { LiveRun, LiveView } from '../load/result/progress.ts';
 import { capitalized, formatCounted, shortTime } from '../lib/text/format-number.ts';
 import { awaitedBy, silentSteps } from '../report/content/silent-steps.ts';

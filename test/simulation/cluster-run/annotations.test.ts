@@ -4,7 +4,7 @@ import { decodeSnapshot, encodeSnapshot } from '../../../node/src/cluster/state/
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
-import { regionsWithoutLoad } from '../../../node/src/load/judge/missing-regions.ts';
+import { regionsWithoutLoad } from '../../../node/src/load/figures/missing-regions.ts';
 import { closedPlanText, planText, SimulatedCluster } from './simulated-cluster.ts';
 
 const plan = planText(30, 4);

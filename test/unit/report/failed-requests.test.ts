@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { mainCause } from '../../../node/src/load/judge/findings/causes.ts';
+import { mainCause } from '../../../node/src/load/figures/causes.ts';
 import type { RunReport, StepReport, ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
 import { failedRequests } from '../../../node/src/load/judge/findings/failed-requests.ts';
 import { reports, threshold } from './reports.ts';

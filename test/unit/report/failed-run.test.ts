@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { applyBaseline } from '../../../node/src/load/edit/apply-baseline.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
-import { thresholdSentence } from '../../../node/src/load/judge/findings/thresholds.ts';
+import { thresholdSentence } from '../../../node/src/load/figures/thresholds.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport, ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
-import { mapSteps } from '../../../node/src/load/judge/figures/steps.ts';
+import { mapSteps } from '../../../node/src/load/aggregate/report-input.ts';
 import { reportInputOf, type RunTally } from '../../../node/src/load/aggregate/tally.ts';
 import { withShownTarget } from '../../../node/src/load/run/shown-target.ts';
 import { derivedFormats } from '../../../node/src/report/formats.ts';

@@ -10,7 +10,8 @@ import { emptyTimeline, withSecond } from '../../../node/src/load/measure/timeli
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { readResult } from '../../../node/src/load/history/read-result.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { timeNotes, failedShare, attemptsOf } from '../../../node/src/load/judge/figures/times.ts';
+import { timeNotes } from '../../../node/src/load/judge/findings/time-notes.ts';
+import { attemptsOf, failedShare } from '../../../node/src/load/figures/times.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';

@@ -2,7 +2,7 @@ import { selectAll } from 'css-select';
 import { DomUtils, parseDocument } from 'htmlparser2';
 import { describe, expect, it } from 'vitest';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
-import { mapSteps } from '../../../node/src/load/judge/figures/steps.ts';
+import { mapSteps } from '../../../node/src/load/aggregate/report-input.ts';
 import { overviewOf } from '../../../node/src/load/judge/findings/overview.ts';
 import { withFindings } from '../../../node/src/load/result/findings.ts';
 import type { RunReport, StepReport } from '../../../node/src/load/result/schema/report.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { courseCodes } from '../../../node/src/load/judge/course/codes.ts';
-import { mapSteps } from '../../../node/src/load/judge/figures/steps.ts';
+import { mapSteps } from '../../../node/src/load/aggregate/report-input.ts';
 import type { LoadReport, RunPeriod, RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { pictureMarkup } from '../../../node/src/report/html/picture.ts';
 import { thresholdCharts } from '../../../node/src/report/metric-charts.ts';

@@ -1,4 +1,4 @@
-import { mapSteps } from '../../../node/src/load/judge/figures/steps.ts';
+import { mapSteps } from '../../../node/src/load/aggregate/report-input.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 
 /** The words with which every medium names the problems that `withProblems` adds. */

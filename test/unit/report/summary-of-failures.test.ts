@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { explainErrors } from '../../../node/src/load/judge/findings/errors.ts';
+import { explainErrors } from '../../../node/src/load/figures/errors.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import type { RunReport, Verdict } from '../../../node/src/load/result/schema/report.ts';
 import { renderReport, type TextOptions } from '../../../node/src/report/text/render-report.ts';

@@ -1,7 +1,7 @@
 import { checkOutputFiles, printBeforeFailure, printReport } from '../../../../node/src/for-infra/commands.ts';
 import { visibleText } from '../../../../node/src/lib/escape/terminal.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import { exitCodeOf } from '../../../../node/src/load/judgement.ts';
 import { bucketOf, objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, textOf, textsOf } from '../command.ts';
 import { CloudFailure } from '../failure.ts';

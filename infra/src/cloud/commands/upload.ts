@@ -5,8 +5,8 @@ import {
   printReport,
 } from '../../../../node/src/for-infra/commands.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
-import { isUnlimited } from '../../../../node/src/load/judge/findings/verdict-text.ts';
+import { exitCodeOf } from '../../../../node/src/load/judgement.ts';
+import { isUnlimited } from '../../../../node/src/load/figures/run.ts';
 import { bucketOf, type StackOutputs } from '../../outputs.ts';
 import { describeNat } from '../../plan/cost.ts';
 import { describeEgress } from '../../plan/egress.ts';

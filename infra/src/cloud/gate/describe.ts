@@ -1,8 +1,7 @@
 // The sentences beside the verdict of a stack's test. They contain labels, so the caller must escape them.
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { formatBound, isLowerBound } from '../../../../node/src/load/judge/figures/times.ts';
-import { type Headline, headlineOf, headlineText } from '../../../../node/src/load/judge/findings/headline.ts';
-import { doubtText } from '../../../../node/src/load/judge/responses/names.ts';
+import { formatBound, isLowerBound } from '../../../../node/src/load/figures/times.ts';
+import { doubtText, type Headline, headlineOf, headlineText } from '../../../../node/src/load/judgement.ts';
 import { isMeasured } from '../../../../node/src/load/plan/metrics.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { objectOf } from '../../outputs.ts';

@@ -2,9 +2,8 @@ import { type ExitCode, exitCodeMeanings, exitCodes } from '../../../../node/src
 import { groupBy } from '../../../../node/src/lib/collections.ts';
 import { sumBy } from '../../../../node/src/lib/sum.ts';
 import { hashOfText } from '../../../../node/src/lib/text/hash.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
-import { worstFailures } from '../../../../node/src/load/judge/figures/undiluted.ts';
-import { doubtText } from '../../../../node/src/load/judge/responses/names.ts';
+import { doubtText, exitCodeOf } from '../../../../node/src/load/judgement.ts';
+import { worstFailures } from '../../../../node/src/load/figures/undiluted.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { describeThreshold } from '../../../../node/src/load/plan/thresholds.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';

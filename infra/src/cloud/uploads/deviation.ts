@@ -1,6 +1,6 @@
 import { filesDigestIn, versionOf } from '../../../../node/src/for-infra/nodes.ts';
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { regionsWithoutLoad } from '../../../../node/src/load/judge/missing-regions.ts';
+import { regionsWithoutLoad } from '../../../../node/src/load/figures/missing-regions.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import type { TestVersion } from './stack-tests.ts';
 

@@ -1,7 +1,7 @@
 import type { ProgressLine } from '../../../../node/src/lib/progress.ts';
 import { type StatusRecord, versionOf } from '../../../../node/src/for-infra/nodes.ts';
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
+import { exitCodeOf } from '../../../../node/src/load/judgement.ts';
 import { liveBucketOf, objectOf } from '../../outputs.ts';
 import { unlessRefused } from '../google/requests.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';

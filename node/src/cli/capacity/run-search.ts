@@ -19,7 +19,7 @@ import {
   skippedMonitoringOf,
   warmUpMs,
 } from '../../load/editing.ts';
-import { shortRate } from '../../load/judge/findings/held-text.ts';
+import { shortRate } from '../../load/figures/run.ts';
 import { planOf } from '../../load/plan/schedules.ts';
 import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
 import { resultText } from '../../report/capacity/words.ts';

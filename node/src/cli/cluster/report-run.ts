@@ -1,7 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
-import { exitCodeOf } from '../../load/judge/exit-code.ts';
+import { exitCodeOf } from '../../load/judgement.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { printNote, printReport, type ReportOptions } from '../output.ts';
 import { type ProgressLine, progressLine } from '../terminal/progress-line.ts';

@@ -5,7 +5,7 @@ import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodeMeanings, exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
-import { exitCodeOf } from '../../load/judge/exit-code.ts';
+import { exitCodeOf } from '../../load/judgement.ts';
 import { regionsNamedIn } from '../../load/plan/schedules.ts';
 import type { RunControls } from '../../load/running.ts';
 import type { LocalPlan } from '../../server/standalone/local-runs.ts';

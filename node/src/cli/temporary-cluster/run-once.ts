@@ -1,7 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { type ExitCode, exitCodes } from '../../lib/exit-codes.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
-import { exitCodeOf } from '../../load/judge/exit-code.ts';
+import { exitCodeOf } from '../../load/judgement.ts';
 import { printBeforeFailure } from '../cluster/survivors.ts';
 import { printReport, type ReportOptions } from '../output.ts';
 import { progressLine } from '../terminal/progress-line.ts';

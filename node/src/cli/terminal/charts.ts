@@ -1,6 +1,6 @@
 import { sum } from '../../lib/sum.ts';
-import { isLowerBound } from '../../load/judge/figures/times.ts';
-import { worstFailures } from '../../load/judge/figures/undiluted.ts';
+import { isLowerBound } from '../../load/figures/times.ts';
+import { worstFailures } from '../../load/figures/undiluted.ts';
 import { type Bins, binStartMs, type RunPeriod } from '../../load/result/schema/report.ts';
 import { clockTime, formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import { type Row, span, type Span, type Style } from './rows.ts';

@@ -1,10 +1,8 @@
-import { stepsOf } from '../../load/judge/figures/steps.ts';
-import { failedShare } from '../../load/judge/figures/times.ts';
-import { meaningsIn } from '../../load/judge/findings/errors.ts';
-import { overviewOf } from '../../load/judge/findings/overview.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
-import { caveatOf, listedThresholds } from '../../load/judge/findings/thresholds.ts';
-import { isDoubtful, verdictText } from '../../load/judge/findings/verdict-text.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
+import { failedShare } from '../../load/figures/times.ts';
+import { meaningsIn } from '../../load/figures/errors.ts';
+import { eventsOf, isDoubtful, overviewOf, verdictText } from '../../load/judgement.ts';
+import { caveatOf, listedThresholds } from '../../load/figures/thresholds.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import type { NodeReport, RunReport, UsageReport } from '../../load/result/schema/report.ts';
 import { clockTime, formatCount, formatCounted } from '../../lib/text/format-number.ts';

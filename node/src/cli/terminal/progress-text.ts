@@ -1,10 +1,10 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { formatBound, type TimeName } from '../../load/judge/figures/times.ts';
-import { shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
-import { errorsByCount } from '../../load/judge/findings/errors.ts';
-import { iterationsText, stageText } from '../../load/judge/findings/setup-teardown.ts';
-import { failedThresholdCount } from '../../load/judge/findings/thresholds.ts';
-import { isDoubtful, isUnlimited, verdictText } from '../../load/judge/findings/verdict-text.ts';
+import { formatBound, type TimeName } from '../../load/figures/times.ts';
+import { shareText, worstFailures } from '../../load/figures/undiluted.ts';
+import { errorsByCount } from '../../load/figures/errors.ts';
+import { isUnlimited, iterationsText, stageText } from '../../load/figures/run.ts';
+import { failedThresholdCount } from '../../load/figures/thresholds.ts';
+import { isDoubtful, verdictText } from '../../load/judgement.ts';
 import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
 import { clockTime, formatCount, formatCounted, formatRate, shortTime } from '../../lib/text/format-number.ts';
 import { silenceOf, silentSteps } from '../../report/content/silent-steps.ts';

@@ -1,7 +1,7 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import type { TimeName } from '../../load/judge/figures/times.ts';
-import { type Failures, shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
-import { stageText } from '../../load/judge/findings/setup-teardown.ts';
+import type { TimeName } from '../../load/figures/times.ts';
+import { type Failures, shareText, worstFailures } from '../../load/figures/undiluted.ts';
+import { stageText } from '../../load/figures/run.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import { formatCount, formatCounted, formatRate, shortTime } from '../../lib/text/format-number.ts';
 import { colorsFor } from '../../report/text/layout.ts';

@@ -1,15 +1,15 @@
-import { doubtsAboutTrial } from '../../load/judge/responses/one-page.ts';
+import {
+  type Decision,
+  doubtsAboutTrial,
+  type EndedIteration,
+  type TranscriptEntry,
+  type TrialListener,
+  type TriedStep,
+  type Variables,
+} from '../../load/trial.ts';
 import type { Scenario } from '../../load/plan/plan.ts';
 import { hidden } from '../../load/secrets/known-values.ts';
 import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
-import type {
-  Decision,
-  EndedIteration,
-  TranscriptEntry,
-  TrialListener,
-  TriedStep,
-  Variables,
-} from '../../load/trial.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { Colors } from '../../report/text/layout.ts';
 import {

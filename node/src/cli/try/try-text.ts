@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { sum } from '../../lib/sum.ts';
 import { clip } from '../../lib/text/clip.ts';
-import { withStatuses } from '../../load/judge/findings/errors.ts';
+import { withStatuses } from '../../load/figures/errors.ts';
 import type { StepWords } from '../../load/measure/kinds/kind.ts';
 import { reportedKind, wordsOfKind } from '../../load/measure/kinds/kinds.ts';
 import { phases } from '../../load/measure/phases.ts';

@@ -1,7 +1,7 @@
 import { sleepUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { buildReportInSlices, prepareReport } from '../../load/aggregate/build-report.ts';
-import { unresolvedThresholds, withBaselineOf } from '../../load/judge/thresholds/applied-baseline.ts';
+import { unresolvedThresholds, withBaselineOf } from '../../load/live-thresholds.ts';
 import { travellingBytes } from '../../load/plan/files/plan-files.ts';
 import { pausesUnderRate } from '../../load/plan/pauses.ts';
 import { schedulesOf } from '../../load/plan/schedules.ts';

@@ -1,7 +1,7 @@
 import { invariant } from '../../lib/invariant.ts';
 import { emptySeries } from '../../load/aggregate/counting.ts';
 import { decodeRegion, type EncodedRegion } from '../../load/aggregate/regions.ts';
-import { encodeSample } from '../../load/judge/thresholds/sample.ts';
+import { encodeSample } from '../../load/live-thresholds.ts';
 import { encodeScenario, encodeStep } from '../../load/measure/encoding/encoding.ts';
 import { checkReadable, firstFormat } from './compat/formats.ts';
 import { jsonPieces } from './json-pieces.ts';

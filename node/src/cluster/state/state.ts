@@ -1,7 +1,7 @@
 import type { Reading } from '../../load/measure/metrics/readings.ts';
 import type { ConnectWaits } from '../../load/measure/connect-waits.ts';
 import type { NodeCounts, TimeSeries } from '../../load/aggregate/counting.ts';
-import type { MeasuredRegion } from '../../load/judge/thresholds/windows.ts';
+import type { MeasuredRegion } from '../../load/live-thresholds.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import type { Block } from '../../load/schedule/blocks.ts';
 import type { StripeTable } from '../../load/schedule/types.ts';

@@ -1,5 +1,5 @@
 import { placeAmong } from '../judge/course/order.ts';
-import { gaugesIn } from '../judge/figures/gauges.ts';
+import { gaugesIn } from '../figures/gauges.ts';
 import { findingsOf } from '../result/findings.ts';
 import type { TimeSpan } from '../result/rates.ts';
 import type { GravestEpisode, RunReport } from '../result/schema/report.ts';

@@ -22,7 +22,7 @@ import { isMeasured, choosesScenario } from '../plan/metrics.ts';
 import { withGauges } from './build-gauges.ts';
 import { withMetrics } from './build-metrics.ts';
 import { withReadings } from './build-readings.ts';
-import { regionsWithoutLoad } from '../judge/missing-regions.ts';
+import { regionsWithoutLoad } from '../figures/missing-regions.ts';
 import { slowdownsOf } from '../judge/slowdowns.ts';
 import { withWarnings } from './warnings/result-warnings.ts';
 import { choosesStep } from '../plan/step-classes.ts';

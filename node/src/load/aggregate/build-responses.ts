@@ -1,6 +1,6 @@
 import { getOrAdd } from '../../lib/collections.ts';
 import { timeOf } from '../judge/course/division.ts';
-import { mapSteps } from '../judge/figures/steps.ts';
+import { loadOf, mapSteps, type ReportInput, type RunResponses } from './report-input.ts';
 import { baselineBinsOf } from '../judge/responses/baseline-bins.ts';
 import { byAddress, readBins } from '../judge/responses/bins.ts';
 import { changesOf, type ObservedStep } from '../judge/responses/changes.ts';
@@ -12,7 +12,6 @@ import type { Series } from '../measure/timeline/timeline.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { ResponseChange, RunReport, StepResponses } from '../result/schema/report.ts';
-import { loadOf, type ReportInput, type RunResponses } from './report-input.ts';
 import { summaryOf } from './report-summary.ts';
 
 interface PlacedStep extends ObservedStep {

@@ -1,4 +1,4 @@
-import { mapSteps } from '../judge/figures/steps.ts';
+import { mapSteps, type ReportInput } from './report-input.ts';
 import { extraCount } from '../measure/extras.ts';
 import { countsOf, type Measurements, type StepMeasurements } from '../measure/measurements.ts';
 import { distinctCount, maxDistinct, sentCount, sentValues } from '../measure/sent.ts';
@@ -6,7 +6,6 @@ import type { Plan } from '../plan/plan.ts';
 import type { RunReport, StepReport } from '../result/schema/report.ts';
 import type { DistinctCount } from '../result/schema/sent-shapes.ts';
 import { type RowSource, rowSourcesOf } from '../schedule/row-sources.ts';
-import type { ReportInput } from './report-input.ts';
 
 /** Adds the figures of what was really sent, if the run has recorded them. */
 export function withSent(

@@ -29,11 +29,10 @@ import { statusName } from '../measure/statuses.ts';
 import { byCounter, scenarioCounters, stepCounters } from '../measure/counters.ts';
 import { binsOf, coarsen } from '../measure/histogram/log-histogram.ts';
 import { duringLoadOf } from './build-rates.ts';
-import type { ReportedStep, ReportInput } from './report-input.ts';
+import { mapSteps, type ReportedStep, type ReportInput } from './report-input.ts';
 import { extraCount, extraCounts, extraTimes } from '../measure/extras.ts';
 import { together } from '../measure/histogram/histogram.ts';
 import { featuresOfKinds, reportedKind } from '../measure/kinds/kinds.ts';
-import { mapSteps } from '../judge/figures/steps.ts';
 import type { StepClass } from '../plan/step-classes.ts';
 
 /** The measurements of several steps together. */

@@ -3,7 +3,7 @@ import { mayIdle, workOf } from '../judge/course/open-work.ts';
 import type { Doubt, Subject } from '../judge/course/episode.ts';
 import { countOf } from '../measure/histogram/log-histogram.ts';
 import { minProxyTimeoutUs, type Point, type Points, responsesOf } from '../judge/course/points.ts';
-import { type NamedStep, stepsOf } from '../judge/figures/steps.ts';
+import { type NamedStep, stepsOf } from '../figures/steps.ts';
 import { type LoadSpan, mergeSpans, type Series, type Span } from '../measure/timeline/timeline.ts';
 import { isFailedKind } from '../measure/answer-times.ts';
 import { summaryOf } from './report-summary.ts';

@@ -30,8 +30,7 @@ import {
 import { type Course, hasThroughput, idOf, minSeconds, slowMsOf, type Subject } from '../judge/course/episode.ts';
 import { isMuchSlower } from '../judge/course/order.ts';
 import { medianMs } from '../judge/course/points.ts';
-import { scheduleWords } from '../judge/figures/names.ts';
-import { subjectWords } from '../judge/findings/course-words.ts';
+import { scheduleWords, subjectWords } from '../figures/names.ts';
 import { wrongPageText } from '../judge/responses/names.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { choosesStep } from '../plan/step-classes.ts';

@@ -6,9 +6,8 @@ import { shownPercentiles, stuckIn } from '../measure/timeline/stalls.ts';
 import { mergeSpans, type LoadSpan, type Series, type Span, type Timeline } from '../measure/timeline/timeline.ts';
 import { gauges, timelineCounters } from '../measure/kinds/kinds.ts';
 import { countsOf } from '../measure/measurements.ts';
-import { mapSteps } from '../judge/figures/steps.ts';
+import { loadOf, mapSteps, type ReportInput } from './report-input.ts';
 import type { TimeSpan } from '../result/rates.ts';
-import { loadOf, type ReportInput } from './report-input.ts';
 import { metricPeriodOf } from '../measure/timeline/metric-spans.ts';
 import { isMeasured } from '../plan/metrics.ts';
 

@@ -9,7 +9,15 @@ import type { Timeline } from '../measure/timeline/timeline.ts';
 import type { Assertion, DataSet, DataTable, FlowKey, Plan, Scenario, Step } from '../plan/plan.ts';
 import type { Schedule } from '../plan/schedules.ts';
 import type { LoadTerms } from '../schedule/types.ts';
-import type { NodeReport, ResponseChange, RunEvent, RunReport, StepResponses } from '../result/schema/report.ts';
+import type {
+  NodeReport,
+  ResponseChange,
+  RunEvent,
+  RunReport,
+  StepResponses,
+  ScenarioReport,
+  StepReport,
+} from '../result/schema/report.ts';
 import { nodesOf } from '../plan/flow.ts';
 import type { TermsFrom } from './stages/planned-stages.ts';
 import type { LostLoad } from '../result/schema/verdict-shapes.ts';
@@ -122,4 +130,13 @@ export interface ReportNode extends Omit<NodeReport, 'countedMs' | 'usage' | 're
   readonly lastInterval: number;
   /** The iterations in flight at the end of its last interval. */
   readonly inFlight: number;
+}
+
+/** Replaces each step of the scenarios. `position` counts the steps of all scenarios, in the order of the plan. */
+export function mapSteps(
+  scenarios: readonly ScenarioReport[],
+  change: (step: StepReport, position: number) => StepReport,
+): readonly ScenarioReport[] {
+  let position = 0;
+  return scenarios.map((scenario) => ({ ...scenario, steps: scenario.steps.map((step) => change(step, position++)) }));
 }

@@ -2,7 +2,7 @@ import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap }
 import type { Progress } from '../../lib/progress.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
-import { describeActual } from '../judge/findings/thresholds.ts';
+import { describeActual } from '../figures/thresholds.ts';
 import { responsesTagOf } from '../judge/responses/baseline-bins.ts';
 import { doubtText } from '../judge/responses/names.ts';
 import { baselineTag, originTagOf } from '../judge/thresholds/applied-baseline.ts';

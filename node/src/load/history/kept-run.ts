@@ -4,12 +4,12 @@ import { clip } from '../../lib/text/clip.ts';
 import { doubtAbout } from '../judge/compare/obstacles.ts';
 import { shortName } from '../plan/limits.ts';
 import type { RunReport } from '../result/schema/report.ts';
-import { deviationText } from '../judge/findings/deviations.ts';
+import { deviationText } from '../figures/run.ts';
 import { headlineOf } from '../judge/findings/headline.ts';
-import { stepsOf } from '../judge/figures/steps.ts';
-import { attemptsOf } from '../judge/figures/times.ts';
+import { stepsOf } from '../figures/steps.ts';
+import { attemptsOf } from '../figures/times.ts';
 import type { KeptRun } from '../result/schema/kept-run-shape.ts';
-import { worstFailures } from '../judge/figures/undiluted.ts';
+import { worstFailures } from '../figures/undiluted.ts';
 
 export type { KeptRun };
 

@@ -1,6 +1,5 @@
 import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
 import type { RunReport, Verdict } from '../result/schema/report.ts';
-import { isTotalFailure } from './total-failure.ts';
 
 /** Returns whether the plan's `allowLost` covers all that is wrong with a run. */
 export const isLossAllowed = ({ lost }: Verdict): boolean => lost !== undefined && lost.share <= lost.allowedShare;
@@ -33,4 +32,15 @@ export function exitCodeOf(
     case 'running':
       return exitCodes.unexpected;
   }
+}
+
+/**
+ * With fewer successes than this, a run says nothing about the load that the target can take: the plan or its address
+ * is wrong, or the target is down. A target that is merely overloaded still serves more.
+ */
+const minSucceededShare = 0.01;
+
+/** Returns whether almost all finished iterations failed. The verdict ignores this, because it judges only the load. */
+export function isTotalFailure({ totals: { iterations, failedIterations } }: Pick<RunReport, 'totals'>): boolean {
+  return iterations - failedIterations < iterations * minSucceededShare;
 }

@@ -4,7 +4,7 @@ import { rulesOf } from '../result/compat/counting-rules.ts';
 import type { Finding, RunReport } from '../result/schema/report.ts';
 import { neverBeganReasons } from './chained-loads.ts';
 import { unansweredText } from './findings/outages.ts';
-import { lostTimeText } from './findings/verdict-text.ts';
+import { lostTimeText } from '../figures/run.ts';
 import { found } from './measurement-codes.ts';
 import { isOftenSaturated } from './processor-limit.ts';
 import {

@@ -8,7 +8,7 @@ import type { Step } from '../plan/plan.ts';
 import type { Finding } from '../result/schema/report.ts';
 import { found } from './measurement-codes.ts';
 import { sumOf, type ReaderCost, type VerdictInput } from './verdict-input.ts';
-import { stepWords } from './figures/names.ts';
+import { stepWords } from '../figures/names.ts';
 
 /** Below this share of the processor time, cheaper reading would not have saved the run. */
 const causalShare = 0.25;

@@ -12,7 +12,7 @@ import {
 } from './course/division.ts';
 import { minStandardErrors } from './course/shares.ts';
 import { type Episode, isFailure, minResponses, reachOf } from './course/episode.ts';
-import { measuredSteps, stepsOf } from './figures/steps.ts';
+import { measuredSteps, stepsOf } from '../figures/steps.ts';
 
 // Explains the episodes of a run by the server's timings. It compares means, because they add up and percentiles do
 // not.

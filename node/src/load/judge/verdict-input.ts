@@ -9,7 +9,7 @@ import type { Schedule } from '../plan/schedules.ts';
 import type { Finding, IterationReport, NodeReport, Outage, RunReport } from '../result/schema/report.ts';
 import type { JudgedThreshold } from './thresholds/judge.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
-import { loadWords } from './figures/names.ts';
+import { loadWords } from '../figures/names.ts';
 
 /** If a smaller share of the requests is late, p99 still describes the target. Few people look beyond p99. */
 export const maxLateShare = 0.01;

@@ -11,7 +11,7 @@ import type { Capacity, SearchRun } from '../../load/comparisons.ts';
 import { colorsFor, wrap, headlineLines, joinSections } from '../text/layout.ts';
 import type { TextOptions } from '../text/render-report.ts';
 import { clip } from '../text/width.ts';
-import { shortRate } from '../../load/judge/findings/held-text.ts';
+import { shortRate } from '../../load/figures/run.ts';
 import { chartLines, type Plot, plotOf } from './chart.ts';
 import {
   gaugedRuns,

@@ -1,7 +1,7 @@
 import { type Capacity, type Disagreement, disagreementsIn, type SearchRun } from '../../load/comparisons.ts';
-import type { Headline } from '../../load/judge/findings/headline.ts';
-import { loadWords } from '../../load/judge/figures/names.ts';
-import { ratesText, shortRate } from '../../load/judge/findings/held-text.ts';
+import type { Headline } from '../../load/judgement.ts';
+import { loadWords } from '../../load/figures/names.ts';
+import { ratesText, shortRate } from '../../load/figures/run.ts';
 import { formatCount, formatCounted, formatRunTime, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { shortName } from '../../load/plan/limits.ts';
 import { monitoringLimits } from '../../load/plan/monitoring.ts';

@@ -16,7 +16,7 @@ import {
   figureRows,
   type Found,
 } from './words.ts';
-import { withoutRepeat } from '../../load/judge/figures/names.ts';
+import { withoutRepeat } from '../../load/figures/names.ts';
 
 /** The start of a comparison in every format. The caller must escape its texts. */
 export interface WhatChanged {

@@ -20,7 +20,7 @@ import {
   titleOf,
   valueText,
 } from './words.ts';
-import { withoutRepeat } from '../../load/judge/figures/names.ts';
+import { withoutRepeat } from '../../load/figures/names.ts';
 
 /** Every HTML comparison starts with this text. */
 export const comparisonHtmlStart = '<!doctype html>\n<!-- tutti.comparison/1 -->\n';

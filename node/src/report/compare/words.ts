@@ -8,16 +8,16 @@ import {
   isLargeRise,
   isPlainRise,
 } from '../../load/comparisons.ts';
-import { formatBound } from '../../load/judge/figures/times.ts';
-import type { Headline } from '../../load/judge/findings/headline.ts';
-import { metricWords } from '../../load/judge/findings/thresholds.ts';
-import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
+import { formatBound } from '../../load/figures/times.ts';
+import type { Headline } from '../../load/judgement.ts';
+import { metricWords } from '../../load/figures/thresholds.ts';
+import { runTimeText } from '../../load/figures/run.ts';
 import { formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { labelledId, profileText, titleOf as titleOfRun } from '../title.ts';
 import { type Column, figure as figureColumn, type Table, tableOf, titleColumn, type Tone } from '../tables/table.ts';
 import { formatMetric } from '../tables/metrics.ts';
-import { withoutRepeat } from '../../load/judge/figures/names.ts';
+import { withoutRepeat } from '../../load/figures/names.ts';
 
 /** The texts and tables of a comparison, which all report formats share. The caller must escape them. */
 

@@ -1,5 +1,5 @@
-import { measuredSteps, type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
-import { formatBound } from '../../load/judge/figures/times.ts';
+import { measuredSteps, type NamedStep, stepsOf } from '../../load/figures/steps.ts';
+import { formatBound } from '../../load/figures/times.ts';
 import type { StepWords } from '../../load/measure/kinds/kind.ts';
 import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import type { RequestExample, RunReport } from '../../load/result/schema/report.ts';

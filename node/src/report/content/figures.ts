@@ -1,6 +1,6 @@
 import { formatCount } from '../../lib/text/format-number.ts';
-import type { NamedStep } from '../../load/judge/figures/steps.ts';
-import { formatBound, isLowerBound, type TimeName, type Times } from '../../load/judge/figures/times.ts';
+import type { NamedStep } from '../../load/figures/steps.ts';
+import { formatBound, isLowerBound, type TimeName, type Times } from '../../load/figures/times.ts';
 import type { Breakdown, RunReport, StepReport } from '../../load/result/schema/report.ts';
 
 /** Chooses and formats the figures of steps, in the same way for every medium. */

@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCounted, formatMs } from '../../lib/text/format-number.ts';
-import { type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import { type NamedStep, stepsOf } from '../../load/figures/steps.ts';
 import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import { type Phase, phases } from '../../load/measure/phases.ts';
 import type { Breakdown, PhaseReport, RunReport } from '../../load/result/schema/report.ts';

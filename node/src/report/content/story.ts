@@ -1,6 +1,6 @@
-import { attemptNoun } from '../../load/judge/figures/steps.ts';
-import { errorsByCount } from '../../load/judge/findings/errors.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
+import { attemptNoun } from '../../load/figures/steps.ts';
+import { errorsByCount } from '../../load/figures/errors.ts';
+import { eventsOf } from '../../load/judgement.ts';
 import type { RunPeriod, RunReport } from '../../load/result/schema/report.ts';
 import { impliedEvents } from '../compat/events.ts';
 

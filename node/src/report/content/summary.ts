@@ -1,5 +1,5 @@
-import { failedLabel, shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
-import { runTimeText } from '../../load/judge/findings/verdict-text.ts';
+import { failedLabel, shareText, worstFailures } from '../../load/figures/undiluted.ts';
+import { runTimeText } from '../../load/figures/run.ts';
 import { shortName } from '../../load/plan/limits.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { capitalized, formatCount, formatMs, formatRate } from '../../lib/text/format-number.ts';

@@ -1,7 +1,7 @@
 import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import { style } from './style.ts';
 import { capitalized } from '../../lib/text/format-number.ts';
-import { type Headline, headlineText } from '../../load/judge/findings/headline.ts';
+import { type Headline, headlineText } from '../../load/judgement.ts';
 import type { Fact } from '../kinds/kind.ts';
 
 /** The page is self-contained, so this policy forbids browsers to load anything, or to run any script but the page's own. */

@@ -1,6 +1,6 @@
 import { type Markup, markup, type MarkupPart } from '../../lib/escape/markup.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { phaseNames, type PhaseRow, phaseRows, phaseSegments, phasesIn } from '../content/phases.ts';
 import { hasResponses, varies } from '../series-choice.ts';

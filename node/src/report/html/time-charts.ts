@@ -1,6 +1,6 @@
 import type { Markup } from '../../lib/escape/markup.ts';
 import { sumBy } from '../../lib/sum.ts';
-import { errorsByCount } from '../../load/judge/findings/errors.ts';
+import { errorsByCount } from '../../load/figures/errors.ts';
 import type { Period, StepReport } from '../../load/result/schema/report.ts';
 import { hasResponses, isSparse } from '../series-choice.ts';
 import { clockTime, formatMs, formatRate } from '../../lib/text/format-number.ts';

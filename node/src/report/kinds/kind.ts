@@ -1,4 +1,4 @@
-import type { NamedStep } from '../../load/judge/figures/steps.ts';
+import type { NamedStep } from '../../load/figures/steps.ts';
 import type { Features, Percentiles, Period, RunReport, StepReport } from '../../load/result/schema/report.ts';
 import type { Series } from '../series.ts';
 import type { Table } from '../tables/table.ts';

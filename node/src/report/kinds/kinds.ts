@@ -1,4 +1,4 @@
-import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
 import type { Features, RunReport } from '../../load/result/schema/report.ts';
 import { groupTable } from '../tables/requests.ts';
 import type { Table } from '../tables/table.ts';

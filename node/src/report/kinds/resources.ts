@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
 import type { Features } from '../../load/result/schema/report.ts';
 import type { KindReport } from './kind.ts';
 

@@ -1,6 +1,6 @@
 import { formatCount, formatCounted, formatRate } from '../../lib/text/format-number.ts';
-import type { NamedStep } from '../../load/judge/figures/steps.ts';
-import type { Times } from '../../load/judge/figures/times.ts';
+import type { NamedStep } from '../../load/figures/steps.ts';
+import type { Times } from '../../load/figures/times.ts';
 import { perSecondOf } from '../../load/result/rates.ts';
 import { counted } from '../series.ts';
 import { figure, tableOf, timeColumns, titleColumn } from '../tables/table.ts';

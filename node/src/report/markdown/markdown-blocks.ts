@@ -1,6 +1,6 @@
 import { markdownCell, markdownText } from '../../lib/escape/markdown.ts';
 import { clip } from '../../lib/text/clip.ts';
-import type { Headline } from '../../load/judge/findings/headline.ts';
+import type { Headline } from '../../load/judgement.ts';
 import { formatCount, capitalized } from '../../lib/text/format-number.ts';
 import type { Table } from '../tables/table.ts';
 

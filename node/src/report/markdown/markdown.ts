@@ -1,6 +1,5 @@
-import { stepsOf } from '../../load/judge/figures/steps.ts';
-import { timeNotes } from '../../load/judge/figures/times.ts';
-import { overviewOf } from '../../load/judge/findings/overview.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
+import { overviewOf, timeNotes } from '../../load/judgement.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { markdownText } from '../../lib/escape/markdown.ts';
 import { clockTime, formatCount, formatCounted } from '../../lib/text/format-number.ts';

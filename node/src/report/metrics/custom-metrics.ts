@@ -1,4 +1,4 @@
-import { isPooled, wholeOf } from '../../load/judge/figures/gauges.ts';
+import { isPooled, wholeOf } from '../../load/figures/gauges.ts';
 import { metricsOf } from '../../load/measure/extras.ts';
 import { Histogram } from '../../load/measure/histogram/histogram.ts';
 import { type MetricValues, totalOf } from '../../load/measure/metrics/metric-values.ts';

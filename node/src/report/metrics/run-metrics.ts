@@ -1,5 +1,5 @@
-import { groupsOf } from '../../load/judge/figures/steps.ts';
-import { stalledMs } from '../../load/judge/findings/stalls.ts';
+import { groupsOf } from '../../load/figures/steps.ts';
+import { stalledMs } from '../../load/judgement.ts';
 import { errorCategories } from '../../load/measure/measurements.ts';
 import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 import type {

@@ -1,5 +1,6 @@
 import { formatBytes, formatCounted, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import { roundRate, subjectWords } from '../../load/judge/findings/course-words.ts';
+import { roundRate } from '../../load/figures/run.ts';
+import { subjectWords } from '../../load/figures/names.ts';
 import type { Finding, RunReport } from '../../load/result/schema/report.ts';
 
 /**

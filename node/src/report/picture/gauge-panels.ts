@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { shortTime } from '../../lib/text/format-number.ts';
-import { seriesOf } from '../../load/judge/figures/gauges.ts';
+import { seriesOf } from '../../load/figures/gauges.ts';
 import type { MetricPeriod, MetricReport, RunReport } from '../../load/result/schema/report.ts';
 import { palette } from '../activity.ts';
 import { columnsOf } from '../columns.ts';

@@ -1,6 +1,6 @@
 import { groupBy } from '../../lib/collections.ts';
 import { capitalized, clockTime } from '../../lib/text/format-number.ts';
-import { eventsOf, type TimelineEvent } from '../../load/judge/findings/stalls.ts';
+import { eventsOf, type TimelineEvent } from '../../load/judgement.ts';
 import { findingsOf } from '../../load/result/findings.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { lostNodeEvents } from '../compat/events.ts';

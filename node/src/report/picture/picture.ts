@@ -1,5 +1,5 @@
 import { clockTime, formatCount, formatGauge, formatRate } from '../../lib/text/format-number.ts';
-import { formatBound } from '../../load/judge/figures/times.ts';
+import { formatBound } from '../../load/figures/times.ts';
 import { columnsOf, valueOver } from '../columns.ts';
 import type { Limit } from '../limits.ts';
 import type { Point } from '../paths.ts';

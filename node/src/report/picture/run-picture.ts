@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
 import { capitalized } from '../../lib/text/format-number.ts';
-import { attemptNoun } from '../../load/judge/figures/steps.ts';
+import { attemptNoun } from '../../load/figures/steps.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { pictureWithoutTimeline } from '../compat/figures.ts';
 import { limitsOn } from '../limits.ts';

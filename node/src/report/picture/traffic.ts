@@ -1,5 +1,5 @@
 import { sum, sumBy } from '../../lib/sum.ts';
-import { measuredSteps } from '../../load/judge/figures/steps.ts';
+import { measuredSteps } from '../../load/figures/steps.ts';
 import { findingsOf } from '../../load/result/findings.ts';
 import type { LoadPeriod, RunPeriod, RunReport, ScenarioReport } from '../../load/result/schema/report.ts';
 import type { Span } from '../series.ts';

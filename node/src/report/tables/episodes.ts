@@ -1,5 +1,6 @@
 import { clockTime, formatCount, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import { roundRate, subjectWords } from '../../load/judge/findings/course-words.ts';
+import { roundRate } from '../../load/figures/run.ts';
+import { subjectWords } from '../../load/figures/names.ts';
 import type { ReportedEpisode, RunReport } from '../../load/result/schema/report.ts';
 import { type Column, figure, type Table, tableOf, text } from './table.ts';
 

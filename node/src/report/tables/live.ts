@@ -1,8 +1,8 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatRate } from '../../lib/text/format-number.ts';
-import { type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
-import type { TimeName, Times } from '../../load/judge/figures/times.ts';
-import { errorsByCount } from '../../load/judge/findings/errors.ts';
+import { type NamedStep, stepsOf } from '../../load/figures/steps.ts';
+import type { TimeName, Times } from '../../load/figures/times.ts';
+import { errorsByCount } from '../../load/figures/errors.ts';
 import type { ErrorCategory } from '../../load/measure/measurements.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 import type { Period } from '../../load/result/schema/report.ts';

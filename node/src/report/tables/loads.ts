@@ -1,7 +1,6 @@
 import { clockSpan, clockTime, formatCount } from '../../lib/text/format-number.ts';
-import { isLimitedByTarget } from '../../load/judge/blame.ts';
-import { shortRate } from '../../load/judge/findings/held-text.ts';
-import { isDoubtful } from '../../load/judge/findings/verdict-text.ts';
+import { isDoubtful, isLimitedByTarget } from '../../load/judgement.ts';
+import { shortRate } from '../../load/figures/run.ts';
 import type { IterationReport, LoadReport, RunReport } from '../../load/result/schema/report.ts';
 import { type Column, figure, type Table, tableOf, text, type Tone } from './table.ts';
 

@@ -7,7 +7,7 @@ import {
   formatNumber,
   formatShare,
 } from '../../lib/text/format-number.ts';
-import { isPooled, wholeOf } from '../../load/judge/figures/gauges.ts';
+import { isPooled, wholeOf } from '../../load/figures/gauges.ts';
 import { isServerTiming, type MetricType } from '../../load/plan/metrics.ts';
 import type { MetricReport, RunReport } from '../../load/result/schema/report.ts';
 import { queryList } from '../content/queries.ts';

@@ -1,8 +1,8 @@
 import { sumBy } from '../../lib/sum.ts';
 import { formatCount, formatMs, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { groupsOf, type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
-import { failedShare } from '../../load/judge/figures/times.ts';
-import { shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
+import { groupsOf, type NamedStep, stepsOf } from '../../load/figures/steps.ts';
+import { failedShare } from '../../load/figures/times.ts';
+import { shareText, worstFailures } from '../../load/figures/undiluted.ts';
 import { requestRateOf } from '../../load/result/rates.ts';
 import type { Breakdown, Percentiles, Period, RegionReport, RunReport } from '../../load/result/schema/report.ts';
 import {

@@ -1,6 +1,5 @@
 import { clockTime, formatBytes, formatMs, formatShare } from '../../lib/text/format-number.ts';
-import { withoutRepeat } from '../../load/judge/figures/names.ts';
-import { addressWords } from '../../load/judge/responses/names.ts';
+import { addressWords, withoutRepeat } from '../../load/figures/names.ts';
 import type { ResponseChange, RunReport } from '../../load/result/schema/report.ts';
 import { figure, type Table, tableOf, text } from './table.ts';
 

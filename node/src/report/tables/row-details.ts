@@ -1,6 +1,6 @@
 import { capitalized, formatCount } from '../../lib/text/format-number.ts';
-import type { NamedStep } from '../../load/judge/figures/steps.ts';
-import type { Times } from '../../load/judge/figures/times.ts';
+import type { NamedStep } from '../../load/figures/steps.ts';
+import type { Times } from '../../load/figures/times.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { type PhaseRow, phaseRows } from '../content/phases.ts';
 import { kindsIn } from '../kinds/kinds.ts';

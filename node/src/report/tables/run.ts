@@ -1,14 +1,8 @@
 import { clockTime, formatCount, formatMs, formatRunTime } from '../../lib/text/format-number.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
-import { explainErrors } from '../../load/judge/findings/errors.ts';
-import {
-  caveatOf,
-  describeActual,
-  isFlattered,
-  listedThresholds,
-  outcomeOf,
-} from '../../load/judge/findings/thresholds.ts';
-import { lostTimeText } from '../../load/judge/findings/verdict-text.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
+import { explainErrors } from '../../load/figures/errors.ts';
+import { caveatOf, describeActual, isFlattered, listedThresholds, outcomeOf } from '../../load/figures/thresholds.ts';
+import { lostTimeText } from '../../load/figures/run.ts';
 import { lossCounters } from '../../load/measure/counters.ts';
 import type { NodeReport, RunReport, ScenarioReport, StepReport } from '../../load/result/schema/report.ts';
 import type { Moment } from '../content/story.ts';

@@ -1,5 +1,5 @@
 import { formatCount } from '../../lib/text/format-number.ts';
-import { type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import { type NamedStep, stepsOf } from '../../load/figures/steps.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { figure, stepColumn, type Table, tableOf, text } from './table.ts';
 

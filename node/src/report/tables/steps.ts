@@ -1,4 +1,4 @@
-import { groupsOf, type NamedStep, stepsOf } from '../../load/judge/figures/steps.ts';
+import { groupsOf, type NamedStep, stepsOf } from '../../load/figures/steps.ts';
 import { requestRateOf } from '../../load/result/rates.ts';
 import type { GroupReport, RunReport, ScenarioReport } from '../../load/result/schema/report.ts';
 import { type RequestRow, requestsOfRegion, requestsOfRun } from './requests.ts';

@@ -1,5 +1,5 @@
 import { formatCount, formatRate } from '../../lib/text/format-number.ts';
-import { failedShare, type Times } from '../../load/judge/figures/times.ts';
+import { failedShare, type Times } from '../../load/figures/times.ts';
 import { perSecondOf } from '../../load/result/rates.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { classRows, type Counts, type Requests, requestsOfRun } from './requests.ts';

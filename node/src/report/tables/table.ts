@@ -1,5 +1,5 @@
 import { capitalized } from '../../lib/text/format-number.ts';
-import type { TimeName, Times } from '../../load/judge/figures/times.ts';
+import type { TimeName, Times } from '../../load/figures/times.ts';
 import { formatTime } from '../content/figures.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
-import { type Cause, causesOf, causeText } from '../../load/judge/findings/causes.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
+import { type Cause, causesOf, causeText } from '../../load/figures/causes.ts';
 import { wordsOf } from '../../load/measure/kinds/kinds.ts';
 import type { RunReport, StepReport } from '../../load/result/schema/report.ts';
 import { bodiesNote, exampleText, slowestRequests } from '../content/examples.ts';

@@ -6,7 +6,7 @@ import { paddingOf, shortenAll, widthOf } from './width.ts';
 import { type KeptRun, nameOf, type Trend, trendsOf } from '../../load/comparisons.ts';
 import { formatTime } from '../content/figures.ts';
 import { labelledId } from '../title.ts';
-import { shareText } from '../../load/judge/figures/undiluted.ts';
+import { shareText } from '../../load/figures/undiluted.ts';
 
 const headings = ['run', 'started (UTC)', 'plan', 'outcome', 'per s', 'p95', 'failed'];
 const planColumn = 2;

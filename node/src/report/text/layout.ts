@@ -1,5 +1,5 @@
 import { paddingOf, shortenAll, startOf, widthOf } from './width.ts';
-import type { Headline } from '../../load/judge/findings/headline.ts';
+import type { Headline } from '../../load/judgement.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 
 export type TextLines = readonly string[];

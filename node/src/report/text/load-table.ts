@@ -1,4 +1,4 @@
-import { isDoubtful } from '../../load/judge/findings/verdict-text.ts';
+import { isDoubtful } from '../../load/judgement.ts';
 import type { LoadReport, RunReport } from '../../load/result/schema/report.ts';
 import { intensityOf } from '../activity.ts';
 import { loadColumns, loadTone } from '../tables/loads.ts';

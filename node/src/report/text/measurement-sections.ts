@@ -1,7 +1,8 @@
 import { formatBytes, formatCount, formatCounted, formatRate, formatShare } from '../../lib/text/format-number.ts';
-import { splitNotBuilt, timeNotes } from '../../load/judge/figures/times.ts';
-import { explainErrors } from '../../load/judge/findings/errors.ts';
-import { shortRate } from '../../load/judge/findings/held-text.ts';
+import { splitNotBuilt } from '../../load/figures/times.ts';
+import { timeNotes } from '../../load/judgement.ts';
+import { explainErrors } from '../../load/figures/errors.ts';
+import { shortRate } from '../../load/figures/run.ts';
 import { isServerTiming } from '../../load/plan/metrics.ts';
 import { alignColumns, wrap, type TextLines, type Colors } from './layout.ts';
 import type { Fact } from '../kinds/kind.ts';

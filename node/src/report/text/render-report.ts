@@ -1,10 +1,14 @@
 import { mapTexts, visibleText } from '../../lib/escape/terminal.ts';
-import { isLimitedByTarget } from '../../load/judge/blame.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
-import { ownDelayNote } from '../../load/judge/figures/times.ts';
-import type { Headline } from '../../load/judge/findings/headline.ts';
-import { overviewOf } from '../../load/judge/findings/overview.ts';
-import { isDoubtful, runTimeText, verdictText } from '../../load/judge/findings/verdict-text.ts';
+import {
+  type Headline,
+  isDoubtful,
+  isLimitedByTarget,
+  overviewOf,
+  ownDelayNote,
+  verdictText,
+} from '../../load/judgement.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
+import { runTimeText } from '../../load/figures/run.ts';
 import { shortName } from '../../load/plan/limits.ts';
 import { findingsOf } from '../../load/result/findings.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';

@@ -7,8 +7,8 @@ import {
   formatMs,
   formatRunTime,
 } from '../../lib/text/format-number.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
-import { lostTimeText } from '../../load/judge/findings/verdict-text.ts';
+import { eventsOf } from '../../load/judgement.ts';
+import { lostTimeText } from '../../load/figures/run.ts';
 import type { LoadReport, NodeReport, RunReport } from '../../load/result/schema/report.ts';
 import { type Colors, listLines, moreLine, sparkline, type TextLines, wrap } from './layout.ts';
 import { nodeColumns } from '../tables/run.ts';

@@ -1,11 +1,5 @@
 import { formatCount } from '../../lib/text/format-number.ts';
-import {
-  caveatOf,
-  describeActual,
-  isFlattered,
-  listedThresholds,
-  outcomeOf,
-} from '../../load/judge/findings/thresholds.ts';
+import { caveatOf, describeActual, isFlattered, listedThresholds, outcomeOf } from '../../load/figures/thresholds.ts';
 import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import { alignColumns, wrap, type Colors, type TextLines } from './layout.ts';
 

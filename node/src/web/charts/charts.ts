@@ -2,7 +2,7 @@ import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import { sum } from '../../lib/sum.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
+import { eventsOf } from '../../load/judgement.ts';
 import { errorCategories } from '../../load/plan/error-categories.ts';
 import { type Bins, binStartMs, type Period, type RunPeriod, type RunReport } from '../../load/result/schema/report.ts';
 import { formatCount, formatMs, formatShare } from '../../lib/text/format-number.ts';

@@ -1,5 +1,5 @@
 import uPlot from 'uplot';
-import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
+import type { TimelineEvent } from '../../load/judgement.ts';
 import { binStartMs, type Stall } from '../../load/result/schema/report.ts';
 import { seriesColors } from '../../report/series-colors.ts';
 import { binTicks, type ChartedPeriod, placeLabels } from './plot-data.ts';

@@ -1,8 +1,8 @@
 import { type ComponentChild, h } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
-import { formatBound } from '../../load/judge/figures/times.ts';
-import type { TimelineEvent } from '../../load/judge/findings/stalls.ts';
+import { formatBound } from '../../load/figures/times.ts';
+import type { TimelineEvent } from '../../load/judgement.ts';
 import type { Period, RunPeriod, Stall } from '../../load/result/schema/report.ts';
 import { clockTime, formatCounted, formatCount, formatRate } from '../../lib/text/format-number.ts';
 import { Chart, type ChartOptions, Key } from './chart.ts';

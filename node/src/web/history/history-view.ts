@@ -12,7 +12,7 @@ import { badIfFailed, figure, tableOf, text } from '../../report/tables/table.ts
 import { labelledId } from '../../report/title.ts';
 import { heading, muted } from '../parts.ts';
 import { formatTime } from '../../report/content/figures.ts';
-import { shareText } from '../../load/judge/figures/undiluted.ts';
+import { shareText } from '../../load/figures/undiluted.ts';
 
 const refreshMs = 3_000;
 /** More charts would push the list off the screen. If the user chooses a plan, all its trends are shown. */

@@ -8,7 +8,7 @@ import { axes, color, labelled } from '../charts/drawing.ts';
 import { dateText } from '../charts/plot-data.ts';
 import { shortMs } from '../../report/series.ts';
 import { formatTime } from '../../report/content/figures.ts';
-import { shareText } from '../../load/judge/figures/undiluted.ts';
+import { shareText } from '../../load/figures/undiluted.ts';
 
 const percentiles = ['p50', 'p95', 'p99'] as const;
 const runSteps = [1, 2, 5, 10, 20, 50, 100, 200, 500];

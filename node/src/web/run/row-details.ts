@@ -1,7 +1,7 @@
 import { type ComponentChild, Fragment, h } from 'preact';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { formatMs } from '../../lib/text/format-number.ts';
-import { stepsOf } from '../../load/judge/figures/steps.ts';
+import { stepsOf } from '../../load/figures/steps.ts';
 import type { Period, RunReport } from '../../load/result/schema/report.ts';
 import { phaseNames, type PhaseRow, phaseSegments, phasesIn } from '../../report/content/phases.ts';
 import { phaseColors } from '../../report/series-colors.ts';

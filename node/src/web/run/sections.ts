@@ -1,8 +1,8 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { sumBy } from '../../lib/sum.ts';
-import { meaningsIn } from '../../load/judge/findings/errors.ts';
-import { lostTimeText } from '../../load/judge/findings/verdict-text.ts';
+import { meaningsIn } from '../../load/figures/errors.ts';
+import { lostTimeText } from '../../load/figures/run.ts';
 import type { LiveView } from '../../load/result/progress.ts';
 import type { NodeReport, RunReport } from '../../load/result/schema/report.ts';
 import { formatCount } from '../../lib/text/format-number.ts';

@@ -1,16 +1,7 @@
 import { type ComponentChild, type ComponentChildren, h } from 'preact';
-import { timeNotes } from '../../load/judge/figures/times.ts';
-import { failedLabel, shareText, worstFailures } from '../../load/judge/figures/undiluted.ts';
-import { type Headline, headlineText } from '../../load/judge/findings/headline.ts';
-import { overviewOf } from '../../load/judge/findings/overview.ts';
-import { eventsOf } from '../../load/judge/findings/stalls.ts';
-import {
-  caveatOf,
-  describeActual,
-  isFlattered,
-  listedThresholds,
-  outcomeOf,
-} from '../../load/judge/findings/thresholds.ts';
+import { eventsOf, type Headline, headlineText, overviewOf, timeNotes } from '../../load/judgement.ts';
+import { failedLabel, shareText, worstFailures } from '../../load/figures/undiluted.ts';
+import { caveatOf, describeActual, isFlattered, listedThresholds, outcomeOf } from '../../load/figures/thresholds.ts';
 import type { LiveRun, RecentFigures } from '../../load/result/progress.ts';
 import type { RunReport, ThresholdReport } from '../../load/result/schema/report.ts';
 import {

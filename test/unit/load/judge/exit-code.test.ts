@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
-import { regionsWithoutLoad } from '../../../../node/src/load/judge/missing-regions.ts';
+import { regionsWithoutLoad } from '../../../../node/src/load/figures/missing-regions.ts';
 import { input, node } from '../result/sample.ts';
 
 const sound = buildReport(input());

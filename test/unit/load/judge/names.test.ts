@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { compareRuns } from '../../../../node/src/load/judge/compare/compare.ts';
-import { loadWords, stepWords } from '../../../../node/src/load/judge/figures/names.ts';
+import { loadWords, stepWords } from '../../../../node/src/load/figures/names.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';
 import { runAgainst } from '../generator/simulated-site.ts';

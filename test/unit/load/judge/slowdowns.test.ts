@@ -4,7 +4,7 @@ import { headlineOf } from '../../../../node/src/load/judge/findings/headline.ts
 import { slowdownsOf } from '../../../../node/src/load/judge/slowdowns.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import type { MetricPeriod, Slowdown } from '../../../../node/src/load/result/schema/report.ts';
-import { mapSteps } from '../../../../node/src/load/judge/figures/steps.ts';
+import { mapSteps } from '../../../../node/src/load/aggregate/report-input.ts';
 import { mixedInput } from '../result/mixed-sample.ts';
 
 /** Its export is on from second 20 to second 30. */

@@ -1,4 +1,4 @@
-import { thresholdToStopAfter } from '../../../load/judge/thresholds/abort.ts';
+import { thresholdToStopAfter } from '../../../load/live-thresholds.ts';
 import { awaitedLoads } from '../../../load/schedule/chains.ts';
 import { everAssigned } from '../../state/by-agent.ts';
 import { mayEndLoad } from '../../state/reducer/chains.ts';

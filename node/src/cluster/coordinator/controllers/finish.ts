@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { thresholdToStopAt } from '../../../load/judge/thresholds/abort.ts';
+import { thresholdToStopAt } from '../../../load/live-thresholds.ts';
 import { stoppedGraceMs, gracefulStopMsOf } from '../../../load/plan/graceful-stop.ts';
 import { countsByLoad, loadTimes, schedulesOf } from '../../../load/plan/schedules.ts';
 import { describeThreshold } from '../../../load/plan/thresholds.ts';

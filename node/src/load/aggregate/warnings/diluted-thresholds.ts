@@ -1,4 +1,4 @@
-import { undilutedText } from '../../judge/findings/thresholds.ts';
+import { undilutedText } from '../../figures/thresholds.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 

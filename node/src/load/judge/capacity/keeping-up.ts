@@ -11,8 +11,8 @@ import {
   workOf,
 } from '../course/open-work.ts';
 import { halvesOf, total, within } from '../course/division.ts';
-import { stepWords } from '../figures/names.ts';
-import { measuredSteps, type NamedStep } from '../figures/steps.ts';
+import { stepWords } from '../../figures/names.ts';
+import { measuredSteps, type NamedStep } from '../../figures/steps.ts';
 import { growthOf } from './rule.ts';
 
 // Applies the notion of overload (../course/open-work.ts) to the result of one run of a search.

@@ -2,14 +2,14 @@ import { sumBy } from '../../../lib/sum.ts';
 import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
 import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
 import { formatShare } from '../../../lib/text/format-number.ts';
-import { attemptsOf } from '../figures/times.ts';
-import { stepWords } from '../figures/names.ts';
-import { measuredSteps } from '../figures/steps.ts';
+import { attemptsOf } from '../../figures/times.ts';
+import { stepWords } from '../../figures/names.ts';
+import { measuredSteps } from '../../figures/steps.ts';
 import type { TimeSpan } from '../../result/rates.ts';
 import { during } from '../course/division.ts';
 import { minBad } from '../course/shares.ts';
 import { sumOfClasses } from '../../measure/timeline/class-counts.ts';
-import { failuresByClass, shareText } from '../figures/undiluted.ts';
+import { failuresByClass, shareText } from '../../figures/undiluted.ts';
 
 // Decides whether the target sustains ("holds") a rate, as described in docs/reference/capacity.md. The capacity search
 // and runs with a growing load share this rule. If a function gets an `amount`, its text has these words instead of a

@@ -13,8 +13,8 @@ import {
   minChangeInShare,
 } from './judge-change.ts';
 import { criticalT, standardError } from './statistics.ts';
-import { isPooled, wholeOf } from '../figures/gauges.ts';
-import { isRecordedUnmeasured } from '../figures/undiluted.ts';
+import { isPooled, wholeOf } from '../../figures/gauges.ts';
+import { isRecordedUnmeasured } from '../../figures/undiluted.ts';
 
 type Statistic = ComparedMetric['statistic'];
 type Batch = NonNullable<MetricReport['batches']>[number];

@@ -2,9 +2,9 @@ import { requestRateOf } from '../../result/rates.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { longestOwnDelayMs } from '../blame.ts';
-import { isKeyedByScenario, stepsByKey } from '../figures/step-keys.ts';
-import { type NamedStep, stepsOf } from '../figures/steps.ts';
-import { attemptsOf } from '../figures/times.ts';
+import { isKeyedByScenario, stepsByKey } from '../../figures/step-keys.ts';
+import { type NamedStep, stepsOf } from '../../figures/steps.ts';
+import { attemptsOf } from '../../figures/times.ts';
 import {
   type Both,
   type Change,

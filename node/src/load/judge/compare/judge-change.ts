@@ -1,6 +1,6 @@
 import { sum } from '../../../lib/sum.ts';
 import type { ComparisonBatch, StepReport } from '../../result/schema/report.ts';
-import { isLowerBound } from '../figures/times.ts';
+import { isLowerBound } from '../../figures/times.ts';
 import { type Both, type Change, type ComparedFigure, plainFactor } from './comparison.ts';
 import { type BatchPair, chanceOfSeparation, criticalT, logQuantile, standardError } from './statistics.ts';
 

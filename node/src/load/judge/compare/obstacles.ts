@@ -1,10 +1,11 @@
 import type { IterationReport, LoadReport, RunReport } from '../../result/schema/report.ts';
 import { formatCounted, formatRate, formatRunTime } from '../../../lib/text/format-number.ts';
 import { flawsOf, hasCode, isLimitedByTarget } from '../blame.ts';
-import { runTimeText, verdictText } from '../findings/verdict-text.ts';
+import { runTimeText } from '../../figures/run.ts';
+import { verdictText } from '../findings/verdict-text.ts';
 import type { Both } from './comparison.ts';
 import { differencesOfRules } from '../../result/compat/notes.ts';
-import { loadWords } from '../figures/names.ts';
+import { loadWords } from '../../figures/names.ts';
 import { patternIn } from '../../plan/describe-load.ts';
 
 export const runNames = { before: 'the first run', after: 'the second run' } as const;

@@ -1,6 +1,6 @@
 import type { TimeSpan } from '../../result/rates.ts';
 import type { Outage } from '../../result/schema/report.ts';
-import type { NamedStep } from '../figures/steps.ts';
+import type { NamedStep } from '../../figures/steps.ts';
 import type { CourseCode, CourseFigures } from './codes.ts';
 import { during, secondsIn, secondsOf, total } from './division.ts';
 import type { Share } from './shares.ts';

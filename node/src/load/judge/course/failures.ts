@@ -1,6 +1,6 @@
 import { sum, sumBy } from '../../../lib/sum.ts';
-import type { NamedStep } from '../figures/steps.ts';
-import { categoryNames, type Cause, causesIn } from '../findings/causes.ts';
+import type { NamedStep } from '../../figures/steps.ts';
+import { categoryNames, type Cause, causesIn } from '../../figures/causes.ts';
 import {
   between,
   cutAt,

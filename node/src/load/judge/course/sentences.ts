@@ -1,7 +1,8 @@
 import { clockTime, formatCount, formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import type { Finding, ReportedEpisode, RunReport } from '../../result/schema/report.ts';
-import { attemptNoun } from '../figures/steps.ts';
-import { everyWords, roundRate, subjectWords } from '../findings/course-words.ts';
+import { attemptNoun } from '../../figures/steps.ts';
+import { everyWords, roundRate } from '../../figures/run.ts';
+import { subjectWords } from '../../figures/names.ts';
 import { during, rateOf, thirdsOf, total } from './division.ts';
 import { type Episode, hasThroughput, idOf, lastsToEnd } from './episode.ts';
 import { failureIn, statusOf } from './failures.ts';

@@ -3,14 +3,14 @@ import { clip } from '../../../lib/text/clip.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
 import { isResources } from '../../plan/step-classes.ts';
 import type { RunReport } from '../../result/schema/report.ts';
-import { isTotalFailure } from '../total-failure.ts';
+import { isTotalFailure } from '../exit-code.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
-import { causesOf, mainCause } from './causes.ts';
+import { causesOf, mainCause } from '../../figures/causes.ts';
 import { type Note, noteOf } from './note.ts';
-import { attemptNoun, countsByKind, stepsOf } from '../figures/steps.ts';
-import { attemptsOf, splitNotBuilt } from '../figures/times.ts';
+import { attemptNoun, countsByKind, stepsOf } from '../../figures/steps.ts';
+import { attemptsOf, splitNotBuilt } from '../../figures/times.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
-import { failuresByClass, shareText } from '../figures/undiluted.ts';
+import { failuresByClass, shareText } from '../../figures/undiluted.ts';
 
 /** A threshold may allow more failed requests than this, but a green headline above them would mislead. */
 const maxAcceptedShare = 0.01;

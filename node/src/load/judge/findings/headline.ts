@@ -4,20 +4,19 @@ import type { RunReport } from '../../result/schema/report.ts';
 import { findingsOf } from '../../result/findings.ts';
 import { isLimitedByTarget } from '../blame.ts';
 import { isMuchSlower, placeAmong } from '../course/order.ts';
-import { attemptNoun } from '../figures/steps.ts';
+import { attemptNoun } from '../../figures/steps.ts';
 import { exitCodeOf, isLossAllowed } from '../exit-code.ts';
 import { doubtText } from '../responses/names.ts';
-import { deviationText } from './deviations.ts';
+import { deviationText, runTimeText } from '../../figures/run.ts';
 import { failedRequests, failedResources, totalFailureNote } from './failed-requests.ts';
 import { heldText } from './held-text.ts';
 import { isSameFact, type Note, noteOf, remarks, textsOf } from './note.ts';
 import { outageNotes, outagesOf } from './outages.ts';
-import { type Reservation, reservationsOf, sideRemarks } from './remarks.ts';
-import { cappedIterations, teardownFailure } from './setup-teardown.ts';
+import { cappedIterations, type Reservation, reservationsOf, sideRemarks, teardownFailure } from './remarks.ts';
 import { slowdownNotes } from './slowdown-text.ts';
 import { stallNote } from './stalls.ts';
-import { flatteredThresholds, thresholdCount, thresholdFailure } from './thresholds.ts';
-import { allowanceText, isDoubtful, runTimeText } from './verdict-text.ts';
+import { flatteredThresholds, thresholdCount, thresholdFailure } from '../../figures/thresholds.ts';
+import { allowanceText, isDoubtful } from './verdict-text.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller must escape them for its output format. */
 export interface Headline<Each = string> {

@@ -1,18 +1,9 @@
 import { findingsOf } from '../../result/findings.ts';
 import type { Finding, HeldLoad, RunReport } from '../../result/schema/report.ts';
-import { formatCounted, formatRate } from '../../../lib/text/format-number.ts';
+import { formatCounted } from '../../../lib/text/format-number.ts';
 import { hasOwnDelays } from '../blame.ts';
-import { subjectWords } from './course-words.ts';
-
-/** Formats a rate of iterations. Adds the rate of requests if the two differ by more than 10 %. */
-export function ratesText(ratePerSecond: number, requestsPerSecond = ratePerSecond): string {
-  const differs = Math.abs(requestsPerSecond / ratePerSecond - 1) > 0.1;
-  return `${shortRate(ratePerSecond)} iterations/s${differs ? ` (${shortRate(requestsPerSecond)} requests/s)` : ''}`;
-}
-
-/** Formats a rate. Below 100, it gets three significant digits and no trailing zeros. */
-export const shortRate = (perSecond: number): string =>
-  perSecond >= 100 ? formatRate(perSecond) : String(Number(perSecond.toPrecision(3)));
+import { subjectWords } from '../../figures/names.ts';
+import { ratesText } from '../../figures/run.ts';
 
 /** Returns the finding that says how much of the growing load the target could serve, if there is one. */
 function throughputFinding({ load, toMs: heldUntilMs = 0 }: HeldLoad, report: RunReport): Finding | undefined {

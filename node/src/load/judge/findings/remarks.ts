@@ -1,12 +1,11 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
 import type { RunReport } from '../../result/schema/report.ts';
-import { loadWords } from '../figures/names.ts';
+import { loadWords } from '../../figures/names.ts';
 import { endedEarly } from './failed-requests.ts';
-import { ratesText } from './held-text.ts';
+import { iterationsText, ratesText } from '../../figures/run.ts';
 import { type Note, remarks } from './note.ts';
-import { iterationsText } from './setup-teardown.ts';
-import { partlyJudged } from './thresholds.ts';
+import { partlyJudged } from '../../figures/thresholds.ts';
 
 // What a headline adds to the outcome of a run.
 
@@ -99,4 +98,23 @@ function tooShortText({ tooShortFor: [first, ...others] = [] }: RunReport): stri
   if (first === undefined) return null;
   const more = others.length > 0 ? ` and ${formatCounted(others.length, 'other scenario')}` : '';
   return `the run was too short for "${first}"${more} to reach a steady load, so a longer run would have other rates`;
+}
+
+/** Returns why the target may not have been cleaned up, or null. */
+export function teardownFailure({ teardown }: RunReport): string | null {
+  if (teardown?.state !== 'failed' && teardown?.state !== 'skipped') return null;
+  const { state, reason } = teardown;
+  return `the teardown ${state === 'failed' ? 'failed' : 'did not run'}${reason === undefined ? '' : `: ${reason}`}`;
+}
+
+/** Says that its duration or its last stage ended a load before all its iterations were due. Returns null otherwise. */
+export function cappedIterations({ run, books, loads = [] }: RunReport): string | null {
+  if (run.ended !== 'completed') return null;
+  const capped = (what: string, due: number | null, all = 0): readonly string[] =>
+    due === null || due >= all ? [] : [`${what} reached its planned end after ${iterationsText(due, all)}`];
+  const texts =
+    loads.length > 1
+      ? loads.flatMap((load) => capped(loadWords(load.scenarios), load.books.planned, load.plannedIterations))
+      : capped('the run', books.planned, run.plannedIterations);
+  return texts.join('; ') || null;
 }

@@ -1,8 +1,8 @@
 import { clockSpan, formatMs } from '../../../lib/text/format-number.ts';
 import type { RunReport, Slowdown } from '../../result/schema/report.ts';
 import type { Note } from './note.ts';
-import { metricWords } from './thresholds.ts';
-import { loadWords, stepWords } from '../figures/names.ts';
+import { metricWords } from '../../figures/thresholds.ts';
+import { loadWords, stepWords } from '../../figures/names.ts';
 
 const maxSlowdownsNamed = 2;
 const maxLoadsNamed = 5;

@@ -3,8 +3,9 @@ import { findingsOf } from '../../result/findings.ts';
 import type { RunEvent, RunReport, Stall } from '../../result/schema/report.ts';
 import { clockTime, formatCount, formatMs, formatRunTime } from '../../../lib/text/format-number.ts';
 import { periodOf } from '../course/waves.ts';
-import { attemptNoun } from '../figures/steps.ts';
-import { everyWords, subjectWords } from './course-words.ts';
+import { attemptNoun } from '../../figures/steps.ts';
+import { everyWords } from '../../figures/run.ts';
+import { subjectWords } from '../../figures/names.ts';
 import { type Note, noteOf } from './note.ts';
 import { outageText } from './outages.ts';
 

@@ -2,17 +2,17 @@ import { isResources } from '../../plan/step-classes.ts';
 import { findingsOf } from '../../result/findings.ts';
 import { overlap, type TimeSpan } from '../../result/rates.ts';
 import type { Outage, RunReport, Stall, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
-import { stepWords } from '../figures/names.ts';
-import { type NamedStep, stepsOf } from '../figures/steps.ts';
-import { formatBound, isLowerBound } from '../figures/times.ts';
-import { type Cause, mainCause } from './causes.ts';
+import { stepWords } from '../../figures/names.ts';
+import { type NamedStep, stepsOf } from '../../figures/steps.ts';
+import { formatBound, isLowerBound } from '../../figures/times.ts';
+import { type Cause, mainCause } from '../../figures/causes.ts';
 import { failedRequests, totalFailureNote } from './failed-requests.ts';
 import { isSameFact, type Note, noteOf } from './note.ts';
 import { outageNotes } from './outages.ts';
 import { slowdownNotes } from './slowdown-text.ts';
-import { failedThresholds } from './thresholds.ts';
+import { failedThresholds } from '../../figures/thresholds.ts';
 import { stallNote } from './stalls.ts';
-import { isTotalFailure } from '../total-failure.ts';
+import { isTotalFailure } from '../exit-code.ts';
 import { hasOwnDelays, longestOwnDelayMs } from '../blame.ts';
 
 /** A plan may have a thousand thresholds, and the live page explains them every second. */

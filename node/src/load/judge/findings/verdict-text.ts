@@ -1,11 +1,11 @@
-import type { NodeReport, RunReport, Verdict } from '../../result/schema/report.ts';
+import type { RunReport, Verdict } from '../../result/schema/report.ts';
 import type { LostLoad } from '../../result/schema/verdict-shapes.ts';
-import { clockSpan, clockTime, formatNumber, formatRunTime, formatShare } from '../../../lib/text/format-number.ts';
+import { clockSpan, clockTime, formatNumber, formatShare } from '../../../lib/text/format-number.ts';
 import { flawsOf, isLimitedByTarget } from '../blame.ts';
-import { planLimits } from '../../plan/limits.ts';
 import { unansweredText } from './outages.ts';
 import { rulesOf } from '../../result/compat/counting-rules.ts';
 import { clip } from '../../../lib/text/clip.ts';
+import { runTimeText } from '../../figures/run.ts';
 
 /**
  * The verdict in words. It describes the measurements and not the target, so it has no colour of its own. The texts
@@ -29,17 +29,6 @@ export function verdictText(report: RunReport): VerdictText {
   const marked = notes.map((note) => `note: ${note}`);
   return { title, meaning, sentence: `${title}: ${meaning}`, reasons: [...reasons, ...marked] };
 }
-
-/** Returns how long the run took, such as "20.0 s", or "5.4 s of 20.0 s" if it has not reached its planned end. */
-export function runTimeText(run: RunReport['run'], format = formatRunTime): string {
-  const { durationMs, plannedDurationMs, plannedIterations, ended } = run;
-  const isCap = plannedIterations !== undefined || ended === 'completed' || isUnlimited(plannedDurationMs);
-  const reached = format(durationMs);
-  return durationMs >= plannedDurationMs || isCap ? reached : `${reached} of ${format(plannedDurationMs)}`;
-}
-
-/** Returns whether this is the duration of a plan that sets none, and ends with its last iteration. */
-export const isUnlimited = (durationMs: number): boolean => durationMs >= planLimits.durationMs;
 
 /** Names the key of a plan that limits the iterations in flight. */
 export const inFlightKey = (run: RunReport['run'], hasSeveralLoads: boolean): string =>
@@ -83,12 +72,6 @@ const meanings = {
 
 /** Returns whether the verdict says that the figures do not describe the planned load. */
 export const isDoubtful = ({ kind }: Verdict): boolean => kind === 'degraded' || kind === 'generator-limited';
-
-/** Says for which time a lost node has no measurements. A span that is too short to show has only its start. */
-export function lostTimeText({ fromMs, toMs }: NonNullable<NodeReport['lost']>): string {
-  const [from, to] = [clockTime(fromMs), clockTime(toMs)];
-  return from === to ? `no measurements after ${from}` : `no measurements from ${from} to ${to}`;
-}
 
 /**
  * Compares what lost nodes have cost with the plan's `allowLost`, or says why that key does not apply. Null if the plan

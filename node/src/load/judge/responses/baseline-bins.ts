@@ -3,7 +3,7 @@ import { getOrAdd } from '../../../lib/collections.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { responseBin } from '../../result/schema/response-shapes.ts';
 import type { RunReport } from '../../result/schema/report.ts';
-import { isKeyedByScenario, stepsByKey } from '../figures/step-keys.ts';
+import { isKeyedByScenario, stepsByKey } from '../../figures/step-keys.ts';
 import { responsesTag, valueOfTag } from '../thresholds/applied-baseline.ts';
 import type { Bins } from './bins.ts';
 

@@ -1,5 +1,5 @@
 import type { RunReport } from '../../result/schema/report.ts';
-import { isKeyedByScenario, stepsByKey } from '../figures/step-keys.ts';
+import { isKeyedByScenario, stepsByKey } from '../../figures/step-keys.ts';
 import { differenceSince } from './suspects.ts';
 import { doubtTexts, type StepDifference } from './sentences.ts';
 

@@ -1,10 +1,8 @@
-import { clip } from '../../../lib/text/clip.ts';
-import { otherAddresses, type ResponseChange, type RunReport } from '../../result/schema/report.ts';
-import { stepWords } from '../figures/names.ts';
+import type { ResponseChange, RunReport } from '../../result/schema/report.ts';
+import { type Scenarios, stepWords } from '../../figures/names.ts';
 
 // The short texts about changed responses. The live page loads these, and gets the sentences from its node.
 
-export type Scenarios = Parameters<typeof stepWords>[1];
 type Changed = Pick<ResponseChange, 'scenario' | 'step'>;
 
 const maxStepsNamed = 3;
@@ -17,9 +15,6 @@ export function stepsWords(changes: readonly Changed[], run: Scenarios): string 
   const last = names.length > named.length ? `${names.length - named.length} more` : named.pop()!;
   return `steps ${named.join(', ')} and ${last}`;
 }
-
-export const addressWords = (address: string | undefined): string =>
-  address === undefined ? 'the requested address' : address === otherAddresses ? 'various addresses' : clip(address);
 
 /** Returns a clause that names the steps, without any figures. */
 export const wrongPageText = (changes: readonly Changed[], run: Scenarios): string =>

@@ -3,7 +3,8 @@ import { sumBy } from '../../../lib/sum.ts';
 import { clockTime, formatBytes, formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import type { FindingCodes } from '../../result/findings.ts';
 import type { Finding, ResponseChange } from '../../result/schema/report.ts';
-import { addressWords, type Scenarios, stepsWords } from './names.ts';
+import { addressWords, type Scenarios } from '../../figures/names.ts';
+import { stepsWords } from './names.ts';
 import type { Difference } from './suspects.ts';
 
 const common = ['steps', 'share', 'bytes', 'timeMs', 'spoiledRequests'] as const;

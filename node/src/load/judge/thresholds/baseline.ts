@@ -22,11 +22,11 @@ import type {
 } from '../../result/schema/report.ts';
 import { statusCode } from '../../measure/statuses.ts';
 import { formatCounted } from '../../../lib/text/format-number.ts';
-import { attemptsOf } from '../figures/times.ts';
+import { attemptsOf } from '../../figures/times.ts';
 import { covers } from './each.ts';
 import { baselineRatesProblem } from '../../result/compat/notes.ts';
 import { choosesStep, type StepClass } from '../../plan/step-classes.ts';
-import { isRecordedUnmeasured } from '../figures/undiluted.ts';
+import { isRecordedUnmeasured } from '../../figures/undiluted.ts';
 import { worstOf } from './measure-reading.ts';
 import { choosesScenario } from '../../plan/metrics.ts';
 import { type Warning, warning } from '../../plan/warning.ts';

@@ -12,7 +12,7 @@ import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { gracefulStopFor, journeyMs, weightedMean } from '../../plan/extent.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
-import { scheduleWords } from '../../judge/figures/names.ts';
+import { scheduleWords } from '../../figures/names.ts';
 
 /** Returns the mean think time of an iteration, on the shortest way through its flow. */
 export function meanThinkMs(plan: Plan): number {

@@ -9,7 +9,7 @@ import { renderComparisonText } from '../../../../../node/src/report/compare/ren
 import { headlineOfComparison } from '../../../../../node/src/report/compare/words.ts';
 import { criticalT } from '../../../../../node/src/load/judge/compare/statistics.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';
-import { mapSteps } from '../../../../../node/src/load/judge/figures/steps.ts';
+import { mapSteps } from '../../../../../node/src/load/aggregate/report-input.ts';
 import { largestReport, reports } from '../../../report/reports.ts';
 import { simulate, type SimulatedRun } from './simulate.ts';
 

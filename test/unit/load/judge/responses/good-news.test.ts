@@ -4,7 +4,7 @@ import { applyBaseline } from '../../../../../node/src/load/edit/apply-baseline.
 import { summarize } from '../../../../../node/src/load/history/kept-run.ts';
 import { compareRuns } from '../../../../../node/src/load/judge/compare/compare.ts';
 import { exitCodeOf } from '../../../../../node/src/load/judge/exit-code.ts';
-import { mapSteps } from '../../../../../node/src/load/judge/figures/steps.ts';
+import { mapSteps } from '../../../../../node/src/load/aggregate/report-input.ts';
 import { courseTexts, headlineOf } from '../../../../../node/src/load/judge/findings/headline.ts';
 import { withBaselineOf } from '../../../../../node/src/load/judge/thresholds/applied-baseline.ts';
 import type { RunReport } from '../../../../../node/src/load/result/schema/report.ts';

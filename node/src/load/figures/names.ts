@@ -1,4 +1,5 @@
-import { clip } from '../../../lib/text/clip.ts';
+import { clip } from '../../lib/text/clip.ts';
+import { type RunReport, otherAddresses } from '../result/schema/report.ts';
 
 // How sentences name steps and loads. The names that programs read, such as the subject of a finding, are always full.
 
@@ -8,7 +9,7 @@ interface StepName {
 }
 
 /** A report or a plan. */
-interface Scenarios {
+export interface Scenarios {
   readonly scenarios: readonly { readonly name: string; readonly steps: readonly { readonly name: string }[] }[];
 }
 
@@ -28,3 +29,20 @@ export const scheduleWords = (schedule: { readonly scenarios: readonly number[] 
 
 /** Shortens the title "product / product" to "product". */
 export const withoutRepeat = (title: string): string => title.replace(/^(.+) \/ \1$/s, '$1');
+
+/** Names the `subject` of a finding, as in `step "pay"`. Returns null for the whole run. */
+export function subjectWords(subject: string, report: Pick<RunReport, 'scenarios' | 'loads'>): string | null {
+  const [, kind, name] = /^(\w+):(.*)$/s.exec(subject) ?? [];
+  if (name === undefined) return null;
+  if (kind === 'load') return loadWords(report.loads?.find((load) => load.name === name)?.scenarios ?? [name]);
+  // Both names of a step may contain a slash.
+  const owner = report.scenarios.find(
+    (each) => kind === 'step' && each.steps.some((step) => `${each.name}/${step.name}` === name),
+  );
+  return owner
+    ? stepWords({ scenario: owner.name, name: name.slice(owner.name.length + 1) }, report)
+    : `${kind!} "${clip(name)}"`;
+}
+
+export const addressWords = (address: string | undefined): string =>
+  address === undefined ? 'the requested address' : address === otherAddresses ? 'various addresses' : clip(address);

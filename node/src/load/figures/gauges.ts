@@ -1,6 +1,6 @@
-import { sumBy } from '../../../lib/sum.ts';
-import type { TimeSpan } from '../../result/rates.ts';
-import type { GaugeValues, MetricReport, RunReport } from '../../result/schema/report.ts';
+import { sumBy } from '../../lib/sum.ts';
+import type { TimeSpan } from '../result/rates.ts';
+import type { GaugeValues, MetricReport, RunReport } from '../result/schema/report.ts';
 
 type Measured = Pick<RunReport, 'metrics'>;
 

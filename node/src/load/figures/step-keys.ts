@@ -1,5 +1,5 @@
-import { isMeasured } from '../../plan/metrics.ts';
-import type { ScenarioReport } from '../../result/schema/report.ts';
+import { isMeasured } from '../plan/metrics.ts';
+import type { ScenarioReport } from '../result/schema/report.ts';
 
 /**
  * Returns the measured steps of a plan or a result by a key that finds them in another. Steps of the same name are told

@@ -1,11 +1,11 @@
-import { sumBy } from '../../../lib/sum.ts';
-import { formatCounted } from '../../../lib/text/format-number.ts';
-import { wordsOf, wordsOfKind } from '../../measure/kinds/kinds.ts';
-import type { ErrorCategory } from '../../measure/measurements.ts';
-import { grpcStatuses, grpcStatusNames } from '../../plan/kinds/grpc/statuses.ts';
-import { httpStatuses, redirectStatuses } from '../../plan/kinds/request/statuses.ts';
-import type { RequestExample, RunReport, StepReport } from '../../result/schema/report.ts';
-import { failedByClose, failedCalls } from '../figures/times.ts';
+import { sumBy } from '../../lib/sum.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
+import { wordsOf, wordsOfKind } from '../measure/kinds/kinds.ts';
+import type { ErrorCategory } from '../measure/measurements.ts';
+import { grpcStatuses, grpcStatusNames } from '../plan/kinds/grpc/statuses.ts';
+import { httpStatuses, redirectStatuses } from '../plan/kinds/request/statuses.ts';
+import type { RequestExample, RunReport, StepReport } from '../result/schema/report.ts';
+import { failedByClose, failedCalls } from './times.ts';
 
 /** Returns the causes of failed requests with their counts, the most frequent first. */
 export const errorsByCount = (errors: RunReport['totals']['errors']): [ErrorCategory, number][] =>

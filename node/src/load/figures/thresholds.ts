@@ -1,4 +1,4 @@
-import { sumBy } from '../../../lib/sum.ts';
+import { sumBy } from '../../lib/sum.ts';
 import {
   clockTime,
   formatCount,
@@ -6,9 +6,9 @@ import {
   formatMs,
   formatNumber,
   formatRate,
-} from '../../../lib/text/format-number.ts';
-import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } from '../../result/schema/report.ts';
-import { formatBound } from '../figures/times.ts';
+} from '../../lib/text/format-number.ts';
+import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } from '../result/schema/report.ts';
+import { formatBound } from './times.ts';
 
 /** A line in a list of thresholds. A skipped threshold has neither a limit nor a value. */
 export type ListedThreshold = ThresholdReport & { readonly isSkipped?: true };

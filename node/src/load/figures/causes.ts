@@ -1,12 +1,12 @@
-import { groupBy } from '../../../lib/collections.ts';
-import { sumBy } from '../../../lib/sum.ts';
-import { clip } from '../../../lib/text/clip.ts';
-import { withDetail } from '../../../lib/text/with-detail.ts';
-import { formatCounted } from '../../../lib/text/format-number.ts';
-import type { ErrorCategory } from '../../measure/measurements.ts';
-import { findingsOf } from '../../result/findings.ts';
-import type { AssertionFailure, RunReport, StepReport } from '../../result/schema/report.ts';
-import { type NamedStep, stepsOf } from '../figures/steps.ts';
+import { groupBy } from '../../lib/collections.ts';
+import { sumBy } from '../../lib/sum.ts';
+import { clip } from '../../lib/text/clip.ts';
+import { withDetail } from '../../lib/text/with-detail.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
+import type { ErrorCategory } from '../measure/measurements.ts';
+import { findingsOf } from '../result/findings.ts';
+import type { AssertionFailure, RunReport, StepReport } from '../result/schema/report.ts';
+import { type NamedStep, stepsOf } from './steps.ts';
 import { givenUpMeaning, errorsByCount, failingStatuses, meaningFor } from './errors.ts';
 
 /** The failures of one step that have the same status, the same failed assertion, or else the same category. */

@@ -1,8 +1,8 @@
-import type { GroupReport, RunReport, ScenarioReport, StepReport } from '../../result/schema/report.ts';
-import { formatCounted } from '../../../lib/text/format-number.ts';
-import type { StepWords } from '../../measure/kinds/kind.ts';
-import { wordsOf } from '../../measure/kinds/kinds.ts';
-import { isResources } from '../../plan/step-classes.ts';
+import type { GroupReport, RunReport, ScenarioReport, StepReport } from '../result/schema/report.ts';
+import { formatCounted } from '../../lib/text/format-number.ts';
+import type { StepWords } from '../measure/kinds/kind.ts';
+import { wordsOf } from '../measure/kinds/kinds.ts';
+import { isResources } from '../plan/step-classes.ts';
 import { withoutRepeat } from './names.ts';
 
 interface Named extends Pick<ScenarioReport, 'measured'> {
@@ -60,13 +60,4 @@ export function countsByKind(
     if (count > 0) sums.set(words, count + (sums.get(words) ?? 0));
   }
   return [...sums].map(([words, sum]) => `${formatCounted(sum, words.noun)} ${restOf(words)}`.trimEnd());
-}
-
-/** Replaces each step of the scenarios. `position` counts the steps of all scenarios, in the order of the plan. */
-export function mapSteps(
-  scenarios: readonly ScenarioReport[],
-  change: (step: StepReport, position: number) => StepReport,
-): readonly ScenarioReport[] {
-  let position = 0;
-  return scenarios.map((scenario) => ({ ...scenario, steps: scenario.steps.map((step) => change(step, position++)) }));
 }

@@ -1,5 +1,5 @@
-import { formatShare } from '../../../lib/text/format-number.ts';
-import type { Period, RunReport, Subtotals } from '../../result/schema/report.ts';
+import { formatShare } from '../../lib/text/format-number.ts';
+import type { Period, RunReport, Subtotals } from '../result/schema/report.ts';
 import { attemptsOf } from './times.ts';
 
 /** The failures of one class of step, or of all steps if `only` is absent. */
