@@ -101,3 +101,12 @@ thresholds:${thresholds}`;
     expect(partsWithoutLimit(await checkPlanHere(text), valid)).toEqual([]);
   });
 });
+
+it.each([40, 60, 80, 100, 120, 200])('the summary has the whole load in %i columns', (width) => {
+  const load = 'only the first 2m of 41,300 timestamps (pattern 9b4a98bb) at speed 3, up to 120 iterations/s';
+  for (const verbose of [false, true]) {
+    const text = renderReport({ ...valid, run: { ...valid.run, load } }, { color: false, width, verbose });
+    expect(text.replaceAll(/\s+/g, ' ')).toContain(load);
+    expect(text.split('\n', 4).filter((line) => line.length > width)).toEqual([]);
+  }
+});

@@ -185,19 +185,26 @@ function title({ run }: RunReport, colors: Colors, width: number): TextLines {
     `run ${labelledId(run)}`,
     runTimeText(run),
     how,
-    run.load,
-  ].filter((part) => part !== undefined);
+  ];
+  const line = (some: readonly (string | undefined)[]): string =>
+    some.filter((part) => part !== undefined).join('  ·  ');
   const target = run.target === undefined ? [] : wrap(`target ${run.target}`, width, '  ');
-  return [colors.bold(clip(parts.join('  ·  '), width)), ...target];
+  const whole = line([...parts, run.load]);
+  if (run.load === undefined || widthOf(whole) <= width) return [colors.bold(clip(whole, width)), ...target];
+  // The load is the question that the run answers, so it is never cut off.
+  const shared = line([run.load, ...target]);
+  const below = target.length <= 1 && widthOf(shared) <= width ? [shared] : [...wrap(run.load, width, '  '), ...target];
+  return [colors.bold(clip(line(parts), width)), ...below];
 }
 
 /** Mentions `--verbose` after the target. That may take a line of its own only if details were left out for lack of room. */
 function titleWithHint(report: RunReport, colors: Colors, width: number, isShortened: boolean): TextLines {
-  const [name = '', ...target] = title(report, colors, width);
+  const lines = title(report, colors, width);
   const hint = '--verbose shows more';
   const suffix = `  ·  ${hint}`;
-  if (target.length === 1 && widthOf(target[0]! + suffix) <= width) return [name, target[0]! + colors.dim(suffix)];
-  return [name, ...target, ...(isShortened ? [colors.dim(hint)] : [])];
+  const last = lines.at(-1)!;
+  if (lines.length > 1 && widthOf(last + suffix) <= width) return [...lines.slice(0, -1), last + colors.dim(suffix)];
+  return [...lines, ...(isShortened ? [colors.dim(hint)] : [])];
 }
 
 const maxBriefWarnings = 3;
