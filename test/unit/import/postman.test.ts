@@ -91,7 +91,7 @@ describe('a Postman collection', () => {
     expect(plan).toContain('n: ${count}\n');
     expect([leftOut, untranslated]).toEqual([
       ['broken: it has no address'],
-      ['POST /login', 'next', 'log in', 'the test script of log in'],
+      ['POST /login', 'next', 'access-token', 'log in', 'the test script of log in'],
     ]);
   });
 });

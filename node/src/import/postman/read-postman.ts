@@ -136,10 +136,15 @@ function noteUntranslated(
   scripts: readonly Script[],
   { omissions, variables }: Parts,
 ): void {
-  for (const [key, scope] of scripts.flatMap(({ scopes }) => [...scopes])) variables.noteScope(key, scope);
-  for (const computed of new Set(scripts.flatMap((script) => script.computed))) {
+  for (const [key, scope] of scripts.flatMap(({ scopes }) => scopes)) variables.noteScope(key, scope);
+  for (const [computed, parts] of new Map(scripts.flatMap((script) => [...script.computed]))) {
     omissions.note('variables that a script computes', computed);
-    comments.push(`Not translated: a Postman script computes {{${computed}}}.`);
+    const hint = parts.length === 0 ? '' : ` It may take ${parts.join(' or ')}; extract the one that your site sends.`;
+    comments.push(`Not translated: a Postman script computes {{${computed}}}.${hint}`);
+  }
+  for (const guarded of new Set(scripts.flatMap((script) => script.guarded))) {
+    omissions.note('variables that a script extracts under a condition (the plan always does)', guarded);
+    comments.push(`Not translated: the condition under which a Postman script extracts {{${guarded}}}.`);
   }
   if (scripts.some(({ controlsFlow }) => controlsFlow)) {
     omissions.note('scripts that jump or send requests; use if, repeat or a step instead', name);
@@ -155,7 +160,7 @@ function noteUntranslated(
 const isPartlyUnderstood = ({ doesMore, controlsFlow, computed, kind, kept }: Script): boolean =>
   doesMore ||
   controlsFlow ||
-  computed.length > 0 ||
+  computed.size > 0 ||
   (kind === 'pre-request' && [...kept.values()].some((value) => 'extraction' in value));
 
 function addAuth(step: DraftStep, auth: Item, { variables, secrets, omissions }: Parts): void {
