@@ -48,6 +48,8 @@ export interface Lessons {
   readonly reversed: ReadonlySet<string>;
   /** Whether a replay will check the plan, which may then try what could be wrong. */
   readonly isReplay: boolean;
+  /** Whether the replay has given up, and this is the plan that it leaves. */
+  readonly hasFailed?: boolean;
 }
 
 export interface Heard {

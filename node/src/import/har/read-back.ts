@@ -71,7 +71,10 @@ export class ReadBack {
   #isReliable(mark: Mark, { request }: DraftStep, played: readonly Response[]): boolean {
     const { marks, lessons } = this.#parts;
     const isFirst = !this.#read.has(mark);
-    if (!lessons.isReplay) return !this.#common.has(mark) && (isFirst || request.path.includes('${'));
+    const isLikely = !this.#common.has(mark) && (isFirst || request.path.includes('${'));
+    if (!lessons.isReplay) return isLikely;
+    // A failed replay has not shown that the plan can do without an assertion.
+    if (lessons.hasFailed === true && isLikely) return true;
     // Before the first response with the mark, the plan may have asked for the wrong item.
     const from = played.findIndex((each) => showsOwn(each, mark));
     if (from === -1 || !played.slice(from).every((each) => showsOwn(each, mark) || !each.marks?.has(mark.text)))

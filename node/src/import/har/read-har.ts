@@ -6,6 +6,7 @@ import { createStep, type DraftStep, type Correlation } from '../plan/draft-plan
 import type { Reader } from '../reader.ts';
 import { recordOf } from '../text/json.ts';
 import { withSocketStep } from '../websocket/socket-step.ts';
+import { withBasicLogin } from './basic-login.ts';
 import { chooseMarks } from './choose-marks.ts';
 import { noteCookies, withoutFixedCookies, withScriptCookies } from './cookies.ts';
 import { Correlator } from './correlation/correlator.ts';
@@ -30,7 +31,10 @@ export const readHar: Reader = (content, parts) => {
   for (const entry of chosen.slice(maxEntries)) omissions.leaveOut(tooLarge, entry.source, isWork(entry));
   const entries = chosen.slice(0, maxEntries);
   const requests = withScriptCookies(entries).map(withPlainReferer);
-  const plain = entries.map((entry, at) => ({ entry, step: createStep('', entry.source, requests[at]!) }));
+  const plain = entries.map((entry, at) => {
+    const request = withBasicLogin(requests[at]!, entry, entries, parts);
+    return { entry, step: createStep('', entry.source, request) };
+  });
   const withSockets = plain.map((hop) => withSocketStep(hop, entries, omissions));
   const exchanges = withMessagesInOrder(withSockets).map(({ entry }) => entry);
   const logins = new Logins(exchanges, omissions);

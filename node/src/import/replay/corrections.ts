@@ -1,3 +1,4 @@
+import { isBasicLogin, isKeyOfBasicLogin, keyOfBasicLogin } from '../har/basic-login.ts';
 import { keyOfAnswer } from '../har/entries.ts';
 import { changesSomething, valuesOf } from '../http/request.ts';
 import type { Imported } from '../import-plan.ts';
@@ -33,6 +34,17 @@ export function correctionsFor(
   const steps = stepsOf(scenarios);
   const reversing = (keys: readonly string[], description: string): readonly Correction[] =>
     keys.length === 0 ? [] : [{ changes: { ...base, reversed: new Set([...base.reversed, ...keys]) }, description }];
+  if (difference.lacksBasicLogin === true) {
+    const isOfSite = ({ request }: DraftStep): boolean => request.base === step.request.base;
+    if (steps.some((each) => isOfSite(each) && each.request.headers.some(isBasicLogin))) {
+      // A site that asks twice may ask for each folder, and there are too few attempts to find each.
+      const asked = [...base.reversed].some(isKeyOfBasicLogin)
+        ? steps.slice(steps.indexOf(step)).filter(isOfSite)
+        : [step];
+      const keys = asked.flatMap(({ recorded }) => recorded?.responses.slice(0, 1).map(keyOfBasicLogin) ?? []);
+      return reversing(keys, 'sends the credentials of Basic authentication');
+    }
+  }
   if (difference.isShared) {
     // Only another id can help. Longer pauses or fewer marks would merely hide that the users share the item.
     const involved = [...writersFor(step, steps), step];

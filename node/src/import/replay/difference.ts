@@ -1,4 +1,4 @@
-import { changesSomething, maskIds } from '../http/request.ts';
+import { changesSomething, headerOf, maskIds } from '../http/request.ts';
 import { cookieStem, type ResponseSummary, summarize, sessionCookieOf } from '../http/response-summary.ts';
 import { bodyOf, type Response } from '../http/response.ts';
 import type { DraftStep } from '../plan/draft-plan.ts';
@@ -32,6 +32,8 @@ export interface Difference {
   readonly cause: string | null;
   /** Whether the site may have counted it as a failed login. */
   readonly isRefusedLogin: boolean;
+  /** Whether the site asks for Basic authentication, and the step has sent no credentials. */
+  readonly lacksBasicLogin?: boolean;
   /** Whether the site says that such an item already exists. */
   readonly isDuplicate?: boolean;
   /** Whether the mark of another user shows that the users work on the same item. */
@@ -93,14 +95,30 @@ export function differenceOf(
     played?.errors.find((error) => !known.includes(error)) ?? (response === undefined ? '' : plainTextOf(response));
   const status = played?.status ?? 0;
   const isDuplicate = status === 409 || /unique|duplicate|already|taken|exists|in use/i.test(said);
+  const challenges = status === 401 ? challengesIn(response!) : [];
+  const hasCredentials = step.auth !== undefined || headerOf(step.request.headers, 'authorization') !== undefined;
+  const lacksBasicLogin = challenges.includes('basic') && !hasCredentials;
   return {
     details: [...details, ...(said ? [`the site says: ${said}`] : [])],
-    cause: causeOfResponse(step, { status, said, isLoggedOut }),
-    isRefusedLogin: isLogin || isLoggedOut,
+    cause: causeOfResponse(step, { status, said, isLoggedOut, challenges, hasCredentials }),
+    isRefusedLogin: isLogin || (isLoggedOut && !lacksBasicLogin),
+    lacksBasicLogin,
     isDuplicate,
     status: played?.status ?? null,
   };
 }
+
+/** Lists the kinds of authentication that a response asks for, in lower case. */
+const challengesIn = ({ headers }: Response): readonly string[] =>
+  headers
+    .filter(({ name }) => /^www-authenticate$/i.test(name))
+    .flatMap(({ value }) =>
+      value
+        .toLowerCase()
+        .replace(/"(?:[^"\\]|\\.)*"/g, '')
+        .split(','),
+    )
+    .flatMap((part) => /^\s*([\w-]+)(?:\s+[^\s=]|\s*$)/.exec(part)?.[1] ?? []);
 
 function unmarked(response: Response): ResponseSummary {
   const summary = summarize(response);

@@ -1,3 +1,4 @@
+import { isKeyOfBasicLogin } from '../har/basic-login.ts';
 import { keyOfAnswer } from '../har/entries.ts';
 import type { Imported, Importer } from '../import-plan.ts';
 import { type DraftStep, keyOf, stepsOf } from '../plan/draft-plan.ts';
@@ -36,7 +37,8 @@ export async function replay(
     provisional: new Set(),
     givenMarks: [],
   };
-  const build = (changes: Changes): Imported => importer({ ...changes, ...seen, isReplay: true });
+  const build = (changes: Changes, hasFailed = false): Imported =>
+    importer({ ...changes, ...seen, isReplay: true, hasFailed });
   /** A correction joins these changes only after it has helped. */
   let proven: Changes = { marks: new Map(), reversed: new Set(), keepsPace: false };
   let [changes, imported] = [proven, build(proven)];
@@ -53,6 +55,8 @@ export async function replay(
     const played = await attempt(imported, play.bind(null, imported, changes.keepsPace), users, seen, guard);
     const hasHelped: boolean =
       beforeCorrection === null ||
+      // The site has asked for the credentials, so they stay even if it refuses them.
+      [...changes.reversed].some((key) => isKeyOfBasicLogin(key) && !proven.reversed.has(key)) ||
       endOf(played, beforeCorrection.imported) > endOf(beforeCorrection, beforeCorrection.imported);
     if (hasHelped) proven = changes;
     // A correction that did not help is undone, and the result from before the correction counts.
@@ -84,7 +88,9 @@ export async function replay(
       const final = isChanged && differing === null && unheardIn(imported).length === 0 ? imported : rebuilt;
       const reversed = new Set([...proven.reversed, ...unheardIn(final)]);
       const suspects = guard.suspectsIn(rebuilt);
-      return { ...result, imported: unheardIn(final).length > 0 ? build({ ...proven, reversed }) : final, suspects };
+      const hasFailed = differing !== null;
+      const isReady = !hasFailed && unheardIn(final).length === 0;
+      return { ...result, imported: isReady ? final : build({ ...proven, reversed }, hasFailed), suspects };
     }
     isSettled = differing === null && !isChanged;
     changes = correction?.changes ?? proven;
