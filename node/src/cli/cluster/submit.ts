@@ -11,7 +11,7 @@ import { type BaselineOptions, withBaseline } from '../results/baseline-option.t
 import { type PassedEnv, type PassEnvOptions, readPassedEnv, envNamesIn } from '../plan/pass-env.ts';
 import { awaitSubmission, listenForCancellation } from './stop-on-exit.ts';
 import { reportRun } from './report-run.ts';
-import { checkNodeKnows } from '../compat/old-nodes.ts';
+import { checkNodeKnows, filesForOlderNode } from '../compat/old-nodes.ts';
 
 /**
  * Runs `tutti submit`. With --wait it shows the progress of the run, prints the report and exits with the run's exit
@@ -96,6 +96,9 @@ export async function sendPlan(
     return await client.post<Accepted>(path, headers, body);
   } catch (thrown) {
     const error = TuttiError.from(thrown);
+    const older = filesForOlderNode(error, files);
+    if (older !== null)
+      return sendPlan(client, { displayName, files: older, text, ...(plan && { plan }) }, key, passedEnv);
     await checkNodeKnows(client, error, { passes, files });
     const unpassed = (plan ? envNamesIn(plan) : []).filter((name) => !Object.hasOwn(passedEnv, name));
     if (error.code === 'NOT_SET_UP' && unpassed.length > 0)

@@ -2,7 +2,8 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { RunList } from '../../load/comparisons.ts';
 import { apiCodeOf } from '../cluster/node-request.ts';
 import { newestFormat, passedValuesFormat } from '../../cluster/state/compat/formats.ts';
-import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import type { FileSummary, PlanFiles } from '../../load/plan/files/plan-files.ts';
+import { followedCounts } from '../../load/plan/files/row-times.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 
 // Explains the answers of nodes that run an earlier release.
@@ -49,6 +50,26 @@ export async function checkNodeKnows(
     throw new TuttiError('UPGRADE_NEEDED', 'the node cannot use more than 4 MiB of files: upgrade the cluster', {
       cause: error,
     });
+}
+
+/**
+ * Returns the files as a node of version 0.8 reads them, if such a node may have refused them with `error`, or else
+ * null. That node then sends the right load, but its report lacks the warnings about the times.
+ */
+export function filesForOlderNode(error: TuttiError, files: PlanFiles = {}): PlanFiles | null {
+  const isNew = (file: PlanFiles[string]): file is FileSummary =>
+    typeof file !== 'string' && file.tables.some(({ closerLook }) => closerLook !== undefined);
+  if (apiCodeOf(error) !== 'BAD_REQUEST' || !Object.values(files).some(isNew)) return null;
+  const olderTable = (table: FileSummary['tables'][number]): FileSummary['tables'][number] => {
+    const { closerLook, ...known } = table;
+    return closerLook === undefined ? known : { ...known, counts: followedCounts(table)! };
+  };
+  return Object.fromEntries(
+    Object.entries(files).map(([name, file]) => [
+      name,
+      isNew(file) ? { ...file, tables: file.tables.map(olderTable) } : file,
+    ]),
+  );
 }
 
 /** Returns the newest log format of the node, or 0 if it is too old to name one or to accept the part `largeFiles`. */

@@ -110,6 +110,7 @@ function check(
   const plan = withLiteralText(variables.hasScenarioIteration ? withScenarioIteration(built) : built);
   const warned = withNumberWarnings(withVariablesUsedAsText(plan), document);
   const warnings = (warned.warnings ?? []).concat(
+    timestamps.warnings,
     spellingWarnings(plan, document),
     rowSpellingWarnings(plan, used.contents),
     used.contents.flatMap((content, table) =>

@@ -18,6 +18,11 @@ export const warningCodes = [
   'cache_with_changing_rows',
   'variable_hidden_by_column',
   'value_not_encoded',
+  'times_out_of_order',
+  'fractions_ignored',
+  'times_look_like_days',
+  'times_look_rounded',
+  'pause_in_times',
   // Variables
   'foreign_placeholder',
   'unknown_variable',

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { indexTable } from '../plan/files/index-table.ts';
 import type { FileSummary, TableReading } from '../plan/files/plan-files.ts';
-import { countRowsByTime } from '../plan/files/row-times.ts';
+import { readRowTimes } from '../plan/files/row-times.ts';
 
 /**
  * Hashes a large file, and reads it as test data in each of the data formats. This blocks the thread for seconds, so a
@@ -17,7 +17,7 @@ export function summarizeFile(location: string, formats: readonly TableReading[]
       if (!read.ok) return { ...format, read };
       const { columns, rowCount } = read.value;
       const timeColumn = columns.find((name) => name === format.timeColumn);
-      const times = timeColumn !== undefined && { counts: countRowsByTime(read.value, timeColumn) };
+      const times = timeColumn !== undefined && readRowTimes(read.value, timeColumn);
       return { ...format, read: { ok: true, value: { columns, rowCount } }, ...times };
     });
     return { bytes: content.length, sha256: hash.update(content).digest('hex'), tables };

@@ -16,6 +16,7 @@ import { isSecretName } from '../../load/plan/template/template.ts';
 import { planContentTypes } from './http/access.ts';
 import { badRequest } from './http/errors.ts';
 import { sum } from '../../lib/sum.ts';
+import { timeDoubtKinds } from '../../load/plan/files/time-doubts.ts';
 import { dataFormats } from '../../load/plan/schema/data.ts';
 
 /** A plan as a client sent it. */
@@ -87,6 +88,12 @@ const rowCounts = z.strictObject({
   counts: z.array(z.int().min(0)).max(planLimits.timestampSeconds),
   slotsPerSecond: z.literal([1, 10]),
 });
+const closerLook = z.strictObject({
+  tenths: rowCounts.shape.counts.exactOptional(),
+  doubts: z
+    .array(z.strictObject({ kind: z.enum(timeDoubtKinds), row: table.shape.rowCount.exactOptional() }))
+    .max(timeDoubtKinds.length),
+});
 const summary = z.strictObject({
   bytes: z.int().min(0).max(planLimits.largeFileBytes),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
@@ -99,8 +106,13 @@ const summary = z.strictObject({
         timeColumn: z.string().exactOptional(),
         read: z.strictObject({ ok: z.literal(true), value: table }),
         counts: z.strictObject({ ok: z.literal(true), value: rowCounts }).exactOptional(),
+        closerLook: closerLook.exactOptional(),
       })
-      .refine(({ read, counts }) => counts === undefined || sum(counts.value.counts) === read.value.rowCount),
+      .refine((each) =>
+        [each.counts?.value.counts, each.closerLook?.tenths].every(
+          (counts) => counts === undefined || sum(counts) === each.read.value.rowCount,
+        ),
+      ),
   ),
 }) satisfies z.ZodType<FileSummary>;
 

@@ -10,6 +10,7 @@ const spellings: readonly ((seconds: number) => string | Plain)[] = [
   (seconds) => new Plain(String(firstUnixSecond + seconds)),
   isoOf,
   (seconds) => isoOf(seconds + 7_200).replace('Z', '+02:00'),
+  (seconds) => isoOf(seconds).slice(11, -1),
 ];
 
 /** Lets some loads follow the times in a data set, and says how some rates space their arrivals. */
@@ -42,9 +43,13 @@ function timedRows(dice: Dice, length: number): DataSet {
     [0, 0, 0.125, 0.25, 1.5],
   ]);
   let seconds = 0;
+  const times = Array.from({ length }, () => (seconds += dice.pick(gaps)));
+  // Several threads that write one log swap rows. tutti follows that within a second, if both rows have a fraction.
+  const late = times.findIndex((each, at) => each % 1 > 0 && times[at + 1]! > each && times[at + 1]! < Math.ceil(each));
+  if (late >= 0 && dice.chance(0.5)) times.splice(late, 2, times[late + 1]!, times[late]!);
   return {
     source: dice.pick(['rows', 'csv', 'content', 'headless', 'json'] as const),
     ...(dice.chance(0.3) && { strategy: dice.pick(['sequential', 'cycle', 'unique'] as const) }),
-    rows: Array.from({ length }, (_row, at) => ({ id: `r${at}`, time: spell((seconds += dice.pick(gaps))) })),
+    rows: times.map((each, at) => ({ id: `r${at}`, time: spell(each) })),
   };
 }

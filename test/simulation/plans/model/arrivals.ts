@@ -11,6 +11,8 @@ export const timedSetOf = (plan: Plan, { times }: Load): DataSet => plan.data![t
 
 function tenthOf(cell: string | Plain): number {
   const text = cell instanceof Plain ? cell.text : cell;
+  // The generated times of day begin shortly before midnight.
+  if (/^\d\d:/.test(text)) return tenthOf(`1970-01-0${text.startsWith('23') ? 1 : 2}T${text}Z`);
   return Math.floor(text.includes('T') ? Date.parse(text) / 100 : Number(text) * 10);
 }
 
@@ -29,7 +31,9 @@ export function checkArrivals(plan: Plan, load: Load, startsMs: readonly number[
   );
   let evenMs: readonly number[];
   if (load.model === 'timestamps') {
-    const tenths = timedSetOf(plan, load).rows.map(({ time }) => tenthOf(time!));
+    const tenths = timedSetOf(plan, load)
+      .rows.map(({ time }) => tenthOf(time!))
+      .sort((one, other) => one - other);
     const tenthsPerSlot = tenths.some((tenth) => tenth % 10 !== 0) ? 1 : 10;
     const slotMs = (100 * tenthsPerSlot) / (load.speed ?? 1);
     const slots = tenths.map((tenth) => tenth / tenthsPerSlot);

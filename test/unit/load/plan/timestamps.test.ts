@@ -93,7 +93,8 @@ describe('a load that follows timestamps', () => {
     ['2026-12-31 23:59:59.9799600', '2026/12/31 23:59:59 UTC', '2027-01-01 00:00:01+00'],
     ['9:59:59', '09:59:59', '10:00:01'],
   ])('reads %s, %s and %s', (...times) => {
-    expect(planOf(textOf(times)).load.curve).toHaveProperty('counts', [2, 0, 1]);
+    const { load } = planOf(textOf(times));
+    expect([0, 1, 2, 3].map((row) => Math.floor(arrivalTimeMs(load, row) / 1_000))).toEqual([0, 0, 2, Infinity]);
   });
 
   it('takes the same curve from a file that is too large to travel', () => {

@@ -3,7 +3,7 @@ import type { ParseResult } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import type { DataFormat, LargeFile } from '../plan.ts';
 import type { Violation, Path } from '../problems.ts';
-import type { RowCounts } from './row-times.ts';
+import type { RowTimes } from './row-times.ts';
 
 /**
  * The files of a plan, by the path that the plan or the client uses. A file that is sent with the plan has its content
@@ -13,12 +13,11 @@ export type PlanFiles = Readonly<Record<string, string | FileSummary>>;
 
 /** All that checking a plan needs to know about a large file. */
 export interface FileSummary extends Pick<LargeFile, 'bytes' | 'sha256'> {
-  /** The columns and the number of rows, for each data format in which the plan reads the file. */
-  readonly tables: readonly (TableReading & {
-    readonly read: ParseResult<{ readonly columns: readonly string[]; readonly rowCount: number }>;
-    /** The rows over the times in the `timeColumn`. */
-    readonly counts?: ParseResult<RowCounts>;
-  })[];
+  /** The columns, the number of rows and the times in any `timeColumn`, for each format in which the plan reads the file. */
+  readonly tables: readonly (TableReading &
+    Partial<RowTimes> & {
+      readonly read: ParseResult<{ readonly columns: readonly string[]; readonly rowCount: number }>;
+    })[];
 }
 
 /** One way in which a plan reads a data file. */
@@ -98,8 +97,11 @@ export function withoutNamesakes(files: PlanFiles, paths: Iterable<string>): Pla
   );
 }
 
-/** Returns the text that stands for a file in the hash of a plan. */
-export const identityOf = (file: PlanFiles[string]): string => (typeof file === 'string' ? file : JSON.stringify(file));
+/** Returns the text that stands for a file in the hash of a plan. It is the same in all releases, or an upgrade would start a run. */
+export const identityOf = (file: PlanFiles[string]): string =>
+  typeof file === 'string'
+    ? file
+    : JSON.stringify({ ...file, tables: file.tables.map((table) => ({ ...table, closerLook: undefined })) });
 
 /** Returns the number of bytes that are sent with the plan. */
 export const travellingBytes = (files: PlanFiles): number =>

@@ -7,7 +7,9 @@ import { didYouMean, type Violation, type Path } from '../problems.ts';
 import { loadsIn } from '../rules/load-rules.ts';
 import { fileAt, type FileSummary, isSameFormat, type PlanFiles } from './plan-files.ts';
 import type { PlanTables } from './read-tables.ts';
-import { countRowsByTime, type RowCounts } from './row-times.ts';
+import { followedCounts, readRowTimes, type RowCounts, type RowTimes } from './row-times.ts';
+import { timeWarning } from './time-doubts.ts';
+import type { Warning } from '../warning.ts';
 import { TableRows, variableName } from './table.ts';
 import { highestOf } from '../build/build-load.ts';
 
@@ -18,6 +20,7 @@ export interface PlanTimestamps {
   /** The `duration` of each load that ends with its data. */
   readonly durations: readonly { readonly path: Path; readonly value: string }[];
   readonly violations: readonly Violation[];
+  readonly warnings: readonly Warning[];
 }
 
 /** Lists the columns of a set whose times any load follows. */
@@ -32,6 +35,7 @@ export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFil
   const counts = new Map<string, RowCounts>();
   const durations: PlanTimestamps['durations'][number][] = [];
   const violations: Violation[] = [];
+  const warnings: Warning[] = [];
   for (const { load, owner } of loadsIn(plan)) {
     if (load.model !== 'timestamps' || load.times == null) continue;
     const at = (key: string): Path => [...owner, 'load', key];
@@ -40,17 +44,26 @@ export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFil
     const { speed = 1, duration = Infinity } = load;
     // The schema reports a wrong speed or duration.
     if (!read?.ok || speed === null || !(speed >= planLimits.speedMin) || duration === null) continue;
-    counts.set(load.times, read.value);
-    const lengthMs = Math.ceil(((read.value.counts.length / read.value.slotsPerSecond) * 1_000) / speed);
-    const message = speedProblem(read.value, speed, Math.min(duration, lengthMs));
+    const { rows, doubts } = read.value;
+    counts.set(load.times, rows);
+    warnings.push(...doubts);
+    const lengthMs = Math.ceil((secondsIn(rows) * 1_000) / speed);
+    const message = speedProblem(rows, speed, Math.min(duration, lengthMs));
     if (message !== null) violations.push({ path: at('speed'), message });
     else if (lengthMs < duration) durations.push({ path: at('duration'), value: `${lengthMs}ms` });
   }
-  return { counts, durations, violations };
+  return { counts, durations, violations, warnings };
+}
+
+const secondsIn = ({ counts, slotsPerSecond }: RowCounts): number => counts.length / slotsPerSecond;
+
+interface Counted {
+  readonly rows: RowCounts;
+  readonly doubts: readonly Warning[];
 }
 
 /** Returns null if the set cannot be read, which has its own violation. */
-function countsOf(load: LoadDraft, { sets, tables }: PlanTables, files: PlanFiles): ParseResult<RowCounts> | null {
+function countsOf(load: LoadDraft, { sets, tables }: PlanTables, files: PlanFiles): ParseResult<Counted> | null {
   const named = timeColumnOf(load);
   if (named === null) return refused('expected a set under "data" and its column of times, such as log.time');
   const set = sets.find(({ name }) => name === named.set);
@@ -68,15 +81,20 @@ function countsOf(load: LoadDraft, { sets, tables }: PlanTables, files: PlanFile
       `${table.name} has no column "${clip(named.column)}"; ${didYouMean(column, table.columns) ?? 'check its first row'}`,
     );
   const { large, columns, rowCount, name } = table;
-  let read: ParseResult<RowCounts> | undefined;
+  let times: Partial<RowTimes> | undefined;
   if (large === undefined) {
     const rows = new TableRows(table);
-    read = countRowsByTime({ columns, rowCount, row: (index) => rows.row(index) }, column);
+    times = readRowTimes({ columns, rowCount, row: (index) => rows.row(index) }, column);
   } else {
     const summaries = (fileAt(files, name) as FileSummary).tables;
-    read = summaries.find((each) => each.timeColumn === column && isSameFormat(each, large))?.counts;
+    times = summaries.find((each) => each.timeColumn === column && isSameFormat(each, large));
   }
-  return read?.ok ? read : refused(`in ${name}, ${read?.message ?? 'the times were not read; run the command again'}`);
+  const read = times && followedCounts(times);
+  if (!read?.ok) return refused(`in ${name}, ${read?.message ?? 'the times were not read; run the command again'}`);
+  const doubts = (times!.closerLook?.doubts ?? []).map((each) =>
+    timeWarning(each, set.name, name, secondsIn(read.value)),
+  );
+  return { ok: true, value: { rows: read.value, doubts } };
 }
 
 function speedProblem(counts: RowCounts, speed: number, lengthMs: number): string | null {

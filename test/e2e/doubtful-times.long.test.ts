@@ -1,0 +1,152 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { loadStackPlan } from '../../infra/src/plan-file.ts';
+import type * as Parsing from '../../node/src/load/parsing.ts';
+import { filesNamedIn } from '../../node/src/load/plan/files/named-files.ts';
+import type { RunReport } from '../../node/src/load/result/schema/report.ts';
+import type * as Hashes from '../../node/src/load/validate/plan-hash.ts';
+import { byDepth } from '../support/depth.ts';
+import { buildTimeoutMs } from '../support/go-build.ts';
+import { csvOf, hasLateRow, loggedTimes, timedPlan } from '../support/logged-times.ts';
+import { releaseOrSkip } from '../support/releases.ts';
+import { clusterForTest, recorderForTest } from './support/for-test.ts';
+import { bucketStore, consulStore, statusReader } from './support/plan-stores.ts';
+import { tutti } from './support/tutti.ts';
+
+const timeout = buildTimeoutMs + 480_000;
+const ofFile = '{ path: log.csv }';
+const swapped = ['5.095', '5.103', '5.099', '5.107'];
+/** The rows of `swapped` in each tenth of a second. */
+const tenths = [2, 2, 0, 0, 0, 0, 0, 0, 0, 0];
+/** A file of more than 4 MiB stays on disk, and only its summary travels. */
+const largeCsv = (): string =>
+  csvOf(swapped)
+    .replace('id', 'id;note')
+    .replace(/\d$/gm, `$&;${'x'.repeat(1_100_000)}`);
+
+function folderForTest(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-times-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+/** Returns what a version of tutti makes of a file, both as a small and as a large one. */
+async function readerOf(source: string) {
+  const [{ parsePlan }, { summarizeFile }, { filesDigest, planHash }, { describeLoad }] = (await Promise.all(
+    ['plan/parse', 'validate/summarize-file', 'validate/plan-hash', 'plan/describe-load'].map(
+      (name) => import(join(source, 'load', `${name}.ts`)),
+    ),
+  )) as [typeof Parsing, typeof Parsing, typeof Hashes, typeof Parsing];
+  const text = timedPlan(ofFile);
+  return (path: string, content: string) =>
+    [btoa(content), summarizeFile(path, filesNamedIn(text)[0]!.formats)].map((file) => {
+      const files = { 'log.csv': file };
+      const parsed = parsePlan(text, files);
+      const sent = parsed.ok ? [parsed.plan.load, parsed.plan.durationMs, describeLoad(parsed.plan)] : null;
+      return { sent, identity: [filesDigest(files), planHash(text, files)] };
+    });
+}
+
+it('a plan keeps the identity that 0.8.0 gave it, and its load too if that was right', { timeout }, async (context) => {
+  const old = await readerOf(join(await releaseOrSkip(context, 'eighth'), '../../src'));
+  const current = await readerOf(join(process.cwd(), 'node/src'));
+  const path = join(folderForTest(), 'log.csv');
+  const expectKept = (cells: readonly string[], wasRight: boolean): void => {
+    writeFileSync(path, csvOf(cells));
+    const [before, now] = [old, current].map((read) => read(path, csvOf(cells)));
+    expect(now!.map(({ identity }) => identity)).toEqual(before!.map(({ identity }) => identity));
+    expect(JSON.stringify(now) === JSON.stringify(before), 'the load is the same').toBe(wasRight);
+    expect(now![1]!.sent).toEqual(now![0]!.sent);
+  };
+  fc.assert(
+    fc.property(loggedTimes, (log) => {
+      const { unixMs, spelling, cells } = log;
+      const isNewDay = new Date(unixMs[0]!).getUTCDate() !== new Date(unixMs.at(-1)!).getUTCDate();
+      fc.pre(spelling !== 'timeOfDay' || !isNewDay);
+      const sharesSecond = new Set(unixMs.map((ms) => Math.floor(ms / 1_000))).size < unixMs.length;
+      const isInFirstTenths = unixMs.every((ms) => ms % 1_000 < 100) && unixMs.some((ms) => ms % 1_000 > 0);
+      expectKept(cells, !hasLateRow(log) && !(isInFirstTenths && sharesSecond));
+    }),
+    { numRuns: byDepth({ all: 300, soak: 2_000 }) },
+  );
+  for (const doubted of [
+    ['5.25', '5.29', '9005.9'],
+    ['5.3', '5', '5.7'],
+    ['46082.3958333', '46082.3993056'],
+    ['09:30:00', '09:30:00', '09:31:00'],
+    ['00:00:00', '00:00:02', '23:59:57'],
+  ])
+    expectKept(doubted, true);
+});
+
+it.for(['bucket', 'Consul'])('the status in a %s has the warnings and refusals', { timeout }, async (kind, context) => {
+  const [cluster, recorder] = [await clusterForTest(1), await recorderForTest()];
+  const store = await (kind === 'bucket' ? bucketStore : consulStore)(context);
+  const next = statusReader(cluster, store);
+  const upload = async (name: string, content: string): Promise<void> => {
+    await store.put(name, content);
+    await store.put('plan.yaml', timedPlan(`{ path: ${name} }`, recorder.baseUrl));
+  };
+  cluster.startNode('a', store.flags, store.environment);
+  await upload('hours.csv', csvOf(['12:59:59', '01:00:00']));
+  expect((await next('refused')).message).toMatch(/in hours\.csv, row 2 is earlier.*date and zone/);
+  let lastRun = '';
+  for (const [name, content, text] of [
+    ['days.csv', csvOf(['46082.3958333', '46082.3993056']), 'look like the days of a spreadsheet'],
+    ['late.csv', kind === 'bucket' ? largeCsv() : csvOf(swapped), 'row 3 of late.csv is earlier'],
+  ] as const) {
+    await upload(name, content);
+    expect((await next('started')).warnings).toContainEqual(expect.stringContaining(text));
+    await next('ended');
+    const { run, warnings } = await cluster.reportAfter(lastRun);
+    expect(warnings).toContainEqual(expect.stringContaining(text));
+    lastRun = run.id;
+  }
+});
+
+it(
+  'a node of 0.8.0 takes the bursts of a large file, and a newer one reports the warning too',
+  { timeout },
+  async (context) => {
+    const released = await releaseOrSkip(context, 'eighth');
+    const [cluster, recorder] = [await clusterForTest(1), await recorderForTest()];
+    const folder = join(cluster.directory, 'files');
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'log.csv'), largeCsv());
+    writeFileSync(join(folder, 'plan.yaml'), timedPlan(ofFile, recorder.baseUrl));
+    const reports: RunReport[] = [];
+    for (const program of [released, undefined]) {
+      cluster.startNode('a', { 'files-dir': folder }, {}, program);
+      await cluster.formed();
+      const { stderr } = await tutti([
+        'submit',
+        join(folder, 'plan.yaml'),
+        '--node',
+        `http://${cluster.members[0]!.api}`,
+      ]);
+      expect(stderr).toMatch(/^warning: row 3 of log\.csv is earlier/);
+      reports.push(await cluster.reportAfter(reports.at(-1)?.run.id ?? ''));
+      await cluster.processes.kill('a', 'SIGTERM');
+    }
+    expect(reports[0]!.run.load).toBe(reports[1]!.run.load);
+    expect(reports[1]!.warnings).toContainEqual(expect.stringContaining('row 3 of log.csv is earlier'));
+  },
+);
+
+it('the program of a stack follows the bursts, prints the warning, and fails with the refusal', async () => {
+  const folder = folderForTest();
+  const printed = vi.spyOn(console, 'error').mockReturnValue();
+  onTestFinished(() => printed.mockRestore());
+  writeFileSync(join(folder, 'plan.yaml'), timedPlan(ofFile));
+  const load = (content: string) => {
+    writeFileSync(join(folder, 'log.csv'), content);
+    const config = { plan: join(folder, 'plan.yaml'), regions: ['us-east1'], env: [], secrets: {}, settings: {} };
+    return loadStackPlan(config);
+  };
+  expect((await load(largeCsv()))!.plan.load.curve).toHaveProperty('counts', tenths);
+  expect(printed.mock.calls).toEqual([[expect.stringMatching(/^warning: row 3 of log\.csv is earlier/)]]);
+  await expect(load(csvOf(['22:10:00', '00:30:00']))).rejects.toThrow(/tutti:plan: .*cross midnight/s);
+});
