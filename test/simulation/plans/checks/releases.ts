@@ -1,6 +1,7 @@
+import { tenthOf } from '../model/arrivals.ts';
 import { isTimed, usesOf } from '../model/rows.ts';
 import { fromYaml, jsonOf } from '../model/values.ts';
-import { loadOf, mapValues, mentions, Plain, type Load, type Plan, type Step } from '../plan.ts';
+import { loadOf, mapValues, mentions, Plain, type DataSet, type Load, type Plan, type Step } from '../plan.ts';
 import { describe, type Exchange } from '../target.ts';
 
 export const comparedReleases = { '0.5.0': 'fifth', '0.6.0': 'sixth', '0.7.0': 'seventh', '0.8.0': 'eighth' } as const;
@@ -16,6 +17,16 @@ interface Correction {
 
 /** The only reasons for which this build may send something else than a release. */
 export const corrections: readonly Correction[] = [
+  {
+    of: ['0.8.0'],
+    reason: 'a row that was out of order within its second flattened all bursts',
+    avoid: (plan) =>
+      replace(plan, (part, key) => {
+        if (!key.startsWith('trace_')) return part;
+        const set = part as DataSet;
+        return { ...set, rows: set.rows.toSorted((one, other) => tenthOf(one.time!) - tenthOf(other.time!)) };
+      }),
+  },
   {
     of: ['0.5.0', '0.6.0'],
     reason: '--var made a number of a variable such as 007, which is text',

@@ -9,7 +9,7 @@ const timerErrorMs = 2;
 
 export const timedSetOf = (plan: Plan, { times }: Load): DataSet => plan.data![times!.split('.')[0]!]!;
 
-function tenthOf(cell: string | Plain): number {
+export function tenthOf(cell: string | Plain): number {
   const text = cell instanceof Plain ? cell.text : cell;
   // The generated times of day begin shortly before midnight.
   if (/^\d\d:/.test(text)) return tenthOf(`1970-01-0${text.startsWith('23') ? 1 : 2}T${text}Z`);
