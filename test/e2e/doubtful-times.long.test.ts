@@ -144,7 +144,7 @@ it('the program of a stack follows the bursts, prints the warning, and fails wit
   const load = (content: string) => {
     writeFileSync(join(folder, 'log.csv'), content);
     const config = { plan: join(folder, 'plan.yaml'), regions: ['us-east1'], env: [], secrets: {}, settings: {} };
-    return loadStackPlan(config);
+    return loadStackPlan({ ...config, secretSettings: [] });
   };
   expect((await load(largeCsv()))!.plan.load.curve).toHaveProperty('counts', tenths);
   expect(printed.mock.calls).toEqual([[expect.stringMatching(/^warning: row 3 of log\.csv is earlier/)]]);
