@@ -23,6 +23,7 @@ interface Suite extends Needs {
 const everySuite: Needs = { packages: ['curl', 'iproute2', 'iptables', 'openssl', 'procps'], tools: ['releases'] };
 /** Without a font, Chromium draws no text. */
 const browser = ['chromium', 'fonts-inter', 'fonts-dejavu-core'];
+const packers = ['bzip2', 'unzip', 'xz-utils', 'zip', 'zstd'];
 
 const declared = {
   simulation: {
@@ -82,6 +83,7 @@ const declared = {
       'prometheus',
       'python3-venv',
       'tinyproxy-bin',
+      ...packers,
     ],
     tools: ['consul', 'fakeGcs', 'otlpDecoder', 'socketSite'],
     soak: {

@@ -9,6 +9,8 @@ import fc from 'fast-check';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { closeAll, raw } from '../integration/load/generator/a-client.ts';
+import { availableOrSkip } from '../support/available.ts';
+import { findDebianProgram } from '../support/find-program.ts';
 import { entry, line } from '../unit/import/logs.ts';
 import { expectCompleted } from './support/completed-run.ts';
 import { run } from './support/tutti.ts';
@@ -109,6 +111,8 @@ it.each([
   [`a.log cut.gz ${options} --force`, 'cut.gz: its gzip data is cut off'],
   [`a.log ${options} --force`, 'no request to import'],
   ['a.curl a.log', 'only logs can be gzipped or imported together'],
+  ['a.curl --source web', '--source is for an access log'],
+  [`text.json ${options} --force`, "--format='value(resource.labels.container_name,textPayload)'"],
   ['a.curl --from 18:00', '--from is for an access log'],
 ])('import %s is refused, and changes no file', async (words, message) => {
   const { tutti, contents } = folderWith({
@@ -116,12 +120,31 @@ it.each([
     'plan.csv': line(0, '/'),
     'cut.gz': gzipSync(line(0, '/').repeat(9_000)).subarray(0, -9),
     'later.gz': gzipSync(line(0, '/', 200, 'POST') + line(1, '/')),
+    'text.json': JSON.stringify([{ insertId: 'a', textPayload: line(0, '/').trim() }]),
     'a.curl': 'curl http://127.0.0.1:1/',
   });
   const before = contents();
   const { code, stderr } = await tutti(`import ${words}`);
   expect([code, stderr, contents()]).toEqual([104, expect.stringContaining(message), before]);
   expect(stderr).not.toContain('hunter2');
+});
+
+it.for([
+  ['xz a.log', 'a.log.xz'],
+  ['bzip2 a.log', 'a.log.bz2'],
+  ['zstd -q --rm a.log', 'a.log.zst'],
+  ['zip -qm logs.zip a.log', 'logs.zip'],
+  ['gzip a.log && tar -czf logs.tgz a.log.gz && rm a.log.gz', 'logs.tgz'],
+])('a log after `%s` is refused with the command that unpacks it', async ([pack, file], context) => {
+  const packer = pack!.split(' ')[0]!;
+  await availableOrSkip(context, () => findDebianProgram(packer, packer === 'xz' ? 'xz-utils' : packer));
+  const { folder, tutti } = folderWith({ 'a.log': line(0, '/a') + line(1, '/b') });
+  const shell = (command: string) => run('sh', ['-c', `cd "$0" && ${command}`, folder]);
+  await shell(pack!);
+  const { code, stderr } = await tutti(`import ${file!} ${options}`);
+  expect([code, stderr]).toEqual([104, expect.stringContaining('it is packed with')]);
+  await shell(`${/holds: (.*)/.exec(stderr)![1]!} && rm ${file!}`);
+  expect((await tutti(`import a.log* ${options}`)).stderr).toContain('has 2 of 2 requests');
 });
 
 it('Ctrl-C leaves no file behind', async () => {

@@ -56,6 +56,7 @@ const formatOfOption = {
   environment: 'Postman',
   from: 'an access log',
   to: 'an access log',
+  source: 'an access log',
 } as const;
 
 /** Writes the plan of a file with what a replay has learned. Throws PLAN_INVALID if the file yields no step. */

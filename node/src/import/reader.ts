@@ -34,6 +34,8 @@ export interface ImportOptions {
   /** For access logs, the times between which requests are taken, as the user wrote them. */
   readonly from?: string;
   readonly to?: string;
+  /** For access logs, takes only the lines of these containers, machines or services. */
+  readonly source?: readonly string[];
 }
 
 /** What a replay has learned so far. The next version of the plan is written with it. */

@@ -126,7 +126,6 @@ it.each([
   ['IIS', '#Software: Microsoft Internet Information Services 10.0\r\n#Fields: date time\r\n'],
   ['error log', '2026/03/14 00:00:00 [error] 7#7: *1 open() failed'],
   ['error log', '[Sat Mar 14 00:00:00.123456 2026] [core:error] [pid 7] AH00126'],
-  ['--format=json', '---\nhttpRequest:\n  status: 200\n'],
   ['--freshness', '[]\n'],
 ])('names the cause for another log: %s', (cause, text) => {
   expect(() => detectLayout(text)).toThrow(new RegExp(`${cause}.*make a CSV file`));
@@ -141,4 +140,23 @@ it.each([
   [{}, two + 'x'.repeat(2 ** 20 + 1), 'line 3 is longer than 1 MiB'],
 ])('refuses a log beyond the limit %j', async (limits, text, message) => {
   await expect(importLog(text, {}, { limits })).rejects.toThrow(message);
+});
+
+const withNumbers = (...numbers: string[]): string =>
+  numbers.map((each, n) => line(n, '/').replace('200 12', each)).join('');
+
+it.each([
+  [withNumbers('731 200 9', '444 200 9', '412 404 9'), /no status in 1 of 3 lines, such as 731.*sed -E/],
+  [withNumbers('1731 200 9', '88 200 9'), /another number between the request and the status.*sed -E/],
+  [withNumbers('731 -', '868 -', '902 -'), /no status in 3 of 3 lines.*real-traffic\.md/],
+  [`---\ninsertId: a\ntextPayload: ${line(0, '/')}`, /YAML from gcloud.*gcloud logging read .*--format=json/],
+  [`${JSON.stringify({ log: line(0, '/'), stream: 'stdout' })}\n`, /docker logs CONTAINER/],
+])('refuses a reading that makes no sense: %#', async (text, message) => {
+  await expect(importLog(text)).rejects.toThrow(message);
+});
+
+it('takes the statuses that an application invents, and doubts lengths that look like statuses', async () => {
+  const invented = await importLog(withNumbers('200 404', '999 200', '200 500', '470 200'));
+  expect([invented.paths.length, invented.summary.includes('not sure')]).toEqual([4, false]);
+  expect((await importLog(withNumbers('412 200 9', '404 200 9'))).summary).toMatch(/not sure:\n.*never 200.*sed -E/);
 });

@@ -1,9 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { entry, importLog, line } from './logs.ts';
-
-const many = (count: number, make: (n: number) => string): string =>
-  Array.from({ length: count }, (_, n) => make(n)).join('');
+import { entry, importLog, line, many } from './logs.ts';
 
 it('takes the busiest 15 minutes of any log, in the order of time and then of the lines', async () => {
   const second = fc.oneof(fc.nat(3_000), fc.constantFrom(0, 1, 899, 900, 901, 1_800));
@@ -131,4 +128,71 @@ it('leaves out credentials in JSON and in signed links', async () => {
 it('charts a peak of other methods outside the chosen time', async () => {
   const { summary } = await importLog(line(0, '/a') + line(7_200, '/b', 200, 'POST').repeat(3));
   expect(summary).toMatch(/ {2}2026-03-14T02:00:00\+01:00 +0.00 +0 +3.00\n/);
+});
+
+it.each([500, 503, 429, 499, 403])('chooses the busiest time without 404s, but with status %i', async (status) => {
+  const peak = many(6, (n) => line(3_600 + n, '/peak', status)) + line(3_606, '/gone', 404);
+  const text = many(4, (n) => line(n, '/quiet')) + peak + many(30, (n) => line(7_200 + n, '/probe', 404));
+  const { paths, summary } = await importLog(text);
+  expect(paths).toEqual([...Array<string>(6).fill('/peak'), '/gone']);
+  const [, from = '', to = ''] = /404s.*--from (\S+) --to (\S+)/.exec(summary)!;
+  expect((await importLog(text, { from, to })).paths).toHaveLength(30);
+});
+
+it('takes the busiest 404s of a log that has nothing else', async () => {
+  expect((await importLog(line(0, '/a', 404) + line(7_200, '/b', 404).repeat(2))).paths).toEqual(['/b', '/b']);
+});
+
+it.each([
+  [403, { statusDetails: 'denied_by_security_policy' }, false],
+  [403, { statusDetails: 'body_denied_by_security_policy' }, false],
+  [429, { statusDetails: 'throttled_by_security_policy' }, false],
+  [403, { statusDetails: 'banned_by_security_policy' }, false],
+  [302, { statusDetails: 'redirected_by_security_policy' }, false],
+  [302, { statusDetails: 'handled_by_identity_aware_proxy' }, false],
+  [403, { proxyStatus: 'error="http_request_error"; details="denied_by_authz_policy"' }, false],
+  [403, { statusDetails: 'response_sent_by_backend' }, true],
+  [429, { statusDetails: 'response_sent_by_backend' }, true],
+  [502, { statusDetails: 'failed_to_pick_backend' }, true],
+  [0, { statusDetails: 'client_disconnected_before_any_response' }, true],
+])('status %i of a load balancer with %j is sent: %s', async (status, jsonPayload, isSent) => {
+  const own = { ...entry(1, 'https://a.test/b', undefined, { status }), jsonPayload };
+  const { paths, summary } = await importLog(JSON.stringify([entry(0, 'https://a.test/a'), own]));
+  expect([paths.includes('/b'), summary.includes('answered itself')]).toEqual([isSent, !isSent]);
+});
+
+it('asks for a piece of the logged size, and leaves out one whose size is unknown', async () => {
+  const piece = (path: string, more: object) => entry(0, `https://a.test/${path}`, undefined, { status: 206, ...more });
+  const { rows, summary } = await importLog(JSON.stringify([piece('a', { responseSize: '4096' }), piece('b', {})]));
+  expect(rows).toMatchObject([{ path: '/a', range: '0-4095' }]);
+  expect(summary).toMatch(/1 .* for a piece of a file/);
+});
+
+it('gives each route of an API a row, but not each item or folder', async () => {
+  const words = 'ant bee cat dog eel fox gnu hen jay koi owl pig ram yak'.split(' ');
+  const namesOf = async (paths: readonly string[]): Promise<string[]> =>
+    (await importLog(paths.map((path) => line(0, path)).join(''))).routes.map(({ name }) => name.slice(4)).sort();
+  const route = fc.tuple(
+    fc.constantFrom('/api/v1', '/api/v2/users/*', '/shop/*/carts/*/items/*'),
+    fc.constantFrom(...words),
+  );
+  await fc.assert(
+    fc.asyncProperty(
+      fc.uniqueArray(
+        route.map((parts) => parts.join('/')),
+        { minLength: 1, maxLength: 20, size: 'max' },
+      ),
+      async (routes) => {
+        const paths = routes.flatMap((each, at) =>
+          Array.from({ length: at === 0 ? 200 : 3 }, (_, n) => each.replaceAll('*', `${n}`)),
+        );
+        expect(await namesOf(paths)).toEqual(routes.toSorted());
+      },
+    ),
+    { numRuns: 30 },
+  );
+  const flat = words.map((word) => `/store/${word}`);
+  expect(await namesOf([...flat, ...flat, ...flat, ...Array<string>(200).fill(flat[0]!)])).toEqual(flat);
+  expect(await namesOf(flat)).toEqual(['/store/*']);
+  expect(await namesOf(['/a/b/c/d/e', '/a/b/c/d/f/g', '/a/b/c/d'])).toEqual(['/a/b/c/d', '/a/b/c/d/**']);
 });

@@ -17,6 +17,9 @@ export function line(second: number, path: string, status = 200, method = 'GET')
   return `192.0.2.7 - account7 [${time}] "${method} ${path} HTTP/1.1" ${status} 12 "-" "curl/8"\n`;
 }
 
+export const many = (count: number, make: (n: number) => string): string =>
+  Array.from({ length: count }, (_, n) => make(n)).join('');
+
 let ids = 0;
 
 /** An entry of Cloud Logging, some seconds after 2026-03-14T00:00Z. */

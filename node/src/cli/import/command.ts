@@ -59,6 +59,11 @@ export function addImportCommand(program: Command): void {
       'log: begin at this time, such as 2026-03-14T18:00, instead of taking the busiest 15 minutes',
     )
     .option('--to <time>', "log: end before this time; a time without Z or an offset is in the log's time zone")
+    .option(
+      '--source <name>',
+      'log: take only the lines of this container, machine or service, with its replicas; may be repeated',
+      repeated,
+    )
     .option('--tag <name>', 'OpenAPI: import only the operations with this tag; may be repeated', repeated)
     .option('--path <path>', 'OpenAPI: import only the operations at and below this path; may be repeated', repeated)
     .option('--deletes', 'OpenAPI: also import DELETE operations')

@@ -6,6 +6,9 @@ import { type ImportOptions, refuse } from '../reader.ts';
 import { type LogEntry, logLimits, splitTarget } from './entry.ts';
 import { fateOf, isTaken } from './fates.ts';
 import type { Layout } from './layout.ts';
+import { LineFormats } from './line-format.ts';
+import { RequestSample } from './repeats.ts';
+import { noHost, Sources } from './sources.ts';
 import type { LoggedRequest, RequestSorter } from './sorter.ts';
 import type { Splitter } from './splitters.ts';
 import { secondOf } from '../../lib/text/times.ts';
@@ -34,7 +37,10 @@ export class AccessLog {
   /** The offsets from UTC that occur, in minutes. */
   readonly zones = new Set<number>();
   readonly span = { from: Infinity, to: -Infinity };
-  readonly counts = { lines: 0, unreadable: 0, unrelated: 0 };
+  readonly counts = { lines: 0, unreadable: 0, unrelated: 0, wrapped: 0 };
+  readonly formats = new LineFormats();
+  readonly sources: Sources;
+  readonly sample = new RequestSample();
   firstUnreadable = '';
   mayHaveEnds = false;
   readonly #sorter: RequestSorter;
@@ -52,6 +58,7 @@ export class AccessLog {
   ) {
     const [host] = options.host ?? [];
     this.wantedHost = host && splitTarget(host.includes('://') ? host : `http://${host}`).host;
+    this.sources = new Sources(options.source);
     this.#sorter = sorter;
     this.#takesStatic = options.static === true;
     this.#onProgress = onProgress;
@@ -66,16 +73,20 @@ export class AccessLog {
   /** Returns what takes the text of one file. */
   addFile(name: string, layout: Layout): Splitter {
     const { counts } = this;
-    return layout.splitter((reading, number) => {
-      if (++counts.lines > this.#limits.lines)
-        throw refuse(
-          `the log has more than ${formatCount(this.#limits.lines)} lines; import only the day or the hour that you need, for example through grep`,
-        );
-      if (counts.lines % linesPerProgress === 0) this.#onProgress(`Reading ${name}`, number);
-      if (reading === 'unreadable') this.firstUnreadable ||= `${layout.unit} ${number} of ${name}`;
-      if (typeof reading === 'string') counts[reading]++;
-      else this.#add(reading);
-    }, this.wantedHost !== undefined);
+    return layout.splitter(
+      (reading, number) => {
+        if (++counts.lines > this.#limits.lines)
+          throw refuse(
+            `the log has more than ${formatCount(this.#limits.lines)} lines; import only the day or the hour that you need, for example through grep`,
+          );
+        if (counts.lines % linesPerProgress === 0) this.#onProgress(`Reading ${name}`, number);
+        if (reading === 'unreadable') this.firstUnreadable ||= `${layout.unit} ${number} of ${name}`;
+        if (typeof reading === 'string') counts[reading]++;
+        else this.#add(reading);
+      },
+      this.formats,
+      this.wantedHost !== undefined,
+    );
   }
 
   /** Yields the requests of a window in order, without copies. Each is valid only until the next. */
@@ -105,11 +116,19 @@ export class AccessLog {
   }
 
   #add(entry: LogEntry): void {
-    const { timeMs, status } = entry;
-    const fate = fateOf(entry, this.#takesStatic);
-    const site = this.#siteOf(entry.layer, entry.host.slice(0, maxHostLength));
+    const { timeMs, status, bytes, path } = entry;
+    // The name before the client may be a machine, so --source can add up several hosts.
+    const asSource = { field: 'host', name: entry.host || noHost, kind: 'writer' } as const;
+    const isSource = this.wantedHost === undefined && this.sources.isWanted(asSource);
+    const from = this.sources.add(isSource ? [asSource, ...entry.sources] : entry.sources);
+    const origin = from.number;
+    const fate = from.isWanted ? fateOf(entry, this.#takesStatic) : 'source';
+    const site = this.#siteOf(entry.layer, isSource ? '' : entry.host.slice(0, maxHostLength));
     const id = entry.id === '' ? 0 : hashOfId(entry.id, site);
-    this.#sorter.add({ timeMs, id, site, status, fate, path: isTaken(fate) ? entry.path : '' });
+    this.#sorter.add({ timeMs, id, site, origin, status, bytes, fate, path: isTaken(fate) ? path : '' });
+    if (isTaken(fate)) from.requests++;
+    // Entries with ids are counted once anyway, and their layers are known.
+    if (fate === 'GET' && id === 0) this.sample.add(path, status, timeMs, site, origin);
     this.mayHaveEnds ||= entry.mayBeEnd;
     this.zones.add(entry.zoneMinutes);
     this.span.from = Math.min(this.span.from, secondOf(timeMs));

@@ -2,8 +2,8 @@ import { formatCount } from '../../lib/text/format-number.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import { refuse } from '../reader.ts';
 import type { AccessLog } from './access-log.ts';
-import { isTaken } from './fates.ts';
-import { findRoutes, type Route } from './routes.ts';
+import { isPiece, isTaken } from './fates.ts';
+import { findRoutes, piecesRoute, type Route } from './routes.ts';
 import { countUp, type Selection } from './selection.ts';
 import { secondOf } from '../../lib/text/times.ts';
 
@@ -31,7 +31,7 @@ export interface DataFile {
 /** Writes the selected requests as CSV. Rejects with PLAN_INVALID if a plan could not use so many. */
 export async function writeDataFile(
   log: AccessLog,
-  { site, window, sample, taken }: Selection,
+  { covers, window, sample, taken, pieces }: Selection,
   write: (piece: string) => Promise<void>,
   limits: { readonly rows: number; readonly csvBytes: number } = planLimits,
 ): Promise<DataFile> {
@@ -41,7 +41,7 @@ export async function writeDataFile(
     );
   const routeOf = findRoutes(sample);
   const counts = new Map<Route, number>();
-  let [piece, bytes] = ['time,route,status,path\n', 0];
+  let [piece, bytes] = [`time,route,status,path${pieces > 0 ? ',range' : ''}\n`, 0];
   async function flush(): Promise<void> {
     if ((bytes += piece.length) > limits.csvBytes)
       throw refuse(`the data file would have more than ${limits.csvBytes / 1024 ** 3} GiB; ${shorterWindow}`);
@@ -51,14 +51,16 @@ export async function writeDataFile(
   let first: number | undefined;
   for (const request of log.requests('Writing the data file', window)) {
     const { fate } = request;
-    if (request.site !== site || !isTaken(fate)) continue;
+    if (!covers(request) || !isTaken(fate)) continue;
     const { timeMs, status, path } = request;
-    const route = routeOf(fate, path);
+    const route = isPiece(fate, status) ? piecesRoute : routeOf(fate, path);
     countUp(counts, route);
     first ??= secondOf(timeMs);
     // Among times with fractions, the lines without would all come at the start of their second.
     const time = log.mayHaveEnds ? secondOf(timeMs) - first : Math.floor((timeMs - first * 1_000) / 100) / 10;
-    piece += `${time},${route.number},${status},${cellOf(path)}\n`;
+    // A log has the size of a piece, but not its place in the file.
+    const range = route === piecesRoute ? `,0-${request.bytes - 1}` : pieces > 0 ? ',' : '';
+    piece += `${time},${route.number},${status},${cellOf(path)}${range}\n`;
     if (piece.length >= pieceLength) await flush();
   }
   await flush();

@@ -17,11 +17,26 @@ export interface LogEntry {
   readonly status: number;
   /** Entries with the same time and id are copies. Empty if the log has no ids. */
   readonly id: string;
-  readonly isCacheHit: boolean;
+  /** The size of a partial response (status 206), or 0. */
+  readonly bytes: number;
+  /** What has answered in place of the service. */
+  readonly answeredBy: 'cache' | 'balancer' | null;
+  readonly sources: readonly SourceName[];
 }
 
-/** `unrelated` is a valid entry that is not about a request. */
-export type Reading = LogEntry | 'unreadable' | 'unrelated';
+/** The value of a field that may tell where a line comes from. */
+export interface SourceName {
+  readonly field: string;
+  readonly name: string;
+  /**
+   * A `writer` is a container or a machine, which may have replicas, and a `service` is where a request went. The field
+   * of a `name` has no known meaning. That of a `word` has none either, and it could be a user.
+   */
+  readonly kind: 'writer' | 'service' | 'name' | 'word';
+}
+
+/** `unrelated` is a valid entry that is not about a request. A `wrapped` one has a server's line as its text. */
+export type Reading = LogEntry | 'unreadable' | 'unrelated' | 'wrapped';
 
 /** docs/reference/import.md lists these. */
 export const logLimits = {
@@ -37,7 +52,8 @@ export const logLimits = {
 
 /** Splits a whole URL, and drops its user and its port. `URL` would resolve `..` and encode quotes. */
 export function splitTarget(target: string): Pick<LogEntry, 'host' | 'path'> {
-  const match = /^(?:http|ws)s?:\/\/(?:[^/?#]*@)?(\[[^\]/]*\]|[^:/?#]*)[^/?#]*/i.exec(target);
+  const match =
+    target[0] === '/' ? null : /^(?:http|ws)s?:\/\/(?:[^/?#]*@)?(\[[^\]/]*\]|[^:/?#]*)[^/?#]*/i.exec(target);
   if (match === null) return { host: '', path: target };
   const rest = target.slice(match[0].length);
   return { host: match[1]!.toLowerCase(), path: rest.startsWith('/') ? rest : `/${rest}` };

@@ -4,7 +4,8 @@ import { refuse } from '../reader.ts';
 import { cloudKeys, isCloudEntry, readCloudEntry } from './cloud-entry.ts';
 import type { Reading } from './entry.ts';
 import { fieldParser } from './json-fields.ts';
-import { describeOtherLog, otherLogRemedy } from './other-logs.ts';
+import type { LineFormats } from './line-format.ts';
+import { describeOtherLog, gcloudYaml } from './other-logs.ts';
 import { commonFields, readServerLine } from './server-line.ts';
 import { jsonIn, lineSplitter, objectSplitter, type Splitter } from './splitters.ts';
 
@@ -16,14 +17,15 @@ export interface Layout {
   readonly unit: 'line' | 'entry';
   /** Whether copies of a request can be recognized. */
   readonly hasIds: boolean;
-  splitter(take: (reading: Reading, number: number) => void, filtersHost: boolean): Splitter;
+  splitter(take: (reading: Reading, number: number) => void, formats: LineFormats, filtersHost: boolean): Splitter;
 }
 
 const serverLines: Layout = {
   encoding: 'latin1',
   unit: 'line',
   hasIds: false,
-  splitter: (take, filtersHost) => lineSplitter((line, number) => take(readServerLine(line, filtersHost), number)),
+  splitter: (take, formats, filtersHost) =>
+    lineSplitter((line, number) => take(readServerLine(line, formats, filtersHost), number)),
 };
 
 const cloudLines: Layout = {
@@ -47,8 +49,8 @@ const objectIn = (line: string, parse = jsonIn): unknown => (line.startsWith('{'
 
 const isCloudLine = (line: string): boolean => isCloudEntry(objectIn(line));
 
-/** An indented line or a comment belongs to a document. */
-const isServerLine = (line: string): boolean => /^[^\s#]/.test(line) && commonFields.test(line);
+/** An indented line or a comment belongs to a document. gcloud writes a tab after an empty column. */
+const isServerLine = (line: string): boolean => /^\t?[^\s#]/.test(line) && commonFields.test(line);
 
 /**
  * Detects an access log by the start of its text. Returns null if it is none, and throws PLAN_INVALID for a well-known
@@ -65,9 +67,10 @@ export function detectLayout(head: string): Layout | null {
     .join('\n');
   if (isCurl(otherText) || documentKey.test(otherText)) return null;
   if (lines.some(isCloudLine)) return cloudLines;
-  if (lines.some(isServerLine)) return serverLines;
+  // YAML folds long lines, so only a few of the access lines in it could be read.
+  if (lines.some(isServerLine) && !gcloudYaml.test(head)) return serverLines;
   const other = describeOtherLog(head);
-  if (other !== undefined) throw refuse(`it is ${other}; ${otherLogRemedy}`);
+  if (other !== undefined) throw refuse(`it is ${other}`);
   return null;
 }
 

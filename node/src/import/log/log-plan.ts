@@ -1,5 +1,5 @@
 import { literal } from '../text/templates.ts';
-import type { Route } from './routes.ts';
+import { piecesRoute, type Route } from './routes.ts';
 
 interface LogPlan {
   readonly baseUrl: string;
@@ -51,10 +51,11 @@ const indented = (lines: readonly string[]): readonly string[] => lines.map((lin
 function stepsFor(routes: readonly Route[]): readonly string[] {
   const half = Math.floor(routes.length / 2);
   const { name, method, number } = routes[half]!;
+  const headers = number === piecesRoute.number ? ", headers: { Range: 'bytes=${log.range}' }" : '';
   if (routes.length === 1)
     return [
       `- name: ${name}`,
-      `  request: { method: ${method}, path: '\${log.path}', rawPath: true }`,
+      `  request: { method: ${method}, path: '\${log.path}', rawPath: true${headers} }`,
       '  followRedirects: false',
       "  assertions: [{ type: statusCode, expected: 2xx, logged: '${log.status}' }]",
     ];

@@ -1,13 +1,20 @@
 import { groupBy } from '../../lib/collections.ts';
+import { sumBy } from '../../lib/sum.ts';
 import { type Method, withoutQuery } from './fates.ts';
 
 /** With the rows for the rest, a report still fits on a screen. */
 const maxRoutes = 20;
-const maxSegments = 4;
+const maxSegments = 8;
+/** Deeper segments are folders of files, unless they follow an id or the root of an API. */
+const maxFolders = 4;
+const apiRoot = /\/(?:api|rest|rpc|v\d)(?=\/|$)/i;
+const endsWithApiRoot = new RegExp(`${apiRoot.source}$`, 'i');
 /** More different words than this in one place are names of items, as in /products/red-hat. */
 const maxWords = 12;
 /** Among such names, a word with this share of the requests is a route all the same, as /products/search is. */
 const ownShare = 0.05;
+/** Names of items have a long tail. Routes are a closed set, in which nearly every request has a word that recurs. */
+const closedSet = { leastRequests: 3, share: 0.9 };
 /** Only such segments appear in names. So a name has no id, and nothing that YAML, a terminal or a sheet interprets. */
 const word = /^(?:[\w.-]*[A-Za-z][\w.-]*)?$/;
 const id = /\d\d|\d\D+\d|[-_]\d|^\d|.{33}/;
@@ -18,16 +25,13 @@ export interface RoutedRequest {
   readonly segments: readonly string[];
 }
 
-function splitPath(path: string): readonly string[] {
-  const segments = withoutQuery(path)
+const splitPath = (path: string): readonly string[] =>
+  withoutQuery(path)
     .slice(1)
     .split('/', maxSegments + 1);
-  if (segments.length > maxSegments) segments[maxSegments] = '**';
-  return segments;
-}
 
 export const segmentsOf = (path: string): readonly string[] =>
-  splitPath(path).map((each, at) => (at === maxSegments || (!id.test(each) && word.test(each)) ? each : '*'));
+  splitPath(path).map((each) => (!id.test(each) && word.test(each) ? each : '*'));
 
 /** A row of the report. */
 export interface Route {
@@ -37,8 +41,23 @@ export interface Route {
   readonly number: number;
 }
 
+/** The requests that got status 206. Its number follows those of all other routes. */
+export const piecesRoute: Route = { name: 'GET pieces of files', method: 'GET', number: maxRoutes + 3 };
+
+/** Returns how many requests a word needs for a route of its own, given those of all words in its place. */
+function leastRequests(counts: readonly number[], pattern: string): number {
+  if (pattern === '' || counts.length <= maxWords) return 0;
+  const total = sumBy(counts, (count) => count);
+  const recurring = counts.filter((count) => count >= closedSet.leastRequests);
+  const isClosed = recurring.length <= maxRoutes && sumBy(recurring, (count) => count) >= closedSet.share * total;
+  const ownLeast = Math.max(2, ownShare * total);
+  return isClosed || endsWithApiRoot.test(pattern) ? Math.min(ownLeast, closedSet.leastRequests) : ownLeast;
+}
+
 interface Branch {
   readonly below: Map<string, Branch>;
+  /** Takes all longer paths, in place of `below`. */
+  rest?: Branch;
   route?: Route;
 }
 
@@ -50,8 +69,17 @@ export function findRoutes(sample: readonly RoutedRequest[]): (method: Method, p
     const longer = requests.filter(({ segments }) => segments.length > depth);
     const count = requests.length - longer.length;
     if (count > 0) found.push({ branch, method: requests[0]!.method, pattern, count });
+    if (depth === maxSegments || (depth === maxFolders && !pattern.includes('*') && !apiRoot.test(pattern))) {
+      branch.rest = { below: new Map() };
+      if (longer.length > 0)
+        found.push({ branch: branch.rest, method: longer[0]!.method, pattern: `${pattern}/**`, count: longer.length });
+      return branch;
+    }
     const words = groupBy(longer, ({ segments }) => segments[depth]!);
-    const least = depth === 0 || words.size <= maxWords ? 0 : Math.max(2, ownShare * longer.length);
+    const least = leastRequests(
+      [...words.values()].map(({ length }) => length),
+      pattern,
+    );
     const kept = (each: string): string => (each === '' || words.get(each)!.length >= least ? each : '*');
     for (const [segment, group] of groupBy(longer, ({ segments }) => kept(segments[depth]!)))
       branch.below.set(segment, grow(group, `${pattern}/${segment}`, depth + 1));
@@ -62,13 +90,16 @@ export function findRoutes(sample: readonly RoutedRequest[]): (method: Method, p
   for (const [at, { branch, method, pattern }] of main.entries())
     branch.route = { name: `${method} ${pattern}`, method, number: at + 1 };
   // A step has one method, so the rest needs a row for each.
-  const rest: Record<Method, Route> = {
+  const others: Record<Method, Route> = {
     GET: { name: 'GET other paths', method: 'GET', number: main.length + 1 },
     HEAD: { name: 'HEAD other paths', method: 'HEAD', number: main.length + 2 },
   };
   return (method, path) => {
     let branch = roots.get(method);
-    for (const segment of splitPath(path)) branch = branch?.below.get(segment) ?? branch?.below.get('*');
-    return branch?.route ?? rest[method];
+    for (const segment of splitPath(path)) {
+      if (branch?.rest) return branch.rest.route ?? others[method];
+      branch = branch?.below.get(segment) ?? branch?.below.get('*');
+    }
+    return branch?.route ?? others[method];
   };
 }

@@ -5,8 +5,10 @@ import { formatCount } from '../../lib/text/format-number.ts';
 import { type ImportOptions, refuse } from '../reader.ts';
 import type { AccessLog, Window } from './access-log.ts';
 import { cloudLayers } from './cloud-entry.ts';
-import { isTaken, type Reason } from './fates.ts';
+import { isPiece, isTaken, type Reason } from './fates.ts';
 import { type RoutedRequest, segmentsOf } from './routes.ts';
+import { findRepeats, type Repeats } from './repeats.ts';
+import type { LoggedRequest } from './sorter.ts';
 import { measureTraffic, type Traffic } from './traffic.ts';
 import { givenWindow } from './window.ts';
 
@@ -21,7 +23,13 @@ interface Counts {
   taken: number;
   /** Those of the taken requests that had a status of 3xx or 4xx. */
   unserved: number;
+  /** Those of the taken requests that ask for a piece of a file. */
+  pieces: number;
   copies: number;
+  /** The lines of sources that repeat others. */
+  repeated: number;
+  /** The taken requests of each origin, by its number. */
+  readonly byOrigin: Uint32Array;
   readonly leftOut: Map<Reason, number>;
   /** The entries of each other site, by its number. */
   readonly elsewhere: Map<number, number>;
@@ -31,17 +39,25 @@ interface Counts {
 /** The part of a log that a plan sends. */
 export interface Selection extends Readonly<Counts> {
   readonly site: number;
+  readonly repeats: Repeats;
+  /** Returns whether a request is to the site, and from a source that counts. */
+  readonly covers: (request: LoggedRequest) => boolean;
   readonly window: Window;
   readonly traffic: Traffic;
 }
 
-/** Chooses the site and the window. The log must have a request. Throws if the options match nothing. */
+/** Chooses the site and the window. The log must have a request. Throws if its statuses make no sense, or the options match nothing. */
 export function select(log: AccessLog, options: ImportOptions): Selection {
+  for (const { statuses } of log.formats.all) if (statuses.refusal !== null) throw refuse(statuses.refusal);
+  log.sources.checkWanted();
   const given = givenWindow(log, options);
   const site = chooseSite(log, given ?? log.span);
-  const traffic = measureTraffic(log, site);
+  const repeats = findRepeats(log.sample.of(site), log.sources, log.span.to - log.span.from);
+  const covers = (request: LoggedRequest): boolean =>
+    request.site === site && (repeats.origins.size === 0 || !repeats.origins.has(request.origin));
+  const traffic = measureTraffic(log, covers);
   const window = given ?? traffic.busiest;
-  return { site, window, traffic, ...countWindow(log, site, window) };
+  return { site, repeats, covers, window, traffic, ...countWindow(log, site, covers, window) };
 }
 
 export const listHosts = (hosts: readonly string[]): string =>
@@ -69,17 +85,35 @@ function chooseSite(log: AccessLog, window: Window): number {
   return candidates.sort((a, b) => b.taken - a.taken || a.depth - b.depth)[0]!.number;
 }
 
-function countWindow(log: AccessLog, site: number, window: Window): Counts {
-  const counts: Counts = { taken: 0, unserved: 0, copies: 0, leftOut: new Map(), elsewhere: new Map(), sample: [] };
+function countWindow(log: AccessLog, site: number, covers: Selection['covers'], window: Window): Counts {
+  const counts: Counts = {
+    taken: 0,
+    unserved: 0,
+    pieces: 0,
+    copies: 0,
+    repeated: 0,
+    byOrigin: new Uint32Array(log.sources.origins.length),
+    leftOut: new Map(),
+    elsewhere: new Map(),
+    sample: [],
+  };
   for (const request of log.requests('Finding the routes', window, () => counts.copies++)) {
     const { fate, status } = request;
     if (request.site !== site) {
       countUp(counts.elsewhere, request.site);
-      if (log.sites[request.site]!.layer === log.sites[site]!.layer) countUp(counts.leftOut, 'host');
-    } else if (isTaken(fate)) {
+      if (log.sites[request.site]!.layer === log.sites[site]!.layer)
+        countUp(counts.leftOut, fate === 'source' ? fate : 'host');
+    } else if (!covers(request)) counts.repeated++;
+    else if (isTaken(fate)) {
+      counts.taken++;
+      counts.byOrigin[request.origin]!++;
+      if (isPiece(fate, status)) {
+        counts.pieces++;
+        continue;
+      }
       if (status >= 300 && status < 499) counts.unserved++;
       // Reservoir sampling, with the same result each time.
-      const seen = counts.taken++;
+      const seen = counts.taken - counts.pieces - 1;
       const place = seen < sampleSize ? seen : Math.floor(((seen * goldenRatio) % 1) * seen);
       if (place < sampleSize) counts.sample[place] = { method: fate, segments: segmentsOf(request.path).map(detach) };
     } else countUp(counts.leftOut, fate);

@@ -1,66 +1,92 @@
 import { type LogEntry, type Reading, splitTarget } from './entry.ts';
-import { parseTime } from '../../lib/text/times.ts';
+import type { LineFormat, LineFormats } from './line-format.ts';
+import { readHead } from './line-head.ts';
+import { parseTime, type WrittenTime } from '../../lib/text/times.ts';
 
 const webServer = 'the web server';
 
-/** The time, the request and the status of the common format. Any fields may come before and after them. */
+/**
+ * The time, the request and the status of the common format. Any fields may come before and after them. A usual request
+ * is split at once into its method and its target.
+ */
 export const commonFields =
-  /\[(\d\d\/\w{3}\/[\d:.]{13,23} [+-]\d{4})\][ \t]+"([^"\\]*(?:\\.[^"\\]*)*)"[ \t]+(\d{3})(?!\S)/;
-/** In vhost_combined, a name comes before the client. An address there could be the client's, so it is no host. */
-const virtualHost = /^\s*((?=[\d.]*[a-z_-])\w[\w.-]*)(?::\d+)? \S*[\d.:]\S* - /i;
+  /\[(\d\d\/\w{3}\/[\d:.]{13,23} [+-]\d{4})\][ \t]+"(?:([A-Z]+) ([^ "\\]+) HTTP\/[\d.]+|([^"\\]*(?:\\.[^"\\]*)*))"[ \t]+(\d{3})(?!\S)/;
 const requestLine = /^([A-Z][A-Z_-]*) +([^ ]+)(?: +HTTP\/[\d.]+)? *$/;
 const controls: Readonly<Record<string, string>> = { b: '\b', n: '\n', r: '\r', t: '\t', v: '\v' };
 
 /**
  * Reads a line of nginx or Apache, which has one character for each byte. The host of a whole URL is only what a client
- * claims, so it counts only with `usesUrlHost`.
+ * claims, and one behind a prefix may be a machine, so they count only with `usesUrlHost`.
  */
-export function readServerLine(line: string, usesUrlHost: boolean): Reading {
+export function readServerLine(line: string, formats: LineFormats, usesUrlHost: boolean): Reading {
   const fields = commonFields.exec(line);
-  const time = fields && parseTime(fields[1]!);
+  const time = fields && timeOf(fields[1]!);
   if (fields === null || time?.zoneMinutes == null) return 'unreadable';
-  const [, method = '', target = ''] = requestLine.exec(fields[2]!) ?? [];
+  const unusual = fields[4] === undefined ? null : requestLine.exec(fields[4]);
+  const target = fields[3] ?? unusual?.[2] ?? '';
   const { host, path } = splitTarget(target.includes('\\') ? unescaped(target) : target);
-  const rest = line.slice(fields.index + fields[0].length);
-  const own = knownField.test(rest) ? rest.replace(quotedHeader, '') : '';
-  const [loggedMs, status] = [time.clockMs - time.zoneMinutes * 60_000, Number(fields[3])];
+  const loggedMs = time.clockMs - time.zoneMinutes * 60_000;
+  const status = Number(fields[5]);
+  const head = readHead(line.slice(0, fields.index));
+  const { format, tail } = formats.add(head, line, fields.index + fields[0].length);
+  format.statuses.add(status, tail);
   // A WebSocket is left out anyway, and may have begun hours before the rest of the log.
-  const { timeMs, mayBeEnd } = status === 101 ? { timeMs: loggedMs, mayBeEnd: false } : startOf(loggedMs, own);
-  const named = virtualHost.exec(line.slice(0, maxHostAndClient)) ?? hostField.exec(own);
+  const { timeMs, mayBeEnd } = status === 101 ? { timeMs: loggedMs, mayBeEnd: false } : startOf(loggedMs, format, tail);
+  const named = head.host ?? hostIn(format.valueOf(tail, 'host='));
+  const claimed = usesUrlHost ? (hostIn(head.sources.find(({ field }) => field === 'host')?.name) ?? host) : '';
   return {
     timeMs,
     mayBeEnd,
     zoneMinutes: time.zoneMinutes,
     layer: webServer,
-    host: named?.[1]!.toLowerCase() ?? (usesUrlHost ? host : ''),
-    method,
+    host: named ?? claimed,
+    method: fields[2] ?? unusual?.[1] ?? '',
     path,
     status,
     id: '',
-    isCacheHit: false,
+    bytes: status === 206 ? Number(format.valueOf(tail, 'bytes')) || 0 : 0,
+    answeredBy: isOwnAnswer(status, format, tail) ? 'balancer' : null,
+    sources: format.sourcesOf(tail, head),
   };
 }
 
-/** nginx writes both with three decimals. Apache's durations have none, and its time is the start already. */
-const durationField = /\s(?:rt|request_time)="?(\d{1,6})\.(\d{3})\b/;
-const endField = /\smsec="?(\d{10})\.(\d{3})\b/;
-const hostField = /\shost="?(\w[\w.-]*)/;
-const knownField = /\s(?:rt|request_time|host)=/;
-/** A client chooses what stands in these fields. */
-const quotedHeader = /\s"[^"\\]*(?:\\.[^"\\]*)*"/g;
+/** ingress-nginx redirects or refuses a request without a backend. A server that also succeeds so has pages of its own. */
+const isOwnAnswer = (status: number, format: LineFormat, tail: readonly string[]): boolean =>
+  status >= 300 &&
+  status !== 304 &&
+  format.valueOf(tail, 'upstream_addr') === '-' &&
+  format.valueOf(tail, 'upstream_status') === '-';
 
-/** nginx logs when a request ended, which hides the bursts that queued. The fields after the status may tell its start. */
-function startOf(loggedMs: number, own: string): Pick<LogEntry, 'timeMs' | 'mayBeEnd'> {
-  const [durationMs, endMs] = [msOf(durationField.exec(own)), msOf(endField.exec(own))];
-  if (durationMs !== null && endMs !== null) return { timeMs: endMs - durationMs, mayBeEnd: false };
-  // With fractions, all slow requests of a second would come before its quick ones.
-  return { timeMs: loggedMs - Math.round((durationMs ?? 0) / 1_000) * 1_000, mayBeEnd: true };
+/** Most lines of a large log have the time of the line before. */
+let latest = { text: '', time: parseTime('') };
+
+function timeOf(text: string): WrittenTime | null {
+  if (text !== latest.text) latest = { text, time: parseTime(text) };
+  return latest.time;
 }
 
-const msOf = (field: RegExpExecArray | null): number | null => field && Number(field[1]! + field[2]!);
+const hostIn = (value?: string): string | undefined =>
+  value === undefined ? value : /^\w[\w.-]*/.exec(value)?.[0].toLowerCase();
 
-/** Two names of the greatest length that DNS allows, and a port. */
-const maxHostAndClient = 520;
+/** nginx writes both with three decimals. Apache's durations have none, and its time is the start already. */
+const duration = /^(\d{1,6})\.(\d{3})\b/;
+const unixTime = /^(\d{10})\.(\d{3})\b/;
+
+/** nginx logs when a request ended, which hides the bursts that queued. The fields after the status may tell its start. */
+function startOf(loggedMs: number, format: LineFormat, tail: readonly string[]): Pick<LogEntry, 'timeMs' | 'mayBeEnd'> {
+  const durationMs =
+    msOf(duration, format.valueOf(tail, 'rt=')) ?? msOf(duration, format.valueOf(tail, 'request_time='));
+  if (durationMs === null) return { timeMs: loggedMs, mayBeEnd: true };
+  const endMs = msOf(unixTime, format.valueOf(tail, 'msec='));
+  if (endMs !== null) return { timeMs: endMs - durationMs, mayBeEnd: false };
+  // With fractions, all slow requests of a second would come before its quick ones.
+  return { timeMs: loggedMs - Math.round(durationMs / 1_000) * 1_000, mayBeEnd: true };
+}
+
+function msOf(form: RegExp, value?: string): number | null {
+  const match = value === undefined ? null : form.exec(value);
+  return match && Number(match[1]! + match[2]!);
+}
 
 /** nginx writes `\xHH`. Apache also writes `\"`, `\\` and C's names for control characters. */
 const unescaped = (text: string): string =>

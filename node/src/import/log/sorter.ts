@@ -14,14 +14,28 @@ export interface LoggedRequest {
   readonly id: number;
   /** The number of its host and layer. */
   readonly site: number;
+  /** The number of its sources. */
+  readonly origin: number;
   readonly status: number;
+  /** The size of a partial response. */
+  readonly bytes: number;
   readonly fate: Fate;
   /** Empty if the request is left out, so no credential reaches the disk. */
   readonly path: string;
 }
 
 /** Where each field of a stored request begins. */
-const offsets = { timeMs: 0, id: 8, site: 16, status: 18, size: 20, fate: 22, path: 23 } as const;
+const offsets = {
+  timeMs: 0,
+  id: 8,
+  site: 16,
+  status: 18,
+  size: 20,
+  origin: 22,
+  bytes: 24,
+  fate: 28,
+  path: 29,
+} as const;
 /** Sorting a run takes about three times this much memory. */
 const defaultRunBytes = 16 * 1024 * 1024;
 /** Holds several of the longest requests. */
@@ -51,7 +65,7 @@ export class RequestSorter {
     this.#times = new Float64Array(this.#starts.length);
   }
 
-  add({ timeMs, id, site, status, fate, path }: LoggedRequest): void {
+  add({ timeMs, id, site, origin, status, bytes, fate, path }: LoggedRequest): void {
     const size = offsets.path + path.length;
     if (this.#bytes + size > this.#pending.length / 2) this.#writeRun();
     const at = this.#bytes;
@@ -60,6 +74,8 @@ export class RequestSorter {
     this.#view.setUint16(at + offsets.site, site);
     this.#view.setUint16(at + offsets.status, status);
     this.#view.setUint16(at + offsets.size, size);
+    this.#view.setUint16(at + offsets.origin, origin);
+    this.#view.setUint32(at + offsets.bytes, Math.min(bytes, 2 ** 32 - 1));
     this.#view.setUint8(at + offsets.fate, fates.indexOf(fate));
     this.#pending.write(path, at + offsets.path, 'latin1');
     this.#times[this.#count] = timeMs;
@@ -103,16 +119,22 @@ export class RequestSorter {
 function ascendingOrder(values: Float64Array): Uint32Array {
   const sorted = values.toSorted();
   const [order, equals] = [new Uint32Array(values.length), new Uint32Array(values.length)];
-  values.forEach((value, index) => {
-    let low = 0;
-    for (let high = sorted.length; low < high;) {
-      const middle = (low + high) >>> 1;
-      if (sorted[middle]! < value) low = middle + 1;
-      else high = middle;
-    }
-    order[low + equals[low]!++] = index;
-  });
+  for (let index = 0, place = 0; index < values.length; index++) {
+    // Most lines have the time of the line before.
+    if (values[index] !== sorted[place]) place = firstPlace(sorted, values[index]!);
+    order[place + equals[place]!++] = index;
+  }
   return order;
+}
+
+function firstPlace(sorted: Float64Array, value: number): number {
+  let low = 0;
+  for (let high = sorted.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (sorted[middle]! < value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 const byTime = (a: RunReader, b: RunReader): number => a.timeMs - b.timeMs || a.end - b.end;
@@ -153,6 +175,14 @@ class RunReader implements LoggedRequest {
 
   get site(): number {
     return this.#view.getUint16(this.#at + offsets.site);
+  }
+
+  get origin(): number {
+    return this.#view.getUint16(this.#at + offsets.origin);
+  }
+
+  get bytes(): number {
+    return this.#view.getUint32(this.#at + offsets.bytes);
   }
 
   get status(): number {

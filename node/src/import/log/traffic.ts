@@ -1,5 +1,6 @@
 import type { AccessLog, Window } from './access-log.ts';
 import { isTaken } from './fates.ts';
+import type { LoggedRequest } from './sorter.ts';
 import { secondOf } from '../../lib/text/times.ts';
 
 export const busiestSeconds = 15 * 60;
@@ -19,46 +20,77 @@ interface Period extends Window {
 /** The requests to one site that a plan can send, over the whole time of the log. */
 export interface Traffic {
   readonly periods: readonly Period[];
-  /** The earliest of the windows with the most requests. A shorter log is taken whole. */
+  /** The earliest of the windows with the most requests, without a scanner's 404s. A shorter log is taken whole. */
   readonly busiest: Window;
+  /** A window at another time that would be the busiest if 404s counted. */
+  readonly scanned: Window | null;
 }
 
-export function measureTraffic(log: AccessLog, site: number): Traffic {
+type Covers = (request: LoggedRequest) => boolean;
+
+export function measureTraffic(log: AccessLog, covers: Covers): Traffic {
   const { span } = log;
   const periods = emptyPeriods(span, log.zoneMinutes);
-  const recent: Second[] = [];
-  let [sum, best] = [0, { sum: 0, from: span.from }];
-  for (const second of secondsOf(log, site)) {
+  const [all, found] = [new Peak(span), new Peak(span)];
+  for (const second of secondsOf(log, covers)) {
     const period = periods.find(({ to }) => second.at < to)!;
     period.others += second.others;
-    if (second.requests === 0) continue;
     period.requests += second.requests;
     period.peak = Math.max(period.peak, second.requests);
-    recent.push(second);
-    sum += second.requests;
-    while (recent[0]!.at <= second.at - busiestSeconds) sum -= recent.shift()!.requests;
-    if (sum > best.sum) best = { sum, from: recent[0]!.at };
+    all.add(second.at, second.requests);
+    found.add(second.at, second.requests - second.notFound);
   }
-  const to = Math.min(span.to, best.from + busiestSeconds);
-  return { periods, busiest: { from: Math.max(span.from, to - busiestSeconds), to } };
+  const busiest = (found.most > 0 ? found : all).window;
+  const isElsewhere = Math.abs(all.window.from - busiest.from) >= busiestSeconds / 2;
+  return { periods, busiest, scanned: isElsewhere ? all.window : null };
+}
+
+/** Finds the busiest window among seconds that come in order. */
+class Peak {
+  most = 0;
+  readonly #span: Window;
+  readonly #recent: { readonly at: number; readonly requests: number }[] = [];
+  #sum = 0;
+  #from: number;
+
+  constructor(span: Window) {
+    this.#span = span;
+    this.#from = span.from;
+  }
+
+  get window(): Window {
+    const to = Math.min(this.#span.to, this.#from + busiestSeconds);
+    return { from: Math.max(this.#span.from, to - busiestSeconds), to };
+  }
+
+  add(at: number, requests: number): void {
+    if (requests === 0) return;
+    this.#recent.push({ at, requests });
+    this.#sum += requests;
+    while (this.#recent[0]!.at <= at - busiestSeconds) this.#sum -= this.#recent.shift()!.requests;
+    if (this.#sum > this.most) [this.most, this.#from] = [this.#sum, this.#recent[0]!.at];
+  }
 }
 
 interface Second {
   readonly at: number;
   requests: number;
+  notFound: number;
   others: number;
 }
 
-function* secondsOf(log: AccessLog, site: number): Generator<Second> {
+function* secondsOf(log: AccessLog, covers: Covers): Generator<Second> {
   let second: Second | undefined;
   for (const request of log.requests('Measuring the traffic', log.span)) {
     const at = secondOf(request.timeMs);
     if (at !== second?.at) {
       if (second) yield second;
-      second = { at, requests: 0, others: 0 };
+      second = { at, requests: 0, notFound: 0, others: 0 };
     }
-    if (request.site === site && isTaken(request.fate)) second.requests++;
-    else second.others++;
+    if (covers(request) && isTaken(request.fate)) {
+      second.requests++;
+      if (request.status === 404) second.notFound++;
+    } else second.others++;
   }
   if (second) yield second;
 }

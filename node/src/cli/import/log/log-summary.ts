@@ -10,7 +10,10 @@ import { groupBy } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import { formatBytes, formatCount, formatCounted, formatNumber, formatShare } from '../../../lib/text/format-number.ts';
 import { planLimits } from '../../../load/plan/limits.ts';
+import { wrappedRemedy } from '../../../import/log/other-logs.ts';
 import { asArgument, section } from '../summary.ts';
+import { aligned } from './aligned.ts';
+import { doubts, formatLines, repeatLines, sourceLines } from './reading-summary.ts';
 
 const barWidth = 30;
 /** The default limit of one value in Consul. */
@@ -30,6 +33,9 @@ export function logSummary(log: AccessLog, selection: Selection, file: DataFile,
   return [
     `Access log: the plan has ${formatCount(taken)} of ${formatCounted(total, 'request')}, at ${rateOf(taken, window)} a second${host && `, all to ${host} in the log`}.`,
     `It takes ${nameOfWindow(log, selection)} ${describeWindow(window, log.zoneMinutes)}.`,
+    ...section('Check this, because the import is not sure:', doubts(log, selection)),
+    ...section('The lines were read as:', formatLines(log)),
+    ...section('Sources (--source NAME takes one, and may be repeated):', sourceLines(log, selection)),
     ...section(
       'Requests a second that a plan can send, and the mean of all others (> is taken; --from and --to choose another time):',
       chart(log, selection),
@@ -39,7 +45,7 @@ export function logSummary(log: AccessLog, selection: Selection, file: DataFile,
       `Left out: ${formatShare(total - taken, total)} of the requests, at ${rateOf(total - taken, window)} a second:`,
       leftOutLines(selection),
     ),
-    ...section('Not counted:', [...skippedLines(log), ...repeatedLines(log, selection)]),
+    ...section('Not counted:', [...skippedLines(log), ...repeatedLines(log, selection), ...repeatLines(selection)]),
     ...section('Keep in mind:', cautions(log, selection, paths)),
     ...travelAdvice(file.bytes, paths),
     ...section('Run the plan at the pace of the log, then three times as fast:', [
@@ -55,17 +61,6 @@ const rateOf = (requests: number, { from, to }: Window): string => formatNumber(
 function nameOfWindow({ span }: AccessLog, { window, traffic }: Selection): string {
   if (window.from === span.from && window.to === span.to) return 'the whole log,';
   return window === traffic.busiest ? `the busiest ${busiestSeconds / 60} minutes,` : 'the time';
-}
-
-/** Aligns all columns but the last to the right. */
-function aligned(rows: readonly (readonly string[])[]): readonly string[] {
-  const widthOf = (column: number): number => Math.max(...rows.map((row) => row[column]!.length));
-  return rows.map((row) =>
-    row
-      .map((cell, at) => (at < row.length - 1 ? cell.padStart(widthOf(at)) : cell))
-      .join('  ')
-      .trimEnd(),
-  );
 }
 
 function chart({ zoneMinutes }: AccessLog, { traffic: { periods }, window }: Selection): readonly string[] {
@@ -94,14 +89,16 @@ export const leftOutLines = (selection: Selection): readonly string[] =>
 
 /** Describes the lines of the whole log that yield no request. */
 export const skippedLines = ({
-  counts: { lines, unreadable, unrelated },
+  counts: { lines, unreadable, unrelated, wrapped },
   firstUnreadable,
 }: AccessLog): readonly string[] =>
   [
     unreadable > 0 &&
       `${formatCount(unreadable)} of ${formatCounted(lines, 'line')} cannot be read; the first is ${firstUnreadable}`,
     unrelated > 0 &&
-      `${formatCounted(unrelated, 'line')} from other logs than the requests of a load balancer or Cloud Run`,
+      `${formatCounted(unrelated, 'line')} from other logs than the requests of a load balancer or Cloud Run, which docs/guides/real-traffic.md shows how to export`,
+    wrapped > 0 &&
+      `${formatCounted(wrapped, 'line')} of a server's own access log in textPayload; to import those instead, ${wrappedRemedy}`,
   ].filter((line) => line !== false);
 
 /** Lists the other sites that have entries in the window, the busiest first. */
@@ -128,7 +125,7 @@ function repeatedLines(log: AccessLog, selection: Selection): readonly string[] 
 }
 
 function cautions(log: AccessLog, selection: Selection, { data }: Paths): readonly string[] {
-  const { taken, unserved, site } = selection;
+  const { taken, unserved, pieces, site } = selection;
   const hosts = listHosts(
     otherSites(log, selection).flatMap(({ host }) => (host === log.sites[site]!.host ? [] : host)),
   );
@@ -140,6 +137,8 @@ function cautions(log: AccessLog, selection: Selection, { data }: Paths): readon
     'A sampled log is too light. If it has a tenth of the requests, speed=10 gives the real rate.',
     unserved > 0 &&
       `${formatShare(unserved, taken)} of the plan's requests were logged with 3xx or 4xx, and pass with that status too.`,
+    pieces > 0 &&
+      `${formatCount(pieces)} of the plan's requests got a piece of a file (status 206). Each asks for a range of that size, from the start of the file.`,
     `${data} has no client addresses, but its paths can still be personal. Read it before you share it.`,
     'A GET can have effects, as /unsubscribe?id=7 has. Test a copy of the service.',
   ].filter((line) => line !== false);

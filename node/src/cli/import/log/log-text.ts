@@ -7,6 +7,7 @@ import { otherLogRemedy } from '../../../import/log/other-logs.ts';
 import { refuse } from '../../../import/reader.ts';
 import { messageOf, TuttiError } from '../../../lib/errors.ts';
 import { utf16Of } from '../../../lib/text/decode-unicode.ts';
+import { isTar, refusePacked } from './packed.ts';
 import { headBytes, type Input, peek } from '../input.ts';
 import type { Source } from '../source.ts';
 
@@ -36,11 +37,13 @@ export async function openLogFile(source: Source, isOneOfSeveral: boolean): Prom
     return null;
   }
   const input = isGzip(raw) ? await peek(unzipped(raw)) : raw;
+  if (!isTar(input.head)) refusePacked(input.head, name);
   const head = headText(input);
   const mustBeLog = isOneOfSeveral || input !== raw;
   if (mustBeLog && input.head.length < headBytes && ['', '[]'].includes(head.trim()))
     return { name, input, layout: null };
   const layout = detectLayout(head);
+  if (layout === null) refusePacked(input.head, name);
   if (layout === null && mustBeLog)
     throw refuse(`it is not a known access log, and only logs can be gzipped or imported together; ${otherLogRemedy}`);
   return layout && { name, input, layout };

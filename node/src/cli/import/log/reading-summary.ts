@@ -1,0 +1,123 @@
+import type { AccessLog } from '../../../import/log/access-log.ts';
+import { familyOf, isName } from '../../../import/log/names.ts';
+import type { Selection } from '../../../import/log/selection.ts';
+import { type Division, isShown, noHost, type Source } from '../../../import/log/sources.ts';
+import { describeWindow } from '../../../import/log/window.ts';
+import { groupBy, shortList } from '../../../lib/collections.ts';
+import { sumBy } from '../../../lib/sum.ts';
+import { clip } from '../../../lib/text/clip.ts';
+import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
+import { formatTime } from '../../../lib/text/times.ts';
+import { aligned } from './aligned.ts';
+
+const maxFormats = 5;
+const maxFormatLength = 400;
+const maxSources = 10;
+
+const listOf = (names: readonly string[]): string => shortList(names, maxSources).join(', ');
+
+/** Says how the lines of servers were read, by the names of their fields. */
+export function formatLines({ formats }: AccessLog): readonly string[] {
+  const rows = [...groupBy(formats.all, ({ text }) => text)]
+    .map(([text, same]) => ({ text, lines: sumBy(same, ({ lines }) => lines) }))
+    .sort((a, b) => b.lines - a.lines);
+  const rest = rows.splice(maxFormats);
+  if (rest.length > 0)
+    rows.push({ text: `in ${formatCounted(rest.length, 'other format')}`, lines: sumBy(rest, ({ lines }) => lines) });
+  return aligned(rows.map(({ text, lines }) => [formatCount(lines), clip(text, maxFormatLength)]));
+}
+
+/** Returns how many of the plan's requests each source has. */
+function plannedOf({ sources: { origins } }: AccessLog, { byOrigin }: Selection): (source: Source) => number {
+  const planned = new Map<Source, number>();
+  for (const { number, sources } of origins)
+    for (const source of sources) planned.set(source, (planned.get(source) ?? 0) + byOrigin[number]!);
+  return (source) => planned.get(source) ?? 0;
+}
+
+/** Lists the sources of each field that divides the lines. Where there are many, replicas share a row. */
+export function sourceLines(log: AccessLog, selection: Selection): readonly string[] {
+  const planned = plannedOf(log, selection);
+  const row = (sources: readonly Source[], name: string): readonly string[] => [
+    formatCount(sumBy(sources, ({ lines }) => lines)),
+    formatCount(sumBy(sources, planned)),
+    name,
+  ];
+  const rows = log.sources.divisions.flatMap(({ field, sources }) => {
+    const shown = sources.filter(isShown);
+    if (shown.length === 0) return [];
+    const groups = [...groupBy(shown, ({ name, family }) => (shown.length > maxSources ? family : name))];
+    const rest = [
+      ...groups.splice(maxSources).flatMap(([, same]) => same),
+      ...sources.filter((each) => !isShown(each)),
+    ];
+    return [
+      ...groups.map(([name, same]) =>
+        row(same, `${field}: ${same.length > 1 ? `${name} (${formatCount(same.length)} replicas)` : same[0]!.name}`),
+      ),
+      ...(rest.length > 0 ? [row(rest, `${field}: ${formatCount(rest.length)} more`)] : []),
+    ];
+  });
+  return rows.length === 0 ? [] : aligned([['lines', 'in the plan', ''], ...rows]);
+}
+
+/** Describes the lines that do not count because another source has their requests too. */
+export function repeatLines({ repeats: { found }, repeated }: Selection): readonly string[] {
+  if (found.length === 0) return [];
+  const [repeating, followed] = [found.map((each) => each.repeating.family), found.map((each) => each.followed.family)];
+  return [
+    `${formatCounted(repeated, 'line')} of ${listOf(repeating)}, because the same requests are in the lines of ${listOf(followed)}, as with a proxy and its backend; --source ${repeating[0]!} takes those instead`,
+  ];
+}
+
+/** Says where another reading of the log would give another plan, and how to get it. */
+export function doubts(log: AccessLog, selection: Selection): readonly string[] {
+  const { repeats, traffic, window } = selection;
+  const planned = plannedOf(log, selection);
+  const { scanned, busiest } = traffic;
+  const lines = [
+    ...log.formats.all.map(({ statuses }) => statuses.doubt),
+    repeats.isDoubled &&
+      'Most requests are in the log twice, and the plan sends both. If a proxy and its backend have logged them, choose one with --source, or import only the lines of one.',
+    ...log.sources.divisions.map(({ field, sources }) =>
+      mergeDoubt({ field, sources: sources.filter((each) => planned(each) > 0) }),
+    ),
+    replicaDoubt(log, selection),
+    noHostDoubt(log, selection),
+    scanned !== null &&
+      window === busiest &&
+      `More requests came ${describeWindow(scanned, log.zoneMinutes)}, but only with their 404s, which are often a scanner's. To take them, add --from ${formatTime(scanned.from, log.zoneMinutes)} --to ${formatTime(scanned.to, log.zoneMinutes)}`,
+  ];
+  return [...new Set(lines.filter((line) => typeof line === 'string'))];
+}
+
+/** Replicas belong together, and so does what the user has named. */
+function mergeDoubt({ field, sources }: Division): string | null {
+  if (new Set(sources.map(({ family }) => family)).size < 2 || sources.every(({ isWanted }) => isWanted)) return null;
+  const names = sources.filter(isShown).map(({ family }) => family);
+  if (names.length === 0)
+    return `The plan adds up ${formatCount(sources.length)} values of ${field}, which are not shown because they could be users. If they are services, choose one with --source NAME.`;
+  const all = names.length < sources.length ? `${listOf(names)} and others` : listOf(names);
+  return `The plan adds up ${all} (${field}), and sends all to --base-url. If they are different services, or a proxy and its backend, choose one, as with --source ${names[0]!}`;
+}
+
+/** The name before the client is taken as a host, but web-1 and web-2 are more likely machines. */
+function replicaDoubt({ sites, wantedHost }: AccessLog, { site, elsewhere }: Selection): string | null {
+  const familyAt = (number: number): string => familyOf({ name: sites[number]!.host, kind: 'writer' });
+  const { host, layer } = sites[site]!;
+  const replicas = [...elsewhere.keys()].filter(
+    (other) => sites[other]!.layer === layer && familyAt(other) === familyAt(site),
+  );
+  if (replicas.length === 0 || wantedHost !== undefined || !isName(host)) return null;
+  return `The plan takes ${host} as a host, and leaves out ${listOf(replicas.map((other) => sites[other]!.host))}. If they are replicas, add them up with --source ${familyAt(site)}`;
+}
+
+/** A server whose format has changed names its host in only some lines. But so does a proxy, beside its backend. */
+function noHostDoubt({ sites, wantedHost }: AccessLog, { site, elsewhere }: Selection): string | null {
+  const hosts = [site, ...elsewhere.keys()].flatMap((each) =>
+    sites[each]!.layer === sites[site]!.layer ? sites[each]!.host : [],
+  );
+  const named = hosts.find(isName);
+  if (named === undefined || !hosts.includes('') || wantedHost !== undefined) return null;
+  return `Only some lines name a host, and the plan takes those ${hosts[0] === '' ? 'without one' : `of ${clip(hosts[0]!)}`}. If they belong together, add --source ${named} --source ${noHost}`;
+}
