@@ -193,6 +193,7 @@ it('gives each route of an API a row, but not each item or folder', async () => 
   );
   const flat = words.map((word) => `/store/${word}`);
   expect(await namesOf([...flat, ...flat, ...flat, ...Array<string>(200).fill(flat[0]!)])).toEqual(flat);
+  expect(await namesOf(['/a/b/7/c/x.html', '/a/b/8/c/y.html'])).toEqual(['/a/b/*/c/**']);
   expect(await namesOf(flat)).toEqual(['/store/*']);
   expect(await namesOf(['/a/b/c/d/e', '/a/b/c/d/f/g', '/a/b/c/d'])).toEqual(['/a/b/c/d', '/a/b/c/d/**']);
 });

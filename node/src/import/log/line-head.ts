@@ -39,7 +39,6 @@ const prefixes: readonly { readonly form: RegExp; readonly fields: readonly stri
   { form: new RegExp(String.raw`${isoTime} (?:std(?:out|err) [FP] )?`, 'y'), fields: ['timestamp'] },
 ];
 
-// oxlint-disable-next-line no-control-regex -- Compose and stern colour their prefixes
 const colours = /\x1b\[[\d;]*m/g;
 /** A log that was truncated under its server begins with any number of zero bytes. */
 const maxLength = 2_000;

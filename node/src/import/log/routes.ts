@@ -5,7 +5,7 @@ import { type Method, withoutQuery } from './fates.ts';
 /** With the rows for the rest, a report still fits on a screen. */
 const maxRoutes = 20;
 const maxSegments = 8;
-/** Deeper segments are folders of files, unless they follow an id or the root of an API. */
+/** The files below this depth share a row. */
 const maxFolders = 4;
 const apiRoot = /\/(?:api|rest|rpc|v\d)(?=\/|$)/i;
 const endsWithApiRoot = new RegExp(`${apiRoot.source}$`, 'i');
@@ -54,6 +54,15 @@ function leastRequests(counts: readonly number[], pattern: string): number {
   return isClosed || endsWithApiRoot.test(pattern) ? Math.min(ownLeast, closedSet.leastRequests) : ownLeast;
 }
 
+/** What follows the root of an API is a route. So is what follows an id, unless it ends with the names of files. */
+function isFolder(pattern: string, below: readonly RoutedRequest[]): boolean {
+  if (apiRoot.test(pattern)) return false;
+  const endings = below.map(({ segments }) => segments.at(-1)!).filter((each) => each !== '*');
+  return (
+    !pattern.includes('*') || 2 * endings.filter((each) => each === '' || each.includes('.')).length > endings.length
+  );
+}
+
 interface Branch {
   readonly below: Map<string, Branch>;
   /** Takes all longer paths, in place of `below`. */
@@ -69,7 +78,7 @@ export function findRoutes(sample: readonly RoutedRequest[]): (method: Method, p
     const longer = requests.filter(({ segments }) => segments.length > depth);
     const count = requests.length - longer.length;
     if (count > 0) found.push({ branch, method: requests[0]!.method, pattern, count });
-    if (depth === maxSegments || (depth === maxFolders && !pattern.includes('*') && !apiRoot.test(pattern))) {
+    if (depth === maxSegments || (depth === maxFolders && isFolder(pattern, longer))) {
       branch.rest = { below: new Map() };
       if (longer.length > 0)
         found.push({ branch: branch.rest, method: longer[0]!.method, pattern: `${pattern}/**`, count: longer.length });

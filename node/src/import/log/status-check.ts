@@ -1,9 +1,9 @@
-import { STATUS_CODES } from 'node:http';
+import { nodeHttp } from '../../lib/net/node-http.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
 
 /** The registered statuses, and those of nginx, Cloudflare and AWS. */
 const statuses: ReadonlySet<number> = new Set([
-  ...Object.keys(STATUS_CODES).map(Number),
+  ...Object.keys(nodeHttp.STATUS_CODES).map(Number),
   ...[0, 9, 419, 444, 460, 463, 494, 495, 496, 497, 499, 520, 521, 522, 523, 524, 525, 526, 561],
 ]);
 /** An application may invent a status or two, but a length has many values. */

@@ -4,7 +4,6 @@ import { asArgument } from '../summary.ts';
 const tar = /^.{257}ustar/s;
 
 /** Each packer, the first bytes of its files, and the command that unpacks one. */
-// oxlint-disable no-control-regex -- these are binary formats
 const packers: readonly (readonly [name: string, start: RegExp, command: string])[] = [
   ['xz', /^\xfd7zXZ\0/, 'xz -dk'],
   ['bzip2', /^BZh\d(?:1AY&SY|\x17rE8P)/, 'bzip2 -dk'],
@@ -14,7 +13,6 @@ const packers: readonly (readonly [name: string, start: RegExp, command: string]
   ['7-Zip', /^7z\xbc\xaf\x27\x1c/, '7z x'],
   ['tar', tar, 'tar -xf'],
 ];
-// oxlint-enable no-control-regex
 
 /** tar keeps its files as they are, so the lines of a log in it can be read. */
 export const isTar = (head: Buffer): boolean => tar.test(head.toString('latin1', 0, 512));
