@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findRelease } from '../../support/releases.ts';
 import { comparedReleases, corrections, differenceOf, type Version } from './checks/releases.ts';
+import { compareReadings } from './checks/readings.ts';
 import { checkRun, type Outcome } from './checks/report.ts';
 import { checkWarnings } from './checks/warnings.ts';
 import { check, Difference } from './difference.ts';
@@ -122,11 +123,18 @@ function release(version: Version): Trial {
   };
 }
 
+/** Compares what the latest release makes of a plan and of its misspellings, without running them. */
+async function reading(runs: Runs): Promise<string[]> {
+  const latest = await loadBuild(await findRelease(comparedReleases['0.8.0']));
+  return compareReadings(latest, current, write(runs.plan, new Target(runs.plan).origins.home, false), runs.seed);
+}
+
 export const trials: Readonly<Record<string, Trial>> = {
   one: alone,
   several: (runs) => spread(2 + (runs.seed % 2))(runs),
   cluster: spread('cluster'),
   warnings: unmarked,
+  reading,
   '0.7.0': release('0.7.0'),
   '0.8.0': release('0.8.0'),
   '0.6.0': release('0.6.0'),

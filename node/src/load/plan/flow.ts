@@ -1,5 +1,6 @@
 import { sum } from '../../lib/sum.ts';
 import type { FlowKey, FlowNode, Plan, Scenario, Step } from './plan.ts';
+import { actionAt, resultsOf } from './template/fields.ts';
 import { builtinVariables } from './template/template.ts';
 
 /** Returns the flow of a scenario, which is a plain sequence if it has no `flow`. */
@@ -100,21 +101,13 @@ export function variablesSetIn(plan: Plan, scenario: Scenario, before?: Step): r
   ];
 }
 
-/** Lists the variables that get the result of a step or a call. */
-export function resultsOf(action: Step | FlowNode): readonly string[] {
-  if ('call' in action) return action.call.as === undefined ? [] : [action.call.as];
-  return 'extract' in action ? action.extract.map(({ name }) => name) : [];
-}
-
 /** Lists the variables that a flow of a scenario sets, optionally only before one step. */
 export function variablesSetBy(scenario: Scenario, flow: readonly FlowNode[], before?: Step): readonly string[] {
   const names: string[] = [];
   for (const node of nodesOf(flow)) {
-    if (node.type === 'set') names.push(...node.values.map(({ name }) => name));
-    if (node.type === 'forEach') names.push(node.as);
-    const step = 'step' in node ? scenario.steps[node.step]! : null;
-    if (step === before) break;
-    names.push(...resultsOf(step ?? node));
+    const action = actionAt(scenario, node);
+    if (action === before) break;
+    names.push(...resultsOf(action));
   }
   return names;
 }

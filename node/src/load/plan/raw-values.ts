@@ -1,5 +1,5 @@
 import type { Path } from './problems.ts';
-import type { LenientSyntax } from './template/literal-text.ts';
+import type { Declaration } from './kinds/declare.ts';
 
 /** These functions read YAML that may not fit the schema. Checks of a plan read its typed draft instead (draft/). */
 
@@ -21,14 +21,11 @@ export function entriesAt(value: unknown, key: string): readonly [string, unknow
 }
 
 /** A text of the document that can contain variables. */
-export interface PlacedTemplate {
+export interface PlacedTemplate extends Partial<Pick<Declaration, 'syntax' | 'lenient'>> {
   readonly path: Path;
   readonly text: string;
   /** Whether the text is a key or a value of the document. The default is a value. */
   readonly at?: 'key' | 'value';
-  readonly isRegex?: boolean;
-  /** Present if a `${` that begins no variable is text here. */
-  readonly lenient?: LenientSyntax;
 }
 
 /** Lists the texts in a value of the document, whatever its depth. */

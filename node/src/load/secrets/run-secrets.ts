@@ -1,10 +1,10 @@
 import { columnVariables } from '../plan/flow.ts';
-import { formOf, type Auth, type Extraction, type NameValue, type Plan } from '../plan/plan.ts';
+import type { Extraction, Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
 import { scanTemplate, splitColumnName, variablesOf } from '../plan/template/template.ts';
 import { harmlessName, isCredentialHeader, isCredentialName, TrafficMask } from './traffic-mask.ts';
-import { requestOf, bodiesOf, otherHeadersOf } from '../plan/kinds/kinds.ts';
-import type { BodySpec, RequestSpec } from '../plan/kinds/kind.ts';
+import { authFieldsOf, fieldsOf, generalHeaderFields } from '../plan/template/fields.ts';
+import { isSent } from '../plan/kinds/declare.ts';
 
 interface Variable {
   readonly name: string;
@@ -122,7 +122,6 @@ export class RunSecrets {
   #learnPlan(plan: Plan): void {
     const scenarios = [...plan.scenarios, plan.setup ?? [], plan.teardown ?? []].flat();
     const steps = scenarios.flatMap((scenario) => scenario.steps);
-    const requests = steps.flatMap((step) => requestOf(step) ?? []);
     const placeholders: string[] = [];
     const marked = (template: string): string =>
       scanTemplate(template.slice(0, maxHeldLength))
@@ -134,12 +133,17 @@ export class RunSecrets {
       act(mask);
       for (const value of mask.known) found.add(value);
     };
-    const headers = [...plan.headers, ...requests.flatMap((each) => each.headers), ...steps.flatMap(otherHeadersOf)];
-    for (const { name, value } of headers) probe((mask) => mask.header(`${name}: ${marked(value)}`));
-    for (const { name, value } of requests.flatMap(fieldsOf)) probe((mask) => mask.value(name, marked(value)));
-    for (const text of new Set([...requests.map(({ path }) => path), ...steps.flatMap(bodiesOf).map(textOf)]))
-      probe((mask) => mask.sent(marked(text)));
-    for (const { auth } of [plan, ...scenarios]) for (const text of credentialsOf(auth)) found.add(marked(text));
+    const texts = new Set<string>();
+    for (const field of [...generalHeaderFields(plan), ...steps.flatMap(fieldsOf)]) {
+      const { place, name, value } = field;
+      if (place === 'header' || place === 'reflection') probe((mask) => mask.header(`${name}: ${marked(value)}`));
+      else if (place === 'query' || place === 'form') probe((mask) => mask.value(name, marked(value)));
+      else if (isSent(field) && place !== 'name') texts.add(value);
+    }
+    for (const text of texts) probe((mask) => mask.sent(marked(text)));
+    // An assertion, such as `client_assertion`, is a signed token that stands for a secret (RFC 7521).
+    for (const { name, value } of [plan, ...scenarios].flatMap(({ auth }) => authFieldsOf(auth)))
+      if (isCredentialName(name) || name.endsWith('assertion')) found.add(marked(value));
     found.add(/:([^:@/]*)@/.exec(plan.proxy ?? '')?.[1] ?? '');
     for (const value of found) {
       const used = [...value.matchAll(/\0mark(\d+)\0/g)].map(([, at]) => ({
@@ -160,25 +164,6 @@ export class RunSecrets {
 function withinLimit(texts: readonly string[]): readonly string[] {
   const long = texts.filter(({ length }) => length > 256).length;
   return texts.map((text) => text.slice(0, Math.max(256, maxHeldLength / Math.max(1, long))));
-}
-
-const fieldsOf = ({ queryParams, content }: RequestSpec): readonly NameValue[] => [
-  ...queryParams,
-  ...(content?.type === 'form' ? content.fields : content?.type === 'multipart' ? content.parts : []),
-];
-
-const textOf = ({ body, content }: BodySpec): string => (content?.type === 'json' ? content.text : (body ?? ''));
-
-function credentialsOf(auth: Auth | undefined): readonly string[] {
-  if (auth === undefined || auth.type === 'google') return [];
-  if (auth.type === 'bearer') return [auth.token];
-  // An assertion, such as `client_assertion`, is a signed token that stands for a secret (RFC 7521).
-  const fields = formOf(auth).filter(({ name }) => isCredentialName(name) || name.endsWith('assertion'));
-  return [
-    auth.password ?? '',
-    auth.type === 'oauth2' ? (auth.clientSecret ?? '') : '',
-    ...fields.map(({ value }) => value),
-  ];
 }
 
 /** Returns the name of the field or the header that an extraction reads, if it has one. */

@@ -11,6 +11,10 @@ import { createGeneratorPool } from '../../../../node/src/load/run/generators/ge
 import type { GeneratorProcessEvents } from '../../../../node/src/load/run/generators/generator-process.ts';
 import type * as Standalone from '../../../../node/src/load/run/standalone.ts';
 import type * as Check from '../../../../node/src/load/validate/check-plan.ts';
+import type * as Traffic from '../../../../node/src/load/generator/traffic/plan-traffic.ts';
+import type * as Stored from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import type * as MaskPlan from '../../../../node/src/load/secrets/mask-plan.ts';
+import type * as Secrets from '../../../../node/src/load/secrets/run-secrets.ts';
 import { SimulatedCluster } from '../../cluster-run/simulated-cluster.ts';
 import { World } from '../../cluster-run/world.ts';
 import { check } from '../difference.ts';
@@ -19,7 +23,8 @@ import type { Target } from '../target.ts';
 import type { WrittenPlan } from '../write.ts';
 import { enter, idleLoop, leave } from './machine.ts';
 
-export type Build = typeof Overrides & typeof EventLoop & typeof Handler & typeof Standalone & typeof Check;
+export type Build = typeof Overrides & typeof EventLoop & typeof Handler & typeof Standalone & typeof Check & Readers;
+type Readers = typeof Secrets & typeof MaskPlan & typeof Traffic & typeof Stored;
 export type Accepted = Required<Pick<Standalone.StandaloneOptions, 'plan' | 'planText' | 'files'>>;
 
 const longestRunMs = 3_600_000;
@@ -35,6 +40,10 @@ export async function loadBuild(program: string): Promise<Build> {
     'load/run/standalone',
     'load/validate/check-plan',
     'load/edit/apply-overrides',
+    'load/generator/traffic/plan-traffic',
+    'load/plan/compat/stored-plan',
+    'load/secrets/mask-plan',
+    'load/secrets/run-secrets',
     // Its place in 0.5.0.
     'cli/plan/apply-overrides',
   ].map((name) => new URL(`../src/${name}.ts`, pathToFileURL(program)));

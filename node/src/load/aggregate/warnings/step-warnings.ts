@@ -6,8 +6,8 @@ import { resourceLimits } from '../../plan/kinds/request/resources-step.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { namesIn, tokensOf } from '../../plan/template/expression-text.ts';
-import { placeholdersOf, variablesOf } from '../../plan/template/template.ts';
-import { sentTemplates } from '../../plan/template/used-variables.ts';
+import { variablesOf } from '../../plan/template/template.ts';
+import { sentFields } from '../../plan/template/fields.ts';
 import type { RunReport, ScenarioReport } from '../../result/schema/report.ts';
 import { dataUsesOf } from '../build-sent.ts';
 import type { ReportInput } from '../report-input.ts';
@@ -131,8 +131,8 @@ function equalRequests({ plan, planned, report, changing }: ObservedScenario): r
   return report.steps.flatMap(({ requests, distinctRequests }, row) => {
     // A step that only some iterations run may have been chosen by the very value that it sends.
     if (requests < report.succeeded || distinctRequests?.count !== 1 || distinctRequests.isLowerBound) return [];
-    const variable = sentTemplates(planned.steps[row]!)
-      .flatMap(placeholdersOf)
+    const variable = sentFields(planned.steps[row]!)
+      .flatMap(({ placeholders }) => placeholders)
       // A column that is sent unchanged simply has one value, as a tenant may.
       .filter((text) => !changing.has(text) && !needsLongerRun(text, report))
       .flatMap((text) => variablesOf([{ variable: text }], columns))

@@ -1,15 +1,8 @@
 import { type Costs, extentOf, type Loop, timeCosts } from '../../plan/extent.ts';
-import {
-  childrenOf,
-  firstSteps,
-  iterationFlowOf,
-  nodesOf,
-  resultsOf,
-  sequencesOf,
-  wholeFlowOf,
-} from '../../plan/flow.ts';
+import { childrenOf, firstSteps, iterationFlowOf, nodesOf, sequencesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { FlowNode, Plan, Scenario } from '../../plan/plan.ts';
 import { secretsIn } from '../../plan/secrets.ts';
+import { actionAt, resultsOf } from '../../plan/template/fields.ts';
 import { compileList } from '../scenario/values/expressions.ts';
 import { seededRandom } from '../scenario/values/random.ts';
 import type { NamedValue } from '../scenario/values/variables.ts';
@@ -118,16 +111,14 @@ function render(scenario: Scenario, compiled: readonly SampleStep[], variables: 
   const steps: StepSample[] = [];
   const rounds = new Map<Loop, number>();
   function visit(node: FlowNode, scope: StepSample | undefined, runsOnce: boolean): void {
+    if ('step' in node) steps[node.step] = compiled[node.step]!(variables, scope);
     if (node.type === 'set') variables.apply(node.values, runsOnce);
-    if (node.type === 'forEach') {
+    else if (node.type === 'forEach') {
       const { guesses } = variables;
       const list = variables.attempt(compileList(node.in, node.max));
       if (variables.guesses === guesses) rounds.set(node, list!.length);
       variables.assign(node.as, list?.[positionFor(variables.iteration, list.length)] ?? variables.standIn());
-    }
-    if ('step' in node) steps[node.step] = compiled[node.step]!(variables, scope);
-    for (const name of resultsOf('step' in node ? scenario.steps[node.step]! : node))
-      variables.assign(name, variables.standIn());
+    } else for (const name of resultsOf(actionAt(scenario, node))) variables.assign(name, variables.standIn());
     const inner = node.type === 'scope' && steps[node.step]!.send !== undefined ? steps[node.step] : scope;
     for (const child of childrenOf(node)) visit(child, inner, runsOnce && node.type !== 'if' && !('max' in node));
   }

@@ -1,8 +1,7 @@
 import { iterationFlowOf, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { Assertion, FlowNode, Scenario } from '../../plan/plan.ts';
 import { bodyFields, responseFieldsIn } from '../../plan/template/expression-text.ts';
-import { placeholdersOf } from '../../plan/template/template.ts';
-import { sentTemplates } from '../../plan/template/used-variables.ts';
+import { sentFields } from '../../plan/template/fields.ts';
 import type { StepResponses } from '../../result/schema/report.ts';
 import { maskPath } from '../../secrets/mask-path.ts';
 
@@ -28,11 +27,12 @@ export function writtenStepsOf(scenario: Scenario): readonly (WrittenStep | null
     const checks = step.assertions.flatMap(checksOf);
     const checked = polls.includes(row) || checks.includes('body') ? 'body' : checks[0];
     const path = step.path.split('?', 1)[0]!.replace(/^(?:https?:\/\/[^/]*)?\/*/i, '/');
+    const varying = sentFields(step).filter(({ placeholders }) => placeholders.length > 0);
     return {
       ...(checked && { checked }),
       ...(step.method !== 'GET' && step.method !== 'HEAD' && { isSubmission: true }),
       path: path.includes('${') ? null : maskPath(path),
-      isFixed: step.bodyBytes === null && sentTemplates({ ...step, headers: [] }).flatMap(placeholdersOf).length === 0,
+      isFixed: step.bodyBytes === null && varying.every(({ place }) => place === 'header'),
       isOfIteration: ofIteration.includes(row),
     };
   });

@@ -18,9 +18,10 @@ export function buildStep(
 ): Step {
   const { path, document } = place;
   const timeoutMs = input.timeout ?? given.timeoutMs;
+  const own = syntaxes[kindsIn(input)[0]!].build(input, place);
   return {
     name: given.name,
-    ...syntaxes[kindsIn(input)[0]!].build(input, place),
+    ...(Object.fromEntries(Object.entries<unknown>(own).filter(([, value]) => value !== undefined)) as typeof own),
     extract: input.extract.map((each, at) => buildExtraction(each, [...path, 'extract', at], document)),
     assertions: input.assertions.map(({ not, ...each }, at) => ({
       ...buildAssertion(each, [...path, 'assertions', at], document),
@@ -33,7 +34,7 @@ export function buildStep(
     ...(input.onFailure === 'continue' && { onFailure: 'continue' }),
     ...buildRecord(input.record),
     ...buildOnMessage((input.websocket ?? input.stream ?? input.grpc)?.onMessage),
-  };
+  } as Step;
 }
 
 /** Builds a `thinkTime` or a `pacing`. The number that a stored expression computes is in seconds. */

@@ -8,9 +8,8 @@ import type { Plan, Scenario } from '../plan.ts';
 import { fieldOf, type Path } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import { isContainer } from '../resolve/fields.ts';
-import { jsonValuesAt, textValuesAt } from '../template/sent-values.ts';
-import { placeholdersOf } from '../template/template.ts';
-import { sentTemplates } from '../template/used-variables.ts';
+import { jsonValuesOf, textValuesAt } from '../template/sent-values.ts';
+import { sentFields } from '../template/fields.ts';
 import { type Warning, warning } from '../warning.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { variableValue } from './values.ts';
@@ -117,10 +116,8 @@ function sentReferences(plan: Plan, sequence: Scenario): readonly Reference[] {
       for (const { name, value } of node.values) copies.set(name, resolve(/^"?\$\{(.*)\}"?$/.exec(value)?.[1] ?? ''));
     if (!('step' in node)) return [];
     const step = sequence.steps[node.step]!;
-    const typed = new Set(jsonValuesAt(sequence, node).map(({ placeholder }) => placeholder));
-    const others = sentTemplates(step)
-      .flatMap(placeholdersOf)
-      .filter((each) => !typed.has(each));
+    const typed = new Set(jsonValuesOf(step).map(({ placeholder }) => placeholder));
+    const others = sentFields(step).flatMap(({ placeholders }) => placeholders.filter((each) => !typed.has(each)));
     return [...textValuesAt(step, plan.headers), ...others].map(resolve);
   });
 }

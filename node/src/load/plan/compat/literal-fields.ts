@@ -1,11 +1,6 @@
 import type { Plan } from '../plan.ts';
-import {
-  escapes,
-  hasOpening,
-  type LenientField,
-  type LenientSyntax,
-  mapLenientFields,
-} from '../template/literal-text.ts';
+import type { LenientSyntax } from '../kinds/declare.ts';
+import { escapes, hasOpening, type LenientField, mapLenientFields } from '../template/literal-text.ts';
 
 /** Returns whether a lenient field has a variable or an escape, which version 0.1.0 would both take literally. */
 export function hasTemplatesInLenientFields(plan: Plan): boolean {

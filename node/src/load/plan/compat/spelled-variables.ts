@@ -3,7 +3,8 @@ import { clip } from '../../../lib/text/clip.ts';
 import { nodesOf, sequencesOf, wholeFlowOf } from '../flow.ts';
 import type { Plan } from '../plan.ts';
 import { replaceTokens, withContent } from '../template/expression-text.ts';
-import { jsonValuesAt } from '../template/sent-values.ts';
+import { jsonValuesOf } from '../template/sent-values.ts';
+import { actionAt } from '../template/fields.ts';
 import { isSecretName } from '../template/template.ts';
 import { bareExpressions, expressionsIn } from '../template/used-variables.ts';
 import { jsonSpelling, spellsBoolean } from '../values/spelling.ts';
@@ -18,7 +19,7 @@ export function withJsonSpelling(plan: Plan): Plan {
   const { variables = [] } = plan;
   if (variables.every(({ text, isJson }) => !isJson || jsonSpelling(text) === text)) return plan;
   const values = sequencesOf(plan).flatMap((each) =>
-    nodesOf(wholeFlowOf(each)).flatMap((node) => jsonValuesAt(each, node)),
+    nodesOf(wholeFlowOf(each)).flatMap((node) => jsonValuesOf(actionAt(each, node))),
   );
   const inJson = new Set(values.map(({ placeholder }) => placeholder));
   const typed = new Set([...inJson, ...bareExpressions(plan)]);

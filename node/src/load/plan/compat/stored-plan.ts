@@ -1,5 +1,6 @@
 import type { FlowNode } from '../flow-node.ts';
 import { flowKeys } from '../flow.ts';
+import type { KeyOfAny } from '../kinds/declare.ts';
 import { noBody } from '../kinds/kind.ts';
 import { kindOf, requestOf } from '../kinds/kinds.ts';
 import { type StoredPlan, type StoredStep, planShape } from '../shape/plan-shape.ts';
@@ -61,11 +62,18 @@ function storeScenario(scenario: Scenario): StoredScenario {
 
 const storedKeys = stepShape.keyof().options;
 
+/** Makes the compiler demand a stored form for each key of a kind. A gRPC call is stored as its request. */
+type StoredValues = {
+  [Key in KeyOfAny<Step | StoredStep>]?: Key extends keyof StoredStep | 'url' | 'rpc' | 'message'
+    ? unknown
+    : 'add it to step-shape.ts';
+};
+
 /** A message is stored as if it were a GET of the path of its scope. */
 function storeStep(step: Step, scopePath: string): StoredStep {
   const request = requestOf(step) ?? { method: 'GET', path: scopePath, queryParams: [], headers: [] };
   const kind = step.kind === 'request' ? undefined : step.kind;
-  const values: Partial<Record<keyof StoredStep, unknown>> = { ...noBody, ...step, ...request, kind };
+  const values: StoredValues = { ...noBody, ...step, ...request, kind };
   const keys = storedKeys.filter((key) => values[key] !== undefined);
   return Object.fromEntries(keys.map((key) => [key, values[key]])) as StoredStep;
 }

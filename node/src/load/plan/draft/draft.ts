@@ -60,8 +60,7 @@ export const textsAt = <Mapping extends object>(
   mapping: Mapping | Absent,
   path: Path,
   keys: readonly (keyof Mapping & string)[],
-  withNames = false,
-): readonly PlacedTemplate[] => keys.flatMap((key) => textsIn(mapping?.[key], [...path, key], withNames));
+): readonly PlacedTemplate[] => keys.flatMap((key) => textsIn(mapping?.[key], [...path, key]));
 
 /** Like `includes`, but an option that the value can never be does not compile. */
 export const isOneOf = <Value>(value: Value, options: readonly NoInfer<Value>[]): boolean => options.includes(value);

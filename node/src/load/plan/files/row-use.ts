@@ -1,8 +1,8 @@
 import { type Extent, extentOf } from '../extent.ts';
 import { childrenOf, columnVariables, flowKeys, hasNextRow, iterationFlowOf } from '../flow.ts';
 import type { FlowNode, Plan, Scenario } from '../plan.ts';
-import { variablesOf } from '../template/template.ts';
-import { placeholdersAt, variablesReadBy } from '../template/used-variables.ts';
+import { actionAt, fieldsOf, readsOf } from '../template/fields.ts';
+import { variablesReadBy } from '../template/used-variables.ts';
 
 /**
  * Returns whether an iteration gets a row of a set when it starts. It gets none if a `nextRow` comes before every use of
@@ -12,10 +12,7 @@ export function startsWithRow(plan: Plan, scenario: Scenario, set: number): bool
   if (!hasNextRow(scenario, set)) return true;
   const columns = columnVariables(plan, [set]);
   const hasColumn = (names: Iterable<string>): boolean => [...names].some((name) => columns.has(name));
-  const reads = (node: FlowNode): boolean => {
-    const parts = placeholdersAt(scenario, node).map((variable) => ({ variable }));
-    return hasColumn(variablesOf(parts, columns));
-  };
+  const reads = (node: FlowNode): boolean => hasColumn(readsOf(fieldsOf(actionAt(scenario, node)), columns));
   // General headers, `auth` and `pacing` read their variables outside the flow.
   const withoutSteps = { ...scenario, steps: [], onStart: [], flow: [], finally: [], onStop: [] };
   return (

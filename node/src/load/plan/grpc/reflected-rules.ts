@@ -5,7 +5,7 @@ import { childrenOf, nodesOf, wholeFlowOf } from '../flow.ts';
 import { bodyOf } from '../kinds/kinds.ts';
 import type { FlowNode, Step } from '../plan.ts';
 import { fieldOf } from '../problems.ts';
-import { jsonTemplateToken } from '../template/used-variables.ts';
+import { jsonTemplateToken } from '../template/fields.ts';
 import { callViolations } from './call-rules.ts';
 import { isJsonObject } from './json-mapping.ts';
 import type { ReflectedCall } from './reflected-calls.ts';

@@ -1,4 +1,5 @@
 import type { StatusCodes } from '../error-categories.ts';
+import type { Fields } from './declare.ts';
 import type { StoredStep } from '../shape/plan-shape.ts';
 
 /** The keys that steps of all kinds have. */
@@ -40,12 +41,8 @@ export interface StepKind<Step> {
   protocolOf(step: Step): string | null;
   /** Returns the HTTP request that carries a step, or null if it sends none. */
   requestOf(step: Step): RequestSpec | null;
-  /** Lists the conditions, messages and headers of a step that do not belong to its request or its assertions. */
-  ownTextsOf(step: Step): {
-    readonly conditions: readonly (string | undefined)[];
-    readonly bodies?: readonly BodySpec[];
-    readonly headers?: TargetSpec['headers'];
-  };
+  /** The fields of its own. Rules, warnings, masks, logins, rows and estimates all follow from them. */
+  readonly fields: Fields<Omit<Step, keyof StepBase>>;
   /** Converts a step from its stored form (stored-plan.ts). */
   restore(stored: StoredStep): Step;
 }

@@ -1,3 +1,4 @@
+import type { FieldTree } from './declare.ts';
 import { grpc, type GrpcStep } from './grpc/grpc-step.ts';
 import { noBody, type BodySpec, type RequestSpec, type StepKind, type Binding } from './kind.ts';
 import { request, type RequestStep } from './request/request-step.ts';
@@ -18,7 +19,9 @@ export type WrittenKind = keyof typeof stepKinds;
 
 const rowKinds = { ...stepKinds, resources };
 
-export const kindOf = ({ kind }: Pick<Step, 'kind'>): StepKind<Step> => rowKinds[kind];
+type AnyKind = Omit<StepKind<Step>, 'fields'> & { readonly fields: FieldTree };
+
+export const kindOf = ({ kind }: Pick<Step, 'kind'>): AnyKind => rowKinds[kind];
 
 /** Returns whether a step also loads the resources of its page, which then have the next row. */
 export const loadsResources = (step: Step): step is RequestStep & Required<Pick<RequestStep, 'resources'>> =>
@@ -29,15 +32,6 @@ export const requestOf = (step: Step): RequestSpec | null => kindOf(step).reques
 
 /** Returns the body of the request or the message that a step sends. */
 export const bodyOf = (step: Step): BodySpec => ('body' in step ? step : (requestOf(step) ?? noBody));
-
-/** Lists the bodies of all that a step sends, including its automatic messages. */
-export const bodiesOf = (step: Step): readonly BodySpec[] => [
-  bodyOf(step),
-  ...(kindOf(step).ownTextsOf(step).bodies ?? []),
-];
-
-/** Lists the headers that a step needs outside its request, such as the metadata for gRPC reflection. */
-export const otherHeadersOf = (step: Step): RequestSpec['headers'] => kindOf(step).ownTextsOf(step).headers ?? [];
 
 /** Returns the name under which the assertions of a step see what it has received. */
 export const bindingOf = (step: Step): Binding =>

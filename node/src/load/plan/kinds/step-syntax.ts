@@ -1,7 +1,6 @@
 import type { PlanData } from '../files/read-plan-data.ts';
 import type { Violation, Path } from '../problems.ts';
 import { type PlacedStep, refuseKey } from '../draft/steps.ts';
-import type { PlacedTemplate } from '../raw-values.ts';
 import type { ExpectedStatus } from '../values/statuses.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import type { Binding, StepBase } from './kind.ts';
@@ -31,23 +30,23 @@ export interface StepPlace {
 export interface StepSyntax<Step> {
   /** The other keys of a step that have an effect with this kind. */
   readonly otherKeys: readonly StepKey[];
-  /** Lists the conditions of a step, apart from its assertions. They see the events or messages that it gets. */
-  conditions(placed: PlacedStep): readonly PlacedTemplate[];
   /** `generalHeaders` are the names of the headers that `config` adds to each request, in lower case. */
   violations(placed: PlacedStep, scope: OpenScope | null, generalHeaders: readonly string[]): readonly Violation[];
   /** Returns why a step of this kind can never have the expected status, or null. */
   statusProblem(expected: ExpectedStatus): string | null;
-  /** Lists the texts under the kind's own key that can contain variables. */
-  templates(placed: PlacedStep): readonly PlacedTemplate[];
-  build(input: StepInput, place: StepPlace): Omit<Step, keyof StepBase>;
+  build(input: StepInput, place: StepPlace): Built<Omit<Step, keyof StepBase>>;
 }
+
+/** Demands every key, with undefined for an unused one, apart from those that the builders of headers and bodies add. */
+type Built<Own> = { [Key in Exclude<keyof Own, Added>]: Own[Key] } & Pick<Own, Added & keyof Own>;
+type Added = 'withoutHeaders' | 'content' | 'binary';
 
 /** The keys that go with every kind of step that receives something. */
 export const receivingKeys: readonly StepKey[] = ['extract', 'assertions', 'timeout', 'onFailure'];
 
 /** Returns the name under which conditions see what arrives in the stream or the conversation of a step. */
 export const bindingIn = (opener: StepDraft | undefined): Binding =>
-  opener?.request === undefined ? 'message' : 'event';
+  opener?.request === undefined && opener?.stream === undefined ? 'message' : 'event';
 
 /** Finds the keys of a step that have no meaning if its stream or call stays open for inner steps. */
 export function withStepsViolations(placed: PlacedStep, keyOfUntil: 'stream' | 'grpc'): readonly Violation[] {

@@ -2,6 +2,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import { variableValue } from '../build/values.ts';
 import { fieldOf, type Violation, type Path } from '../problems.ts';
 import { allSteps } from '../draft/steps.ts';
+import { resultsIn } from '../draft/written-fields.ts';
 import { valueAt } from '../raw-values.ts';
 import { annotatedSchema, isFigure, type JsonSchema, typesOf } from '../schema/json-schema.ts';
 import { scanTemplate } from '../template/template.ts';
@@ -50,9 +51,8 @@ export class FigureFiller {
     this.#constants = early.constants;
     this.usedBeforeRun = new Set(early.usedVariables);
     const ofSteps = allSteps(document.draft).flatMap(({ step, path }) => [
-      ...(step.extract ?? []).map(({ name }) => name),
+      ...resultsIn({ step, path }),
       step.forEach?.as,
-      step.as,
       ...(ofWith.has(valueAt(root, [...path, 'set']) as object) ? [] : Object.keys(step.set ?? {})),
     ]);
     this.#changing = new Set([...columns, ...ofSteps]);

@@ -17,6 +17,7 @@ import {
   type PlacedStep,
   refuseKey,
 } from '../draft/steps.ts';
+import { writtenFields } from '../draft/written-fields.ts';
 import { headerViolations } from '../kinds/request/rules.ts';
 import { variableNameProblem } from '../schema/response.ts';
 import { keyViolations, mostSteps } from './step-keys.ts';
@@ -199,7 +200,9 @@ function generalHeaderNames(config: PlanDraft['config']): readonly string[] {
  */
 function regexViolations(steps: readonly PlacedStep[]): Violation[] {
   const problems = new Map<string, string | null>();
-  return steps.flatMap(placedRegexes).flatMap(({ path, text }): Violation[] => {
+  const regexes = steps.flatMap((each) => writtenFields(each, 'regex'));
+  return regexes.flatMap(({ path, text: written, lenient }): Violation[] => {
+    const text = lenient ? withoutStrayOpenings(written) : written;
     if (!problems.has(text)) {
       if (problems.size > planLimits.regexes) return [];
       problems.set(text, problems.size === planLimits.regexes ? tooManyRegexes : regexProblem(text));
@@ -210,15 +213,6 @@ function regexViolations(steps: readonly PlacedStep[]): Violation[] {
 }
 
 const tooManyRegexes = `the plan has more than ${planLimits.regexes} different regular expressions; remove some`;
-
-function placedRegexes({ step, path }: PlacedStep): readonly { readonly path: Path; readonly text: string }[] {
-  return (['extract', 'assertions'] as const).flatMap((list) =>
-    (step[list] ?? []).flatMap(({ type, regex: text }, place) => {
-      if (type == null || text == null) return [];
-      return [{ path: [...path, list, place, 'regex'], text: type === 'regex' ? text : withoutStrayOpenings(text) }];
-    }),
-  );
-}
 
 const duplicateNames = (items: readonly Pick<ScenarioDraft, 'name'>[], path: Path): readonly Violation[] =>
   duplicates(items.map((item, index) => ({ name: item.name, path: [...path, index] })));

@@ -58,7 +58,7 @@ export class TemplateChecker {
   }
 
   template(template: PlacedTemplate, scope: Scope): void {
-    const { path, at = 'value', isRegex = false, lenient } = template;
+    const { path, at = 'value', syntax, lenient } = template;
     if (!template.text.includes('${')) return;
     const text =
       lenient === undefined
@@ -69,7 +69,7 @@ export class TemplateChecker {
             [...scope.everSet.keys(), ...scope.known],
             (name) => this.#columnOf(name) !== null,
           );
-    const { parts, problems } = isRegex ? scanRegexTemplate(text) : scanTemplate(text);
+    const { parts, problems } = syntax === 'regex' ? scanRegexTemplate(text) : scanTemplate(text);
     for (const { fragment, message } of problems.slice(0, planLimits.problems))
       this.violations.push({ path, at, fragment, message });
     const limit = this.violations.length + planLimits.problems;

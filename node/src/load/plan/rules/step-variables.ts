@@ -7,17 +7,16 @@ import {
   withInnerSteps,
   type PlacedStep,
   isSingleRow,
-  kindsIn,
   opensScope,
 } from '../draft/steps.ts';
-import { textsIn, type PlacedTemplate } from '../raw-values.ts';
+import { textsIn } from '../raw-values.ts';
 import { branchOf, merge, type Scope } from './scope.ts';
 import type { TemplateChecker } from './step-templates.ts';
-import { syntaxes } from '../kinds/syntaxes.ts';
+import { resultsIn, writtenFields } from '../draft/written-fields.ts';
 import { bindingIn } from '../kinds/step-syntax.ts';
 import type { Binding } from '../kinds/kind.ts';
 import { messageEntries, recordsAt } from './metric-rules.ts';
-import { type Absent, type StepDraft, type Placed, textsAt, placedItems } from '../draft/draft.ts';
+import { type Absent, type StepDraft, type Placed } from '../draft/draft.ts';
 
 /** A place that gives a variable a value. */
 export interface Setter {
@@ -35,14 +34,16 @@ export function settersIn(steps: readonly PlacedStep[]): readonly Setter[] {
 
 function settersInList(steps: readonly PlacedStep[], list: StepListKey): readonly Setter[] {
   let rows = 0;
-  return withInnerSteps(steps).flatMap(({ step }) => {
+  return withInnerSteps(steps).flatMap((placed) => {
+    const { step } = placed;
     const row = `step ${isRow(step) ? ++rows : rows + 1}${list === 'steps' ? '' : ` of "${list}"`}`;
-    const extracted = (step.extract ?? []).flatMap(({ name, type, pick, default: fallback }): readonly Setter[] => {
+    return [...resultsIn(placed), step.forEach?.as ?? [], ...Object.keys(step.set ?? {})].flat().map((name): Setter => {
+      const extraction = step.extract?.find((each) => each.name === name);
+      if (extraction === undefined) return { name, type: null };
+      const { type, pick, default: fallback } = extraction;
       const isText = type !== 'jsonPath' && type !== 'xpath' && pick !== 'all' && (fallback ?? '') === '';
-      return typeof name === 'string' ? [{ name, type: isText ? 'string' : null, row }] : [];
+      return { name, type: isText ? 'string' : null, row };
     });
-    const others = [step.as, step.forEach?.as, ...Object.keys(step.set ?? {})];
-    return [...extracted, ...others.filter((name) => typeof name === 'string').map((name) => ({ name, type: null }))];
   });
 }
 
@@ -89,15 +90,12 @@ function checkUntil({ step, path }: PlacedStep, scope: Scope, checker: TemplateC
   const until = step.repeat?.until;
   if (until === undefined) return;
   const afterRound = branchOf(scope);
-  for (const name of extractedBy(step)) afterRound.known.add(name);
+  for (const name of resultsIn({ step, path })) afterRound.known.add(name);
   checkBare(until, [...path, 'repeat', 'until'], afterRound, checker, {
     result: 'bool',
     binding: isSingleRow(step) ? 'response' : undefined,
   });
 }
-
-const extractedBy = (step: StepDraft): readonly string[] =>
-  [...(step.extract ?? []).map((each) => each.name), step.as].filter((name) => typeof name === 'string');
 
 function checkAction(placed: PlacedStep, scope: Scope, checker: TemplateChecker): void {
   const { step, path } = placed;
@@ -106,32 +104,31 @@ function checkAction(placed: PlacedStep, scope: Scope, checker: TemplateChecker)
     scope.known.add(name);
   }
   if (typeof step.nextRow === 'string') checker.nextRow(step.nextRow, [...path, 'nextRow'], scope);
-  for (const template of textsIn(step.with, [...path, 'with'], true)) checker.template(template, scope);
-  for (const template of templatesOf(placed)) checker.template(template, scope);
   const isReceive = step.receive !== undefined;
   const incoming = bindingIn(isReceive ? scope.opener : step);
-  for (const condition of kindsIn(step).flatMap((kind) => syntaxes[kind].conditions(placed)))
-    checkBare(condition.text, condition.path, scope, checker, { result: 'bool', binding: incoming });
   const binding = isReceive ? incoming : 'response';
-  for (const each of placedItems(step.assertions, [...path, 'assertions']))
-    checkBare(each.value.expect, [...each.path, 'expect'], scope, checker, { result: 'bool', binding });
+  for (const field of writtenFields(placed)) {
+    const place = { result: 'bool', binding: field.place === 'condition' ? incoming : binding } as const;
+    if (field.syntax === 'expression') checkBare(field.text, field.path, scope, checker, place);
+    else if (field.syntax !== 'variable') checker.template(field, scope);
+  }
   for (const entry of messageEntries(placed)) {
     const place = { result: 'bool', binding: incoming } as const;
     const tested = checkBare(entry.value.when, [...entry.path, 'when'], scope, checker, place);
     checkRecords(entry, tested, scope, checker, incoming);
   }
-  const own = { value: step, path };
-  if (isRow(step)) checkRecords(own, extractedBy(step), scope, checker, step.send ? undefined : binding);
+  const [own, results] = [{ value: step, path }, resultsIn(placed)];
+  if (isRow(step)) checkRecords(own, results, scope, checker, step.send ? undefined : binding);
   const extracted = step.onFailure === 'continue' ? scope.possible : scope.known;
   // The response to a gRPC call arrives after its inner steps.
   const isAnsweredLast = step.grpc !== undefined;
-  if (!isAnsweredLast) for (const name of extractedBy(step)) extracted.add(name);
+  if (!isAnsweredLast) for (const name of results) extracted.add(name);
   checkParallel(stepsAt(step, 'parallel', path), scope, checker);
   const { opener } = scope;
   if (opensScope(step)) scope.opener = step;
   checkSteps(stepsAt(step, 'steps', path), scope, checker);
   scope.opener = opener;
-  if (isAnsweredLast) for (const name of extractedBy(step)) extracted.add(name);
+  if (isAnsweredLast) for (const name of results) extracted.add(name);
   if (!isRow(step)) checkRecords(own, [], scope, checker, undefined);
 }
 
@@ -183,27 +180,4 @@ function checkBare(
   place: Parameters<TemplateChecker['expression']>[3],
 ): readonly string[] {
   return typeof source === 'string' && source.trim() !== '' ? checker.expression(source, { path }, scope, place) : [];
-}
-
-/** Lists the fields of a step that can contain variables. */
-function templatesOf({ step, path }: PlacedStep): readonly PlacedTemplate[] {
-  const marked = (texts: readonly PlacedTemplate[], syntax: Partial<PlacedTemplate>): readonly PlacedTemplate[] =>
-    texts.map((text) => ({ ...text, ...syntax }));
-  return [
-    ...kindsIn(step).flatMap((kind) => syntaxes[kind].templates({ step, path })),
-    ...placedItems(step.extract, [...path, 'extract']).flatMap(({ value, path: place }) => [
-      ...marked(textsAt(value, place, ['jsonPath']), { lenient: 'jsonPath' }),
-      ...marked(textsAt(value, place, ['regex']), { isRegex: true }),
-      ...textsAt(value, place, ['css', 'xpath', 'default'], true),
-    ]),
-    ...placedItems(step.assertions, [...path, 'assertions']).flatMap(({ value, path: place }) => [
-      ...marked(
-        textsAt(value, place, ['path', 'jsonPath', 'xpath']),
-        value.type === 'jsonPath' ? { lenient: 'jsonPath' } : {},
-      ),
-      ...marked(textsAt(value, place, ['regex']), { isRegex: true, lenient: 'regex' }),
-      ...marked(textsAt(value, place, ['text']), { lenient: 'text' }),
-      ...textsAt(value, place, ['expected', 'logged']),
-    ]),
-  ];
 }

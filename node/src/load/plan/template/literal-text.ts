@@ -2,20 +2,21 @@ import { clip } from '../../../lib/text/clip.ts';
 import { editDistance } from '../../../lib/text/nearest.ts';
 import { closingBrace, functionNames, namesIn, referencesIn, strictOnlyFunctions } from './expression-text.ts';
 import { sequencesOf, sharedVariables, variablesSetIn } from '../flow.ts';
+import { baseFields } from '../kinds/common-fields.ts';
+import { type FieldTree, lenientIn, type LenientSyntax } from '../kinds/declare.ts';
 import { planLimits } from '../limits.ts';
-import type { Assertion, Extraction, Plan, Scenario, Step } from '../plan.ts';
+import type { Plan, Scenario, Step } from '../plan.ts';
 import { builtinVariables, isExpression, isSecretName, isVariableName } from './template.ts';
 import { holdsContainer } from '../values/spelling.ts';
 import { identityOf, type Subject, type Warning, warning } from '../warning.ts';
 
-/**
+/*
  * Version 0.1.0 had no variables in `customHeaders`, `bodyContains`, `bodyMatches` and JSONPaths. In these lenient
  * fields, a `${` that does not begin a variable is therefore literal text. The parser escapes it, so that all templates
  * of a `Plan` follow the same rules. Pages are full of texts such as `${user.name}`, so `${...}` counts as an
  * expression here only if it calls a function, and all its functions and variables exist. A function that came after
  * version 0.3.0 does not count, because that version sent and compared such text as it is.
  */
-export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
 
 /** A `${`, with the text up to its closing brace. `name` is null if there is no such brace. */
 interface Opening {
@@ -202,19 +203,22 @@ export function mapLenientFields(plan: Plan, change: (text: string, field: Lenie
   const changeSteps = (scenario: Scenario): Scenario => {
     const isVariable = isAmong(variablesOf(scenario));
     const changeStep = (step: Step): Step => {
-      const inItem =
-        (item: string, position: number): Change =>
-        (text, syntax) =>
-          change(text, {
-            syntax,
-            where: `${item} ${position + 1} of "${step.name}"`,
-            subject: `step:*/${step.name}#${item} ${position + 1}`,
-            isVariable,
-          });
+      const changeItem = <Item extends object>(item: Item, noun: string, list: 'extract' | 'assertions'): Item => {
+        const field = {
+          where: `${noun} of "${step.name}"`,
+          subject: `step:*/${step.name}#${noun}`,
+          isVariable,
+        } as const;
+        const entries = Object.entries(item).map(([key, value]: [string, unknown]) => {
+          const syntax = lenientIn(item, (baseFields[list] as FieldTree)[key]);
+          return [key, syntax ? change(value as string, { ...field, syntax }) : value];
+        });
+        return Object.fromEntries(entries) as Item;
+      };
       return {
         ...step,
-        extract: step.extract.map((each, position) => changeExtraction(each, inItem('extraction', position))),
-        assertions: step.assertions.map((each, position) => changeAssertion(each, inItem('assertion', position))),
+        extract: step.extract.map((each, at) => changeItem(each, `extraction ${at + 1}`, 'extract')),
+        assertions: step.assertions.map((each, at) => changeItem(each, `assertion ${at + 1}`, 'assertions')),
       };
     };
     return { ...scenario, steps: scenario.steps.map(changeStep) };
@@ -227,15 +231,4 @@ export function mapLenientFields(plan: Plan, change: (text: string, field: Lenie
     ...(setup && { setup: changeSteps(setup) }),
     ...(teardown && { teardown: changeSteps(teardown) }),
   };
-}
-
-type Change = (text: string, syntax: LenientSyntax) => string;
-
-const changeExtraction = (extraction: Extraction, change: Change): Extraction =>
-  extraction.type === 'jsonPath' ? { ...extraction, jsonPath: change(extraction.jsonPath, 'jsonPath') } : extraction;
-
-function changeAssertion(assertion: Assertion, change: Change): Assertion {
-  if (assertion.type === 'bodyContains') return { ...assertion, text: change(assertion.text, 'text') };
-  if (assertion.type === 'bodyMatches') return { ...assertion, regex: change(assertion.regex, 'regex') };
-  return assertion.type === 'jsonPath' ? { ...assertion, path: change(assertion.path, 'jsonPath') } : assertion;
 }

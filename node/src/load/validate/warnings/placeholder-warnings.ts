@@ -1,14 +1,14 @@
 import { columnVariables, sequencesOf, sharedVariables, variablesSetIn } from '../../plan/flow.ts';
-import { bodiesOf, requestOf } from '../../plan/kinds/kinds.ts';
+import { isSent, type SentPlace } from '../../plan/kinds/declare.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { environmentAdvice, ourExpressionFor } from '../../plan/other-tools/words.ts';
-import { type Auth, formOf, type Plan, type Scenario, type Step } from '../../plan/plan.ts';
+import type { Plan, Scenario, Step } from '../../plan/plan.ts';
+import { authFieldsOf, fieldsOf, generalHeaderFields, type TextField } from '../../plan/template/fields.ts';
 import { isCredentialName } from '../../secrets/traffic-mask.ts';
 import { type Subject, type Warning, warning } from '../../plan/warning.ts';
 
-/** A `field` is a value of a query or of `auth`. A `query` is a body in GraphQL, whose own variables look like `$name`. */
-type Place = 'path' | 'field' | 'header' | 'body' | 'query';
-type PlacedText = readonly [Place, string];
+/** `graphql` is a body whose own variables look like `$name`. A value of `auth` counts as one of a `query`. */
+type Place = 'path' | 'query' | 'header' | 'body' | 'graphql';
 /** Returns the variable that a name stands for, which is `account.email` for the column `email` of a set. */
 type FindVariable = (name: string) => string | undefined;
 
@@ -22,7 +22,7 @@ interface Syntax {
 
 /** A body may well hold a template for the target, as in "Hello {{name}}", so only a whole value counts there. */
 const isOutsideProse = ({ 0: found, index, input }: RegExpExecArray, place: Place): boolean =>
-  (place !== 'body' && place !== 'query') ||
+  (place !== 'body' && place !== 'graphql') ||
   (/(?:^|["=]|": ?)$/.test(input.slice(Math.max(0, index - 3), index)) &&
     /^["&,}\n]?$/.test(input.charAt(index + found.length)));
 
@@ -33,7 +33,7 @@ const isWholeCredential = ({ 0: found, 1: name = '', input }: RegExpExecArray, p
   /^[A-Z_]+$|^[a-z_]+$/.test(name) &&
   isCredentialName(name);
 
-const everywhere: readonly Place[] = ['path', 'field', 'header', 'body', 'query'];
+const everywhere: readonly Place[] = ['path', 'query', 'header', 'body', 'graphql'];
 
 const syntaxes: readonly Syntax[] = [
   // Postman, Artillery, Hurl and ghz.
@@ -47,13 +47,13 @@ const syntaxes: readonly Syntax[] = [
   // Shells and rust_loadtest. In OData's `$top=5`, the dollar sign belongs to the name of the parameter.
   {
     pattern: /(?<!\$|\{\{ ?)\$([A-Za-z_]\w{0,60})\b(?!=)/g,
-    places: ['path', 'field', 'header', 'body'],
+    places: ['path', 'query', 'header', 'body'],
     isClear: isWholeCredential,
   },
   // OpenAPI and Python. After a word, the braces are a selection of fields, as in `user{id}`.
   {
     pattern: /(?<=^|[/=]|^Bearer )\{([A-Za-z_][\w.-]{0,60})\}/g,
-    places: ['path', 'field', 'header'],
+    places: ['path', 'query', 'header'],
     isClear: (match, place) =>
       (place === 'path' && match.input[match.index - 1] === '/') || isWholeCredential(match, place),
   },
@@ -67,17 +67,12 @@ export function placeholderWarnings(plan: Plan): readonly Warning[] {
   const sequences = sequencesOf(plan);
   const anywhere = variablesOf(plan, sequences);
   return [
-    ...warningsOf(
-      'field:customHeaders',
-      'customHeaders',
-      plan.headers.map(({ value }) => ['header', value]),
-      anywhere,
-    ),
-    ...warningsOf('field:auth', 'auth', textsOfAuth(plan.auth), anywhere),
+    ...warningsOf('field:customHeaders', 'customHeaders', generalHeaderFields(plan), anywhere),
+    ...warningsOf('field:auth', 'auth', authFieldsOf(plan.auth), anywhere),
     ...sequences.flatMap((sequence) => [
-      ...warningsOf('field:auth', 'auth', textsOfAuth(sequence.auth), variablesOf(plan, [sequence])),
+      ...warningsOf('field:auth', 'auth', authFieldsOf(sequence.auth), variablesOf(plan, [sequence])),
       ...sequence.steps.flatMap((step) =>
-        warningsOf(`step:*/${step.name}`, step.name, textsOfStep(step), variablesOf(plan, [sequence], step)),
+        warningsOf(`step:*/${step.name}`, step.name, fieldsOf(step), variablesOf(plan, [sequence], step)),
       ),
     ]),
   ];
@@ -98,36 +93,20 @@ function variablesOf(plan: Plan, sequences: readonly Scenario[], before?: Step):
   return (name) => (variables ??= list()).get(name);
 }
 
-function textsOfAuth(auth: Auth | undefined): readonly PlacedText[] {
-  if (auth?.type === 'bearer') return [['header', auth.token]];
-  return [...Object.values<unknown>(auth ?? {}), ...formOf(auth).map(({ value }) => value)]
-    .filter((value) => typeof value === 'string')
-    .map((value) => ['field', value]);
-}
-
-function textsOfStep(step: Step): readonly PlacedText[] {
-  const { path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
-  const bodies = bodiesOf(step).flatMap(({ body, content }): readonly string[] => {
-    if (content === undefined || content.type === 'file') return [body ?? ''];
-    if (content.type === 'json') return [content.text];
-    return (content.type === 'form' ? content.fields : content.parts).map(({ value }) => value);
-  });
-  return [
-    ['path', path],
-    ...queryParams.map(({ value }): PlacedText => ['field', value]),
-    ...headers.map(({ value }): PlacedText => ['header', value]),
-    ...bodies.map((text): PlacedText => [/"query"|^\s*(?:query|mutation)\b/.test(text) ? 'query' : 'body', text]),
-  ];
+function placeOf(place: SentPlace, text: string): Place {
+  if (place === 'path' || place === 'query' || place === 'header') return place;
+  return /"query"|^\s*(?:query|mutation)\b/.test(text) ? 'graphql' : 'body';
 }
 
 function warningsOf(
   subject: Subject,
   sender: string,
-  texts: readonly PlacedText[],
+  fields: readonly TextField[],
   find: FindVariable,
 ): readonly Warning[] {
   const warnings = new Map<string, Warning>();
-  for (const [place, text] of texts)
+  const sent = fields.filter(isSent).filter(({ place }) => place !== 'name');
+  for (const [place, text] of sent.map((each) => [placeOf(each.place, each.value), each.value] as const))
     for (const { pattern, isClear } of syntaxes.filter(({ places }) => places.includes(place)))
       for (const match of text.matchAll(pattern)) {
         if (warnings.size === planLimits.problems) return [...warnings.values()];

@@ -7,7 +7,7 @@ import type { DataTable, Plan, Step } from '../../plan/plan.ts';
 import { scanTemplate } from '../../plan/template/template.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
 import { requestOf } from '../../plan/kinds/kinds.ts';
-import type { RequestSpec } from '../../plan/kinds/kind.ts';
+import { resultsOf, sentFields } from '../../plan/template/fields.ts';
 import { distinctWarnings, type Warning, warning } from '../../plan/warning.ts';
 
 /**
@@ -58,15 +58,17 @@ export function urlWarnings(plan: Plan, maxCells: number): readonly Warning[] {
 function usesOfColumns(steps: readonly Step[], columns: readonly string[], plan: Plan): readonly Use[] {
   const fromData = new Set(columns);
   return steps.flatMap((step) => {
-    const request = requestOf(step);
-    const all = request === null ? [] : [...usesInPath(step.name, request), ...usesInBody(step.name, request, plan)];
+    const all = sentFields(step).flatMap(({ place, syntax, value }) => {
+      if (place === 'path') return usesInPath(step.name, value);
+      return place === 'body' && syntax === 'template' && sendsForm(step, plan) ? usesInForm(step.name, value) : [];
+    });
     const uses = all.filter(({ variable }) => fromData.has(variable));
-    for (const { name } of step.extract) fromData.delete(name);
+    for (const name of resultsOf(step)) fromData.delete(name);
     return uses;
   });
 }
 
-function usesInPath(name: string, { path }: RequestSpec): readonly Use[] {
+function usesInPath(name: string, path: string): readonly Use[] {
   const kind = /^https?:\/\//i.test(path) ? 'complete' : 'relative';
   let before = '';
   return scanTemplate(path).parts.flatMap((part, at, parts): readonly Use[] => {
@@ -82,10 +84,14 @@ function usesInPath(name: string, { path }: RequestSpec): readonly Use[] {
   });
 }
 
-function usesInBody(name: string, { body, headers, withoutHeaders = [] }: RequestSpec, plan: Plan): readonly Use[] {
+function sendsForm(step: Step, plan: Plan): boolean {
+  const { headers, withoutHeaders = [] } = requestOf(step)!;
   const planHeaders = withoutHeaders.includes('content-type') ? [] : plan.headers;
   const type = [...headers, ...planHeaders].find((header) => header.name.toLowerCase() === 'content-type');
-  if (body === null || !/^application\/x-www-form-urlencoded/i.test(type?.value ?? '')) return [];
+  return /^application\/x-www-form-urlencoded/i.test(type?.value ?? '');
+}
+
+function usesInForm(name: string, body: string): readonly Use[] {
   let before = '';
   return scanTemplate(body).parts.flatMap((part): readonly Use[] => {
     const isValue = /=[^&]*$/.test(before);

@@ -51,9 +51,12 @@ export function valueTypes(plan: Plan, { sequence, all }: SequenceUses, ofPlan: 
   if (data !== undefined) noteColumns(plan.tables![data.table]!.columns, data.table);
   for (const set of sets) noteColumns(columnVariables(plan, [set]), plan.sets![set]!.table);
   for (const { node, step, writes } of uses) {
-    if (node.type === 'forEach' || 'call' in (step ?? node)) for (const name of writes) note(name, null);
     if (node.type === 'set') for (const { name, value } of node.values) noteValue(name, value);
-    for (const each of step?.extract ?? []) note(each.name, typeOfExtraction(each));
+    else
+      for (const name of writes) {
+        const extraction = step?.extract.find((each) => each.name === name);
+        note(name, extraction ? typeOfExtraction(extraction) : null);
+      }
   }
   return types;
 }

@@ -7,12 +7,12 @@ import { withWrittenNames } from '../../plan/resolve/parameters.ts';
 import { outlineOf } from '../../plan/template/expression-text.ts';
 import {
   inExpression,
-  jsonValuesAt,
+  jsonValuesOf,
   listWarning,
   textValuesAt,
   textValuesOf,
 } from '../../plan/template/sent-values.ts';
-import { jsonTemplateToken } from '../../plan/template/used-variables.ts';
+import { jsonTemplateToken } from '../../plan/template/fields.ts';
 import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../plan/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { isText, type ValueTypes, valueTypes } from './value-types.ts';
@@ -89,7 +89,7 @@ function columnsInJson(plan: Plan, { sequence, all }: SequenceUses): readonly Wa
   if (plan.tables === undefined) return [];
   const written = new Set(all.flatMap(({ writes }) => writes));
   return all.flatMap(({ node, step }) =>
-    jsonValuesAt(sequence, node).flatMap(({ placeholder, isQuoted }) => {
+    jsonValuesOf(step ?? node).flatMap(({ placeholder, isQuoted }) => {
       const cells = written.has(placeholder) ? [] : sampleOf(plan, sequence, placeholder);
       const problem = problemInJson(shown(placeholder), cells, isQuoted);
       if (problem === null) return [];

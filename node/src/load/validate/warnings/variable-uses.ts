@@ -1,7 +1,6 @@
-import { childrenOf, columnVariables, iterationFlowOf, resultsOf, sequencesOf } from '../../plan/flow.ts';
+import { childrenOf, columnVariables, iterationFlowOf, sequencesOf } from '../../plan/flow.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
-import { variablesOf } from '../../plan/template/template.ts';
-import { placeholdersAt } from '../../plan/template/used-variables.ts';
+import { fieldsOf, readsOf, resultsOf } from '../../plan/template/fields.ts';
 
 /** What one node of a flow does with variables. Each value of a `set` counts as a node of its own. */
 export interface Use {
@@ -32,13 +31,13 @@ export function usesOf(plan: Plan, sequence: Scenario, columns = columnVariables
   const usesIn = (flow: readonly FlowNode[] = [], isInLoop = false): readonly Use[] =>
     flow.flatMap(splitSet).flatMap((node) => {
       const step = 'step' in node ? sequence.steps[node.step]! : null;
-      const placeholders = placeholdersAt(sequence, node);
-      const reads = variablesOf(
-        placeholders.map((variable) => ({ variable })),
-        columns,
-      );
+      const fields = fieldsOf(step ?? node);
+      const placeholders = [...new Set(fields.flatMap((each) => each.placeholders))];
       const inner = usesIn(childrenOf(node), isInLoop || node.type === 'repeat' || node.type === 'forEach');
-      return [{ node, step, placeholders, reads, writes: writesOf(node, step), isInLoop }, ...inner];
+      return [
+        { node, step, placeholders, reads: readsOf(fields, columns), writes: resultsOf(step ?? node), isInLoop },
+        ...inner,
+      ];
     });
   const [onStart, iteration] = [usesIn(sequence.onStart), usesIn(iterationFlowOf(sequence))];
   return { sequence, onStart, iteration, all: [...onStart, ...iteration, ...usesIn(sequence.onStop)] };
@@ -60,8 +59,3 @@ export function readersOf(variables: readonly string[], { all }: SequenceUses): 
 
 const splitSet = (node: FlowNode): readonly FlowNode[] =>
   node.type === 'set' ? node.values.map((value) => ({ ...node, values: [value] })) : [node];
-
-function writesOf(node: FlowNode, step: Step | null): readonly string[] {
-  if (node.type === 'forEach') return [node.as];
-  return node.type === 'set' ? node.values.map(({ name }) => name) : resultsOf(step ?? node);
-}

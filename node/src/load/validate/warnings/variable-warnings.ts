@@ -1,10 +1,10 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { authsOf } from '../../plan/auth.ts';
 import { maxRandomLength } from '../../plan/expression/functions.ts';
 import { columnVariables, sharedVariables, hasNextRow } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { functionNames } from '../../plan/template/expression-text.ts';
-import { builtinVariables, scanTemplate, variablesOf } from '../../plan/template/template.ts';
+import { generalFields, readsOf } from '../../plan/template/fields.ts';
+import { builtinVariables } from '../../plan/template/template.ts';
 import { readsIn, type SequenceUses, type Use } from './variable-uses.ts';
 import { type Subject, type Warning, warning } from '../../plan/warning.ts';
 import { rowSourcesOf } from '../../schedule/row-sources.ts';
@@ -64,13 +64,7 @@ function hiddenByColumns(plan: Plan, uses: readonly SequenceUses[]): readonly Wa
 function forgottenChanges(plan: Plan, { sequence, onStart, iteration }: SequenceUses): readonly Warning[] {
   const unchanged = new Set(sharedVariables(plan, sequence));
   for (const name of onStart.flatMap(({ writes }) => writes)) unchanged.delete(name);
-  const general = [
-    ...plan.headers.map(({ value }) => value),
-    ...authsOf(plan, sequence).flatMap((auth) => Object.values<unknown>(auth)),
-  ];
-  const ofEveryStep = general.flatMap((text) =>
-    typeof text === 'string' ? variablesOf(scanTemplate(text).parts) : [],
-  );
+  const ofEveryStep = readsOf(generalFields(plan, sequence));
   const lastRead = new Map(
     iteration.flatMap(({ reads, step }, at) =>
       [...reads, ...(step ? ofEveryStep : [])].map((name) => [name, at] as const),

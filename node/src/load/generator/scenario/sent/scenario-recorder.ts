@@ -2,7 +2,7 @@ import type { Measurements, StepMeasurements } from '../../../measure/measuremen
 import type { SentCount } from '../../../measure/sent.ts';
 import { nodesOf, wholeFlowOf } from '../../../plan/flow.ts';
 import type { Plan, Scenario } from '../../../plan/plan.ts';
-import { placeholdersAt } from '../../../plan/template/used-variables.ts';
+import { actionAt, fieldsOf } from '../../../plan/template/fields.ts';
 import type { DataSource, ScenarioData } from '../values/data-source.ts';
 import type { NamedValue, Value, Variables } from '../values/variables.ts';
 import { DistinctRecorder, StepRecorder } from './step-recorder.ts';
@@ -48,7 +48,7 @@ function divisorsIn(scenario: Scenario): readonly string[] {
     else copies.delete(name);
   }
   return nodes
-    .flatMap((node) => placeholdersAt(scenario, node))
+    .flatMap((node) => fieldsOf(actionAt(scenario, node)).flatMap(({ placeholders }) => placeholders))
     .flatMap((text) => [...text.matchAll(remainder)])
     .flatMap(([, dividend, divisor]) => (copies.has(dividend!) ? divisor! : []));
 }

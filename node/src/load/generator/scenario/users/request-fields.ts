@@ -1,17 +1,8 @@
-import { authsOf } from '../../../plan/auth.ts';
 import { parseExactly } from '../../../plan/expression/values.ts';
 import { columnVariables, variablesUnsetAt } from '../../../plan/flow.ts';
-import { bodiesOf, requestOf } from '../../../plan/kinds/kinds.ts';
-import {
-  formOf,
-  type NameValue,
-  type Plan,
-  type RequestContent,
-  type Scenario,
-  type Step,
-} from '../../../plan/plan.ts';
-import { scanTemplate, variablesOf } from '../../../plan/template/template.ts';
-import { jsonTemplateToken } from '../../../plan/template/used-variables.ts';
+import { bodyOf, requestOf } from '../../../plan/kinds/kinds.ts';
+import type { NameValue, Plan, Scenario, Step } from '../../../plan/plan.ts';
+import { generalFields, jsonTemplateToken, readsOf, sentFields } from '../../../plan/template/fields.ts';
 
 /** The templates of a request, in a form that is the same however the plan spells them. */
 export interface RequestFields {
@@ -28,36 +19,25 @@ export const isRead = ({ method }: RequestFields): boolean => method === 'GET' |
 
 /** Splits what a step sends into fields, so that the requests of two scenarios can be compared. */
 export function requestFieldsOf(plan: Plan, scenario: Scenario, step: Step): RequestFields {
-  const { method = 'GET', path = '', queryParams = [], headers = [] } = requestOf(step) ?? {};
+  const { method = 'GET', path = '' } = requestOf(step) ?? {};
   const [, location = path, query] = /^([^?]*)\?([\w.-]+=.*)$/s.exec(path) ?? [];
-  const ofBodies = bodiesOf(step).flatMap(({ body, content }) => (content ? contentFields(content) : textFields(body)));
-  const auths = authsOf(plan, scenario);
-  const ofAuth = auths
-    .flatMap((auth) => Object.entries<unknown>(auth))
-    .flatMap(([name, value]) => (typeof value === 'string' && name !== 'type' ? [{ name, value }] : []));
-  const isSent = ({ value }: NameValue): boolean =>
-    !variablesOf(scanTemplate(value).parts, columnVariables(plan)).some((name) =>
-      variablesUnsetAt(plan, step).has(name),
-    );
+  const [sent, { content }] = [sentFields(step), bodyOf(step)];
+  const fields = sent.flatMap(({ place, syntax, name, value, file = '' }) => {
+    if (place === 'query' || place === 'form') return { name, value: `${value}${file}` };
+    if (place !== 'body' && place !== 'message') return [];
+    return syntax === 'json' ? jsonFields(value) : textFields(value);
+  });
+  if (content?.type === 'file') fields.push({ name: '', value: `file ${content.file}` });
+  const general = generalFields(plan, scenario).filter(
+    (field) => !readsOf([field], columnVariables(plan)).some((name) => variablesUnsetAt(plan, step).has(name)),
+  );
+  const headers = [...general, ...sent.filter(({ place }) => place === 'header')];
   return {
     method,
     path: location,
-    fields: [...textFields(query), ...queryParams, ...ofBodies],
-    headers: [...[...plan.headers, ...ofAuth, ...auths.flatMap(formOf)].filter(isSent), ...headers],
+    fields: [...textFields(query), ...fields],
+    headers: headers.map(({ name, value }) => ({ name, value })),
   };
-}
-
-function contentFields(content: RequestContent): readonly NameValue[] {
-  switch (content.type) {
-    case 'json':
-      return jsonFields(content.text);
-    case 'form':
-      return content.fields;
-    case 'multipart':
-      return content.parts.map(({ name, value, file }) => ({ name, value: `${value}${file ?? ''}` }));
-    case 'file':
-      return [{ name: '', value: `file ${content.file}` }];
-  }
 }
 
 function textFields(text: string | null = null): readonly NameValue[] {

@@ -1,6 +1,6 @@
 import { spend } from '../../../plan/expression/budget.ts';
 import { parseTemplate } from '../../../plan/template/template.ts';
-import { jsonTemplateToken } from '../../../plan/template/used-variables.ts';
+import { jsonTemplateToken } from '../../../plan/template/fields.ts';
 import { isJsonScalar, jsonSpelling } from '../../../plan/values/spelling.ts';
 import { checkLength, maxBodyLength, type Value, type Variables } from './variables.ts';
 

@@ -1,5 +1,6 @@
 import type { Call } from '../../flow-node.ts';
-import { noBody, omit, type StepBase, type StepKind } from '../kind.ts';
+import { json, variable } from '../declare.ts';
+import { omit, type StepBase, type StepKind } from '../kind.ts';
 
 /** A call of a function with `measured: true`. Other calls have no row, and are nodes of the flow. */
 export interface CallStep extends StepBase {
@@ -13,7 +14,7 @@ export const call: StepKind<CallStep> = {
   connection: null,
   protocolOf: () => null,
   requestOf: () => null,
-  ownTextsOf: (step) => ({ conditions: [], bodies: [{ ...noBody, content: { type: 'json', text: step.call.with } }] }),
+  fields: { call: { function: null, with: json('message', 'with'), as: variable('result', 'as') } },
   restore: (stored) => ({
     ...omit(stored, 'method', 'path', 'queryParams', 'headers', 'body', 'bodyBytes'),
     kind: 'call',

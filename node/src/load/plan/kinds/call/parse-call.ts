@@ -22,9 +22,7 @@ const needsResponse = 'cannot be checked, because the result of a function has n
 
 export const call: StepSyntax<CallStep> = {
   otherKeys: ['as', 'measured', 'assertions', 'timeout', 'onFailure'],
-  conditions: () => [],
   violations: (placed) => headViolations(placed, needsResponse),
   statusProblem: () => null,
-  templates: () => [],
   build: (input, place) => ({ kind: 'call', call: buildCall(input, place) }),
 };

@@ -1,3 +1,5 @@
+import { expression, json, template } from '../declare.ts';
+import { headerFields } from '../request/request-step.ts';
 import { noBody, omit, type RequestSpec, type StepBase, type StepKind, type TargetSpec } from '../kind.ts';
 import { grpcStatuses } from './statuses.ts';
 
@@ -40,7 +42,14 @@ export const grpc: StepKind<GrpcStep> = {
   connection: 'http2',
   protocolOf: () => 'gRPC',
   requestOf: callRequest,
-  ownTextsOf: ({ until, reflection }) => ({ conditions: [until], headers: reflection?.headers ?? [] }),
+  fields: {
+    url: template('path', 'grpc.url'),
+    rpc: null,
+    ...headerFields('header', 'grpc.metadata'),
+    message: json('body', 'grpc.message'),
+    reflection: headerFields('reflection', 'grpc.reflectMetadata'),
+    until: expression('condition', 'grpc.until'),
+  },
   restore: ({ path, content, proto = 0, ...stored }) => ({
     ...omit(stored, 'method', 'queryParams', 'body', 'bodyBytes'),
     kind: 'grpc',

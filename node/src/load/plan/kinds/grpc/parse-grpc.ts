@@ -4,12 +4,10 @@ import { buildHeaders } from '../request/build.ts';
 import { headerViolations } from '../request/rules.ts';
 import { receivingKeys, type StepSyntax, withStepsViolations } from '../step-syntax.ts';
 import { type GrpcStep, rpcOf } from './grpc-step.ts';
-import { textsAt } from '../../draft/draft.ts';
 import { refuseKey } from '../../draft/steps.ts';
 
 export const grpc: StepSyntax<GrpcStep> = {
   otherKeys: [...receivingKeys, 'cache', 'steps'],
-  conditions: ({ step, path }) => textsAt(step.grpc, [...path, 'grpc'], ['until']),
   violations: (placed) => [
     ...(['metadata', 'reflectMetadata'] as const).flatMap((key) =>
       headerViolations(Object.entries(placed.step.grpc?.[key] ?? {}), [...placed.path, 'grpc', key]),
@@ -25,10 +23,6 @@ export const grpc: StepSyntax<GrpcStep> = {
   ],
   statusProblem: (expected) =>
     isGrpcStatus(expected) ? null : 'is an HTTP status; for gRPC, write a name such as OK or NOT_FOUND',
-  templates: ({ step, path }) => [
-    ...textsAt(step.grpc, [...path, 'grpc'], ['url', 'metadata', 'reflectMetadata']),
-    ...textsAt(step.grpc, [...path, 'grpc'], ['message'], true),
-  ],
   build(input, { path, document, data }) {
     const { url = '', proto, method, metadata, reflectMetadata, message, until } = input.grpc!;
     return {
@@ -38,11 +32,9 @@ export const grpc: StepSyntax<GrpcStep> = {
       ...buildHeaders(metadata, [...path, 'grpc', 'metadata'], document),
       message: jsonOf(message ?? {}, [...path, 'grpc', 'message'], document),
       proto: data.protos.positionOf(input.grpc),
-      ...(proto === undefined && {
-        reflection: buildHeaders(reflectMetadata, [...path, 'grpc', 'reflectMetadata'], document),
-      }),
-      ...(until !== undefined && { until }),
-      ...(input.steps !== undefined && { hasSteps: true }),
+      reflection: proto ? undefined : buildHeaders(reflectMetadata, [...path, 'grpc', 'reflectMetadata'], document),
+      until,
+      hasSteps: input.steps && true,
     };
   },
 };

@@ -1,3 +1,4 @@
+import { expression, type Fields, json, template } from '../declare.ts';
 import { omit, type MessageSpec, type StepBase, type StepKind } from '../kind.ts';
 
 /** Sends a message in the innermost open conversation. */
@@ -16,6 +17,11 @@ export interface ReceiveStep extends StepBase {
   readonly takesEvents?: true;
 }
 
+export const messageFields = (key: 'send' | 'websocket.reply' | 'websocket.heartbeat'): Fields<MessageSpec> => ({
+  body: template('message', `${key}.text`, `${key}.base64`),
+  content: { text: json('message', `${key}.json`), fields: null, parts: null },
+});
+
 const message = {
   opensScope: 'never',
   statuses: null,
@@ -27,12 +33,12 @@ const requestKeys = ['method', 'path', 'queryParams', 'headers'] as const;
 
 export const send: StepKind<SendStep> = {
   ...message,
-  ownTextsOf: () => ({ conditions: [] }),
+  fields: messageFields('send'),
   restore: (stored) => ({ ...omit(stored, ...requestKeys), kind: 'send' }),
 };
 
 export const receive: StepKind<ReceiveStep> = {
   ...message,
-  ownTextsOf: ({ until }) => ({ conditions: [until] }),
+  fields: { until: expression('condition', 'receive.until') },
   restore: (stored) => ({ ...omit(stored, ...requestKeys, 'body', 'bodyBytes'), kind: 'receive' }),
 };

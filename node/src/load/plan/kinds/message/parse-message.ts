@@ -1,6 +1,5 @@
 import { type Violation, type Path, atKey } from '../../problems.ts';
 import { type PlacedStep, refuseKey } from '../../draft/steps.ts';
-import type { PlacedTemplate } from '../../raw-values.ts';
 import type { MessageSpec } from '../kind.ts';
 import { buildBody } from '../request/build.ts';
 import {
@@ -12,7 +11,7 @@ import {
   headViolations,
 } from '../step-syntax.ts';
 import type { ReceiveStep, SendStep } from './message-step.ts';
-import { type StepDraft, notAMapping, type Placed, keysIn, textsAt } from '../../draft/draft.ts';
+import { type StepDraft, notAMapping, type Placed, keysIn } from '../../draft/draft.ts';
 import type { StepInput } from '../../schema/step.ts';
 
 export function messageViolations({ value, path }: Placed<StepDraft['send']>): readonly Violation[] {
@@ -20,11 +19,6 @@ export function messageViolations({ value, path }: Placed<StepDraft['send']>): r
     return [];
   return [atKey(path, 'needs exactly one of text, json, base64 and file')];
 }
-
-export const messageTemplates = ({ value, path }: Placed<StepDraft['send']>): readonly PlacedTemplate[] => [
-  ...textsAt(value, path, ['text', 'base64']),
-  ...textsAt(value, path, ['json'], true),
-];
 
 export function buildMessage(
   { text, json, base64, file }: NonNullable<StepInput['send']>,
@@ -46,17 +40,13 @@ function scopeViolations(placed: PlacedStep, key: 'send' | 'receive', scope: Ope
   return isOneWay ? refuse('cannot send on a stream of events; write a "request" instead') : [];
 }
 
-const messageOf = ({ step, path }: PlacedStep): Placed<StepDraft['send']> => ({
-  value: step.send,
-  path: [...path, 'send'],
-});
-
 export const send: StepSyntax<SendStep> = {
   otherKeys: ['onFailure'],
-  conditions: () => [],
-  violations: (placed, scope) => [...scopeViolations(placed, 'send', scope), ...messageViolations(messageOf(placed))],
+  violations: (placed, scope) => [
+    ...scopeViolations(placed, 'send', scope),
+    ...messageViolations({ value: placed.step.send, path: [...placed.path, 'send'] }),
+  ],
   statusProblem: () => null,
-  templates: (placed) => messageTemplates(messageOf(placed)),
   build: (input, place) => ({ kind: 'send', ...buildMessage(input.send!, [...place.path, 'send'], place) }),
 };
 
@@ -65,17 +55,15 @@ const needsResponse =
 
 export const receive: StepSyntax<ReceiveStep> = {
   otherKeys: receivingKeys,
-  conditions: ({ step, path }) => textsAt(step.receive, [...path, 'receive'], ['until']),
   violations: (placed, scope) => [
     ...scopeViolations(placed, 'receive', scope),
     ...headViolations(placed, needsResponse),
   ],
   statusProblem: () => null,
-  templates: () => [],
   build: ({ receive: input }, place) => ({
     kind: 'receive',
-    ...(input?.until !== undefined && { until: input.until }),
-    ...(input?.since !== undefined && { since: place.rowOf(input.since) }),
-    ...(bindingIn(place.opener) === 'event' && { takesEvents: true }),
+    until: input?.until,
+    since: input?.since === undefined ? undefined : place.rowOf(input.since),
+    takesEvents: bindingIn(place.opener) === 'event' || undefined,
   }),
 };

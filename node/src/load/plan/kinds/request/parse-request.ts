@@ -1,17 +1,16 @@
 import { isGrpcStatus } from '../../values/statuses.ts';
 import { receivingKeys, type StepSyntax, withStepsViolations } from '../step-syntax.ts';
 import { buildBody, buildTarget } from './build.ts';
-import { requestViolations, requestTemplates } from './rules.ts';
+import { requestViolations } from './rules.ts';
 import type { RequestStep } from './request-step.ts';
 import { type PlacedStep, refuseKey } from '../../draft/steps.ts';
 import type { Violation } from '../../problems.ts';
-import { textsAt, isOneOf } from '../../draft/draft.ts';
+import { isOneOf } from '../../draft/draft.ts';
 
 const needsStream = 'cannot be combined with request, unless it has a "stream"; give each a step of its own';
 
 export const request: StepSyntax<RequestStep> = {
   otherKeys: [...receivingKeys, 'stream', 'followRedirects', 'cache', 'steps'],
-  conditions: ({ step, path }) => textsAt(step.stream, [...path, 'stream'], ['until', 'where']),
   violations: (placed, _scope, generalHeaders) => [
     ...requestViolations(placed.step.request, [...placed.path, 'request'], generalHeaders),
     ...resourceViolations(placed),
@@ -20,7 +19,6 @@ export const request: StepSyntax<RequestStep> = {
       : [...withStepsViolations(placed, 'stream'), ...bodyViolations(placed)]),
   ],
   statusProblem: (expected) => (isGrpcStatus(expected) ? 'is a gRPC status; write a number such as 200' : null),
-  templates: ({ step, path }) => requestTemplates(step.request, [...path, 'request']),
   build({ request: input, stream, followRedirects, steps }, place) {
     const path = [...place.path, 'request'];
     const { resources } = input!;
@@ -28,14 +26,14 @@ export const request: StepSyntax<RequestStep> = {
       kind: 'request',
       method: input!.method,
       ...buildTarget(input!, path, place.document),
-      ...(input!.rawPath === true && { rawPath: true }),
+      rawPath: input!.rawPath || undefined,
       ...buildBody(input!, path, place),
-      ...(!followRedirects && { followRedirects }),
-      ...(resources && { resources: resources === true ? { hosts: [] } : resources }),
-      ...(stream && { stream: stream.format }),
-      ...(stream?.until !== undefined && { until: stream.until }),
-      ...(stream?.where !== undefined && { where: stream.where }),
-      ...(steps !== undefined && { hasSteps: true }),
+      followRedirects: followRedirects ? undefined : false,
+      resources: resources === true ? { hosts: [] } : resources || undefined,
+      stream: stream?.format,
+      until: stream?.until,
+      where: stream?.where,
+      hasSteps: steps && true,
     };
   },
 };

@@ -1,3 +1,4 @@
+import { expression, type Fields, json, template } from '../declare.ts';
 import { noBody, type RequestSpec, type StepBase, type StepKind } from '../kind.ts';
 import { httpStatuses } from './statuses.ts';
 
@@ -16,13 +17,39 @@ export interface RequestStep extends StepBase, RequestSpec {
   readonly hasSteps?: true;
 }
 
+export const headerFields = (
+  ...declaration: Parameters<typeof template>
+): Fields<Pick<RequestSpec, 'headers' | 'withoutHeaders'>> => ({
+  headers: { name: null, value: template(...declaration) },
+  withoutHeaders: null,
+});
+
 export const request: StepKind<RequestStep> = {
   opensScope: 'withSteps',
   statuses: httpStatuses,
   connection: 'pooled',
   protocolOf: ({ stream }) => (stream === undefined ? null : 'streams'),
   requestOf: (step) => step,
-  ownTextsOf: ({ until, where }) => ({ conditions: [until, where] }),
+  fields: {
+    method: null,
+    path: template('path', 'request.path'),
+    queryParams: { name: null, value: template('query', 'request.queryParams') },
+    ...headerFields('header', 'request.headers'),
+    body: template('body', 'request.body'),
+    content: {
+      text: json('body', 'request.json'),
+      fields: { name: template('name', 'request.form'), value: template('form', 'request.form') },
+      parts: {
+        name: template('name', 'request.multipart.name'),
+        value: template('form', 'request.multipart.value', 'request.multipart.each'),
+        filename: template('name', 'request.multipart.filename'),
+        contentType: null,
+      },
+    },
+    resources: null,
+    until: expression('condition', 'stream.until'),
+    where: expression('condition', 'stream.where'),
+  },
   restore: (stored) => ({ ...stored, kind: 'request' }),
 };
 

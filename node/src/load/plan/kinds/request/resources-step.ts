@@ -25,7 +25,7 @@ export const resources: StepKind<ResourcesStep> = {
   connection: null,
   protocolOf: () => null,
   requestOf: () => null,
-  ownTextsOf: () => ({ conditions: [] }),
+  fields: {},
   restore: (stored) => ({
     ...omit(stored, 'method', 'path', 'queryParams', 'headers', 'body', 'bodyBytes'),
     kind: 'resources',

@@ -1,8 +1,7 @@
 import { defaultHeaders, headerProblem } from '../../values/headers.ts';
 import { planLimits } from '../../limits.ts';
 import { type Violation, type Path, atKey, missing } from '../../problems.ts';
-import type { PlacedTemplate } from '../../raw-values.ts';
-import { type StepDraft, keysIn, textsAt } from '../../draft/draft.ts';
+import { type StepDraft, keysIn } from '../../draft/draft.ts';
 
 const bodies = ['body', 'bodySize', 'bodyFile', 'json', 'form', 'multipart', 'bodyTemplate'] as const;
 
@@ -63,15 +62,4 @@ export function headerViolations(entries: readonly (readonly [string, unknown])[
     ];
     return problems.flatMap((message): Violation[] => (message === null ? [] : [atKey([...path, name], message)]));
   });
-}
-
-/** Lists the texts of a request that can contain variables. */
-export function requestTemplates(request: StepDraft['request'], path: Path): readonly PlacedTemplate[] {
-  return [
-    ...textsAt(request, path, ['path', 'body', 'queryParams', 'headers']),
-    ...textsAt(request, path, ['json', 'form'], true),
-    ...(request?.multipart ?? []).flatMap((part, index) =>
-      textsAt(part, [...path, 'multipart', index], ['name', 'value', 'each', 'filename']),
-    ),
-  ];
 }

@@ -1,12 +1,11 @@
 import { automaticMessages } from '../../draft/steps.ts';
 import { buildTarget } from '../request/build.ts';
-import { requestViolations, requestTemplates } from '../request/rules.ts';
+import { requestViolations } from '../request/rules.ts';
 import { request } from '../request/parse-request.ts';
 import type { TargetSpec } from '../kind.ts';
 import type { StepSyntax } from '../step-syntax.ts';
 import type { WebSocketStep } from './websocket-step.ts';
-import { buildMessage, messageViolations, messageTemplates } from '../message/parse-message.ts';
-import { textsAt } from '../../draft/draft.ts';
+import { buildMessage, messageViolations } from '../message/parse-message.ts';
 import { asHttpUrl } from './schema.ts';
 
 /** Subprotocols with variables become a header, which nodes of every release fill in and check the handshake against. */
@@ -23,18 +22,9 @@ function offering(
 export const websocket: StepSyntax<WebSocketStep> = {
   ...request,
   otherKeys: ['extract', 'assertions', 'timeout', 'steps'],
-  conditions: ({ step, path }) =>
-    (step.websocket?.reply ?? []).flatMap((each, index) =>
-      textsAt(each, [...path, 'websocket', 'reply', index], ['when']),
-    ),
   violations: (placed, _scope, generalHeaders) => [
     ...requestViolations(placed.step.websocket, [...placed.path, 'websocket'], generalHeaders),
     ...automaticMessages(placed).flatMap(messageViolations),
-  ],
-  templates: (placed) => [
-    ...requestTemplates(placed.step.websocket, [...placed.path, 'websocket']),
-    ...textsAt(placed.step.websocket, [...placed.path, 'websocket'], ['subprotocols']),
-    ...automaticMessages(placed).flatMap(messageTemplates),
   ],
   build(input, place) {
     const { subprotocols, reply = [], heartbeat, onClose, ...target } = input.websocket!;
@@ -45,12 +35,11 @@ export const websocket: StepSyntax<WebSocketStep> = {
     }));
     return {
       kind: 'websocket',
+      subprotocols: undefined,
       ...offering(subprotocols, buildTarget({ ...target, path: asHttpUrl(target.path) }, path, place.document)),
-      ...(replies.length > 0 && { replies }),
-      ...(heartbeat && {
-        heartbeat: { ...buildMessage(heartbeat, [...path, 'heartbeat'], place), everyMs: heartbeat.every },
-      }),
-      ...(onClose && { onClose }),
+      replies: replies.length > 0 ? replies : undefined,
+      heartbeat: heartbeat && { ...buildMessage(heartbeat, [...path, 'heartbeat'], place), everyMs: heartbeat.every },
+      onClose,
     };
   },
 };

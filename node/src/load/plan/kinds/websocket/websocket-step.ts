@@ -7,6 +7,9 @@ import {
   type TargetSpec,
   type MessageSpec,
 } from '../kind.ts';
+import { expression, template } from '../declare.ts';
+import { messageFields } from '../message/message-step.ts';
+import { headerFields } from '../request/request-step.ts';
 import { httpStatuses } from '../request/statuses.ts';
 
 /** Opens a WebSocket for its inner steps. Its `path` has http(s) in place of ws(s). */
@@ -29,9 +32,14 @@ export const websocket: StepKind<WebSocketStep> = {
   connection: 'own',
   protocolOf: () => 'WebSocket',
   requestOf: handshakeRequest,
-  ownTextsOf: ({ replies = [], heartbeat }) => ({
-    conditions: replies.map(({ when }) => when),
-    bodies: [replies, heartbeat ?? []].flat(),
-  }),
+  fields: {
+    path: template('path', 'websocket.path'),
+    queryParams: { name: null, value: template('query', 'websocket.queryParams') },
+    // Subprotocols with variables have become a header.
+    ...headerFields('header', 'websocket.headers', 'websocket.subprotocols'),
+    subprotocols: null,
+    replies: { when: expression('condition', 'websocket.reply.when'), ...messageFields('websocket.reply') },
+    heartbeat: messageFields('websocket.heartbeat'),
+  },
   restore: (stored) => ({ ...omit(stored, 'method', 'body', 'bodyBytes'), kind: 'websocket' }),
 };

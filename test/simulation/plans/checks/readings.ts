@@ -1,0 +1,54 @@
+import { Random } from '../../world/random.ts';
+import { checkEqual } from '../difference.ts';
+import { machineValues } from '../plan.ts';
+import { accept, type Build } from '../run/simulated.ts';
+import type { WrittenPlan } from '../write.ts';
+
+/** Generated plans are valid and have few secrets, so these edits give the rules, warnings and masks something to find. */
+const edits: readonly ((text: string, random: Random) => string)[] = [
+  (text) => text,
+  (text) => text.replace(/\b[fpk]0\b/g, 'password').replace(/\b(?:q|[fpk]1)\b/g, 'api_key'),
+  (text, random) => inPlaceholders(text, random, () => '${unknown}'),
+  (text, random) => inPlaceholders(text, random, (name) => `${random.pick(['x{{%}}', 'x$%', 'x#{%}']).replace('%', name)}`),
+  (text, random) => inPlaceholders(text, random, () => random.pick(['${uuid}', 'token=${user}', '${env.OTHER}'])),
+];
+
+const inPlaceholders = (text: string, random: Random, change: (name: string) => string): string =>
+  text.replace(/\$\{([\w.]+)\}/g, (found, name: string) => (random.chance(0.3) ? change(name) : found));
+
+/** Returns all that a build derives from the fields of a plan, or its problems. */
+async function readingOf(build: Build, written: WrittenPlan) {
+  const accepted = await accept(build, written);
+  if (typeof accepted === 'string') return { problems: accepted };
+  const { plan } = accepted;
+  const secrets = new build.RunSecrets(plan, machineValues);
+  const names = [...new Set(written.text.match(/[\w.]+/g))];
+  return {
+    warnings: plan.warnings,
+    masks: { values: [...secrets.mask.known].sort(), variables: names.filter((name) => secrets.holdsSecret(name)) },
+    shownPlan: build.maskPlan(written.text),
+    stored: build.toStoredPlan(plan),
+    traffic: build.trafficOf(plan),
+  };
+}
+
+/** Throws a `Difference` unless both builds refuse, warn, mask, store and estimate alike. Returns notes for the summary. */
+export async function compareReadings(
+  release: Build,
+  current: Build,
+  written: WrittenPlan,
+  seed: number,
+): Promise<string[]> {
+  if (typeof (await accept(release, written)) === 'string') return ['the release refuses the plan'];
+  const notes = [];
+  for (const [at, edit] of edits.entries()) {
+    const edited = { ...written, text: edit(written.text, new Random(seed, 'edits')) };
+    const [expected, found] = [await readingOf(release, edited), await readingOf(current, edited)];
+    for (const key of Object.keys({ ...expected, ...found }) as (keyof typeof found)[])
+      checkEqual(found[key], expected[key], `a plan has the ${key} that the release finds`, `edit ${at}`);
+    if (found.problems !== undefined) notes.push('refuses the same');
+    if (found.warnings !== undefined) notes.push('warns the same');
+    if (found.masks?.variables.some((name) => /^[a-z]\d+$/.test(name))) notes.push('masks the same');
+  }
+  return notes;
+}
