@@ -9,7 +9,7 @@ const edits: readonly ((text: string, random: Random) => string)[] = [
   (text) => text,
   (text) => text.replace(/\b[fpk]0\b/g, 'password').replace(/\b(?:q|[fpk]1)\b/g, 'api_key'),
   (text, random) => inPlaceholders(text, random, () => '${unknown}'),
-  (text, random) => inPlaceholders(text, random, (name) => `${random.pick(['x{{%}}', 'x$%', 'x#{%}']).replace('%', name)}`),
+  (text, random) => inPlaceholders(text, random, (name) => random.pick([`x{{${name}}}`, `x$${name}`, `x#{${name}}`])),
   (text, random) => inPlaceholders(text, random, () => random.pick(['${uuid}', 'token=${user}', '${env.OTHER}'])),
 ];
 
