@@ -43,11 +43,19 @@ const onlyInfra = (folder, ...allowed) => ({
 
 /** Each folder of load/ may import only those before it. */
 const loadLayers =
-  'plan schedule result measure secrets generator figures judge validate aggregate edit history run'.split(' ');
+  'syntax plan schedule result measure secrets generator figures judge validate aggregate edit history run'.split(' ');
 
 /** Other parts may import any file of these folders of load/, which only compute. The judge is not among them. */
-const pureFolders = '(plan|schedule|result|measure|secrets|figures|aggregate)';
+const pureFolders = '(syntax|plan|schedule|result|measure|secrets|figures|aggregate)';
 const pureLoad = `load/${pureFolders}/`;
+
+/** node/src/load/plan/README.md says what each of them is for. */
+const planEntries = [
+  'plan|limits|statuses|step-classes|warning',
+  'steps|flow|secrets|schedules|estimates|describe-load|thresholds|metrics|monitoring',
+  'plan-files|rows|found-rows|row-times|grpc-messages|reflection',
+  'text|document|raw-values|stored',
+].map((names) => `(${names})`);
 
 export default {
   forbidden: [
@@ -56,6 +64,14 @@ export default {
     enteredThrough('consensus', 'index', 'hosting', 'joining', 'consul', 'network'),
     // `tutti run` starts its generators before it loads the rest, so that both load at the same time.
     enteredThrough('load', '[^/]+', `${pureFolders}/.+`, 'run/generators/generator-launcher'),
+    enteredThrough('load/plan', ...planEntries),
+    {
+      name: 'the-parser-is-loaded-on-demand',
+      comment: 'it takes long to load, so use load/parsing.ts or load/editing.ts, and never in a generator',
+      severity: 'error',
+      from: { pathNot: `${ours}load/(plan/|validate/|edit/|secrets/mask-plan|parsing|editing)` },
+      to: { path: `${ours}load/plan/(text|document)\\.ts$` },
+    },
     {
       name: 'infra-uses-entry-files',
       comment: 'import from node/src/for-infra or lib/, or from an entry file or a pure folder of load/',
@@ -83,6 +99,7 @@ export default {
         ...loadLayers.slice(0, at).map((name) => `load/${name}/`),
         'lib/',
         ...(folder === 'run' ? ['settings/'] : []),
+        ...(folder === 'syntax' ? ['load/plan/limits.ts'] : []),
       ),
     ),
     only('load/schedule', 'load/plan/(plan|schedules|limits|describe-load)', 'lib/'),
@@ -90,21 +107,26 @@ export default {
     only(
       'load/generator/scenario',
       'load/generator/(timer-heap|event-loop|response|http/cookie-jar|http/http-cache)',
-      'load/(plan|measure|secrets)/',
+      'load/(syntax|plan|measure|secrets)/',
       'lib/',
     ),
-    only('load/generator/http', 'load/generator/(event-loop|queue|response)', 'load/(plan|measure|secrets)/', 'lib/'),
+    only(
+      'load/generator/http',
+      'load/generator/(event-loop|queue|response)',
+      'load/(syntax|plan|measure|secrets)/',
+      'lib/',
+    ),
     only('load/figures', 'load/(plan|result|measure)/', 'lib/'),
     only('load', 'settings/', 'lib/'),
     only('report', pureLoad, 'load/(plan-text|judgement|comparisons|saved-results).ts', 'lib/'),
-    only('cluster/state', pureLoad, 'load/(stored-plans|live-thresholds).ts', 'lib/'),
+    only('cluster/state', pureLoad, 'load/live-thresholds.ts', 'lib/'),
     only('cluster/coordinator', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster/agent', 'cluster/state/', 'consensus/', 'load/', 'lib/'),
     only('cluster', 'consensus/', 'load/', 'lib/'),
     only('integrations', 'lib/'),
     only('settings', 'lib/'),
     // Only a replay's play sends anything. The rest reads a page with the generators' parser, so that it finds what they do.
-    except(only('import', 'load/(plan|secrets)/', 'load/parsing.ts', 'lib/'), 'import/replay/play.ts'),
+    except(only('import', 'load/(syntax|plan|secrets)/', 'load/parsing.ts', 'lib/'), 'import/replay/play.ts'),
     only('import/replay', 'import/', 'load/', 'settings/', 'lib/'),
     only('web', 'report/', pureLoad, 'load/(judgement|comparisons).ts', 'lib/'),
     only('outputs', 'report/', 'load/', 'integrations/google/credentials.ts', 'settings/', 'lib/'),
@@ -120,13 +142,13 @@ export default {
         dependencyTypesNot: ['type-only'],
       },
     },
-    ...['consensus/raft', 'load/(schedule|result|measure|figures|judge|secrets|aggregate)', 'cluster/state'].map(
+    ...['consensus/raft', 'load/(plan|schedule|result|measure|figures|judge|secrets|aggregate)', 'cluster/state'].map(
       (folder) => pureOfPlatform(folder),
     ),
     pureOfPlatform('load/generator/http/http2/(framing|hpack)'),
-    except(pureOfPlatform('load/plan'), 'load/plan/expression/'),
+    except(pureOfPlatform('load/syntax'), 'load/syntax/expression/'),
     except(pureOfPlatform('report'), 'report/thread/'),
-    onlyInfra('plan', 'outputs.ts', `${ours}load/plan/`, `${ours}(load/traffic|for-infra/settings).ts`),
+    onlyInfra('plan', 'outputs.ts', `${ours}load/(syntax|plan)/`, `${ours}(load/traffic|for-infra/settings).ts`),
     onlyInfra('config', 'plan/'),
     onlyInfra('boot', 'plan/', `${ours}for-infra/settings.ts`),
     onlyInfra('bundle', 'config/', 'plan/', `${ours}for-infra/nodes.ts`),

@@ -148,9 +148,11 @@ export default defineConfig({
       files: [
         'node/src/consensus/raft/**',
         'node/src/cluster/state/**',
-        'node/src/load/{schedule,result,measure,judge,secrets,aggregate}/**',
+        'node/src/load/{schedule,result,measure,figures,judge,secrets,aggregate}/**',
         'node/src/load/plan/*.ts',
-        'node/src/load/plan/{build,draft,files,grpc,kinds,rules,schema,template,values,yaml}/**',
+        'node/src/load/plan/{build,draft,files,grpc,kinds,rules,schema,template,yaml}/**',
+        'node/src/load/syntax/*.ts',
+        'node/src/load/syntax/{protobuf,values}/**',
         'node/src/report/*.ts',
         'node/src/report/{capacity,compare,content,html,kinds,markdown,metrics,tables,text}/**',
         'infra/src/config/**',

@@ -100,7 +100,7 @@ const declared = {
     files: ['{integration,e2e}/**'],
     covers: [
       'node/src/{api-server,cli,cluster,consensus,integrations,lib,server,settings}/**',
-      'node/src/load/{generator/engine,measure,plan,run,schedule}/**',
+      'node/src/load/{generator/engine,measure,plan,run,schedule,syntax}/**',
       'proto/**',
       'test/linearizability/**',
     ],

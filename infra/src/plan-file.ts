@@ -12,7 +12,7 @@ import type { PlanPayload } from '../../node/src/for-infra/google.ts';
 import { TuttiError } from '../../node/src/lib/errors.ts';
 import { readTextFile } from '../../node/src/lib/text/read-text.ts';
 import type { PlanOverrides } from '../../node/src/load/editing.ts';
-import { isOutside, normalized } from '../../node/src/load/plan/files/plan-files.ts';
+import { isOutside, normalized } from '../../node/src/load/plan/plan-files.ts';
 import { planLimits } from '../../node/src/load/plan/limits.ts';
 import type { Plan } from '../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../node/src/load/plan/secrets.ts';

@@ -1,4 +1,4 @@
-import { hostsOf } from '../../../node/src/load/plan/destinations.ts';
+import { hostsOf } from '../plan/destinations.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import type { SecretValues } from '../../../node/src/load/plan/secrets.ts';
 import { type Obstacle, whyUnreachable } from '../plan-limits.ts';

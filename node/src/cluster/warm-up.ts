@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { withoutData } from '../load/plan/files/without-data.ts';
+import { withoutData } from '../load/plan/found-rows.ts';
 import { Outbox } from './agent/outbox.ts';
 import { decodeInterval, encodeInterval } from './state/agent-messages.ts';
 import type { CommandBody } from './state/commands.ts';

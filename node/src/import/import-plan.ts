@@ -2,7 +2,7 @@ import { TuttiError } from '../lib/errors.ts';
 import { sumBy } from '../lib/sum.ts';
 import { isStackOverflow, LimitExceeded } from '../lib/work-limit.ts';
 import { parsePlan } from '../load/parsing.ts';
-import { longerTimesFor } from '../load/plan/extent.ts';
+import { longerTimesFor } from '../load/plan/estimates.ts';
 import type { Plan } from '../load/plan/plan.ts';
 import { secretsIn, type SecretValues } from '../load/plan/secrets.ts';
 import { withOrigin, withPlanHeaders } from './http/headers.ts';

@@ -9,8 +9,7 @@ export { type LoadedPlan, textToEdit } from './edit/loaded-plan.ts';
 export { applyBaseline } from './edit/apply-baseline.ts';
 export { applyOverrides } from './edit/apply-overrides.ts';
 export type { PlanOverrides } from './edit/load-overrides.ts';
-export { withStackVariables } from './plan/resolve/set-variables.ts';
-export { selectScenarios } from './plan/select/select-scenarios.ts';
+export { selectScenarios, withStackVariables } from './plan/text.ts';
 
 // Choose the load that a search for the capacity raises, and write the plan for each run of the search.
 export { arrivalsInSearch, describeLoads, type SearchedPlan, withRaisedLoad } from './edit/raised-load.ts';

@@ -5,7 +5,7 @@
 
 // Commands and nodes check a plan within limits of time and memory. `parsePlan` has none, and returns the problems
 // instead of throwing them.
-export { parsePlan } from './plan/parse.ts';
+export { parsePlan } from './plan/text.ts';
 export { type CheckPlan, InvalidPlanError } from './validate/check-plan.ts';
 export { type CommandChecker, openCommandChecker } from './validate/command-checker.ts';
 export { PlanChecker } from './validate/plan-checker.ts';

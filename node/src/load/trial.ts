@@ -7,7 +7,7 @@ export type { RecordedValue } from './generator/scenario/metrics/metric-sink.ts'
 export type { Variables } from './generator/scenario/values/variables.ts';
 export type { EndedIteration } from './generator/single-iteration.ts';
 export { doubtsAboutTrial } from './judge/responses/one-page.ts';
-export { foundRowsProblem } from './plan/files/read-list.ts';
+export { foundRowsProblem } from './plan/rows.ts';
 export { generatorEnvironment } from './run/generators/generator-environment.ts';
 export type { ReceivedResponse, SentRequest } from './run/trial/recording-client.ts';
 export { withShortPauses } from './run/trial/short-pauses.ts';

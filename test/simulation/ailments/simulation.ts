@@ -6,7 +6,7 @@ import { tally } from '../../../node/src/load/measure/during-load.ts';
 import type { StepMeasurements } from '../../../node/src/load/measure/measurements.ts';
 import { recordInBin, sizeClassOf } from '../../../node/src/load/measure/response-bins.ts';
 import { recordAnswer } from '../../../node/src/load/measure/statuses.ts';
-import { gracefulStopMsOf } from '../../../node/src/load/plan/graceful-stop.ts';
+import { gracefulStopMsOf } from '../../../node/src/load/plan/limits.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../node/src/load/plan/plan.ts';
 import { schedulesOf } from '../../../node/src/load/plan/schedules.ts';

@@ -17,7 +17,7 @@ export const undoneFixes: Readonly<Record<string, { readonly edits: readonly Edi
     'if (isJson) return /^[+\\d]/.test(text) ? text : jsonSpelling(text);',
   ),
   'third-and-is-or': undone(
-    'plan/values/json-path-parser.ts',
+    'syntax/values/json-path-parser.ts',
     'const operands = this.#list(operator, operand);',
     "$& if (operands.length > 2) operands.push({ type: 'or', operands: operands.splice(1) });",
   ),

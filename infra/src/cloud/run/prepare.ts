@@ -3,7 +3,7 @@ import { allowedMsOf, checkOutputFiles, loadPlanOrUrl } from '../../../../node/s
 import { valuesByName } from '../../../../node/src/for-infra/nodes.ts';
 import type { PlanPayload } from '../../../../node/src/for-infra/google.ts';
 import { sumBy } from '../../../../node/src/lib/sum.ts';
-import { mayUseTls } from '../../../../node/src/load/plan/destinations.ts';
+import { mayUseTls } from '../../plan/destinations.ts';
 import { planLimits } from '../../../../node/src/load/plan/limits.ts';
 import { googleRoleWaitSecs, metricsDelayMsOf } from '../../../../node/src/load/plan/monitoring.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan, PlanOverrides } from '../../load/editing.ts';
-import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import type { PlanFiles } from '../../load/plan/plan-files.ts';
 import { clusterRatesProblem } from '../../load/result/compat/notes.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';

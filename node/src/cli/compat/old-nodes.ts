@@ -2,8 +2,8 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { RunList } from '../../load/comparisons.ts';
 import { apiCodeOf } from '../cluster/node-request.ts';
 import { newestFormat, passedValuesFormat } from '../../cluster/state/compat/formats.ts';
-import type { FileSummary, PlanFiles } from '../../load/plan/files/plan-files.ts';
-import { followedCounts } from '../../load/plan/files/row-times.ts';
+import type { FileSummary, PlanFiles } from '../../load/plan/plan-files.ts';
+import { followedCounts } from '../../load/plan/row-times.ts';
 import type { ClusterClient } from '../cluster/client.ts';
 
 // Explains the answers of nodes that run an earlier release.

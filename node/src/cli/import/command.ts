@@ -5,7 +5,7 @@ import { type ImportOptions, noLessons, refuse } from '../../import/reader.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { exitCodes } from '../../lib/exit-codes.ts';
-import { baseUrlProblem } from '../../load/plan/values/addresses.ts';
+import { baseUrlProblem } from '../../load/syntax/values/addresses.ts';
 import { printNote } from '../output.ts';
 import { checkReplaceable, writing } from './out-file.ts';
 import { fileSource, naming, type Source, sourceOf } from './source.ts';

@@ -10,7 +10,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
-import { scanTemplate } from '../../load/plan/template/template.ts';
+import { scanTemplate } from '../../load/syntax/template.ts';
 import { readSecretValues } from '../../load/running.ts';
 import { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import { readSettings } from '../../settings/read.ts';

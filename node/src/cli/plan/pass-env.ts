@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { secretsIn } from '../../load/plan/secrets.ts';
-import { isSecretName } from '../../load/plan/template/template.ts';
+import { isSecretName } from '../../load/syntax/template.ts';
 import type { ReadSecrets } from '../../load/running.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { printNote } from '../output.ts';

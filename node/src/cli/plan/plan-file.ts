@@ -5,13 +5,13 @@ import { visibleText } from '../../lib/escape/terminal.ts';
 import { readBinaryFile, readText, readTextFile } from '../../lib/text/read-text.ts';
 import type { LoadedPlan, PlanOverrides } from '../../load/editing.ts';
 import type { CommandChecker, FileReader } from '../../load/parsing.ts';
-import { withFileName } from '../../load/plan/file-name.ts';
 import {
   type FileSummary,
   largeFileProblem,
   type NamedFile,
   type PlanFiles,
-} from '../../load/plan/files/plan-files.ts';
+  withFileName,
+} from '../../load/plan/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import type { Environment } from '../../settings/fields.ts';
 import { flagOf, isUrl, type RequestOptions, urlHint } from '../url/request-options.ts';

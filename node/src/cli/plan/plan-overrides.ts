@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDurationMs } from '../../lib/text/units.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
 import { planLimits } from '../../load/plan/limits.ts';
-import { isVariableName, variableNameSyntax } from '../../load/plan/template/template.ts';
+import { isVariableName, variableNameSyntax } from '../../load/syntax/template.ts';
 
 export const urlDefaults = { rate: 10, duration: '10s' } as const;
 

@@ -13,7 +13,7 @@ import { clip } from '../../report/text/width.ts';
 import { printJson, printLine } from '../output.ts';
 import { loadPlanSilently } from './plan-file.ts';
 import { totalAt } from '../../load/schedule/curve.ts';
-import { toStoredPlan } from '../../load/stored-plans.ts';
+import { toStoredPlan } from '../../load/plan/stored.ts';
 
 const plotWidth = 60;
 const nameWidth = 28;

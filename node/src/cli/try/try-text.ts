@@ -6,7 +6,7 @@ import { withStatuses } from '../../load/figures/errors.ts';
 import type { StepWords } from '../../load/measure/kinds/kind.ts';
 import { reportedKind, wordsOfKind } from '../../load/measure/kinds/kinds.ts';
 import { phases } from '../../load/measure/phases.ts';
-import { defaultStepName } from '../../load/plan/draft/steps.ts';
+import { defaultStepName } from '../../load/plan/steps.ts';
 import type { Scenario } from '../../load/plan/plan.ts';
 import type { TrafficMask } from '../../load/secrets/traffic-mask.ts';
 import type {

@@ -2,8 +2,8 @@ import { has, matching, type Option } from '../../import/curl/options.ts';
 import { headersOf } from '../../import/curl/request-parts.ts';
 import { parseJson } from '../../import/text/json.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { scanTemplate } from '../../load/plan/template/template.ts';
-import { headerProblem } from '../../load/plan/values/headers.ts';
+import { scanTemplate } from '../../load/syntax/template.ts';
+import { headerProblem } from '../../load/syntax/values/headers.ts';
 import type { GivenBody } from './read-body.ts';
 import { flagOf } from './request-options.ts';
 

@@ -1,5 +1,5 @@
 import { sendableUnder } from '../../load/measure/encoding/newer-fields.ts';
-import { brakeLeadMs, gracefulStopMsOf } from '../../load/plan/graceful-stop.ts';
+import { brakeLeadMs, gracefulStopMsOf } from '../../load/plan/limits.ts';
 import type { Generators, GeneratorsListener, SharedValues } from '../../load/running.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { isStopped } from '../state/reducer/transitions.ts';

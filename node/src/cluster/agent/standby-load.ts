@@ -1,8 +1,8 @@
 import { agentKey } from '../state/state.ts';
 import { standbyOf, type StandbyOrder } from '../state/standby.ts';
 import { backoffMs, sharedServiceBackoff } from '../../lib/async/backoff.ts';
-import { withoutData } from '../../load/plan/files/without-data.ts';
-import { plainGet } from '../../load/plan/kinds/request/request-step.ts';
+import { withoutData } from '../../load/plan/found-rows.ts';
+import { plainGet } from '../../load/plan/steps.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { type Generators, seedOf } from '../../load/running.ts';
 import type { AgentContext } from './context.ts';

@@ -1,4 +1,4 @@
-import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import type { PlanFiles } from '../../load/plan/plan-files.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
 import type { LiveRun, RunProgress } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { readingShape } from '../../load/measure/metrics/readings.ts';
 import { invariant } from '../../lib/invariant.ts';
-import { fromStoredPlan, loadCurve, planShape, type StoredPlan, toStoredPlan } from '../../load/stored-plans.ts';
+import { fromStoredPlan, loadCurve, planShape, type StoredPlan, toStoredPlan } from '../../load/plan/stored.ts';
 import type { Command } from './commands.ts';
 import { checkReadable, firstFormat, formatOf } from './compat/formats.ts';
 import { packUsage, unpackUsage } from './compat/usage-in-log.ts';

@@ -7,7 +7,7 @@ import { checkReadable, firstFormat } from './compat/formats.ts';
 import { jsonPieces } from './json-pieces.ts';
 import { readPlan, writePlan } from './compat/literal-fields.ts';
 import type { ClusterState, Run } from './state.ts';
-import { fromStoredPlan, type StoredPlan, toStoredPlan } from '../../load/stored-plans.ts';
+import { fromStoredPlan, type StoredPlan, toStoredPlan } from '../../load/plan/stored.ts';
 
 type EncodedRun = Omit<Run, 'plan' | 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
   Partial<Pick<Run, 'timeline' | 'elections'>> & {

@@ -1,5 +1,5 @@
 import { groupBy } from '../../lib/collections.ts';
-import { headerProblem } from '../../load/plan/values/headers.ts';
+import { headerProblem } from '../../load/syntax/values/headers.ts';
 import type { Omissions } from '../omissions.ts';
 import { type Field, mapValues, type Request } from './request.ts';
 

@@ -1,4 +1,4 @@
-import { safeMethods } from '../../load/plan/values/methods.ts';
+import { safeMethods } from '../../load/syntax/values/methods.ts';
 import { recordOf, textOf, Unquoted } from '../text/json.ts';
 import { looksRandom, spaced } from '../text/names.ts';
 import { literal } from '../text/templates.ts';

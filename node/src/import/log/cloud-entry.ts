@@ -1,4 +1,4 @@
-import { utf8Bytes } from '../../load/plan/values/raw-path.ts';
+import { utf8Bytes } from '../../load/syntax/values/raw-path.ts';
 import { recordOf, textOf } from '../text/json.ts';
 import { type Reading, splitTarget } from './entry.ts';
 import { commonFields } from './server-line.ts';

@@ -1,7 +1,7 @@
 import { detach } from '../../lib/text/detach.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import { planLimits } from '../../load/plan/limits.ts';
-import { isSendablePath } from '../../load/plan/values/raw-path.ts';
+import { isSendablePath } from '../../load/syntax/values/raw-path.ts';
 import { staticFiles, staticPath } from '../http/static-files.ts';
 import { isSecret, jsonWebToken, mayNameSecret } from '../values/secrets.ts';
 import type { LogEntry } from './entry.ts';

@@ -1,6 +1,6 @@
 import { CST, Lexer, parse as parseYaml, YAMLParseError } from 'yaml';
 import type { TuttiError } from '../../lib/errors.ts';
-import { withoutLookAlikes } from '../../load/plan/yaml/look-alikes.ts';
+import { withoutLookAlikes } from '../../load/syntax/look-alikes.ts';
 import { refuse } from '../reader.ts';
 
 /** Matches plain and typographic strings, comments, unusual spaces, typographic minus signs and trailing commas. */

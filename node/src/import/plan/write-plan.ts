@@ -1,7 +1,7 @@
 import { Document, isMap, isScalar, isSeq, type Node, Scalar, type ScalarTag, visit, YAMLMap, YAMLSeq } from 'yaml';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { planLimits } from '../../load/plan/limits.ts';
-import { scanTemplate } from '../../load/plan/template/template.ts';
+import { scanTemplate } from '../../load/syntax/template.ts';
 import { mostFrequent } from '../../lib/collections.ts';
 import { type Body, type Field, hasStandIn, type Request, standInComment } from '../http/request.ts';
 import { Unquoted } from '../text/json.ts';

@@ -6,7 +6,7 @@ import { Names } from '../text/names.ts';
 import { literal, placeholder, substitute } from '../text/templates.ts';
 import { isCredentialName, isSecret } from '../values/secrets.ts';
 import { type Scope, scopes } from './scripts.ts';
-import { isJsonScalar } from '../../load/plan/values/spelling.ts';
+import { isJsonScalar } from '../../load/syntax/values/spelling.ts';
 
 /** Postman's dynamic variables, as expressions. */
 const dynamic: Readonly<Record<string, string>> = {

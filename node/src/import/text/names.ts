@@ -1,4 +1,4 @@
-import { builtinVariables } from '../../load/plan/template/template.ts';
+import { builtinVariables } from '../../load/syntax/template.ts';
 import { getOrAdd } from '../../lib/collections.ts';
 import { wordsOf } from '../../lib/text/words.ts';
 

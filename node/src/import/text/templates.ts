@@ -1,5 +1,5 @@
 import { orNull } from '../../lib/or-null.ts';
-import { isSecretName, scanTemplate } from '../../load/plan/template/template.ts';
+import { isSecretName, scanTemplate } from '../../load/syntax/template.ts';
 
 /** Escapes a text, so that a plan does not read any of it as a variable. */
 export const literal = (text: string): string => text.replaceAll('${', () => '$${');

@@ -1,5 +1,5 @@
 import type { Threshold } from '../plan/thresholds.ts';
-import { describeStatus } from '../plan/values/statuses.ts';
+import { describeStatus } from '../plan/steps.ts';
 import { heldLoadOf } from './held-load.ts';
 import type { Finding, RunReport, ThresholdCondition, Verdict } from '../result/schema/report.ts';
 import { connectionsOf, nodesOf, roundTripOf } from './build-nodes.ts';

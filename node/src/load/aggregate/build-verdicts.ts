@@ -9,7 +9,7 @@ import { lateAboveMs } from '../measure/usage.ts';
 import { describeIntensity } from '../plan/describe-load.ts';
 import { perSecondOf } from '../result/rates.ts';
 import type { Finding, LoadPeriod, LoadReport, RunReport } from '../result/schema/report.ts';
-import { pauseMsOf } from '../plan/pauses.ts';
+import { pauseMsOf } from '../plan/estimates.ts';
 import { responseTimesOf } from './breakdown.ts';
 import { iterationsOf } from './build-nodes.ts';
 import { during } from './build-rates.ts';

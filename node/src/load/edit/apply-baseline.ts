@@ -14,7 +14,7 @@ import { planLimits } from '../plan/limits.ts';
 import { isMeasured } from '../plan/metrics.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type BaselineThreshold, describeLimit, describeThreshold, unitOf } from '../plan/thresholds.ts';
-import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
+import { withoutLookAlikes } from '../syntax/look-alikes.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { checkPlanHere } from '../validate/check-plan.ts';
 import { withWarnings } from '../validate/warnings/plan-warnings.ts';

@@ -1,12 +1,20 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { noFiles } from '../plan/files/plan-files.ts';
+import { noFiles } from '../plan/plan-files.ts';
 import type { PlanProblem } from '../plan/plan.ts';
-import { fieldOf, type Path } from '../plan/problems.ts';
-import { ResolvedDocument } from '../plan/resolve/resolve.ts';
-import { assignmentOf, textsOf } from '../plan/resolve/set-variables.ts';
-import type { PlanDocument } from '../plan/yaml/document.ts';
-import { type Edit, editable, editAt, edited, editToPrepend } from '../plan/yaml/edit.ts';
-import { LineIndex } from '../plan/yaml/line-index.ts';
+import {
+  assignmentOf,
+  type Edit,
+  editable,
+  editAt,
+  edited,
+  editToPrepend,
+  fieldOf,
+  LineIndex,
+  type Path,
+  ResolvedDocument,
+  textsOf,
+} from '../plan/text.ts';
+import type { PlanDocument } from '../plan/document.ts';
 import { type Change, loadChanges, type PlanOverrides } from './load-overrides.ts';
 
 export interface OverriddenPlan {

@@ -1,9 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { PlanFiles } from '../plan/files/plan-files.ts';
-import type { Path } from '../plan/problems.ts';
-import { draftOf } from '../plan/draft/read-draft.ts';
-import { type PlacedLoad, loadsIn } from '../plan/rules/load-rules.ts';
-import { loadSchema } from '../plan/schema/load.ts';
+import type { PlanFiles } from '../plan/plan-files.ts';
+import { draftOf, loadSchema, loadsIn, type Path, type PlacedLoad } from '../plan/text.ts';
 
 /** The options that override a plan, or describe the load on a URL that is given instead of one. */
 export interface PlanOverrides {

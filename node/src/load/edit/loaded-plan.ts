@@ -1,7 +1,7 @@
-import type { PlanFiles } from '../plan/files/plan-files.ts';
+import type { PlanFiles } from '../plan/plan-files.ts';
 import type { Plan } from '../plan/plan.ts';
 import { checkPlanHere } from '../validate/check-plan.ts';
-import { runningText } from '../plan/parse.ts';
+import { runningText } from '../plan/text.ts';
 
 export interface LoadedPlan {
   /** The name of the file in error messages. */

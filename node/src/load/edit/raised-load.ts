@@ -6,10 +6,10 @@ import { describeIntensity } from '../plan/describe-load.ts';
 import type { Plan } from '../plan/plan.ts';
 import { at } from '../plan/raw-values.ts';
 import { followsTimestamps, predecessorsOf, type Schedule, scheduleOf, schedulesOf } from '../plan/schedules.ts';
-import { readDocument } from '../plan/yaml/document.ts';
+import { readDocument } from '../plan/document.ts';
 import { applyOverrides } from './apply-overrides.ts';
 import { type LoadedPlan, withText, textToEdit } from './loaded-plan.ts';
-import { selectScenarios } from '../plan/select/select-scenarios.ts';
+import { selectScenarios } from '../plan/text.ts';
 import type { PlanOverrides } from './load-overrides.ts';
 
 /** A plan with the load whose rate the search chooses. Its other loads are the background. */

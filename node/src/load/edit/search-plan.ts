@@ -10,7 +10,7 @@ import type { Plan } from '../plan/plan.ts';
 import { at, listAt } from '../plan/raw-values.ts';
 import { type Schedule, schedulesOf } from '../plan/schedules.ts';
 import { describeThreshold, isKnownOnlyAtEnd, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
-import { readDocument } from '../plan/yaml/document.ts';
+import { readDocument } from '../plan/document.ts';
 import { withValue } from './apply-overrides.ts';
 import { type LoadedPlan, withText } from './loaded-plan.ts';
 import { writtenArrivals } from './load-overrides.ts';

@@ -2,8 +2,7 @@ import { sumBy } from '../../lib/sum.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
 import { wordsOf, wordsOfKind } from '../measure/kinds/kinds.ts';
 import type { ErrorCategory } from '../measure/measurements.ts';
-import { grpcStatuses, grpcStatusNames } from '../plan/kinds/grpc/statuses.ts';
-import { httpStatuses, redirectStatuses } from '../plan/kinds/request/statuses.ts';
+import { grpcStatuses, grpcStatusNames, httpStatuses, redirectStatuses } from '../plan/statuses.ts';
 import type { RequestExample, RunReport, StepReport } from '../result/schema/report.ts';
 import { failedByClose, failedCalls } from './times.ts';
 

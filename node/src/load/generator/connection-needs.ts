@@ -1,14 +1,24 @@
 import { sumBy } from '../../lib/sum.ts';
-import { type Demand, meanPacingMs, peakOf, rateOf, regionShares, spanOf, totalDemand } from '../plan/estimates.ts';
-import { type Costs, extentOf, timeCosts, weightedMean } from '../plan/extent.ts';
+import {
+  type Costs,
+  type Demand,
+  extentOf,
+  meanPacingMs,
+  peakOf,
+  rateOf,
+  regionShares,
+  spanOf,
+  timeCosts,
+  totalDemand,
+  weightedMean,
+} from '../plan/estimates.ts';
 import { iterationFlowOf, stepsAtOnce } from '../plan/flow.ts';
 import type { FlowNode, Plan, Step } from '../plan/plan.ts';
 import { planOf, regionsNamedIn, type Schedule, schedulesOf } from '../plan/schedules.ts';
 import { formatCount } from '../../lib/text/format-number.ts';
 import { httpLimits } from './http/limits.ts';
 import { inFlightLimit } from './in-flight.ts';
-import { kindOf, loadsResources, requestOf } from '../plan/kinds/kinds.ts';
-import { assumedResources, resourceLimits } from '../plan/kinds/request/resources-step.ts';
+import { assumedResources, kindOf, loadsResources, requestOf, resourceLimits } from '../plan/steps.ts';
 
 /** Warnings assume a fast target, so that they appear only if a limit is certainly too low. */
 const quickResponseMs = 100;

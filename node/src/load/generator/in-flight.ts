@@ -1,4 +1,4 @@
-import { pauseMsOf } from '../plan/pauses.ts';
+import { pauseMsOf } from '../plan/estimates.ts';
 import { planLimits } from '../plan/limits.ts';
 import type { Plan } from '../plan/plan.ts';
 import { schedulesOf } from '../plan/schedules.ts';

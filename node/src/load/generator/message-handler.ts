@@ -4,7 +4,7 @@ import { messageOf } from '../../lib/errors.ts';
 import { invariant } from '../../lib/invariant.ts';
 import { ownContainer } from '../../lib/process/container.ts';
 import { intervalToJson } from '../measure/encoding/encoding.ts';
-import { needsReflection } from '../plan/grpc/reflected-calls.ts';
+import { needsReflection } from '../plan/steps.ts';
 import { RunSecrets } from '../secrets/run-secrets.ts';
 import type { GetToken, TokenResult } from './auth/token-cache.ts';
 import { mostConnections, shortageWarning } from './connection-needs.ts';

@@ -12,9 +12,9 @@ import type { Failure, FlowObserver } from './scenario/flow/observer.ts';
 import { ScenarioRunner } from './scenario/runner.ts';
 import { RunContext, type RunInputs, type SharedValues } from './run-context.ts';
 import { type IterationStart, noRowYet } from './scenario/runner-interface.ts';
-import { startsWithRow } from '../plan/files/row-use.ts';
+import { startsWithRow } from '../plan/steps.ts';
 import { withFoundRows } from '../plan/found-rows.ts';
-import { foundRowsProblem } from '../plan/files/read-list.ts';
+import { foundRowsProblem } from '../plan/rows.ts';
 
 export type HookResult =
   | { readonly ok: true; readonly values: SharedValues }

@@ -9,7 +9,7 @@ import type { HttpClient } from './http/client.ts';
 import type { Origin } from './http/origin.ts';
 import { arrivalsBefore, evenly } from '../schedule/arrivals.ts';
 import { termsOf, usersUnder } from '../schedule/load-changes.ts';
-import { kindOf, requestOf } from '../plan/kinds/kinds.ts';
+import { kindOf, requestOf } from '../plan/steps.ts';
 
 /** A generator sends no requests before the start, so it has to assume a response time. */
 const assumedResponseMs = 300;

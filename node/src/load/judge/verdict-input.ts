@@ -4,7 +4,7 @@ import type { ConnectWaits } from '../measure/connect-waits.ts';
 import type { Histogram } from '../measure/histogram/histogram.ts';
 import type { StepMeasurements } from '../measure/measurements.ts';
 import type { NodeUsage, UsageSoFar } from '../measure/node-usage.ts';
-import type { Extent } from '../plan/extent.ts';
+import type { Extent } from '../plan/estimates.ts';
 import type { Schedule } from '../plan/schedules.ts';
 import type { Finding, IterationReport, NodeReport, Outage, RunReport } from '../result/schema/report.ts';
 import type { JudgedThreshold } from './thresholds/judge.ts';

@@ -1,4 +1,4 @@
-import type { ErrorCategory } from '../plan/error-categories.ts';
+import type { ErrorCategory } from '../plan/statuses.ts';
 import { count, record, unreadable } from './encoding/unchecked.ts';
 
 /** `begun` and `ended` count requests or iterations. `failed` also counts the steps that could not be built. */

@@ -1,4 +1,4 @@
-import { errorCategories } from '../plan/error-categories.ts';
+import { errorCategories } from '../plan/statuses.ts';
 import type { RequestExample } from '../result/schema/report.ts';
 
 /** A step keeps this many examples for each cause of failure, and this many of its slowest requests. */

@@ -1,5 +1,5 @@
 import type { RequestExample } from '../result/schema/report.ts';
-import { errorCategories } from '../plan/error-categories.ts';
+import { errorCategories } from '../plan/statuses.ts';
 import { addTimes, createTimes, type Times } from './answer-times.ts';
 import { encodeHistogram } from './encoding/encode-histogram.ts';
 import { byNumber, count, histogram, list, record, unreadable, type Unchecked } from './encoding/unchecked.ts';

@@ -1,4 +1,4 @@
-import type { ErrorCategory } from '../plan/error-categories.ts';
+import type { ErrorCategory } from '../plan/statuses.ts';
 import type { AnswerTimes } from './answer-times.ts';
 import type { EncodedTallies, HasTallies } from './during-load.ts';
 import type { EncodedExtras, HasExtras } from './extras.ts';
@@ -7,7 +7,7 @@ import type { ScenarioCounts, StepCounts } from './counters.ts';
 import type { StepDetails } from './step-details.ts';
 import type { Usage } from './usage.ts';
 
-export { errorCategories, type ErrorCategory } from '../plan/error-categories.ts';
+export { errorCategories, type ErrorCategory } from '../plan/statuses.ts';
 
 /**
  * The measurements of each scenario and step, in the order of the plan, so that merging adds them position by position.

@@ -1,4 +1,4 @@
-import { grpcStatusNames } from '../plan/kinds/grpc/statuses.ts';
+import { grpcStatusNames } from '../plan/statuses.ts';
 import { kindOf } from './answer-times.ts';
 import type { Status, StepMeasurements } from './measurements.ts';
 

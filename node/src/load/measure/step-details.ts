@@ -1,4 +1,4 @@
-import { errorCategories } from '../plan/error-categories.ts';
+import { errorCategories } from '../plan/statuses.ts';
 import { failuresOf, maxExamples, slowestOf } from './examples.ts';
 import {
   countsByNumber,

@@ -1,7 +1,7 @@
 import { clip } from '../../lib/text/clip.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
 import type { Assertion } from './plan.ts';
-import { describeStatus } from './values/statuses.ts';
+import { describeStatus } from './kinds/expected-status.ts';
 
 /** Says what an assertion of the plan expects, as in `$.status is "active"`. Variables appear by name. */
 export function describeAssertion(assertion: Assertion): string {

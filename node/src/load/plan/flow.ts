@@ -1,7 +1,7 @@
 import { sum } from '../../lib/sum.ts';
 import type { FlowKey, FlowNode, Plan, Scenario, Step } from './plan.ts';
 import { actionAt, resultsOf } from './template/fields.ts';
-import { builtinVariables } from './template/template.ts';
+import { builtinVariables } from '../syntax/template.ts';
 
 /** Returns the flow of a scenario, which is a plain sequence if it has no `flow`. */
 export function flowOf({ flow, steps }: Scenario): readonly FlowNode[] {

@@ -1,7 +1,7 @@
 import type { ParseResult } from '../../lib/text/units.ts';
-import { baseUrlProblem, proxyProblem } from './values/addresses.ts';
+import { baseUrlProblem, proxyProblem } from '../syntax/values/addresses.ts';
 import type { Plan } from './plan.ts';
-import { isSecretName, scanTemplate, variablesOf } from './template/template.ts';
+import { isSecretName, scanTemplate, variablesOf } from '../syntax/template.ts';
 import { variablesIn } from './template/used-variables.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { clip } from '../../lib/text/clip.ts';
 import { formatDurationMs, parseDurationMs, parseExactMs, type ParseResult } from '../../lib/text/units.ts';
-import type { ErrorCategory } from './error-categories.ts';
+import type { ErrorCategory } from './statuses.ts';
 import type { Selection } from './step-classes.ts';
-import { describeStatus, type ExpectedStatus } from './values/statuses.ts';
+import { describeStatus, type ExpectedStatus } from './kinds/expected-status.ts';
 
 /** The types of a plan's own metrics. */
 export const metricTypes = ['share', 'count', 'time', 'value', 'gauge'] as const;

@@ -1,10 +1,9 @@
 import { setTimeout } from 'node:timers/promises';
 import { monotonicMs } from '../../lib/clock.ts';
 import { type GoogleTokenRequest, tokenOf, type TokenResult } from '../generator/auth/token-cache.ts';
-import { signedAudienceProblem } from '../plan/auth.ts';
+import { requestOf, signedAudienceProblem } from '../plan/steps.ts';
 import { sequencesOf } from '../plan/flow.ts';
 import type { Plan } from '../plan/plan.ts';
-import { requestOf } from '../plan/kinds/kinds.ts';
 import { explainFailure, identityToken, selfSignedToken } from './google-credentials.ts';
 
 /** An audience for which plans may get an identity token, and the only origin to which they may send that token. */

@@ -2,7 +2,7 @@ import { monotonicMs } from '../../lib/clock.ts';
 import type { OAuthClient } from '../generator/auth/oauth2.ts';
 import { TokenCache, type GetToken, type TokenRequest, type TokenResult } from '../generator/auth/token-cache.ts';
 import type { HttpPlatform } from '../generator/http/client.ts';
-import { authHeaderOf } from '../plan/auth.ts';
+import { authHeaderOf } from '../plan/steps.ts';
 import type { NameValue, Plan } from '../plan/plan.ts';
 import { fetchIdentityToken, type GoogleAudience } from './google-token.ts';
 

@@ -2,13 +2,13 @@ import { readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { TuttiError } from '../../lib/errors.ts';
 import type { CheckPlan } from '../validate/check-plan.ts';
-import type { PlanFiles } from '../plan/files/plan-files.ts';
+import type { PlanFiles } from '../plan/plan-files.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Environment } from '../../settings/fields.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { secretsIn, type SecretValues } from '../plan/secrets.ts';
 import { withShownTarget } from './shown-target.ts';
-import { requireCodeAllowed } from '../plan/code/permission.ts';
+import { requireCodeAllowed } from '../generator/code/permission.ts';
 
 /**
  * Reads the secrets and environment variables that a plan uses. Rejects with NOT_SET_UP, and a message that names each

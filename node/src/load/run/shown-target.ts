@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Plan } from '../plan/plan.ts';
 import { type SecretValues, withBaseUrl } from '../plan/secrets.ts';
-import { scanTemplate, variablesOf } from '../plan/template/template.ts';
+import { scanTemplate, variablesOf } from '../syntax/template.ts';
 import { hidden } from '../secrets/known-values.ts';
 import { PlanValueMask } from '../secrets/plan-value-mask.ts';
 import { RunSecrets } from '../secrets/run-secrets.ts';

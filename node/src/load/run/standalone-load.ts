@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { deferred } from '../../lib/async/deferred.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { brakeLeadMs, stoppedGraceMs, gracefulStopMsOf } from '../plan/graceful-stop.ts';
+import { brakeLeadMs, gracefulStopMsOf, stoppedGraceMs } from '../plan/limits.ts';
 import { describeThreshold } from '../plan/thresholds.ts';
 import { mayEndEarly } from '../schedule/pools.ts';
 import type { LoadChange } from '../schedule/requested-change.ts';

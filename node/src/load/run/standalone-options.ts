@@ -1,7 +1,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { LoadChange } from '../schedule/requested-change.ts';
-import type { PlanFiles } from '../plan/files/plan-files.ts';
+import type { PlanFiles } from '../plan/plan-files.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { LiveRun, RunProgress } from '../result/progress.ts';
 import type { RunReport } from '../result/schema/report.ts';

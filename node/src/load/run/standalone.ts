@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { systemClock, type Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { planHash } from '../validate/plan-hash.ts';
-import { stoppedGraceMs } from '../plan/graceful-stop.ts';
+import { stoppedGraceMs } from '../plan/limits.ts';
 import { buildReport, prepareReport, type ReportInput } from '../aggregate/build-report.ts';
 import { setupFailure, type Hook } from '../aggregate/setup-teardown.ts';
 import { buildLiveRun } from '../aggregate/live-run.ts';

@@ -2,7 +2,7 @@ import { hidden } from './known-values.ts';
 import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
 import { withoutTokens } from './mask-path.ts';
 import type { Assertion } from '../plan/plan.ts';
-import { describeAssertion, wantedSeparator } from '../plan/describe-assertion.ts';
+import { describeAssertion, wantedSeparator } from '../plan/steps.ts';
 import type { AssertionFailure } from '../result/schema/report.ts';
 import { authScheme, namesCredential, PlanValueMask } from './plan-value-mask.ts';
 

@@ -1,7 +1,7 @@
 import { hidden } from './known-values.ts';
 import { planLimits } from '../plan/limits.ts';
-import { endsValue, replaceTokens, type Token, withContent } from '../plan/template/expression-text.ts';
-import { placeholdersOf, scanTemplate } from '../plan/template/template.ts';
+import { endsValue, replaceTokens, type Token, withContent } from '../syntax/expression-text.ts';
+import { placeholdersOf, scanTemplate } from '../syntax/template.ts';
 
 const mentionsCredential = /hmac|base64|auth|token|passw|secret|key|cookie|session|credential/i;
 

@@ -13,10 +13,8 @@ import {
 } from 'yaml';
 import { hidden } from './known-values.ts';
 import { maskExpression, maskExpressionsIn } from './mask-expression.ts';
-import type { Mask } from '../plan/schema/fields.ts';
-import { annotatedSchema, type JsonSchema } from '../plan/schema/json-schema.ts';
-import { readDocument } from '../plan/yaml/document.ts';
-import { withoutLookAlikes } from '../plan/yaml/look-alikes.ts';
+import { annotatedSchema, type JsonSchema, type Mask, readDocument } from '../plan/document.ts';
+import { withoutLookAlikes } from '../syntax/look-alikes.ts';
 import { isHarmlessHeader, namesCredential, PlanValueMask } from './plan-value-mask.ts';
 import { TrafficMask } from './traffic-mask.ts';
 

@@ -1,5 +1,5 @@
 import { hidden } from './known-values.ts';
-import { isVariableName, scanTemplate, splitColumnName } from '../plan/template/template.ts';
+import { isVariableName, scanTemplate, splitColumnName } from '../syntax/template.ts';
 import { credentialHeader, TrafficMask } from './traffic-mask.ts';
 import { credentialField } from './secret-fields.ts';
 

@@ -1,10 +1,9 @@
 import { columnVariables } from '../plan/flow.ts';
 import type { Extraction, Plan } from '../plan/plan.ts';
 import type { SecretValues } from '../plan/secrets.ts';
-import { scanTemplate, splitColumnName, variablesOf } from '../plan/template/template.ts';
+import { scanTemplate, splitColumnName, variablesOf } from '../syntax/template.ts';
 import { harmlessName, isCredentialHeader, isCredentialName, TrafficMask } from './traffic-mask.ts';
-import { authFieldsOf, fieldsOf, generalHeaderFields } from '../plan/template/fields.ts';
-import { isSent } from '../plan/kinds/declare.ts';
+import { authFieldsOf, fieldsOf, generalHeaderFields, isSent } from '../plan/steps.ts';
 
 interface Variable {
   readonly name: string;

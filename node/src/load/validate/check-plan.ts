@@ -1,8 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
-import type { PlanFiles } from '../plan/files/plan-files.ts';
-import { parsePlan } from '../plan/parse.ts';
+import type { PlanFiles } from '../plan/plan-files.ts';
+import { describePlanProblems, parsePlan } from '../plan/text.ts';
 import type { Plan, PlanParseResult, PlanProblem } from '../plan/plan.ts';
-import { describePlanProblems } from '../plan/problems.ts';
 import { withWarnings } from './warnings/plan-warnings.ts';
 
 /** Checks the text of a plan and the files that came with it, and adds its warnings. Rejects with PLAN_INVALID; see `planOrThrow`. */

@@ -6,8 +6,8 @@ import {
   type PlanFiles,
   travellingBytes,
   withoutNamesakes,
-} from '../plan/files/plan-files.ts';
-import { importsOf, isWellKnown, pathsOfImport } from '../plan/grpc/imports.ts';
+} from '../plan/plan-files.ts';
+import { importsOf, isWellKnown, pathsOfImport } from '../plan/text.ts';
 
 /** Reads the files of a plan from one place. Both functions resolve with null if there is no such file. */
 export interface FileReader {

@@ -1,6 +1,6 @@
 import { processorClock } from '../../lib/process/processor-clock.ts';
-import { mayNameFiles } from '../plan/files/named-files.ts';
-import { noFiles, travellingBytes } from '../plan/files/plan-files.ts';
+import { mayNameFiles } from '../plan/text.ts';
+import { noFiles, travellingBytes } from '../plan/plan-files.ts';
 import { checkPlanHere } from './check-plan.ts';
 import { PlanChecker } from './plan-checker.ts';
 import type { PlanQuestion } from './plan-worker.ts';

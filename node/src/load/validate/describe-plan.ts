@@ -2,11 +2,9 @@ import { formatCount, formatCounted, formatShare } from '../../lib/text/format-n
 import { queryOf } from '../plan/monitoring.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
 import { describeLoad } from '../plan/describe-load.ts';
-import { hasNoTimeLimit, meanPacingMs, regionShares, withFlow } from '../plan/estimates.ts';
-import { requestsOf, weightedMean } from '../plan/extent.ts';
+import { hasNoTimeLimit, meanPacingMs, regionShares, requestsOf, weightedMean, withFlow } from '../plan/estimates.ts';
 import { iterationFlowOf, nodesOf, sequencesOf } from '../plan/flow.ts';
-import { needsReflection } from '../plan/grpc/reflected-calls.ts';
-import { kindOf, loadsResources } from '../plan/kinds/kinds.ts';
+import { kindOf, loadsResources, needsReflection } from '../plan/steps.ts';
 import type { Plan, Scenario } from '../plan/plan.ts';
 import { hasChains, planOf, type Schedule, schedulesOf } from '../plan/schedules.ts';
 import { arrivalsBefore } from '../schedule/arrivals.ts';

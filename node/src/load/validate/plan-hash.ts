@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { identityOf, noFiles, type PlanFiles } from '../plan/files/plan-files.ts';
+import { identityOf, noFiles, type PlanFiles } from '../plan/plan-files.ts';
 
 /** Identifies a plan and the files that came with it. Without files, it is the SHA-256 of the text. */
 export function planHash(planText: string, files: PlanFiles = noFiles): string {

@@ -1,9 +1,7 @@
 import { parentPort } from 'node:worker_threads';
-import { filesNamedIn } from '../plan/files/named-files.ts';
-import type { NamedFile, PlanFiles } from '../plan/files/plan-files.ts';
+import { filesNamedIn, type PlanWithVariables, withProfile, withStackVariables } from '../plan/text.ts';
+import type { NamedFile, PlanFiles } from '../plan/plan-files.ts';
 import type { PlanParseResult } from '../plan/plan.ts';
-import { type PlanWithVariables, withStackVariables } from '../plan/resolve/set-variables.ts';
-import { withProfile } from '../plan/yaml/edit.ts';
 import { parseAndWarn } from './check-plan.ts';
 
 /** A job for the thread of a `PlanChecker`: by default, to parse a plan. */

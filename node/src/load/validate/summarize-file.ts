@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
-import { indexTable } from '../plan/files/index-table.ts';
-import type { FileSummary, TableReading } from '../plan/files/plan-files.ts';
-import { readRowTimes } from '../plan/files/row-times.ts';
+import { indexTable } from '../plan/rows.ts';
+import type { FileSummary, TableReading } from '../plan/plan-files.ts';
+import { readRowTimes } from '../plan/row-times.ts';
 
 /**
  * Hashes a large file, and reads it as test data in each of the data formats. This blocks the thread for seconds, so a

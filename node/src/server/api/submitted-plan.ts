@@ -6,18 +6,18 @@ import { clip } from '../../lib/text/clip.ts';
 import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
 import { messageOf, TuttiError } from '../../lib/errors.ts';
 import {
+  dataFormats,
   filesSizeProblem,
   type FileSummary,
   type PlanFiles,
   travellingBytes,
-} from '../../load/plan/files/plan-files.ts';
+} from '../../load/plan/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
-import { isSecretName } from '../../load/plan/template/template.ts';
+import { isSecretName } from '../../load/syntax/template.ts';
 import { planContentTypes } from './http/access.ts';
 import { badRequest } from './http/errors.ts';
 import { sum } from '../../lib/sum.ts';
-import { timeDoubtKinds } from '../../load/plan/files/time-doubts.ts';
-import { dataFormats } from '../../load/plan/schema/data.ts';
+import { timeDoubtKinds } from '../../load/plan/row-times.ts';
 
 /** A plan as a client sent it. */
 export type SubmittedPlan = Pick<PlanSubmission, 'planText' | 'files' | 'passed'>;

@@ -9,7 +9,7 @@ import {
   largeFileProblem,
   type NamedFile,
   normalized,
-} from '../../load/plan/files/plan-files.ts';
+} from '../../load/plan/plan-files.ts';
 import type { LargeFile } from '../../load/plan/plan.ts';
 import { type FilePlace, type FoundFile, type LocalFile, unreadable } from './places.ts';
 import { unlessAborted } from '../../lib/async/deferred.ts';

@@ -12,7 +12,7 @@ import {
   normalized,
   type PlanFiles,
   withoutNamesakes,
-} from '../../load/plan/files/plan-files.ts';
+} from '../../load/plan/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { objectAddress } from '../clients/gcs-access.ts';

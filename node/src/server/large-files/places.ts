@@ -4,7 +4,7 @@ import { join, sep } from 'node:path';
 import { downloadObject, statObject } from '../../integrations/google/storage/download.ts';
 import type { ObjectAddress } from '../../integrations/google/storage/read-object.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { normalized } from '../../load/plan/files/plan-files.ts';
+import { normalized } from '../../load/plan/plan-files.ts';
 import type { RetryTiming } from '../../lib/clock.ts';
 
 /** A folder or a bucket in which a node looks for large files. */

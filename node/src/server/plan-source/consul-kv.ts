@@ -7,7 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { LastMessage } from '../../lib/log-throttle.ts';
 import type { Log } from '../../lib/log.ts';
-import { normalized } from '../../load/plan/files/plan-files.ts';
+import { normalized } from '../../load/plan/plan-files.ts';
 import { formatStatus, parseStatus } from '../status/format.ts';
 import type { WriteStatus } from '../status/writers.ts';
 import { statusNameOf, stopNameOf, versionOf } from './names.ts';

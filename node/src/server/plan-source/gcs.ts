@@ -8,7 +8,7 @@ import { writeNewObject } from '../../integrations/google/storage/write-object.t
 import type { RetryTiming } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text/parse-json.ts';
-import { normalized } from '../../load/plan/files/plan-files.ts';
+import { normalized } from '../../load/plan/plan-files.ts';
 import { planLimits } from '../../load/plan/limits.ts';
 import { progressObject } from '../status/format.ts';
 import type { WriteProgress } from '../status/progress.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Reloaded, PlanSubmission } from '../../cluster/coordinator/run-service.ts';
-import type { PlanFiles } from '../../load/plan/files/plan-files.ts';
+import type { PlanFiles } from '../../load/plan/plan-files.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { SourceDecision } from '../../cluster/state/state.ts';
 import type { WriteProgress } from '../status/progress.ts';

@@ -1,7 +1,7 @@
 import { type Clock, waitUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { collectPlanFiles, type PlanChecker } from '../../load/parsing.ts';
-import { type FileSummary, isOutside, type NamedFile, type PlanFiles } from '../../load/plan/files/plan-files.ts';
+import { type FileSummary, isOutside, type NamedFile, type PlanFiles } from '../../load/plan/plan-files.ts';
 import { filesDigest } from '../../load/running.ts';
 import { versionOf } from './names.ts';
 import { type PlanSource, type SourcedPlan, type SourceListener, VersionError } from './source.ts';

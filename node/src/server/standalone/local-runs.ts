@@ -2,7 +2,7 @@ import type { RunService, StopRequest, Submitted } from '../../cluster/coordinat
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan } from '../../load/editing.ts';
 import type { CheckPlan } from '../../load/parsing.ts';
-import { fileAt, type PlanFiles, withoutNamesakes } from '../../load/plan/files/plan-files.ts';
+import { fileAt, type PlanFiles, withoutNamesakes } from '../../load/plan/plan-files.ts';
 import { isStoppable, type LiveRun, type RunProgress } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { planHash, type RunControls } from '../../load/running.ts';

@@ -3,7 +3,7 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import { sum } from '../../lib/sum.ts';
 import { eventsOf } from '../../load/judgement.ts';
-import { errorCategories } from '../../load/plan/error-categories.ts';
+import { errorCategories } from '../../load/plan/statuses.ts';
 import { type Bins, binStartMs, type Period, type RunPeriod, type RunReport } from '../../load/result/schema/report.ts';
 import { formatCount, formatMs, formatShare } from '../../lib/text/format-number.ts';
 import { Chart, type ChartOptions } from './chart.ts';

@@ -2,7 +2,7 @@ import { type ComponentChild, Fragment, h } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { isUnlimited, iterationsText, stageText } from '../../load/figures/run.ts';
-import { defaultGracefulStopMs } from '../../load/plan/graceful-stop.ts';
+import { defaultGracefulStopMs } from '../../load/plan/limits.ts';
 import { isStoppable, type LiveRun, type LiveView, type RunProgress } from '../../load/result/progress.ts';
 import { capitalized, clockTime, formatCounted, formatRunTime } from '../../lib/text/format-number.ts';
 import type { Controls } from '../controls/controls.ts';

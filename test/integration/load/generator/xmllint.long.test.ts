@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { compileXPath } from '../../../../node/src/load/generator/scenario/response/xpath.ts';
-import { parseTemplate } from '../../../../node/src/load/plan/template/template.ts';
+import { parseTemplate } from '../../../../node/src/load/syntax/template.ts';
 import { availableOrSkip } from '../../../support/available.ts';
 import { findDebianProgram } from '../../../support/find-program.ts';
 import { aResponse, someVariables } from '../../../unit/load/generator/scenario/a-response.ts';

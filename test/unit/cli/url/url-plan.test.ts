@@ -6,7 +6,7 @@ import { type GivenPlan, loadPlan, loadPlanOrUrl } from '../../../../node/src/cl
 import { init } from '../../../../node/src/cli/url/init.ts';
 import { planForUrl } from '../../../../node/src/cli/url/url-plan.ts';
 import type { PlanOverrides } from '../../../../node/src/load/edit/load-overrides.ts';
-import { withFileName } from '../../../../node/src/load/plan/file-name.ts';
+import { withFileName } from '../../../../node/src/load/plan/plan-files.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { minimal, planOf } from '../../load/plan/a-plan.ts';
 

@@ -3,7 +3,7 @@ import type { OnReadOpts, Socket } from 'node:net';
 import { createEngine } from '../../../../node/src/load/generator/create-engine.ts';
 import type { EventLoop } from '../../../../node/src/load/generator/event-loop.ts';
 import type { Network } from '../../../../node/src/load/generator/http/network.ts';
-import { gracefulStopMsOf } from '../../../../node/src/load/plan/graceful-stop.ts';
+import { gracefulStopMsOf } from '../../../../node/src/load/plan/limits.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import type {
   EncodedInterval,

@@ -7,7 +7,7 @@ import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { overviewOf } from '../../../../node/src/load/judge/findings/overview.ts';
 import { verdictText } from '../../../../node/src/load/judge/findings/verdict-text.ts';
 import { found } from '../../../../node/src/load/judge/measurement-codes.ts';
-import { defaultGracefulStopMs } from '../../../../node/src/load/plan/graceful-stop.ts';
+import { defaultGracefulStopMs } from '../../../../node/src/load/plan/limits.ts';
 import { findingsOf, withFindings } from '../../../../node/src/load/result/findings.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { figureRow, headlineOfComparison } from '../../../../node/src/report/compare/words.ts';

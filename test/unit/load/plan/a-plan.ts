@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type { PlanFiles } from '../../../../node/src/load/plan/files/plan-files.ts';
+import type { PlanFiles } from '../../../../node/src/load/plan/plan-files.ts';
 import { describePlanProblems } from '../../../../node/src/load/plan/problems.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';

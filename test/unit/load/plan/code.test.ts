@@ -3,7 +3,7 @@ import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-for
 import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import { collectPlanFiles } from '../../../../node/src/load/validate/collect-files.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
-import { withoutData } from '../../../../node/src/load/plan/files/without-data.ts';
+import { withoutData } from '../../../../node/src/load/plan/found-rows.ts';
 import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../../../node/src/load/plan/secrets.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { collectFiles } from '../../../../node/src/load/validate/collect-files.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
-import type { PlanFiles } from '../../../../node/src/load/plan/files/plan-files.ts';
-import { encodeMessage, messageToJson, parseMessage } from '../../../../node/src/load/plan/grpc/json-mapping.ts';
-import { unpackDefinitions } from '../../../../node/src/load/plan/grpc/protobuf.ts';
+import type { PlanFiles } from '../../../../node/src/load/plan/plan-files.ts';
+import { encodeMessage, messageToJson, parseMessage } from '../../../../node/src/load/syntax/protobuf/json-mapping.ts';
+import { unpackDefinitions } from '../../../../node/src/load/syntax/protobuf/protobuf.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { changed, planOf } from './a-plan.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { collectPlanFiles, parsePlan } from '../../../../node/src/load/parsing.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
-import type { PlanFiles } from '../../../../node/src/load/plan/files/plan-files.ts';
+import type { PlanFiles } from '../../../../node/src/load/plan/plan-files.ts';
 
 const planWith = (scenarios: readonly string[]) => `
 version: '1.0'

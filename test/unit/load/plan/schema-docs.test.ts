@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { annotatedSchema, type JsonSchema } from '../../../../node/src/load/plan/schema/json-schema.ts';
 import { notSupported } from '../../../../node/src/load/plan/schema/not-supported.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { builtinVariables } from '../../../../node/src/load/plan/template/template.ts';
+import { builtinVariables } from '../../../../node/src/load/syntax/template.ts';
 
 const page = readFileSync('docs/reference/plan-keys.md', 'utf8');
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Variables } from '../../../../node/src/load/generator/scenario/values/variables.ts';
-import { journeyMs, requestsOf } from '../../../../node/src/load/plan/extent.ts';
+import { journeyMs, requestsOf } from '../../../../node/src/load/plan/estimates.ts';
 import { flowOf, stepsAtOnce, variablesUnsetAt } from '../../../../node/src/load/plan/flow.ts';
 import { variablesIn } from '../../../../node/src/load/plan/template/used-variables.ts';
 import { inStep, minimal, planOf, problemsOf } from './a-plan.ts';

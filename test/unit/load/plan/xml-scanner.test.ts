@@ -1,8 +1,8 @@
 import { parseXml, type XmlDocument, type XmlElement } from '@rgrove/parse-xml';
 import { expect, it } from 'vitest';
 import { orNull } from '../../../../node/src/lib/or-null.ts';
-import { readXml } from '../../../../node/src/load/plan/xml/xml-document.ts';
-import { scanXml } from '../../../../node/src/load/plan/xml/xml-scanner.ts';
+import { readXml } from '../../../../node/src/load/syntax/xml/xml-document.ts';
+import { scanXml } from '../../../../node/src/load/syntax/xml/xml-scanner.ts';
 
 function scanned(text: string): string | null {
   const events: unknown[] = [];

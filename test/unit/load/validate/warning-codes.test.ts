@@ -7,7 +7,7 @@ import type { Log } from '../../../../node/src/lib/log.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { warningCodes } from '../../../../node/src/load/plan/warning-codes.ts';
 import { findingsOf } from '../../../../node/src/load/result/findings.ts';
-import { fromStoredPlan, planShape, toStoredPlan } from '../../../../node/src/load/stored-plans.ts';
+import { fromStoredPlan, planShape, toStoredPlan } from '../../../../node/src/load/plan/stored.ts';
 import { planWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { runAgainst } from '../generator/simulated-site.ts';
 import { planOf } from '../plan/a-plan.ts';

@@ -1,6 +1,6 @@
 import { sumBy } from '../../../lib/sum.ts';
 import { thresholdToStopAt } from '../../../load/live-thresholds.ts';
-import { stoppedGraceMs, gracefulStopMsOf } from '../../../load/plan/graceful-stop.ts';
+import { gracefulStopMsOf, stoppedGraceMs } from '../../../load/plan/limits.ts';
 import { countsByLoad, loadTimes, schedulesOf } from '../../../load/plan/schedules.ts';
 import { describeThreshold } from '../../../load/plan/thresholds.ts';
 import { mayEndEarly } from '../../../load/schedule/pools.ts';

@@ -1,5 +1,5 @@
 import type { Hook } from '../../../load/aggregate/setup-teardown.ts';
-import { stoppedGraceMs } from '../../../load/plan/graceful-stop.ts';
+import { stoppedGraceMs } from '../../../load/plan/limits.ts';
 import { agentKey, type AgentRef, type HookOutcome, type Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { silentAfterMs } from '../timings.ts';

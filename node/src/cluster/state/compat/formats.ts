@@ -1,8 +1,8 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { formatOfMeasurements } from '../../../load/measure/encoding/newer-fields.ts';
 import { secretsIn } from '../../../load/plan/secrets.ts';
-import { templateExpressions, variablesIn } from '../../../load/plan/template/used-variables.ts';
-import { hasTemplatesInLenientFields } from '../../../load/stored-plans.ts';
+import { templateExpressions, variablesIn } from '../../../load/plan/steps.ts';
+import { hasTemplatesInLenientFields } from '../../../load/plan/stored.ts';
 import type { CommandBody } from '../commands.ts';
 import { formatOfPlan, hasNewerExpressions } from './plan-formats.ts';
 

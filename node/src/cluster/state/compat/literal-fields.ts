@@ -1,5 +1,5 @@
 import type { Plan } from '../../../load/plan/plan.ts';
-import { fromLiteralFields, toLiteralFields } from '../../../load/stored-plans.ts';
+import { fromLiteralFields, toLiteralFields } from '../../../load/plan/stored.ts';
 import type { Run } from '../state.ts';
 
 /** Before this log format, general headers, assertions on the body and JSONPaths are plain text, not templates. */

@@ -1,15 +1,11 @@
 import { jsonPathsOf, nodesOf, sequencesOf } from '../../../load/plan/flow.ts';
 import type { Plan, Scenario } from '../../../load/plan/plan.ts';
-import { strictOnlyFunctions } from '../../../load/plan/template/expression-text.ts';
-import {
-  functionsCalledIn,
-  messageFieldsReadIn,
-  responseFieldsReadIn,
-} from '../../../load/plan/template/used-variables.ts';
+import { strictOnlyFunctions } from '../../../load/syntax/expression-text.ts';
+import { functionsCalledIn, messageFieldsReadIn, responseFieldsReadIn } from '../../../load/plan/steps.ts';
 import type { Threshold } from '../../../load/plan/thresholds.ts';
-import { commonMethods } from '../../../load/plan/values/methods.ts';
-import { formatOfKeys } from '../../../load/stored-plans.ts';
-import { hasVariablePosition } from '../../../load/plan/values/css-selector.ts';
+import { commonMethods } from '../../../load/syntax/values/methods.ts';
+import { formatOfKeys } from '../../../load/plan/stored.ts';
+import { hasVariablePosition } from '../../../load/syntax/values/css-selector.ts';
 
 /**
  * Returns the log format that a plan needs, or 0 if every version can read it. Each key has its format in

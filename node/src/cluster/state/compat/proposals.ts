@@ -1,6 +1,6 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import { formatOfMeasurements, withoutNewerFields } from '../../../load/measure/encoding/newer-fields.ts';
-import { withFileName } from '../../../load/plan/file-name.ts';
+import { withFileName } from '../../../load/plan/plan-files.ts';
 import type { Plan } from '../../../load/plan/plan.ts';
 import { newestRules } from '../../../load/result/compat/counting-rules.ts';
 import type { RunAnnotations } from '../annotations.ts';
@@ -8,7 +8,7 @@ import type { CommandBody, CommandResult } from '../commands.ts';
 import { formatOf } from './formats.ts';
 import { templatesFormat } from './literal-fields.ts';
 import { lossBy } from './format-readers.ts';
-import { toLiteralFields, withJsonSpelling, withoutWarningCodes } from '../../../load/stored-plans.ts';
+import { toLiteralFields, withJsonSpelling, withoutWarningCodes } from '../../../load/plan/stored.ts';
 import type { Log } from '../../../lib/log.ts';
 
 // Proposes commands in the newest form that every member can read.

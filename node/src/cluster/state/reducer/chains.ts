@@ -1,5 +1,5 @@
 import { hasFinishedLoad, noIntervals } from '../../../load/aggregate/counting.ts';
-import { gracefulStopMsOf } from '../../../load/plan/graceful-stop.ts';
+import { gracefulStopMsOf } from '../../../load/plan/limits.ts';
 import type { Schedule } from '../../../load/plan/schedules.ts';
 import { awaitedLoads } from '../../../load/schedule/chains.ts';
 import { planWithChanges } from '../../../load/schedule/schedule-tables.ts';

@@ -1,7 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { sentCount } from '../../measure/sent.ts';
-import { withWrittenNames } from '../../plan/resolve/parameters.ts';
-import { inExpression, listWarning, textValuesAt } from '../../plan/template/sent-values.ts';
+import { withWrittenNames } from '../../syntax/local-names.ts';
+import { inExpression, listWarning, textValuesAt } from '../../plan/steps.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { maskExpression } from '../../secrets/mask-expression.ts';
 import type { ReportInput } from '../report-input.ts';

@@ -1,13 +1,12 @@
-import { authHeaderOf, authsOf } from '../../plan/auth.ts';
+import { authHeaderOf, authsOf, requestOf } from '../../plan/steps.ts';
 import { columnVariables, variablesUnsetAt } from '../../plan/flow.ts';
 import { formOf, type Auth, type NameValue, type Plan, type Scenario, type Step } from '../../plan/plan.ts';
-import { isSecretName, parseTemplate, variablesOf, type Template } from '../../plan/template/template.ts';
+import { isSecretName, parseTemplate, variablesOf, type Template } from '../../syntax/template.ts';
 import { isFromIap } from '../http/iap.ts';
 import type { Authorizer, Credentials, MissingCredentials } from '../scenario/flow/actions.ts';
 import { FieldValues } from '../scenario/values/field-values.ts';
 import type { Variables } from '../scenario/values/variables.ts';
 import type { TokenCache, TokenRequest, TokenResult } from './token-cache.ts';
-import { requestOf } from '../../plan/kinds/kinds.ts';
 import { headerNamesOf } from '../protocols/request/request-headers.ts';
 
 type Tokens = Pick<TokenCache, 'usable' | 'get'>;

@@ -1,4 +1,4 @@
-import type { Value } from '../../plan/expression/values.ts';
+import type { Value } from '../../syntax/expression/values.ts';
 import type { Plan } from '../../plan/plan.ts';
 
 // What a generator and the thread of its plan's code exchange. Instants are on the monotonic clock.

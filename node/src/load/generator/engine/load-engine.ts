@@ -2,7 +2,7 @@ import { invariant } from '../../../lib/invariant.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import type { Segment } from '../../measure/during-load.ts';
 import type { Interval, Measurements } from '../../measure/measurements.ts';
-import { defaultGracefulStopMs, gracefulStopMsOf } from '../../plan/graceful-stop.ts';
+import { defaultGracefulStopMs, gracefulStopMsOf } from '../../plan/limits.ts';
 import { scheduleOf } from '../../plan/schedules.ts';
 import type { Block } from '../../schedule/blocks.ts';
 import { durationWithChanges } from '../../schedule/load-changes.ts';

@@ -1,4 +1,4 @@
-import { cleanUpMs } from '../../plan/graceful-stop.ts';
+import { cleanUpMs } from '../../plan/limits.ts';
 import type { TimeLimits } from './load-model.ts';
 
 /** After a stop, a generator that is behind may start overdue arrivals for this long. */

@@ -1,4 +1,4 @@
-import { resourceLimits } from '../../plan/kinds/request/resources-step.ts';
+import { resourceLimits } from '../../plan/steps.ts';
 import type { NameValue } from '../../plan/plan.ts';
 import type { Response } from '../response.ts';
 

@@ -1,5 +1,5 @@
 import type { Response } from '../response.ts';
-import { redirectStatuses } from '../../plan/kinds/request/statuses.ts';
+import { redirectStatuses } from '../../plan/statuses.ts';
 import { redirectTarget } from './redirect.ts';
 import { hostOf, type HttpRequest } from './request.ts';
 

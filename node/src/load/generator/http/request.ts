@@ -1,5 +1,5 @@
 import type { NameValue } from '../../plan/plan.ts';
-import { idempotentMethods } from '../../plan/values/methods.ts';
+import { idempotentMethods } from '../../syntax/values/methods.ts';
 import type { HeaderSelection } from './header-selection.ts';
 import type { Origin } from './origin.ts';
 

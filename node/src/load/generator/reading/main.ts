@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import module from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
-import { Boxed } from '../../plan/expression/types.ts';
+import { Boxed } from '../../syntax/expression/types.ts';
 import { systemLoop } from '../event-loop.ts';
 import { KeptResponse } from '../http/kept-response.ts';
 import type { RecordSink } from '../scenario/metrics/records.ts';

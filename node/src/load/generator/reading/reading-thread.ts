@@ -1,7 +1,7 @@
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { messageOf } from '../../../lib/errors.ts';
-import { Boxed } from '../../plan/expression/types.ts';
+import { Boxed } from '../../syntax/expression/types.ts';
 import type { BackgroundJob } from '../scenario/reading/background-reader.ts';
 import type { ReaderSource } from '../scenario/reading/read-response.ts';
 import {

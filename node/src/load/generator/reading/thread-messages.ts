@@ -1,4 +1,4 @@
-import type { Boxed } from '../../plan/expression/types.ts';
+import type { Boxed } from '../../syntax/expression/types.ts';
 import type { ResponseCopy } from '../response.ts';
 import type { TimedCheck } from '../scenario/reading/background-reader.ts';
 import type { ReaderSource } from '../scenario/reading/read-response.ts';

@@ -1,6 +1,6 @@
 import { invariant } from '../../../lib/invariant.ts';
 import { columnVariables, flowOf, hasLastingUsers, isRepeatedStep, nodesOf, variablesSetBy } from '../../plan/flow.ts';
-import { kindOf, loadsResources, requestOf } from '../../plan/kinds/kinds.ts';
+import { kindOf, loadsResources, requestOf } from '../../plan/steps.ts';
 import type { FlowKey, FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { scheduleOf } from '../../plan/schedules.ts';
 import { maskExpression } from '../../secrets/mask-expression.ts';

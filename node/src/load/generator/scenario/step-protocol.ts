@@ -10,10 +10,10 @@ import type { ArrivedResponse } from './reading/background-reader.ts';
 import type { RequestChain } from './response/response-view.ts';
 import type { UserState } from './users/user-state.ts';
 import type { Variables } from './values/variables.ts';
-import type { Subject } from '../../plan/expression/subject.ts';
+import type { Subject } from '../../syntax/expression/subject.ts';
 import type { MetricSink } from './metrics/metric-sink.ts';
 import type { HasExtras } from '../../measure/extras.ts';
-import type { Call } from '../../plan/flow-node.ts';
+import type { Call } from '../../plan/steps.ts';
 import type { StepRecorder } from './sent/step-recorder.ts';
 import type { FoundResources } from './response/html/find-resources.ts';
 

@@ -1,6 +1,6 @@
 import { pack, unpack } from '../../../lib/packed.ts';
 import { sumBy } from '../../../lib/sum.ts';
-import type { MessageSpec } from '../../plan/kinds/kind.ts';
+import type { MessageSpec } from '../../plan/steps.ts';
 import type { Plan, RequestContent } from '../../plan/plan.ts';
 import { compileBody, type RequestBody } from '../protocols/request/request-body.ts';
 import type { SampleVariables } from './sample-variables.ts';

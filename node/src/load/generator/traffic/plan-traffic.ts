@@ -1,6 +1,5 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { type LoadSpan, meanPacingMs, rateOf, spanOf } from '../../plan/estimates.ts';
-import { journeyMs, weightedMean } from '../../plan/extent.ts';
+import { journeyMs, type LoadSpan, meanPacingMs, rateOf, spanOf, weightedMean } from '../../plan/estimates.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
 import { arrivalsBefore } from '../../schedule/arrivals.ts';
@@ -10,8 +9,7 @@ import { sampleBaseUrl } from './sample-request.ts';
 import { ScenarioSampler } from './scenario-traffic.ts';
 import { newConnection, sumOf, times, type Traffic } from './traffic.ts';
 import { sequencesOf } from '../../plan/flow.ts';
-import { loadsResources } from '../../plan/kinds/kinds.ts';
-import { assumedResources } from '../../plan/kinds/request/resources-step.ts';
+import { assumedResources, loadsResources } from '../../plan/steps.ts';
 
 /** A figure is null if the target determines it. */
 interface LoadTraffic extends LoadSpan {

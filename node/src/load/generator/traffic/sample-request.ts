@@ -1,4 +1,4 @@
-import { requestOf } from '../../plan/kinds/kinds.ts';
+import { requestOf } from '../../plan/steps.ts';
 import type { Plan, Scenario, Step } from '../../plan/plan.ts';
 import { compileAuth } from '../auth/compile-auth.ts';
 import { HeaderSelection } from '../http/header-selection.ts';

@@ -1,4 +1,4 @@
-import { TableRows } from '../../plan/files/table.ts';
+import { TableRows } from '../../plan/rows.ts';
 import type { NameValue, Plan, Scenario } from '../../plan/plan.ts';
 import { compileValue, evaluateBetweenSteps } from '../scenario/values/expressions.ts';
 import { alphanumericBytes, type Random } from '../scenario/values/random.ts';

@@ -1,8 +1,8 @@
-import { type Costs, extentOf, type Loop, timeCosts } from '../../plan/extent.ts';
+import { type Costs, extentOf, type Loop, timeCosts } from '../../plan/estimates.ts';
 import { childrenOf, firstSteps, iterationFlowOf, nodesOf, sequencesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { FlowNode, Plan, Scenario } from '../../plan/plan.ts';
 import { secretsIn } from '../../plan/secrets.ts';
-import { actionAt, resultsOf } from '../../plan/template/fields.ts';
+import { actionAt, resultsOf } from '../../plan/steps.ts';
 import { compileList } from '../scenario/values/expressions.ts';
 import { seededRandom } from '../scenario/values/random.ts';
 import type { NamedValue } from '../scenario/values/variables.ts';

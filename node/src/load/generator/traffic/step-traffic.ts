@@ -1,6 +1,6 @@
 import type { Method } from 'protobufjs';
-import { methodsOf, unpackDefinitions } from '../../plan/grpc/protobuf.ts';
-import { bodyOf } from '../../plan/kinds/kinds.ts';
+import { methodsOf, unpackDefinitions } from '../../syntax/protobuf/protobuf.ts';
+import { assumedResources, bodyOf, plainGet } from '../../plan/steps.ts';
 import type { Plan, Scenario, Step } from '../../plan/plan.ts';
 import { closesConnection } from '../connection-needs.ts';
 import { HpackEncoder, maxBlockBytes } from '../http/http2/hpack/encoder.ts';
@@ -23,8 +23,6 @@ import {
   type Traffic,
   written,
 } from './traffic.ts';
-import { plainGet } from '../../plan/kinds/request/request-step.ts';
-import { assumedResources } from '../../plan/kinds/request/resources-step.ts';
 
 /** What one run of a step sends. */
 export interface StepSample {

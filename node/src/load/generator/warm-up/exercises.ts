@@ -1,6 +1,5 @@
 import { isRepeatedStep, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
-import { loadsResources } from '../../plan/kinds/kinds.ts';
-import { plainGet } from '../../plan/kinds/request/request-step.ts';
+import { loadsResources, plainGet } from '../../plan/steps.ts';
 import type { Assertion, Extraction, Scenario, Step } from '../../plan/plan.ts';
 import type { ReaderSource } from '../scenario/reading/read-response.ts';
 import type { Format } from './documents.ts';

@@ -1,6 +1,5 @@
 import { leastMemoryBytes } from '../../../lib/process/container.ts';
-import { peakOf, rateOf, spanOf } from '../../plan/estimates.ts';
-import { weightedMean } from '../../plan/extent.ts';
+import { peakOf, rateOf, spanOf, weightedMean } from '../../plan/estimates.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { planOf, schedulesOf, type Schedule } from '../../plan/schedules.ts';
 import { largestShareAmong } from '../connection-needs.ts';

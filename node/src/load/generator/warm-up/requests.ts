@@ -1,7 +1,7 @@
 import { monotonicMs } from '../../../lib/clock.ts';
 import { intervalToJson } from '../../measure/encoding/encoding.ts';
-import { withoutData } from '../../plan/files/without-data.ts';
-import { plainGet } from '../../plan/kinds/request/request-step.ts';
+import { withoutData } from '../../plan/found-rows.ts';
+import { plainGet } from '../../plan/steps.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
 import { createEngine } from '../create-engine.ts';

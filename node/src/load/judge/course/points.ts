@@ -11,7 +11,7 @@ import {
 } from '../../measure/histogram/log-histogram.ts';
 import { byStart } from '../../measure/timeline/by-start.ts';
 import type { Series, Span } from '../../measure/timeline/timeline.ts';
-import { errorCategories, type ErrorCategory } from '../../plan/error-categories.ts';
+import { errorCategories, type ErrorCategory } from '../../plan/statuses.ts';
 import type { Work } from './open-work.ts';
 import { total } from './division.ts';
 import type { Share } from './shares.ts';

@@ -1,7 +1,7 @@
 import { iterationFlowOf, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { Assertion, FlowNode, Scenario } from '../../plan/plan.ts';
-import { bodyFields, responseFieldsIn } from '../../plan/template/expression-text.ts';
-import { sentFields } from '../../plan/template/fields.ts';
+import { bodyFields, responseFieldsIn } from '../../syntax/expression-text.ts';
+import { sentFields } from '../../plan/steps.ts';
 import type { StepResponses } from '../../result/schema/report.ts';
 import { maskPath } from '../../secrets/mask-path.ts';
 

@@ -1,6 +1,6 @@
 import { sumBy } from '../../../lib/sum.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { acceptsStatus, type ExpectedStatus } from '../../plan/values/statuses.ts';
+import { acceptsStatus, type ExpectedStatus } from '../../plan/steps.ts';
 import {
   type BaselineThreshold,
   isBuiltin,

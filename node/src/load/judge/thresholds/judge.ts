@@ -1,4 +1,4 @@
-import { canBothAccept } from '../../plan/values/statuses.ts';
+import { canBothAccept } from '../../plan/steps.ts';
 import {
   describeThreshold,
   isBuiltin,

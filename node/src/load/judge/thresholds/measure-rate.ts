@@ -1,4 +1,4 @@
-import { acceptsStatus } from '../../plan/values/statuses.ts';
+import { acceptsStatus } from '../../plan/steps.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
 import { type Progress, type Tally, talliedIn } from '../../measure/during-load.ts';
 import type { Measurements } from '../../measure/measurements.ts';

@@ -1,6 +1,6 @@
 import { invariant } from '../../../lib/invariant.ts';
 import { sumBy } from '../../../lib/sum.ts';
-import { acceptsStatus } from '../../plan/values/statuses.ts';
+import { acceptsStatus } from '../../plan/steps.ts';
 import { isCountStatistic, isUpperLimit, outcomes, overdueLimitUs, type Threshold } from '../../plan/thresholds.ts';
 import { isFailedKind, statusOfKind, type Times } from '../../measure/answer-times.ts';
 import { talliedIn } from '../../measure/during-load.ts';

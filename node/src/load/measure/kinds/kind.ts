@@ -1,4 +1,4 @@
-import type { ErrorCategory } from '../../plan/error-categories.ts';
+import type { ErrorCategory } from '../../plan/statuses.ts';
 import type { Features, Percentiles } from '../../result/schema/report.ts';
 
 /** Reads the extra measurements of one step, or of all steps together. */

@@ -5,7 +5,7 @@ import type { ExtrasReader, MeasuredKind, StepWords } from './kind.ts';
 import { request, requestWords } from './request.ts';
 import { stream, streamWords } from './stream.ts';
 import { webSocket, webSocketWords } from './websocket.ts';
-import type { ReportedKind } from '../../plan/kinds/kinds.ts';
+import type { ReportedKind } from '../../plan/steps.ts';
 import { callWords, code } from './call.ts';
 import { guessedKind } from '../../result/compat/missing-fields.ts';
 import { resources } from './resources.ts';

@@ -9,7 +9,7 @@ import {
   percentilesOf,
   type LogHistogram,
 } from '../histogram/log-histogram.ts';
-import type { ErrorCategory } from '../../plan/error-categories.ts';
+import type { ErrorCategory } from '../../plan/statuses.ts';
 
 /**
  * A possible stall, judged from one span alone. judge/course/stalls.ts checks it against other spans and the usual

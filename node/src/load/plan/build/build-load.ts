@@ -5,7 +5,7 @@ import { buildThinkTime } from './build-step.ts';
 import type { Absent } from '../draft/draft.ts';
 import { earliestStartMs, latestEndMs, lengthMsOf } from './load-times.ts';
 import { sum } from '../../../lib/sum.ts';
-import type { RowCounts } from '../files/row-times.ts';
+import type { RowCounts } from '../row-times.ts';
 
 export type LoadInput = NonNullable<PlanInput['load']>;
 type InputOf<Model extends LoadInput['model']> = Extract<LoadInput, { model: Model }>;

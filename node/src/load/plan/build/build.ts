@@ -1,6 +1,6 @@
 import type { PlanData } from '../files/read-plan-data.ts';
 import { dataOf } from '../files/read-tables.ts';
-import { defaultGracefulStopMs } from '../graceful-stop.ts';
+import { defaultGracefulStopMs } from '../limits.ts';
 import type { Auth, DataSet, Plan, Scenario } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import { iterationSources } from '../rules/data-rules.ts';

@@ -3,7 +3,7 @@ import { planLimits } from '../limits.ts';
 import type { Plan } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import { isContainer } from '../resolve/fields.ts';
-import { withWrittenNames } from '../resolve/parameters.ts';
+import { withWrittenNames } from '../../syntax/local-names.ts';
 import { anyValue } from '../schema/fields.ts';
 import { schemaAt } from '../schema/json-schema.ts';
 import type { PlanDocument } from '../yaml/document.ts';

@@ -1,7 +1,7 @@
 import { isLosslessNumber, parse } from 'lossless-json';
 import { orNull } from '../../../lib/or-null.ts';
 import { groupBy, shortList } from '../../../lib/collections.ts';
-import { plainValue, typedValue } from '../expression/values.ts';
+import { plainValue, typedValue } from '../../syntax/expression/values.ts';
 import type { ReadTable } from '../files/table.ts';
 import { nodesOf, sequencesOf, wholeFlowOf } from '../flow.ts';
 import type { Plan, Scenario } from '../plan.ts';

@@ -1,7 +1,7 @@
-import { isSecretName, isVariableName, splitColumnName } from '../template/template.ts';
-import type { Value } from '../expression/values.ts';
+import { isSecretName, isVariableName, splitColumnName } from '../../syntax/template.ts';
+import type { Value } from '../../syntax/expression/values.ts';
 import type { FieldInput } from '../schema/form-fields.ts';
-import { jsonSpelling, spellsQuantity } from '../values/spelling.ts';
+import { jsonSpelling, spellsQuantity } from '../../syntax/values/spelling.ts';
 import type { Field, NameValue } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import { at } from '../raw-values.ts';

@@ -2,7 +2,7 @@ import { isNodeModule } from '../../../lib/process/require-package.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
-import { fileAt, missingFileAt, normalized, type PlanFiles } from '../files/plan-files.ts';
+import { fileAt, missingFileAt, normalized, type PlanFiles } from '../plan-files.ts';
 import { planLimits } from '../limits.ts';
 import type { Violation } from '../problems.ts';
 import { type Import, type ParsedModule, parseModule, type Position } from './parse-module.ts';

@@ -1,5 +1,5 @@
 import { pack } from '../../../lib/packed.ts';
-import { normalized, type PlanFiles, withoutNamesakes } from '../files/plan-files.ts';
+import { normalized, type PlanFiles, withoutNamesakes } from '../plan-files.ts';
 import type { Plan } from '../plan.ts';
 import type { Violation } from '../problems.ts';
 import { allSteps } from '../draft/steps.ts';

@@ -2,12 +2,12 @@ import { groupBy } from '../../../lib/collections.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { nodesOf, sequencesOf, wholeFlowOf } from '../flow.ts';
 import type { Plan } from '../plan.ts';
-import { replaceTokens, withContent } from '../template/expression-text.ts';
+import { replaceTokens, withContent } from '../../syntax/expression-text.ts';
 import { jsonValuesOf } from '../template/sent-values.ts';
 import { actionAt } from '../template/fields.ts';
-import { isSecretName } from '../template/template.ts';
+import { isSecretName } from '../../syntax/template.ts';
 import { bareExpressions, expressionsIn } from '../template/used-variables.ts';
-import { jsonSpelling, spellsBoolean } from '../values/spelling.ts';
+import { jsonSpelling, spellsBoolean } from '../../syntax/values/spelling.ts';
 import { warning } from '../warning.ts';
 
 /**

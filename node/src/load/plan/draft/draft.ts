@@ -2,7 +2,7 @@ import { textsIn, type PlacedTemplate } from '../raw-values.ts';
 import type { Path } from '../problems.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import type { PlanDocument } from '../yaml/document.ts';
-import type { ExpectedStatus } from '../values/statuses.ts';
+import type { ExpectedStatus } from '../kinds/expected-status.ts';
 
 /**
  * What could be read of a value that may not fit its schema. The rules check drafts, so that a user gets all problems of

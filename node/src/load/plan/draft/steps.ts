@@ -1,4 +1,4 @@
-import { stepKinds, type WrittenKind } from '../kinds/kinds.ts';
+import { stepKinds, type WrittenKind, defaultStepName } from '../kinds/kinds.ts';
 import { type Violation, type Path, atKey } from '../problems.ts';
 import { type PlanDraft, type ScenarioDraft, type StepDraft, type StepKey, type Placed, placedItems } from './draft.ts';
 import { valueAt } from '../raw-values.ts';
@@ -55,20 +55,6 @@ export const innerListKeys = ['parallel', 'steps', 'else'] as const;
 /** The keys of a scenario that hold steps, in the order in which their steps become rows. */
 export const stepListKeys = ['onStart', 'steps', 'finally', 'onStop'] as const;
 export type StepListKey = (typeof stepListKeys)[number];
-
-/**
- * Returns the default name of the last of a list's `rows`: its function, or else its number. Each list counts its own
- * rows, so that adding `onStart` to a scenario renames none of its steps.
- */
-export function defaultStepName(
-  rows: readonly { [Key in keyof Pick<StepDraft, 'name' | 'call'>]: unknown }[],
-  list: StepListKey,
-): string {
-  const call = rows.at(-1)?.call;
-  if (typeof call !== 'string') return `${list === 'steps' ? 'Step' : list} ${rows.length}`;
-  const uses = rows.filter((row) => (row.name ?? row.call) === call).length;
-  return `${list === 'steps' ? '' : `${list} `}${call}${uses > 1 ? ` (${uses})` : ''}`;
-}
 
 /** Names the time that all rounds of a repeated step take. */
 export const totalName = (step: string): string => `${step} (total)`;

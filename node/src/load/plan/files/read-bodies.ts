@@ -3,7 +3,7 @@ import { planLimits } from '../limits.ts';
 import type { BodyFile } from '../plan.ts';
 import type { Violation, Path } from '../problems.ts';
 import { allSteps, automaticMessages } from '../draft/steps.ts';
-import { type GivenFiles, missingFileAt, normalized } from './plan-files.ts';
+import { type GivenFiles, missingFileAt, normalized } from '../plan-files.ts';
 import { type PlanDraft, placedItems, textsAt } from '../draft/draft.ts';
 
 /** The files that the requests of a plan send. */

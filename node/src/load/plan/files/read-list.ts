@@ -2,7 +2,7 @@ import { parse } from 'lossless-json';
 import { clipWord } from '../../../lib/text/clip.ts';
 import { isNestedDeeper } from '../../../lib/text/json-depth.ts';
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
-import { isList, type Value } from '../expression/values.ts';
+import { isList, type Value } from '../../syntax/expression/values.ts';
 import { planLimits } from '../limits.ts';
 import type { Plan } from '../plan.ts';
 import { cellOf } from './read-json.ts';

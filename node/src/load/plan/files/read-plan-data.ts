@@ -2,7 +2,7 @@ import { readProtos, type PlanProtos } from '../grpc/read-protos.ts';
 import type { LargeFile, Plan } from '../plan.ts';
 import type { Violation } from '../problems.ts';
 import { grpcSteps } from '../draft/steps.ts';
-import { filesSizeProblem, GivenFiles, travellingBytes, type PlanFiles } from './plan-files.ts';
+import { filesSizeProblem, GivenFiles, travellingBytes, type PlanFiles } from '../plan-files.ts';
 import { readBodies, type PlanBodies } from './read-bodies.ts';
 import { readTables, type PlanTables } from './read-tables.ts';
 import { readCode } from '../code/read-code.ts';

@@ -7,7 +7,7 @@ import { at } from '../raw-values.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { columnsOf, columnsOfKeys, gapsIn, packTable, withWholeRows, type Cell, type ReadTable } from './table.ts';
 import { decodeText, encodingProblem } from './decode-text.ts';
-import { type FileSummary, type GivenFiles, isSameFormat, missingFileAt, normalized } from './plan-files.ts';
+import { type FileSummary, type GivenFiles, isSameFormat, missingFileAt, normalized } from '../plan-files.ts';
 import { readCsv } from './index-table.ts';
 import { readJson } from './read-json.ts';
 import { type PlanDraft, type ScenarioDraft, type DraftedDocument, notAMapping, keysIn } from '../draft/draft.ts';

@@ -1,4 +1,4 @@
-import { type Extent, extentOf } from '../extent.ts';
+import { type Extent, extentOf } from '../estimates.ts';
 import { childrenOf, columnVariables, flowKeys, hasNextRow, iterationFlowOf } from '../flow.ts';
 import type { FlowNode, Plan, Scenario } from '../plan.ts';
 import { actionAt, fieldsOf, readsOf } from '../template/fields.ts';

@@ -3,8 +3,8 @@ import { clipWord } from '../../../lib/text/clip.ts';
 import { type ParseFailure, type ParseResult, refused } from '../../../lib/text/units.ts';
 import type { DataTable, Plan } from '../plan.ts';
 import { planLimits } from '../limits.ts';
-import { isVariableName } from '../template/template.ts';
-import type { Value } from '../expression/values.ts';
+import { isVariableName } from '../../syntax/template.ts';
+import type { Value } from '../../syntax/expression/values.ts';
 import type { Subject } from '../warning.ts';
 
 export type Cell = Pick<Value, 'text' | 'isJson'>;

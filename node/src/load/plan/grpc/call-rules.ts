@@ -3,8 +3,8 @@ import { nearest } from '../../../lib/text/nearest.ts';
 import { LimitExceeded, withWorkLimit } from '../../../lib/work-limit.ts';
 import { stepsInScope, type PlacedStep, refuseKey, type KeyInStep } from '../draft/steps.ts';
 import { type Violation, type Path, atKey } from '../problems.ts';
-import { messageViolations, type Spellings } from './message-rules.ts';
-import { nameOf } from './protobuf.ts';
+import { messageViolations, type Spellings } from '../grpc-messages.ts';
+import { nameOf } from '../../syntax/protobuf/protobuf.ts';
 
 /** Checks the messages and the inner steps of a gRPC step against its method. */
 export function callViolations(method: Method, placed: PlacedStep, document: Spellings): readonly Violation[] {

@@ -1,4 +1,4 @@
-import { normalized } from '../files/plan-files.ts';
+import { normalized } from '../plan-files.ts';
 
 /** Matches comments and strings as well, so that nothing in them is taken for an import. */
 const tokens =

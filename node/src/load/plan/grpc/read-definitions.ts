@@ -1,13 +1,12 @@
-import type { INamespace, NamespaceBase, Root } from 'protobufjs';
+import type { NamespaceBase, Root } from 'protobufjs';
 import { clip } from '../../../lib/text/clip.ts';
 import type { ParseResult } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
-import { requirePackage } from '../../../lib/process/require-package.ts';
 import { decodeText } from '../files/decode-text.ts';
-import { fileAt, normalized, type PlanFiles } from '../files/plan-files.ts';
+import { fileAt, normalized, type PlanFiles } from '../plan-files.ts';
 import { importsOf, isWellKnown, pathsOfImport } from './imports.ts';
-import { protobuf } from './protobuf.ts';
+import { protobuf, addCommonTypes, addWellKnown } from '../../syntax/protobuf/protobuf.ts';
 
 /**
  * Parses a .proto file of a plan and the files that it imports. A missing import is a problem only if a type is then
@@ -71,25 +70,4 @@ function checkScopes(namespace: NamespaceBase): void {
     if (!fullName.startsWith(scope)) throw new Error(`no such type '${type}' in ${namespace.fullName}`);
   }
   for (const each of namespace.nestedArray) if (each instanceof Namespace) checkScopes(each);
-}
-
-/** The well-known files that protobufjs has, but does not load by itself. */
-const separateFiles: Readonly<Record<string, () => unknown>> = {
-  'google/protobuf/api.proto': () => requirePackage('protobufjs/google/protobuf/api.json'),
-  'google/protobuf/type.proto': () => requirePackage('protobufjs/google/protobuf/type.json'),
-  'google/protobuf/source_context.proto': () => requirePackage('protobufjs/google/protobuf/source_context.json'),
-};
-
-/** Adds the well-known types that messages commonly hold, unless the root already has them. */
-export function addCommonTypes(root: Root): void {
-  for (const name of ['any', 'duration', 'empty', 'field_mask', 'struct', 'timestamp', 'wrappers'])
-    addWellKnown(root, `google/protobuf/${name}.proto`);
-}
-
-function addWellKnown(root: Root, file: string): void {
-  const json = (separateFiles[file]?.() as INamespace | undefined) ?? protobuf().common.get(file);
-  const types = (json?.nested?.['google'] as INamespace | undefined)?.nested?.['protobuf'] as INamespace | undefined;
-  const namespace = root.define('google.protobuf');
-  for (const [name, type] of Object.entries(types?.nested ?? {}))
-    if (namespace.get(name) === null) namespace.addJSON({ [name]: type });
 }

@@ -7,7 +7,7 @@ import type { FlowNode, Step } from '../plan.ts';
 import { fieldOf } from '../problems.ts';
 import { jsonTemplateToken } from '../template/fields.ts';
 import { callViolations } from './call-rules.ts';
-import { isJsonObject } from './json-mapping.ts';
+import { isJsonObject } from '../../syntax/protobuf/json-mapping.ts';
 import type { ReflectedCall } from './reflected-calls.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { StatusCodes } from '../error-categories.ts';
+import type { StatusCodes } from '../statuses.ts';
 import type { Fields } from './declare.ts';
 import type { StoredStep } from '../shape/plan-shape.ts';
 
@@ -25,9 +25,6 @@ export type MessageSpec = BodySpec & Pick<StoredStep, 'binary'>;
 export type RequestSpec = Pick<StoredStep, 'method' | 'rawPath'> & TargetSpec & BodySpec;
 
 export const noBody: BodySpec = { body: null, bodyBytes: null };
-
-/** The name under which a condition sees what a step has received. */
-export type Binding = 'response' | 'event' | 'message';
 
 /** What code outside a kind's own folders needs to know about its steps. */
 export interface StepKind<Step> {

@@ -1,6 +1,7 @@
 import type { FieldTree } from './declare.ts';
 import { grpc, type GrpcStep } from './grpc/grpc-step.ts';
-import { noBody, type BodySpec, type RequestSpec, type StepKind, type Binding } from './kind.ts';
+import { type BodySpec, noBody, type RequestSpec, type StepKind } from './kind.ts';
+import type { Binding } from '../../syntax/expression/subject.ts';
 import { request, type RequestStep } from './request/request-step.ts';
 import { websocket, type WebSocketStep } from './websocket/websocket-step.ts';
 import { receive, send, type ReceiveStep, type SendStep } from './message/message-step.ts';
@@ -39,3 +40,17 @@ export const bindingOf = (step: Step): Binding =>
 
 /** The kind of a step in a result: its key in the plan, or `stream` for a request that has that key. */
 export type ReportedKind = Step['kind'] | 'stream';
+
+/**
+ * Returns the default name of the last of a list's `rows`: its function, or else its number. Each list counts its own
+ * rows, so that adding `onStart` to a scenario renames none of its steps.
+ */
+export function defaultStepName(
+  rows: readonly { readonly name?: unknown; readonly call?: unknown }[],
+  list: string,
+): string {
+  const call = rows.at(-1)?.call;
+  if (typeof call !== 'string') return `${list === 'steps' ? 'Step' : list} ${rows.length}`;
+  const uses = rows.filter((row) => (row.name ?? row.call) === call).length;
+  return `${list === 'steps' ? '' : `${list} `}${call}${uses > 1 ? ` (${uses})` : ''}`;
+}

@@ -1,9 +1,10 @@
 import type { PlanData } from '../files/read-plan-data.ts';
 import type { Violation, Path } from '../problems.ts';
 import { type PlacedStep, refuseKey } from '../draft/steps.ts';
-import type { ExpectedStatus } from '../values/statuses.ts';
+import type { ExpectedStatus } from './expected-status.ts';
 import type { PlanDocument } from '../yaml/document.ts';
-import type { Binding, StepBase } from './kind.ts';
+import type { Binding } from '../../syntax/expression/subject.ts';
+import type { StepBase } from './kind.ts';
 import type { StepDraft, StepKey } from '../draft/draft.ts';
 import type { StepInput } from '../schema/step.ts';
 

@@ -2,14 +2,14 @@ import { clip } from '../../../lib/text/clip.ts';
 import { type ParseFailure, refused } from '../../../lib/text/units.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
-import { ExpressionFailure, withBudget } from '../expression/budget.ts';
-import { type CheckedExpression, checkExpression } from '../expression/check.ts';
-import { compileProgram } from '../expression/program.ts';
-import { spelledValue } from '../expression/spelled.ts';
-import { typedValue, type Value } from '../expression/values.ts';
+import { ExpressionFailure, withBudget } from '../../syntax/expression/budget.ts';
+import { type CheckedExpression, checkExpression } from '../../syntax/expression/check.ts';
+import { compileProgram } from '../../syntax/expression/program.ts';
+import { spelledValue } from '../../syntax/expression/spelled.ts';
+import { typedValue, type Value } from '../../syntax/expression/values.ts';
 import { planLimits } from '../limits.ts';
-import { namesIn } from '../template/expression-text.ts';
-import { isExpression, isSecretName, scanTemplate } from '../template/template.ts';
+import { namesIn } from '../../syntax/expression-text.ts';
+import { isExpression, isSecretName, scanTemplate } from '../../syntax/template.ts';
 
 /** The value of a template. `needsRun` means that it is not wrong, but has no value before the run. */
 export type Computed = { readonly ok: true; readonly value: Value } | (ParseFailure & { readonly needsRun?: true });

@@ -6,8 +6,8 @@ import { at, entriesAt, valueAt } from '../raw-values.ts';
 import type { JsonSchema } from '../schema/json-schema.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { Constants } from './constants.ts';
-import { variablesIn } from './parameters.ts';
-import { holdsContainer } from '../values/spelling.ts';
+import { variablesIn } from '../../syntax/local-names.ts';
+import { holdsContainer } from '../../syntax/values/spelling.ts';
 
 interface Filled {
   readonly value: unknown;

@@ -3,10 +3,10 @@ import { planLimits } from '../limits.ts';
 import type { Violation } from '../problems.ts';
 import { at, entriesAt } from '../raw-values.ts';
 import { annotatedSchema, type JsonSchema } from '../schema/json-schema.ts';
-import { isVariableName, variableNameSyntax } from '../template/template.ts';
+import { isVariableName, variableNameSyntax } from '../../syntax/template.ts';
 import { type Container, fieldsOf, isContainer, isMapping, isStep } from './fields.ts';
 import { below, type Origin, type Origins, placedAt, type Source } from './origins.ts';
-import { localName, renameInCel, renameInTemplate } from './parameters.ts';
+import { localName, renameInCel, renameInTemplate } from '../../syntax/local-names.ts';
 import { pathFrom, type TextFiles } from './text-files.ts';
 import { EarlyFields } from './early-fields.ts';
 

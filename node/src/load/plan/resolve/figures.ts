@@ -5,14 +5,14 @@ import { allSteps } from '../draft/steps.ts';
 import { resultsIn } from '../draft/written-fields.ts';
 import { valueAt } from '../raw-values.ts';
 import { annotatedSchema, isFigure, type JsonSchema, typesOf } from '../schema/json-schema.ts';
-import { scanTemplate } from '../template/template.ts';
+import { scanTemplate } from '../../syntax/template.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import type { Constants } from './constants.ts';
 import { type Container, fieldsOf, isContainer } from './fields.ts';
-import { variablesIn } from './parameters.ts';
+import { variablesIn } from '../../syntax/local-names.ts';
 import type { DraftedDocument } from '../draft/draft.ts';
 import type { EarlyFields } from './early-fields.ts';
-import { holdsContainer } from '../values/spelling.ts';
+import { holdsContainer } from '../../syntax/values/spelling.ts';
 import { type Warning, warning } from '../warning.ts';
 
 /** The texts that are fixed before the run, like figures. Each node adds its own secrets to the addresses. */

@@ -1,4 +1,4 @@
-import type { PlanFiles } from '../files/plan-files.ts';
+import type { PlanFiles } from '../plan-files.ts';
 import type { Plan } from '../plan.ts';
 import { fieldOf, type Violation, type Path } from '../problems.ts';
 import type { PlanDocument } from '../yaml/document.ts';
@@ -6,7 +6,7 @@ import { Expander } from './expand.ts';
 import { type Container, isContainer, isMapping } from './fields.ts';
 import { FigureFiller } from './figures.ts';
 import { fieldSeenFrom, type Origin, Origins, placedAt } from './origins.ts';
-import { withoutLocalNames, withWrittenNames } from './parameters.ts';
+import { withoutLocalNames, withWrittenNames } from '../../syntax/local-names.ts';
 import { applyProfile, profileViolations, profileWarnings } from './profiles.ts';
 import { TextFiles } from './text-files.ts';
 import type { PlanDraft, DraftedDocument } from '../draft/draft.ts';

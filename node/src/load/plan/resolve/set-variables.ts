@@ -1,8 +1,8 @@
 import { TuttiError } from '../../../lib/errors.ts';
-import { noFiles, type PlanFiles } from '../files/plan-files.ts';
+import { noFiles, type PlanFiles } from '../plan-files.ts';
 import { fieldOf, type Path } from '../problems.ts';
 import { at, entriesAt } from '../raw-values.ts';
-import { spellsBoolean, spellsQuantity } from '../values/spelling.ts';
+import { spellsBoolean, spellsQuantity } from '../../syntax/values/spelling.ts';
 import { readDocument, type PlanDocument } from '../yaml/document.ts';
 import { editable, editAt, edited } from '../yaml/edit.ts';
 import { isContainer } from './fields.ts';

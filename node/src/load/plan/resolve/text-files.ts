@@ -1,12 +1,12 @@
 import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import { decodeText, encodingProblem } from '../files/decode-text.ts';
-import { fileAt, missingFileAt, normalized, type PlanFiles } from '../files/plan-files.ts';
+import { fileAt, missingFileAt, normalized, type PlanFiles } from '../plan-files.ts';
 import { planLimits } from '../limits.ts';
 import type { Violation } from '../problems.ts';
 import { type DocumentResult, type PlanDocument, readDocument } from '../yaml/document.ts';
 import { LineIndex } from '../yaml/line-index.ts';
-import { withoutLookAlikes } from '../yaml/look-alikes.ts';
+import { withoutLookAlikes } from '../../syntax/look-alikes.ts';
 import { type Origin, placedAt, type Source } from './origins.ts';
 
 /** Returns the path, from the folder of the plan, of a file that `source` names. */

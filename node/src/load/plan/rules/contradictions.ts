@@ -1,6 +1,6 @@
-import { isSameNumber } from '../values/numbers.ts';
+import { isSameNumber } from '../../syntax/values/numbers.ts';
 import type { Violation, Path } from '../problems.ts';
-import { canBothAccept, describeStatus } from '../values/statuses.ts';
+import { canBothAccept, describeStatus } from '../kinds/expected-status.ts';
 import { type StepDraft, type AssertionDraft, isOneOf } from '../draft/draft.ts';
 
 /** Finds assertions of a step that no response can meet, so that the step would always fail. `path` leads to the step. */

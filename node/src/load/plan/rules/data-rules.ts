@@ -3,7 +3,7 @@ import type { PlanTables } from '../files/read-tables.ts';
 import { planLimits } from '../limits.ts';
 import { type Violation, atKey, didYouMean } from '../problems.ts';
 import { allSteps, scenarioSteps, withInnerSteps, stepsAt } from '../draft/steps.ts';
-import { isIdentifier } from '../template/expression-text.ts';
+import { isIdentifier } from '../../syntax/expression-text.ts';
 import type { PlanVariables, UsedSets } from './plan-variables.ts';
 import type { PlanDraft, ScenarioDraft } from '../draft/draft.ts';
 import { loadsIn } from './load-rules.ts';

@@ -1,5 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { responseFieldsIn } from '../template/expression-text.ts';
+import { responseFieldsIn } from '../../syntax/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { isServerTiming, isTimingName, serverTimingPrefix, type MetricType } from '../metrics.ts';
 import { type Violation, didYouMean, atKey } from '../problems.ts';

@@ -5,7 +5,7 @@ import type { DataTable, NameValue } from '../plan.ts';
 import type { Violation } from '../problems.ts';
 import { scenarioSteps, sequencesIn, stepsAt, type StepListKey } from '../draft/steps.ts';
 import { textsIn, type PlacedTemplate } from '../raw-values.ts';
-import { builtinVariables } from '../template/template.ts';
+import { builtinVariables } from '../../syntax/template.ts';
 import { branchOf, merge, type Scope, type SetColumns, type Sets } from './scope.ts';
 import { TemplateChecker } from './step-templates.ts';
 import { checkSteps, settersIn, type Setter } from './step-variables.ts';

@@ -3,7 +3,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import { authHeaderOf, signedAudienceProblem } from '../auth.ts';
 import { contradictions, isReversed } from './contradictions.ts';
 import type { PlanTables } from '../files/read-tables.ts';
-import { regexProblem } from '../values/regex.ts';
+import { regexProblem } from '../../syntax/values/regex.ts';
 import { withoutStrayOpenings } from '../template/literal-text.ts';
 import { fieldOf, type Violation, type Path, didYouMean, atKey, missing } from '../problems.ts';
 import { planLimits } from '../limits.ts';

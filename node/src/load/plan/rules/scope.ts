@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
-import type { Place } from '../expression/check.ts';
+import type { Place } from '../../syntax/expression/check.ts';
 import { planLimits } from '../limits.ts';
 import { environmentAdvice } from '../other-tools/words.ts';
 import { type Path, didYouMean } from '../problems.ts';

@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { checkExpression, type CheckedExpression, type Place } from '../expression/check.ts';
-import { namesIn, referencesIn } from '../template/expression-text.ts';
+import { checkExpression, type CheckedExpression, type Place } from '../../syntax/expression/check.ts';
+import { namesIn, referencesIn } from '../../syntax/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { expressionAdvice } from '../other-tools/words.ts';
 import { keepOnlyLikelyVariables } from '../template/literal-text.ts';
@@ -12,7 +12,7 @@ import {
   placeholdersOf,
   scanTemplate,
   splitColumnName,
-} from '../template/template.ts';
+} from '../../syntax/template.ts';
 import type { PlacedTemplate } from '../raw-values.ts';
 import { columnProblem, nextRowProblem, unsetMessage, type Scope, type SetColumns, type Sets } from './scope.ts';
 import type { MetricType } from '../metrics.ts';

@@ -14,7 +14,7 @@ import { branchOf, merge, type Scope } from './scope.ts';
 import type { TemplateChecker } from './step-templates.ts';
 import { resultsIn, writtenFields } from '../draft/written-fields.ts';
 import { bindingIn } from '../kinds/step-syntax.ts';
-import type { Binding } from '../kinds/kind.ts';
+import type { Binding } from '../../syntax/expression/subject.ts';
 import { messageEntries, recordsAt } from './metric-rules.ts';
 import { type Absent, type StepDraft, type Placed } from '../draft/draft.ts';
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { googleHeaders } from '../auth.ts';
-import { pathProblem } from '../values/addresses.ts';
+import { pathProblem } from '../../syntax/values/addresses.ts';
 import { checkedText, plainText, scalarText } from './fields.ts';
 import { fieldsSchema } from './form-fields.ts';
 

@@ -1,9 +1,8 @@
 import * as z from 'zod';
 import { formatDurationMs } from '../../../lib/text/units.ts';
-import { baseUrlProblem, parseResolveTarget, proxyProblem, traceUrlProblem } from '../values/addresses.ts';
-import { parseCustomHeaders } from '../values/headers.ts';
-import { defaultGracefulStopMs } from '../graceful-stop.ts';
-import { planLimits } from '../limits.ts';
+import { baseUrlProblem, parseResolveTarget, proxyProblem, traceUrlProblem } from '../../syntax/values/addresses.ts';
+import { parseCustomHeaders } from '../../syntax/values/headers.ts';
+import { defaultGracefulStopMs, planLimits } from '../limits.ts';
 import { authSchema } from './auth.ts';
 import { checkedText, duration, parsedText, scalarText, share, wholeNumber } from './fields.ts';
 

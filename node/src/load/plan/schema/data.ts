@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { encodingProblem } from '../files/decode-text.ts';
 import { planLimits } from '../limits.ts';
 import { checkedText, plainText, scalarText } from './fields.ts';
+import { dataFormats } from '../plan-files.ts';
 
-export const dataFormats = ['csv', 'json', 'jsonl'] as const;
 const dataStrategies = ['sequential', 'cycle', 'random', 'unique'] as const;
 
 const word = <const Words extends readonly string[]>(

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { planLimits } from '../limits.ts';
-import { scanTemplate, solePlaceholder } from '../template/template.ts';
+import { scanTemplate, solePlaceholder } from '../../syntax/template.ts';
 import { checkedText, scalarText } from './fields.ts';
 
 /** The `each` of a field, which names a list that the run computes. */

@@ -11,7 +11,7 @@ import {
   prometheusDelayMs,
 } from '../monitoring.ts';
 import type { Plan } from '../plan.ts';
-import { serverUrlProblem } from '../values/addresses.ts';
+import { serverUrlProblem } from '../../syntax/values/addresses.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { checkedText, duration, scalarText } from './fields.ts';
 import type { metricsSchema } from './metrics.ts';

@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { clip } from '../../../lib/text/clip.ts';
-import { cssSelectorProblem } from '../values/css-selector.ts';
-import { isHeaderName } from '../values/headers.ts';
-import { parseJsonPath } from '../values/json-path.ts';
+import { cssSelectorProblem } from '../../syntax/values/css-selector.ts';
+import { isHeaderName } from '../../syntax/values/headers.ts';
+import { parseJsonPath } from '../../syntax/values/json-path.ts';
 import { planLimits } from '../limits.ts';
-import { parseExpectedStatus, statusSyntax } from '../values/statuses.ts';
-import { builtinVariables, isVariableName, variableNameSyntax } from '../template/template.ts';
-import { parseXPath } from '../xml/xpath.ts';
+import { parseExpectedStatus, statusSyntax } from '../kinds/expected-status.ts';
+import { builtinVariables, isVariableName, variableNameSyntax } from '../../syntax/template.ts';
+import { parseXPath } from '../../syntax/xml/xpath.ts';
 import {
   checkedText,
   duration,

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { errorCategories } from '../error-categories.ts';
+import { errorCategories } from '../statuses.ts';
 import { planLimits } from '../limits.ts';
 import type { Plan } from '../plan.ts';
-import { parseExpectedStatus, statusSyntax } from '../values/statuses.ts';
+import { parseExpectedStatus, statusSyntax } from '../kinds/expected-status.ts';
 import {
   conditionSyntax,
   builtinMetrics,

@@ -7,7 +7,7 @@ import type { Plan } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import { at, listAt, textsIn } from '../raw-values.ts';
 import { schedulesOf } from '../schedules.ts';
-import { scanTemplate, variablesOf } from '../template/template.ts';
+import { scanTemplate, variablesOf } from '../../syntax/template.ts';
 import { type BaselineThreshold, streamMetrics, type Threshold } from '../thresholds.ts';
 import { type Edit, editable, editAt, edited } from '../yaml/edit.ts';
 import { choosesStep } from '../step-classes.ts';

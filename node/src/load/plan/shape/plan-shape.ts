@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { errorCategories } from '../error-categories.ts';
+import { errorCategories } from '../statuses.ts';
 import {
   countMetrics,
   metricTypes,
@@ -124,7 +124,7 @@ export const planShape = z.strictObject({
   /** The maximum time for one request, from connecting to the last byte of the response. */
   timeoutMs: z.number(),
   durationMs: z.number().positive(),
-  /** Absent for the default (graceful-stop.ts). */
+  /** Absent for the default (`defaultGracefulStopMs`). */
   gracefulStopMs: optionalSince(23, z.number()),
   /**
    * For `concurrent`, the virtual users of the whole cluster. For `rps`, the maximum number of iterations in flight in

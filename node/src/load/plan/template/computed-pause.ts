@@ -1,5 +1,5 @@
 import { parseDurationMs, type ParseResult, refused } from '../../../lib/text/units.ts';
-import { scanTemplate } from './template.ts';
+import { scanTemplate } from '../../syntax/template.ts';
 
 /** A `thinkTime` or a `pacing` such as `${wait}` or `${wait}ms`. */
 export interface ComputedPause {

@@ -3,8 +3,8 @@ import { authFields, baseFields, nodeFields } from '../kinds/common-fields.ts';
 import { type Declaration, type FieldTree, isDeclaration, isSent, type SentPlace, template } from '../kinds/declare.ts';
 import { kindOf } from '../kinds/kinds.ts';
 import type { Auth, FlowNode, Part, Plan, Scenario, Step } from '../plan.ts';
-import { type Columns, namesIn } from './expression-text.ts';
-import { placeholdersOf, scanRegexTemplate, scanTemplate, variablesOf } from './template.ts';
+import { type Columns, namesIn } from '../../syntax/expression-text.ts';
+import { placeholdersOf, scanRegexTemplate, scanTemplate, variablesOf } from '../../syntax/template.ts';
 
 /** One text of a plan, with the meaning that its declaration gives it. */
 export interface TextField extends Pick<Declaration, 'syntax' | 'place'>, Omit<Part, 'name' | 'value'> {

@@ -1,13 +1,19 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { editDistance } from '../../../lib/text/nearest.ts';
-import { closingBrace, functionNames, namesIn, referencesIn, strictOnlyFunctions } from './expression-text.ts';
+import {
+  closingBrace,
+  functionNames,
+  namesIn,
+  referencesIn,
+  strictOnlyFunctions,
+} from '../../syntax/expression-text.ts';
 import { sequencesOf, sharedVariables, variablesSetIn } from '../flow.ts';
 import { baseFields } from '../kinds/common-fields.ts';
 import { type FieldTree, lenientIn, type LenientSyntax } from '../kinds/declare.ts';
 import { planLimits } from '../limits.ts';
 import type { Plan, Scenario, Step } from '../plan.ts';
-import { builtinVariables, isExpression, isSecretName, isVariableName } from './template.ts';
-import { holdsContainer } from '../values/spelling.ts';
+import { builtinVariables, isExpression, isSecretName, isVariableName } from '../../syntax/template.ts';
+import { holdsContainer } from '../../syntax/values/spelling.ts';
 import { identityOf, type Subject, type Warning, warning } from '../warning.ts';
 
 /*

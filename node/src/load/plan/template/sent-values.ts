@@ -1,6 +1,6 @@
 import { requestOf } from '../kinds/kinds.ts';
 import type { Field, FlowNode, Plan, Step } from '../plan.ts';
-import { placeholdersOf, scanTemplate, solePlaceholder, type Template } from './template.ts';
+import { placeholdersOf, scanTemplate, solePlaceholder, type Template } from '../../syntax/template.ts';
 import { fieldsOf, jsonTemplateToken, sentFields } from './fields.ts';
 import { type Subject, type Warning, warning } from '../warning.ts';
 

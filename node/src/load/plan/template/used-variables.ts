@@ -1,8 +1,8 @@
-import { messageFieldsIn, namesIn, responseFieldsIn } from './expression-text.ts';
+import { messageFieldsIn, namesIn, responseFieldsIn } from '../../syntax/expression-text.ts';
 import { columnVariables, isRepeatedStep, nodesOf, sequencesOf, wholeFlowOf } from '../flow.ts';
 import { withLiteralText } from './literal-text.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../plan.ts';
-import { isExpression } from './template.ts';
+import { isExpression } from '../../syntax/template.ts';
 import { bindingOf } from '../kinds/kinds.ts';
 import { authFieldsOf, fieldsOf, generalHeaderFields, readsOf, type TextField } from './fields.ts';
 

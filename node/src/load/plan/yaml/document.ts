@@ -2,7 +2,7 @@ import { Composer, isAlias, isMap, isScalar, Lexer, Parser } from 'yaml';
 import type { Alias, CST, Node, Scalar, YAMLMap, YAMLSeq } from 'yaml';
 import type { Violation, Path } from '../problems.ts';
 import { LineIndex } from './line-index.ts';
-import { trimSpaces } from './look-alikes.ts';
+import { trimSpaces } from '../../syntax/look-alikes.ts';
 import { planLimits } from '../limits.ts';
 import { syntaxViolations } from './syntax-errors.ts';
 

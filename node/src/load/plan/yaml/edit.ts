@@ -12,7 +12,7 @@ import {
 import type { Path } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import { type PlanDocument, readDocument } from './document.ts';
-import { withoutLookAlikes } from './look-alikes.ts';
+import { withoutLookAlikes } from '../../syntax/look-alikes.ts';
 
 /** These functions change single keys in the text of a plan, and leave all other text as it is. */
 

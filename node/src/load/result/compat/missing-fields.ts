@@ -1,4 +1,4 @@
-import type { ReportedKind } from '../../plan/kinds/kinds.ts';
+import type { ReportedKind } from '../../plan/steps.ts';
 import type { Finding, RunReport, StepReport } from '../schema/report.ts';
 
 // Derives what the results of earlier releases lack. The values stay out of the result itself, so that a result is

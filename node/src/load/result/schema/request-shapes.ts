@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import type { ReportedKind } from '../../plan/kinds/kinds.ts';
+import type { ReportedKind } from '../../plan/steps.ts';
 import type { phaseMetrics } from '../../plan/thresholds.ts';
 import type { StepClass } from '../../plan/step-classes.ts';
-import type { ErrorCategory } from '../../plan/error-categories.ts';
+import type { ErrorCategory } from '../../plan/statuses.ts';
 import {
   amount,
   bins,

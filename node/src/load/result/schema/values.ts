@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ErrorCategory } from '../../plan/error-categories.ts';
+import type { ErrorCategory } from '../../plan/statuses.ts';
 
 // The building blocks of the result's schema. The schema accepts the results of earlier and later releases. Its limits
 // keep a damaged number from producing a chart that fills the memory.

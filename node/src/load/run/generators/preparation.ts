@@ -1,7 +1,7 @@
 import type { Clock } from '../../../lib/clock.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { FromGenerator, ToGenerator } from '../../generator/messages.ts';
-import { needsReflection } from '../../plan/grpc/reflected-calls.ts';
+import { needsReflection } from '../../plan/steps.ts';
 import { memoryProblem } from '../container-fit.ts';
 import type { TokenSettings } from '../node-tokens.ts';
 import { needsMachine, type ReadSecrets } from '../read-secrets.ts';

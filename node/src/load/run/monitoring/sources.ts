@@ -4,7 +4,7 @@ import { Exchange } from '../../generator/http/exchange.ts';
 import { HeaderSelection } from '../../generator/http/header-selection.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type SecretValues, withBaseUrl, withSecrets } from '../../plan/secrets.ts';
-import { serverUrlProblem } from '../../plan/values/addresses.ts';
+import { serverUrlProblem } from '../../syntax/values/addresses.ts';
 import { TrafficMask } from '../../secrets/traffic-mask.ts';
 import { explainFailure, openCredentials } from '../google-credentials.ts';
 import { maxAnswerBytes, type MetricSource, QueryFailure, tooLarge } from './query-range.ts';

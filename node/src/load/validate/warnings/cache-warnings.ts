@@ -2,7 +2,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import { columnVariables, nodesOf, sequencesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
-import { variablesReadBy } from '../../plan/template/used-variables.ts';
+import { variablesReadBy } from '../../plan/steps.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 import { countAdvice, perUserAdvice } from './row-advice.ts';
 import { rowSourcesOf } from '../../schedule/row-sources.ts';

@@ -1,7 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
-import type { Cell } from '../../plan/files/table.ts';
+import type { Cell } from '../../plan/rows.ts';
 import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
-import { outlineOf } from '../../plan/template/expression-text.ts';
+import { outlineOf } from '../../syntax/expression-text.ts';
 import { rowsOf } from './url-warnings.ts';
 import type { SequenceUses } from './variable-uses.ts';
 import { type Warning, warning } from '../../plan/warning.ts';

@@ -1,7 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { generalHeaders } from '../../generator/protocols/request/request-headers.ts';
 import { sequencesOf } from '../../plan/flow.ts';
-import { requestOf } from '../../plan/kinds/kinds.ts';
+import { requestOf } from '../../plan/steps.ts';
 import { formOf, type Plan, type Scenario } from '../../plan/plan.ts';
 import { hasNewUuid } from './request-warnings.ts';
 import { type Warning, warning } from '../../plan/warning.ts';

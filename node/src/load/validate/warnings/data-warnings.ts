@@ -4,10 +4,10 @@ import { arrivalsBefore } from '../../schedule/arrivals.ts';
 import { isOpenEnded } from '../../schedule/choose-scenario.ts';
 import { totalAt } from '../../schedule/curve.ts';
 import { rowSourcesOf } from '../../schedule/row-sources.ts';
-import { journeyMs } from '../../plan/extent.ts';
-import { TableRows, tableSubject } from '../../plan/files/table.ts';
+import { journeyMs } from '../../plan/estimates.ts';
+import { TableRows, tableSubject } from '../../plan/rows.ts';
 import { columnVariables } from '../../plan/flow.ts';
-import { isUnreadAfterStart } from '../../plan/template/used-variables.ts';
+import { isUnreadAfterStart, rowsPerIteration } from '../../plan/steps.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { scheduleOf, schedulesOf, type Schedule } from '../../plan/schedules.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
@@ -15,11 +15,8 @@ import { cacheWarnings, idleSessionNames } from './cache-warnings.ts';
 import { oddRows } from './odd-rows.ts';
 import { rowsOf } from './url-warnings.ts';
 import { looksLikeTemplate } from './variable-warnings.ts';
-import { rowsPerIteration } from '../../plan/files/row-use.ts';
 import { type Subject, type Warning, warning } from '../../plan/warning.ts';
-import { headerWarnings } from '../../plan/files/header-row.ts';
-import { missingFieldWarnings } from '../../plan/files/missing-fields.ts';
-import { formatOfPath } from '../../plan/files/read-tables.ts';
+import { formatOfPath, headerWarnings, missingFieldWarnings } from '../../plan/text.ts';
 
 /** Lists what is wrong with the test data of a plan. It quotes no value, since any may be a password. */
 export const dataWarnings = (plan: Plan): Warning[] => [

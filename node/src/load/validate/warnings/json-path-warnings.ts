@@ -1,8 +1,8 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { jsonPathsOf, sequencesOf } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { type Expression, isSingular } from '../../plan/values/json-path-parser.ts';
-import { isRegexCall, type PathPart, partsOfPath } from '../../plan/values/json-path.ts';
+import { type Expression, isSingular } from '../../syntax/values/json-path-parser.ts';
+import { isRegexCall, type PathPart, partsOfPath } from '../../syntax/values/json-path.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
 /** Warns of JSONPaths that RFC 9535 forbids. They are not refused, because earlier releases ran them. */

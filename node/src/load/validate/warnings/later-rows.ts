@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { loginWords } from '../../generator/scenario/users/logins.ts';
-import { rowsPerIteration } from '../../plan/files/row-use.ts';
+import { rowsPerIteration } from '../../plan/steps.ts';
 import { columnVariables } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { predecessorsOf, scheduleOf } from '../../plan/schedules.ts';

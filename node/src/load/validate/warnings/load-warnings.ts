@@ -3,14 +3,20 @@ import { formatDurationMs } from '../../../lib/text/units.ts';
 import { inFlightLimit } from '../../generator/in-flight.ts';
 import { awaitedLoads } from '../../schedule/chains.ts';
 import { Deck } from '../../schedule/deck.ts';
-import { hasNoTimeLimit, meanPacingMs, rateOf, withFlow } from '../../plan/estimates.ts';
+import {
+  gracefulStopFor,
+  hasNoTimeLimit,
+  journeyMs,
+  meanPacingMs,
+  rateOf,
+  weightedMean,
+  withFlow,
+} from '../../plan/estimates.ts';
 import { iterationFlowOf } from '../../plan/flow.ts';
-import { gracefulStopMsOf } from '../../plan/graceful-stop.ts';
-import { planLimits } from '../../plan/limits.ts';
+import { gracefulStopMsOf, planLimits } from '../../plan/limits.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
-import { gracefulStopFor, journeyMs, weightedMean } from '../../plan/extent.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 import { scheduleWords } from '../../figures/names.ts';
 

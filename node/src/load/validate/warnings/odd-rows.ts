@@ -1,5 +1,5 @@
-import { standIn } from '../../plan/files/header-row.ts';
-import type { IndexedTable } from '../../plan/files/table.ts';
+import { standIn } from '../../plan/text.ts';
+import type { IndexedTable } from '../../plan/rows.ts';
 
 /** A first or last row of a table that is probably not data. */
 export interface OddRow {

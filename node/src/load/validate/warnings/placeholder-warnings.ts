@@ -1,9 +1,15 @@
 import { columnVariables, sequencesOf, sharedVariables, variablesSetIn } from '../../plan/flow.ts';
-import { isSent, type SentPlace } from '../../plan/kinds/declare.ts';
+import {
+  authFieldsOf,
+  fieldsOf,
+  generalHeaderFields,
+  isSent,
+  type SentPlace,
+  type TextField,
+} from '../../plan/steps.ts';
 import { planLimits } from '../../plan/limits.ts';
-import { environmentAdvice, ourExpressionFor } from '../../plan/other-tools/words.ts';
+import { environmentAdvice, ourExpressionFor } from '../../plan/text.ts';
 import type { Plan, Scenario, Step } from '../../plan/plan.ts';
-import { authFieldsOf, fieldsOf, generalHeaderFields, type TextField } from '../../plan/template/fields.ts';
 import { isCredentialName } from '../../secrets/traffic-mask.ts';
 import { type Subject, type Warning, warning } from '../../plan/warning.ts';
 

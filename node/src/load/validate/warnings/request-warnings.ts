@@ -4,11 +4,10 @@ import { generalHeaders, headerNamesOf } from '../../generator/protocols/request
 import { sequencesOf, sharedVariables, variablesSetIn } from '../../plan/flow.ts';
 import type { NameValue, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { planLimits } from '../../plan/limits.ts';
-import { functionNames } from '../../plan/template/expression-text.ts';
-import { isSecretName } from '../../plan/template/template.ts';
+import { functionNames } from '../../syntax/expression-text.ts';
+import { isSecretName } from '../../syntax/template.ts';
 import { credentialHeader } from '../../secrets/traffic-mask.ts';
-import { requestOf } from '../../plan/kinds/kinds.ts';
-import type { RequestSpec } from '../../plan/kinds/kind.ts';
+import { requestOf, type RequestSpec } from '../../plan/steps.ts';
 import { placeholderWarnings } from './placeholder-warnings.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 

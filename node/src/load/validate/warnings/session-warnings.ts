@@ -2,7 +2,7 @@ import { accountField, loginWords, sendsAccount } from '../../generator/scenario
 import { requestFieldsOf, type RequestFields } from '../../generator/scenario/users/request-fields.ts';
 import { credentialHeader } from '../../secrets/traffic-mask.ts';
 import { clearsCookies, iterationFlowOf, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
-import { requestOf } from '../../plan/kinds/kinds.ts';
+import { requestOf } from '../../plan/steps.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
 import { readsIn, type SequenceUses } from './variable-uses.ts';

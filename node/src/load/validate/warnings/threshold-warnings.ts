@@ -2,7 +2,7 @@ import { sequencesOf } from '../../plan/flow.ts';
 import type { Assertion, Plan, Step } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
 import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
-import { acceptsStatus } from '../../plan/values/statuses.ts';
+import { acceptsStatus } from '../../plan/steps.ts';
 import { originsOf } from './config-warnings.ts';
 import { isMeasured, isServerTiming, mayRecord, metricsRecordedIn } from '../../plan/metrics.ts';
 import { type Warning, warning } from '../../plan/warning.ts';

@@ -1,10 +1,10 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { checkExpression, type Place } from '../../plan/expression/check.ts';
+import { checkExpression, type Place } from '../../syntax/expression/check.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
-import { withWrittenNames } from '../../plan/resolve/parameters.ts';
-import { namesIn, outlineOf, referencesIn } from '../../plan/template/expression-text.ts';
-import { isExpression } from '../../plan/template/template.ts';
+import { withWrittenNames } from '../../syntax/local-names.ts';
+import { namesIn, outlineOf, referencesIn } from '../../syntax/expression-text.ts';
+import { isExpression } from '../../syntax/template.ts';
 import { builtinNumbers, isText, type ValueType, type ValueTypes, valueTypes } from './value-types.ts';
 import type { SequenceUses } from './variable-uses.ts';
 import { type Warning, warning } from '../../plan/warning.ts';

@@ -1,13 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { clip } from '../../../lib/text/clip.ts';
-import { indexTable } from '../../plan/files/index-table.ts';
-import { TableRows, type IndexedTable } from '../../plan/files/table.ts';
+import { type IndexedTable, indexTable, TableRows } from '../../plan/rows.ts';
 import { columnVariables } from '../../plan/flow.ts';
 import type { DataTable, Plan, Step } from '../../plan/plan.ts';
-import { scanTemplate } from '../../plan/template/template.ts';
+import { scanTemplate } from '../../syntax/template.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
-import { requestOf } from '../../plan/kinds/kinds.ts';
-import { resultsOf, sentFields } from '../../plan/template/fields.ts';
+import { requestOf, resultsOf, sentFields } from '../../plan/steps.ts';
 import { distinctWarnings, type Warning, warning } from '../../plan/warning.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { orNull } from '../../../lib/or-null.ts';
-import type { Value } from '../../plan/expression/values.ts';
+import type { Value } from '../../syntax/expression/values.ts';
 import { columnVariables } from '../../plan/flow.ts';
 import type { Extraction, Plan } from '../../plan/plan.ts';
-import { isSecretName, scanTemplate } from '../../plan/template/template.ts';
-import { spellsBoolean } from '../../plan/values/spelling.ts';
+import { isSecretName, scanTemplate } from '../../syntax/template.ts';
+import { spellsBoolean } from '../../syntax/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { readsIn, type SequenceUses } from './variable-uses.ts';
 

@@ -1,19 +1,20 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { authsOf } from '../../plan/auth.ts';
-import { plainValue, typedValue, type Value } from '../../plan/expression/values.ts';
-import { bodyOf, requestOf } from '../../plan/kinds/kinds.ts';
-import { formOf, type Plan } from '../../plan/plan.ts';
-import { withWrittenNames } from '../../plan/resolve/parameters.ts';
-import { outlineOf } from '../../plan/template/expression-text.ts';
 import {
+  authsOf,
+  bodyOf,
   inExpression,
+  jsonTemplateToken,
   jsonValuesOf,
   listWarning,
+  requestOf,
   textValuesAt,
   textValuesOf,
-} from '../../plan/template/sent-values.ts';
-import { jsonTemplateToken } from '../../plan/template/fields.ts';
-import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../plan/values/spelling.ts';
+} from '../../plan/steps.ts';
+import { plainValue, typedValue, type Value } from '../../syntax/expression/values.ts';
+import { formOf, type Plan } from '../../plan/plan.ts';
+import { withWrittenNames } from '../../syntax/local-names.ts';
+import { outlineOf } from '../../syntax/expression-text.ts';
+import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../syntax/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { isText, type ValueTypes, valueTypes } from './value-types.ts';
 import type { SequenceUses } from './variable-uses.ts';

@@ -1,10 +1,10 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { maxRandomLength } from '../../plan/expression/functions.ts';
+import { maxRandomLength } from '../../syntax/expression/functions.ts';
 import { columnVariables, sharedVariables, hasNextRow } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { functionNames } from '../../plan/template/expression-text.ts';
-import { generalFields, readsOf } from '../../plan/template/fields.ts';
-import { builtinVariables } from '../../plan/template/template.ts';
+import { functionNames } from '../../syntax/expression-text.ts';
+import { generalFields, readsOf } from '../../plan/steps.ts';
+import { builtinVariables } from '../../syntax/template.ts';
 import { readsIn, type SequenceUses, type Use } from './variable-uses.ts';
 import { type Subject, type Warning, warning } from '../../plan/warning.ts';
 import { rowSourcesOf } from '../../schedule/row-sources.ts';

@@ -7,7 +7,7 @@ import { type ErrorCode, TuttiError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import { sourceStack } from '../../../lib/process/source-stack.ts';
 import { InvalidPlanError } from '../../../load/parsing.ts';
-import { largeFilesRemedy } from '../../../load/plan/files/plan-files.ts';
+import { largeFilesRemedy } from '../../../load/plan/plan-files.ts';
 import type { PlanProblem } from '../../../load/plan/plan.ts';
 import type { RequestRefusal } from './access.ts';
 import { AnswerTooLarge } from './answers.ts';

@@ -10,7 +10,7 @@ import { countDecoding, decodeMessage } from '../../../../../node/src/load/gener
 import { frameOf } from '../../../../../node/src/load/generator/protocols/grpc/framing.ts';
 import { RequestTemplate } from '../../../../../node/src/load/generator/protocols/request/request-template.ts';
 import { Variables } from '../../../../../node/src/load/generator/scenario/values/variables.ts';
-import { encodeMessage } from '../../../../../node/src/load/plan/grpc/json-mapping.ts';
+import { encodeMessage } from '../../../../../node/src/load/syntax/protobuf/json-mapping.ts';
 import { closeAll, listen } from '../a-client.ts';
 import { iterate, planWith } from './run-steps.ts';
 

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { reflect } from '../../../../../node/src/load/generator/protocols/grpc/reflection/reflect.ts';
 import { formatOfKeys, fromStoredPlan, toStoredPlan } from '../../../../../node/src/load/plan/compat/stored-plan.ts';
-import { packFiles } from '../../../../../node/src/load/plan/grpc/descriptors.ts';
-import { encodeMessage, messageToJson } from '../../../../../node/src/load/plan/grpc/json-mapping.ts';
-import { unpackDefinitions } from '../../../../../node/src/load/plan/grpc/protobuf.ts';
+import { packFiles } from '../../../../../node/src/load/syntax/protobuf/descriptors.ts';
+import { encodeMessage, messageToJson } from '../../../../../node/src/load/syntax/protobuf/json-mapping.ts';
+import { unpackDefinitions } from '../../../../../node/src/load/syntax/protobuf/protobuf.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../../../../node/src/load/plan/secrets.ts';
 import { type ReflectingOptions, serveReflection, sources } from './reflecting-server.ts';

@@ -3,7 +3,7 @@ import { createEngine } from '../../../../../node/src/load/generator/create-engi
 import { HttpClient, type HttpPlatform } from '../../../../../node/src/load/generator/http/client.ts';
 import { loadProtocols } from '../../../../../node/src/load/generator/protocols/protocols.ts';
 import { iterateOnce } from '../../../../../node/src/load/generator/single-iteration.ts';
-import type { PlanFiles } from '../../../../../node/src/load/plan/files/plan-files.ts';
+import type { PlanFiles } from '../../../../../node/src/load/plan/plan-files.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import type { ScenarioMeasurements, StepMeasurements } from '../../../../../node/src/load/measure/measurements.ts';
 import { addMeasurements, createMeasurements, sumOfSteps } from '../../../../../node/src/load/measure/merge.ts';

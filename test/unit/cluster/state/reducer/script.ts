@@ -13,7 +13,7 @@ import {
 } from '../../../../../node/src/cluster/state/reducer/reducer.ts';
 import type { AgentRef, ClusterState, Run } from '../../../../../node/src/cluster/state/state.ts';
 import { filesNamedIn } from '../../../../../node/src/load/plan/files/named-files.ts';
-import type { PlanFiles } from '../../../../../node/src/load/plan/files/plan-files.ts';
+import type { PlanFiles } from '../../../../../node/src/load/plan/plan-files.ts';
 import { parsePlan } from '../../../../../node/src/load/plan/parse.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { createMeasurements } from '../../../../../node/src/load/measure/merge.ts';

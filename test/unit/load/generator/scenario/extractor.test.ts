@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { Extractor, whyMissing } from '../../../../../node/src/load/generator/scenario/response/extractor.ts';
 import type { Extraction } from '../../../../../node/src/load/plan/plan.ts';
 import { aResponse, someVariables } from './a-response.ts';
-import { cssSelectorProblem } from '../../../../../node/src/load/plan/values/css-selector.ts';
+import { cssSelectorProblem } from '../../../../../node/src/load/syntax/values/css-selector.ts';
 import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { inStep, planOf } from '../../plan/a-plan.ts';
 

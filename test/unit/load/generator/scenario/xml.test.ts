@@ -3,7 +3,7 @@ import { LimitExceeded, withWorkLimit } from '../../../../../node/src/lib/work-l
 import { compileAssertion } from '../../../../../node/src/load/generator/scenario/response/assertion.ts';
 import { Extractor } from '../../../../../node/src/load/generator/scenario/response/extractor.ts';
 import type { Extraction } from '../../../../../node/src/load/plan/plan.ts';
-import { parseXPath } from '../../../../../node/src/load/plan/xml/xpath.ts';
+import { parseXPath } from '../../../../../node/src/load/syntax/xml/xpath.ts';
 import { TrafficMask } from '../../../../../node/src/load/secrets/traffic-mask.ts';
 import { aResponse, someVariables } from './a-response.ts';
 

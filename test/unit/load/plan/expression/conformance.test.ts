@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, expect, it, vi } from 'vitest';
 import { requirePackage } from '../../../../../node/src/lib/process/require-package.ts';
-import { ExpressionFailure, withBudget } from '../../../../../node/src/load/plan/expression/budget.ts';
-import { checkExpression } from '../../../../../node/src/load/plan/expression/check.ts';
-import { compileProgram } from '../../../../../node/src/load/plan/expression/program.ts';
-import { Boxed, double, MapLiteral, uint } from '../../../../../node/src/load/plan/expression/types.ts';
+import { ExpressionFailure, withBudget } from '../../../../../node/src/load/syntax/expression/budget.ts';
+import { checkExpression } from '../../../../../node/src/load/syntax/expression/check.ts';
+import { compileProgram } from '../../../../../node/src/load/syntax/expression/program.ts';
+import { Boxed, double, MapLiteral, uint } from '../../../../../node/src/load/syntax/expression/types.ts';
 
 /** A value as the specification writes it, such as `{ int64Value: '1' }`. */
 interface Written {

@@ -9,8 +9,8 @@ import {
 } from '../../../../../node/src/load/generator/scenario/values/expressions.ts';
 import { JsonTemplate } from '../../../../../node/src/load/generator/scenario/values/json-template.ts';
 import { Variables, type VariableSources } from '../../../../../node/src/load/generator/scenario/values/variables.ts';
-import { checkExpression } from '../../../../../node/src/load/plan/expression/check.ts';
-import { parseTemplate } from '../../../../../node/src/load/plan/template/template.ts';
+import { checkExpression } from '../../../../../node/src/load/syntax/expression/check.ts';
+import { parseTemplate } from '../../../../../node/src/load/syntax/template.ts';
 import { TrafficMask } from '../../../../../node/src/load/secrets/traffic-mask.ts';
 import { aResponse } from '../../generator/scenario/a-response.ts';
 

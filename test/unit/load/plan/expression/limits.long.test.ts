@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { limitBlocking } from '../../../../../node/src/lib/work-limit.ts';
-import { checkExpression } from '../../../../../node/src/load/plan/expression/check.ts';
-import { compileProgram } from '../../../../../node/src/load/plan/expression/program.ts';
+import { checkExpression } from '../../../../../node/src/load/syntax/expression/check.ts';
+import { compileProgram } from '../../../../../node/src/load/syntax/expression/program.ts';
 import { Origin } from '../../../../../node/src/load/generator/http/origin.ts';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
 import { RequestTemplate } from '../../../../../node/src/load/generator/protocols/request/request-template.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { protobuf } from '../../../../../node/src/load/plan/grpc/protobuf.ts';
+import { protobuf } from '../../../../../node/src/load/syntax/protobuf/protobuf.ts';
 import { parsePlan } from '../../../../../node/src/load/plan/parse.ts';
 
 const times = (length: number, item: (at: number) => string, separator = ','): string =>

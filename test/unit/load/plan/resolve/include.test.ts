@@ -3,7 +3,7 @@ import { collectPlanFiles } from '../../../../../node/src/load/validate/collect-
 import { requestWarnings } from '../../../../../node/src/load/validate/warnings/request-warnings.ts';
 import { filesNamedIn } from '../../../../../node/src/load/plan/files/named-files.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
-import { renameInCel, renameInTemplate } from '../../../../../node/src/load/plan/resolve/parameters.ts';
+import { renameInCel, renameInTemplate } from '../../../../../node/src/load/syntax/local-names.ts';
 import { minimal, planOf } from '../a-plan.ts';
 import { textsOf } from '../../../../support/sent-warnings.ts';
 

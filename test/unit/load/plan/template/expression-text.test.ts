@@ -1,17 +1,12 @@
 import type { ASTNode } from '@marcbachmann/cel-js';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkExpression } from '../../../../../node/src/load/plan/expression/check.ts';
-import { environment, usesOf, variableOf } from '../../../../../node/src/load/plan/expression/parse-tree.ts';
-import { renameInCel } from '../../../../../node/src/load/plan/resolve/parameters.ts';
-import {
-  namesIn,
-  outlineOf,
-  responseFieldsIn,
-  tokensOf,
-} from '../../../../../node/src/load/plan/template/expression-text.ts';
+import { checkExpression } from '../../../../../node/src/load/syntax/expression/check.ts';
+import { environment, usesOf, variableOf } from '../../../../../node/src/load/syntax/expression/parse-tree.ts';
+import { renameInCel } from '../../../../../node/src/load/syntax/local-names.ts';
+import { namesIn, outlineOf, responseFieldsIn, tokensOf } from '../../../../../node/src/load/syntax/expression-text.ts';
 import { keepOnlyLikelyVariables } from '../../../../../node/src/load/plan/template/literal-text.ts';
-import { scanTemplate } from '../../../../../node/src/load/plan/template/template.ts';
+import { scanTemplate } from '../../../../../node/src/load/syntax/template.ts';
 import { maskExpression } from '../../../../../node/src/load/secrets/mask-expression.ts';
 import { byDepth } from '../../../../support/depth.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { regexProblem } from '../../../../../node/src/load/plan/values/regex.ts';
-import { scanRegexTemplate } from '../../../../../node/src/load/plan/template/template.ts';
+import { regexProblem } from '../../../../../node/src/load/syntax/values/regex.ts';
+import { scanRegexTemplate } from '../../../../../node/src/load/syntax/template.ts';
 
 test.each([
   ['a${b}c', ['a', { variable: 'b' }, 'c']],

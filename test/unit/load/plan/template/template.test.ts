@@ -5,7 +5,7 @@ import {
   parseTemplate,
   scanTemplate,
   variablesOf,
-} from '../../../../../node/src/load/plan/template/template.ts';
+} from '../../../../../node/src/load/syntax/template.ts';
 
 test.each([
   ['', []],

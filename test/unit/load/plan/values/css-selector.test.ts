@@ -1,7 +1,7 @@
 import { compile } from 'css-select';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { cssSelectorProblem } from '../../../../../node/src/load/plan/values/css-selector.ts';
+import { cssSelectorProblem } from '../../../../../node/src/load/syntax/values/css-selector.ts';
 
 test.each([
   'input[name="csrf"]',

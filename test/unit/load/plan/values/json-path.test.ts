@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { checkPlanHere } from '../../../../../node/src/load/validate/check-plan.ts';
-import { parseJsonPath } from '../../../../../node/src/load/plan/values/json-path.ts';
+import { parseJsonPath } from '../../../../../node/src/load/syntax/values/json-path.ts';
 import { textsOf } from '../../../../support/sent-warnings.ts';
 
 test.each([

@@ -1,6 +1,6 @@
 import { METHODS } from 'node:http';
 import { expect, it } from 'vitest';
-import { parseMethod } from '../../../../../node/src/load/plan/values/methods.ts';
+import { parseMethod } from '../../../../../node/src/load/syntax/values/methods.ts';
 
 it('accepts the methods that Node.js knows, and other tokens as they are written', () => {
   for (const value of [...METHODS.filter((each) => each !== 'CONNECT'), 'PRI', 'LIST', 'BATCH', 'Refresh_1'])

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isSameNumber } from '../../../../../node/src/load/plan/values/numbers.ts';
+import { isSameNumber } from '../../../../../node/src/load/syntax/values/numbers.ts';
 
 test.each([
   ['10.5', '10.50'],

@@ -4,7 +4,7 @@ import {
   canBothAccept,
   describeStatus,
   parseExpectedStatus,
-} from '../../../../../node/src/load/plan/values/statuses.ts';
+} from '../../../../../node/src/load/plan/kinds/expected-status.ts';
 import { inStep, planOf, problemsOf } from '../a-plan.ts';
 
 test.each([

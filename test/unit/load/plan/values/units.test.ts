@@ -1,9 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { formatDurationMs, parseDurationMs, parseSizeBytes } from '../../../../../node/src/lib/text/units.ts';
-import { parseResolveTarget, baseUrlProblem, pathProblem } from '../../../../../node/src/load/plan/values/addresses.ts';
-import { compileRegex } from '../../../../../node/src/load/plan/values/regex.ts';
-import { parseCustomHeaders } from '../../../../../node/src/load/plan/values/headers.ts';
+import {
+  parseResolveTarget,
+  baseUrlProblem,
+  pathProblem,
+} from '../../../../../node/src/load/syntax/values/addresses.ts';
+import { compileRegex } from '../../../../../node/src/load/syntax/values/regex.ts';
+import { parseCustomHeaders } from '../../../../../node/src/load/syntax/values/headers.ts';
 import { editDistance, nearest } from '../../../../../node/src/lib/text/nearest.ts';
 
 describe('durations', () => {

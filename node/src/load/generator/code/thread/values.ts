@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import type { Value } from '../../../plan/expression/values.ts';
+import type { Value } from '../../../syntax/expression/values.ts';
 import type { PlanCode } from '../thread-messages.ts';
 
 /** The same as for the value of an expression. */

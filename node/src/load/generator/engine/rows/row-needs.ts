@@ -2,11 +2,10 @@ import { sum } from '../../../../lib/sum.ts';
 import { columnVariables } from '../../../plan/flow.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Schedule } from '../../../plan/schedules.ts';
-import { isUnreadAfterStart } from '../../../plan/template/used-variables.ts';
+import { isUnreadAfterStart, rowsPerIteration } from '../../../plan/steps.ts';
 import { ScenarioDealer } from '../../../schedule/choose-scenario.ts';
 import { plannedIterations } from '../../../schedule/pools.ts';
 import { reservedRows, type RowSource } from '../../../schedule/row-sources.ts';
-import { rowsPerIteration } from '../../../plan/files/row-use.ts';
 
 /** What one load needs of a source whose rows are taken in order. */
 export interface RowNeeds {

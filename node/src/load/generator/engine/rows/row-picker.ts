@@ -9,7 +9,7 @@ import type { EngineContext } from '../load-model.ts';
 import { type IterationStart, type NextRow, noRowYet } from '../../scenario/runner-interface.ts';
 import type { RowStock } from '../stock/row-stock.ts';
 import { RowOrder } from './row-order.ts';
-import { startsWithRow } from '../../../plan/files/row-use.ts';
+import { startsWithRow } from '../../../plan/steps.ts';
 
 /** Returns the row for an iteration that has already had `taken` rows of the set. */
 type NthRow = (start: IterationOfUser, taken: number) => number;

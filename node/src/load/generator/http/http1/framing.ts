@@ -1,4 +1,4 @@
-import { trimValue } from '../../../plan/values/headers.ts';
+import { trimValue } from '../../../syntax/values/headers.ts';
 import { readContentLength } from '../header-rules.ts';
 
 /** Determines from the headers of a response where its body ends (RFC 9112, section 6.3). */

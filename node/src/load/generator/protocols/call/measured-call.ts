@@ -1,5 +1,5 @@
 import { noStatus } from '../../../measure/statuses.ts';
-import type { Value } from '../../../plan/expression/values.ts';
+import type { Value } from '../../../syntax/expression/values.ts';
 import type { CallOutcome } from '../../code/thread-messages.ts';
 import { PhaseClock } from '../../http/phase-clock.ts';
 import type { Response } from '../../response.ts';

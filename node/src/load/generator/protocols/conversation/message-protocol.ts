@@ -1,4 +1,4 @@
-import type { ReceiveStep, SendStep } from '../../../plan/kinds/message/message-step.ts';
+import type { ReceiveStep, SendStep } from '../../../plan/steps.ts';
 import type { Protocol, StartStep, StepNeeds } from '../../scenario/step-protocol.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
 import { ConversationProtocol } from './conversation-protocol.ts';

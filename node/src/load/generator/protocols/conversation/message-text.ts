@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { TranscriptEntry } from '../protocol-parts.ts';
 import { Message } from '../../scenario/values/expressions.ts';
-import { utf8InPieces } from '../../../plan/expression/budget.ts';
+import { utf8InPieces } from '../../../syntax/expression/budget.ts';
 import type { JsonTemplate } from '../../scenario/values/json-template.ts';
 import { maxBodyLength, type Value, type Variables } from '../../scenario/values/variables.ts';
 

@@ -11,8 +11,7 @@ import { entryOf, textOf, subjectOf } from './message-text.ts';
 import type { Conversation } from './conversation.ts';
 import type { StartInConversation } from './send-step.ts';
 import { MessageWait, type WaitOptions } from './message-wait.ts';
-import type { ReceiveStep } from '../../../plan/kinds/message/message-step.ts';
-import { bindingOf } from '../../../plan/kinds/kinds.ts';
+import { bindingOf, type ReceiveStep } from '../../../plan/steps.ts';
 
 interface CompiledReceive extends WaitOptions {
   readonly until: Condition | null;

@@ -1,6 +1,5 @@
 import { TuttiError } from '../../../../lib/errors.ts';
-import type { MessageSpec } from '../../../plan/kinds/kind.ts';
-import type { SendStep } from '../../../plan/kinds/message/message-step.ts';
+import type { MessageSpec, SendStep } from '../../../plan/steps.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { systemLoop } from '../../event-loop.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';

@@ -2,8 +2,8 @@ import { gunzipSync, inflateSync } from 'node:zlib';
 import type { NamespaceBase, Type } from 'protobufjs';
 import { clip } from '../../../../lib/text/clip.ts';
 import { LimitExceeded, spendWork, withWorkLimit } from '../../../../lib/work-limit.ts';
-import { messageToJson } from '../../../plan/grpc/json-mapping.ts';
-import { nameOf, protobuf } from '../../../plan/grpc/protobuf.ts';
+import { messageToJson } from '../../../syntax/protobuf/json-mapping.ts';
+import { nameOf, protobuf } from '../../../syntax/protobuf/protobuf.ts';
 import { keptBodyBytes } from '../../response.ts';
 import type { Frame } from './framing.ts';
 

@@ -2,12 +2,10 @@ import { LosslessNumber } from 'lossless-json';
 import type { Type } from 'protobufjs';
 import { orNull } from '../../../../lib/or-null.ts';
 import { isStackOverflow, LimitExceeded } from '../../../../lib/work-limit.ts';
-import { encodeMessage, isJsonObject, parseMessage } from '../../../plan/grpc/json-mapping.ts';
-import { messageViolations } from '../../../plan/grpc/message-rules.ts';
-import { nameOf } from '../../../plan/grpc/protobuf.ts';
-import { encodeQuickly, type FixedParts } from '../../../plan/grpc/quick-encoding.ts';
-import { fieldOf } from '../../../plan/problems.ts';
-import { isJsonScalar, jsonSpelling } from '../../../plan/values/spelling.ts';
+import { encodeMessage, isJsonObject, parseMessage } from '../../../syntax/protobuf/json-mapping.ts';
+import { messageProblem } from '../../../plan/grpc-messages.ts';
+import { encodeQuickly, type FixedParts } from '../../../syntax/protobuf/quick-encoding.ts';
+import { isJsonScalar, jsonSpelling } from '../../../syntax/values/spelling.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import type { JsonTemplate } from '../../scenario/values/json-template.ts';
 import type { Value } from '../../scenario/values/variables.ts';
@@ -25,10 +23,7 @@ export function encode(type: Type, text: Buffer, request: Headers): Buffer | str
   } catch (error) {
     if (error instanceof LimitExceeded || isStackOverflow(error)) throw error;
     // The library's message quotes the value, which may be a secret.
-    const [finding] = messageViolations(type, json, ['message'], { sourceOf: () => null });
-    return finding === undefined
-      ? `the message is not a ${nameOf(type)}`
-      : `${fieldOf(finding.path)}: ${finding.message}`;
+    return messageProblem(type, json);
   }
 }
 

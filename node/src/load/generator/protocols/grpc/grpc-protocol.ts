@@ -1,4 +1,4 @@
-import { methodsOf, protoJson, unpackDefinitions } from '../../../plan/grpc/protobuf.ts';
+import { methodsOf, protoJson, unpackDefinitions } from '../../../syntax/protobuf/protobuf.ts';
 import { HeaderSelection } from '../../http/header-selection.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import type { ProtocolParts } from '../protocol-parts.ts';
@@ -12,7 +12,7 @@ import { createEncoder } from './encode.ts';
 import { JsonTemplate } from '../../scenario/values/json-template.ts';
 import { JsonPayload, type Payload } from '../conversation/message-text.ts';
 import type { RequestBody } from '../request/request-body.ts';
-import type { GrpcStep } from '../../../plan/kinds/grpc/grpc-step.ts';
+import type { GrpcStep } from '../../../plan/steps.ts';
 import { ConversationProtocol } from '../conversation/conversation-protocol.ts';
 import { closingMs, compileCallEnd, openCallReader } from './open-call.ts';
 import type { ReplayTotals } from './replay-buffer.ts';

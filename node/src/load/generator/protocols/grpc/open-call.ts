@@ -1,6 +1,6 @@
 import type { ErrorCategory } from '../../../measure/measurements.ts';
 import { noStatus, statusName, countStatus } from '../../../measure/statuses.ts';
-import { grpcStatuses } from '../../../plan/kinds/grpc/statuses.ts';
+import { grpcStatuses } from '../../../plan/statuses.ts';
 import { systemLoop, type EventLoop } from '../../event-loop.ts';
 import type { BodyWriter, Exchange } from '../../http/exchange.ts';
 import { type Response, reportedStatus } from '../../response.ts';

@@ -16,7 +16,7 @@ import type { BinRecorder } from './bin-recorder.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import { owesFirstEvent } from '../stream/first-events.ts';
 import { correctsAddress, followRedirect, maxRedirects } from '../../http/redirect.ts';
-import { redirectStatuses } from '../../../plan/kinds/request/statuses.ts';
+import { redirectStatuses } from '../../../plan/statuses.ts';
 import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { TimedStep } from './timed-step.ts';

@@ -1,15 +1,15 @@
 import { unpack } from '../../../../lib/packed.ts';
-import { convertInPieces, spend, utf8InPieces } from '../../../plan/expression/budget.ts';
+import { convertInPieces, spend, utf8InPieces } from '../../../syntax/expression/budget.ts';
 import type { Field, Part, Plan } from '../../../plan/plan.ts';
-import { parseTemplate, type Template } from '../../../plan/template/template.ts';
+import { parseTemplate, type Template } from '../../../syntax/template.ts';
 import type { StreamedBody } from '../../http/request.ts';
 import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { JsonTemplate } from '../../scenario/values/json-template.ts';
 import { alphanumericBytes, type Random } from '../../scenario/values/random.ts';
 import { joined, streamedFile } from './streamed-body.ts';
 import { checkLength, isStatic, maxBodyLength, type Variables } from '../../scenario/values/variables.ts';
-import type { BodySpec } from '../../../plan/kinds/kind.ts';
-import { bytesIn } from '../../../plan/expression/values.ts';
+import type { BodySpec } from '../../../plan/steps.ts';
+import { bytesIn } from '../../../syntax/expression/values.ts';
 
 /** The body of a step's requests, ready to be rendered. */
 export interface RequestBody {

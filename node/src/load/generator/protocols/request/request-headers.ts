@@ -1,11 +1,11 @@
 import type { Cookie } from 'tough-cookie';
 import { columnVariables, variablesUnsetAt } from '../../../plan/flow.ts';
 import type { Plan, Step } from '../../../plan/plan.ts';
-import { parseTemplate, variablesOf, type Template } from '../../../plan/template/template.ts';
+import { parseTemplate, variablesOf, type Template } from '../../../syntax/template.ts';
 import { acceptedCodings } from '../../http/body/content-coding.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import type { RequestBody } from './request-body.ts';
-import { requestOf } from '../../../plan/kinds/kinds.ts';
+import { requestOf } from '../../../plan/steps.ts';
 
 export interface HeaderTemplate {
   readonly name: string;

@@ -11,11 +11,11 @@ import { compileStream, streamHeaders, type StreamTranscript } from '../stream/s
 import { binHeaders, BinRecorder } from './bin-recorder.ts';
 import { Call, type ResponseReader } from './call.ts';
 import type { ExampleSource } from './example-picker.ts';
-import { redirectStatuses } from '../../../plan/kinds/request/statuses.ts';
+import { redirectStatuses } from '../../../plan/statuses.ts';
 import { RequestSender } from './request-sender.ts';
 import { RequestTemplate } from './request-template.ts';
 import { longWaitMs } from './timed-step.ts';
-import type { RequestStep } from '../../../plan/kinds/request/request-step.ts';
+import type { RequestStep } from '../../../plan/steps.ts';
 import { compileResources } from './resources/page-visit.ts';
 
 /** Runs the steps that send an HTTP request. */

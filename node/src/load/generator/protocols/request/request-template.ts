@@ -2,7 +2,7 @@ import type { NameValue, Plan, Step } from '../../../plan/plan.ts';
 import { isClientHeader, withClientBehaviour } from '../../http/client-headers.ts';
 import type { HttpRequest, ParseOptions } from '../../http/request.ts';
 import { renderWith } from '../../scenario/values/field-values.ts';
-import { textValuesAt } from '../../../plan/template/sent-values.ts';
+import { requestOf, textValuesAt } from '../../../plan/steps.ts';
 import type { StepRecorder } from '../../scenario/sent/step-recorder.ts';
 import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, type RequestBody } from './request-body.ts';
@@ -10,7 +10,6 @@ import { compileHeaders, generalHeaders, type HeaderTemplate } from './request-h
 import { compileTarget, type Target } from './target.ts';
 import type { OriginOf } from '../../http/origin.ts';
 import { checkLength, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
-import { requestOf } from '../../../plan/kinds/kinds.ts';
 
 /** The request of a step. A request without variables is rendered only once, when the plan is compiled. */
 export class RequestTemplate {

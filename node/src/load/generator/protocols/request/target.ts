@@ -1,10 +1,10 @@
-import { convertInPieces, spend } from '../../../plan/expression/budget.ts';
-import { parseTemplate } from '../../../plan/template/template.ts';
-import { isSendablePath, rawPathBytes } from '../../../plan/values/raw-path.ts';
+import { convertInPieces, spend } from '../../../syntax/expression/budget.ts';
+import { parseTemplate } from '../../../syntax/template.ts';
+import { isSendablePath, rawPathBytes } from '../../../syntax/values/raw-path.ts';
 import type { Origin, OriginOf } from '../../http/origin.ts';
 import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { checkLength, isStatic, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
-import type { RequestSpec } from '../../../plan/kinds/kind.ts';
+import type { RequestSpec } from '../../../plan/steps.ts';
 
 /** The destination of a request: its origin, and the path with the query. */
 export interface Target {

@@ -1,6 +1,6 @@
 import type * as eventsourceParser from 'eventsource-parser';
 import { requirePackage } from '../../../../lib/process/require-package.ts';
-import type { RequestStep } from '../../../plan/kinds/request/request-step.ts';
+import type { RequestStep } from '../../../plan/steps.ts';
 
 /** Longer events fail their step, so that a line without an end cannot fill the memory. */
 export const maxEventLength = 10 * 1024 * 1024;

@@ -1,5 +1,5 @@
 import { checkWork, spendWork, whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
-import type { RequestStep } from '../../../plan/kinds/request/request-step.ts';
+import type { RequestStep } from '../../../plan/steps.ts';
 import type { KeptResponse } from '../../http/kept-response.ts';
 import type { Extractor } from '../../scenario/response/extractor.ts';
 import type { ResponseChecker } from '../../scenario/response/response-checker.ts';

@@ -6,7 +6,7 @@ import { compileCondition, Message, type Condition } from '../../scenario/values
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { maxEventLength, parserFor, type CreateParser, type EventListener, type EventParser } from './event-parsers.ts';
 import { TextStream } from './text-stream.ts';
-import type { RequestStep } from '../../../plan/kinds/request/request-step.ts';
+import type { RequestStep } from '../../../plan/steps.ts';
 import { EventTimes } from './event-times.ts';
 import { formatCounted } from '../../../../lib/text/format-number.ts';
 import { phase } from '../../http/phase-clock.ts';

@@ -1,5 +1,5 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
-import type { WebSocketStep } from '../../../plan/kinds/websocket/websocket-step.ts';
+import type { WebSocketStep } from '../../../plan/steps.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import { compileCondition } from '../../scenario/values/expressions.ts';
 import { entryOf, subjectOf, type Payload } from '../conversation/message-text.ts';

@@ -11,7 +11,7 @@ import type { Protocol, StartStep, StepContext, StepNeeds } from '../../scenario
 import type { ResponseChecker } from '../../scenario/response/response-checker.ts';
 import { handshakeHeaders, handshakeProblem, withUpgrade } from './handshake.ts';
 import { OpenSocket, SocketSet } from './open-socket.ts';
-import type { WebSocketStep } from '../../../plan/kinds/websocket/websocket-step.ts';
+import type { WebSocketStep } from '../../../plan/steps.ts';
 import { ConversationProtocol } from '../conversation/conversation-protocol.ts';
 import { compileKeepAlive } from './keep-alive.ts';
 

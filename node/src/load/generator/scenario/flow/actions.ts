@@ -9,10 +9,10 @@ import type { Pause } from '../values/pause.ts';
 import type { Variables } from '../values/variables.ts';
 import type { NameValue } from '../../../plan/plan.ts';
 import type { Response } from '../../response.ts';
-import type { StatusCodes } from '../../../plan/error-categories.ts';
+import type { StatusCodes } from '../../../plan/statuses.ts';
 import type { OnMessage, Records } from '../metrics/records.ts';
 import type { ServerTimings } from '../metrics/server-timings.ts';
-import type { Call } from '../../../plan/flow-node.ts';
+import type { Call } from '../../../plan/steps.ts';
 import type { ReaderSource } from '../reading/read-response.ts';
 import type { ReadingCost } from '../reading/reading-cost.ts';
 

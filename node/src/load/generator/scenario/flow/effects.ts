@@ -1,4 +1,4 @@
-import type { EffectNode } from '../../../plan/effects.ts';
+import type { EffectNode } from '../../../plan/steps.ts';
 import type { NameValue, Scenario } from '../../../plan/plan.ts';
 import { Records } from '../metrics/records.ts';
 import type { NextRow } from '../runner-interface.ts';

@@ -1,4 +1,4 @@
-import { resourcesRowOf } from '../../../plan/kinds/request/resources-step.ts';
+import { resourcesRowOf } from '../../../plan/steps.ts';
 import { Extractor } from '../response/extractor.ts';
 import { libraries } from '../response/html/libraries.ts';
 import { ResponseChecker } from '../response/response-checker.ts';

@@ -1,5 +1,5 @@
 import { countExtra } from '../../../measure/extras.ts';
-import { resourceLimits } from '../../../plan/kinds/request/resources-step.ts';
+import { resourceLimits } from '../../../plan/steps.ts';
 import type { ResourceQueue } from '../step-protocol.ts';
 import type { CompiledStep } from './actions.ts';
 import { type BranchEnd, combine, type Fork } from './branches.ts';

@@ -2,7 +2,7 @@ import { clip } from '../../../../lib/text/clip.ts';
 import { parseExactMs } from '../../../../lib/text/units.ts';
 import type { Segment } from '../../../measure/during-load.ts';
 import { metricOf, type HasExtras } from '../../../measure/extras.ts';
-import { Boxed, numberOf } from '../../../plan/expression/types.ts';
+import { Boxed, numberOf } from '../../../syntax/expression/types.ts';
 import { planLimits } from '../../../plan/limits.ts';
 import type { MetricType } from '../../../plan/metrics.ts';
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';

@@ -1,12 +1,11 @@
-import { compileProgram, type Program } from '../../../plan/expression/program.ts';
-import type { Subject } from '../../../plan/expression/subject.ts';
-import type { Binding } from '../../../plan/kinds/kind.ts';
+import { compileProgram, type Program } from '../../../syntax/expression/program.ts';
+import type { Binding, Subject } from '../../../syntax/expression/subject.ts';
 import type { NameValue, Step } from '../../../plan/plan.ts';
-import { namesIn } from '../../../plan/template/expression-text.ts';
+import { namesIn } from '../../../syntax/expression-text.ts';
 import { compileCondition, evaluateBetweenSteps } from '../values/expressions.ts';
 import type { Value, Variables } from '../values/variables.ts';
 import type { MetricSink } from './metric-sink.ts';
-import { bindingOf } from '../../../plan/kinds/kinds.ts';
+import { bindingOf } from '../../../plan/steps.ts';
 
 export type RecordSink = Pick<MetricSink, 'record' | 'fail'>;
 

@@ -1,6 +1,6 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { readerKeys } from '../../../measure/readers.ts';
-import { loadsResources } from '../../../plan/kinds/kinds.ts';
+import { loadsResources } from '../../../plan/steps.ts';
 import type { Step } from '../../../plan/plan.ts';
 import { compileRecords, type Records, type RecordSink } from '../metrics/records.ts';
 import { Extractor } from '../response/extractor.ts';

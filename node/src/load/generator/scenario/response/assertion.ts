@@ -1,11 +1,11 @@
 import { clip } from '../../../../lib/text/clip.ts';
-import { find } from '../../../plan/expression/text.ts';
-import { responseFieldsIn } from '../../../plan/template/expression-text.ts';
-import { isSameScalar } from '../../../plan/values/numbers.ts';
+import { find } from '../../../syntax/expression/text.ts';
+import { responseFieldsIn } from '../../../syntax/expression-text.ts';
+import { isSameScalar } from '../../../syntax/values/numbers.ts';
 import type { Assertion } from '../../../plan/plan.ts';
-import { acceptsStatus, describeStatus } from '../../../plan/values/statuses.ts';
-import { parseTemplate } from '../../../plan/template/template.ts';
-import type { Binding } from '../../../plan/kinds/kind.ts';
+import { acceptsStatus, describeStatus, wantedSeparator } from '../../../plan/steps.ts';
+import { parseTemplate } from '../../../syntax/template.ts';
+import type { Binding } from '../../../syntax/expression/subject.ts';
 import { maskFailure } from '../../../secrets/mask-assertion.ts';
 import { noMask, type TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { keptBodyBytes } from '../../response.ts';
@@ -17,7 +17,6 @@ import type { ResponseView } from './response-view.ts';
 import { compileXPath } from './xpath.ts';
 import { isStatic, type Variables } from '../values/variables.ts';
 import { hasMatch } from '../../../../lib/text/regex-search.ts';
-import { wantedSeparator } from '../../../plan/describe-assertion.ts';
 
 /** An assertion, ready to judge responses. */
 export interface CompiledAssertion extends Omit<Check, 'holds' | 'found'> {

@@ -3,8 +3,8 @@ import { formatCount } from '../../../../lib/text/format-number.ts';
 import { keptBodyBytes } from '../../response.ts';
 import { LimitExceeded, spendWork, whyEvaluationFailed } from '../../../../lib/work-limit.ts';
 import type { Extraction } from '../../../plan/plan.ts';
-import { parseTemplate } from '../../../plan/template/template.ts';
-import { xmlParser } from '../../../plan/xml/xml-document.ts';
+import { parseTemplate } from '../../../syntax/template.ts';
+import { xmlParser } from '../../../syntax/xml/xml-document.ts';
 import { compileXPath } from './xpath.ts';
 import { notJson } from './assertion.ts';
 import { compileValue } from '../values/expressions.ts';
@@ -18,7 +18,7 @@ import type { Value, Variables } from '../values/variables.ts';
 import { findMatches } from '../../../../lib/text/regex-search.ts';
 import { readerKeys } from '../../../measure/readers.ts';
 import type { Stopwatch } from '../reading/reading-cost.ts';
-import { hasVariablePosition, isValidSelector } from '../../../plan/values/css-selector.ts';
+import { hasVariablePosition, isValidSelector } from '../../../syntax/values/css-selector.ts';
 
 /** Returns the value, null if the response has none, or a text that says what it has instead. */
 type Find = (view: ResponseView) => Value | string | null;

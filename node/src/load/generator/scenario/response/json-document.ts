@@ -2,7 +2,7 @@ import { isLosslessNumber, parse, stringify } from 'lossless-json';
 import { orNull } from '../../../../lib/or-null.ts';
 import { isNestedDeeper } from '../../../../lib/text/json-depth.ts';
 import { spendWork } from '../../../../lib/work-limit.ts';
-import { hasLongNumber, parseExactly } from '../../../plan/expression/values.ts';
+import { hasLongNumber, parseExactly } from '../../../syntax/expression/values.ts';
 import { nodeAt, type JsonNode } from './json-path.ts';
 import { ScannedJson } from './json-scanner.ts';
 

@@ -1,8 +1,8 @@
 import { unicodeEscape } from '../../../../lib/escape/terminal.ts';
 import { spendWork, withWorkLimit } from '../../../../lib/work-limit.ts';
-import { parseTemplate, type Template } from '../../../plan/template/template.ts';
-import { JsonPathSyntaxError, parseSegments, type Segment } from '../../../plan/values/json-path-parser.ts';
-import { jsonSpelling, spellsBoolean, spellsQuantity } from '../../../plan/values/spelling.ts';
+import { parseTemplate, type Template } from '../../../syntax/template.ts';
+import { JsonPathSyntaxError, parseSegments, type Segment } from '../../../syntax/values/json-path-parser.ts';
+import { jsonSpelling, spellsBoolean, spellsQuantity } from '../../../syntax/values/spelling.ts';
 import { queryJson } from './json-query.ts';
 import { isStatic, type Variables } from '../values/variables.ts';
 

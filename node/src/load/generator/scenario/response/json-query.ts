@@ -1,7 +1,7 @@
 import { hasMatch } from '../../../../lib/text/regex-search.ts';
 import { checkWork, LimitExceeded, spendWork } from '../../../../lib/work-limit.ts';
-import type { Expression, Operator, Segment, Selector } from '../../../plan/values/json-path-parser.ts';
-import { cachedRegex } from '../../../plan/values/regex.ts';
+import type { Expression, Operator, Segment, Selector } from '../../../syntax/values/json-path-parser.ts';
+import { cachedRegex } from '../../../syntax/values/regex.ts';
 
 /** Evaluates a parsed JSONPath (RFC 9535) within the work limit. */
 

@@ -1,8 +1,8 @@
 import { RE2JS } from 're2js';
 import type { ParseResult } from '../../../../lib/text/units.ts';
 import { planLimits } from '../../../plan/limits.ts';
-import { compileRegex, regexProblem } from '../../../plan/values/regex.ts';
-import { scanRegexTemplate } from '../../../plan/template/template.ts';
+import { compileRegex, regexProblem } from '../../../syntax/values/regex.ts';
+import { scanRegexTemplate } from '../../../syntax/template.ts';
 import { TuttiError } from '../../../../lib/errors.ts';
 import type { Variables } from '../values/variables.ts';
 

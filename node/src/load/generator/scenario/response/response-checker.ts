@@ -4,8 +4,8 @@ import type { ErrorCategory, StepMeasurements } from '../../../measure/measureme
 import type { TrafficMask } from '../../../secrets/traffic-mask.ts';
 import { compileAssertion, type CompiledAssertion, compileStatusTest, type StatusTest } from './assertion.ts';
 import type { ResponseView } from './response-view.ts';
-import { kindOf, bindingOf } from '../../../plan/kinds/kinds.ts';
-import type { StatusCodes } from '../../../plan/error-categories.ts';
+import { bindingOf, kindOf } from '../../../plan/steps.ts';
+import type { StatusCodes } from '../../../plan/statuses.ts';
 import { readerKeys } from '../../../measure/readers.ts';
 import type { Stopwatch } from '../reading/reading-cost.ts';
 import type { Variables } from '../values/variables.ts';

@@ -1,8 +1,8 @@
 import { spendWork } from '../../../../lib/work-limit.ts';
-import { readXml, readXmlDocument, type XmlDocument } from '../../../plan/xml/xml-document.ts';
+import { readXml, readXmlDocument, type XmlDocument } from '../../../syntax/xml/xml-document.ts';
 import { keptBodyBytes, type Response } from '../../response.ts';
 import { CookieJar, type ReceivedCookies } from '../../http/cookie-jar.ts';
-import { trimValue } from '../../../plan/values/headers.ts';
+import { trimValue } from '../../../syntax/values/headers.ts';
 import { HtmlDocument } from './html/html-document.ts';
 import { HtmlPage } from './html/html-page.ts';
 import { JsonDocument } from './json-document.ts';

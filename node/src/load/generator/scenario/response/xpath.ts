@@ -1,6 +1,6 @@
 import { TuttiError } from '../../../../lib/errors.ts';
-import { xmlParser } from '../../../plan/xml/xml-document.ts';
-import { parseXPath } from '../../../plan/xml/xpath.ts';
+import { xmlParser } from '../../../syntax/xml/xml-document.ts';
+import { parseXPath } from '../../../syntax/xml/xpath.ts';
 import type { ResponseView } from './response-view.ts';
 
 export interface XPathResult {

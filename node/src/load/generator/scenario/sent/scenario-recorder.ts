@@ -2,7 +2,7 @@ import type { Measurements, StepMeasurements } from '../../../measure/measuremen
 import type { SentCount } from '../../../measure/sent.ts';
 import { nodesOf, wholeFlowOf } from '../../../plan/flow.ts';
 import type { Plan, Scenario } from '../../../plan/plan.ts';
-import { actionAt, fieldsOf } from '../../../plan/template/fields.ts';
+import { actionAt, fieldsOf } from '../../../plan/steps.ts';
 import type { DataSource, ScenarioData } from '../values/data-source.ts';
 import type { NamedValue, Value, Variables } from '../values/variables.ts';
 import { DistinctRecorder, StepRecorder } from './step-recorder.ts';

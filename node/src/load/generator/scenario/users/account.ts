@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { childrenOf, columnVariables, wholeFlowOf } from '../../../plan/flow.ts';
 import type { FlowNode, NameValue, Plan, Scenario } from '../../../plan/plan.ts';
-import { isExpression, scanTemplate, variablesOf } from '../../../plan/template/template.ts';
+import { isExpression, scanTemplate, variablesOf } from '../../../syntax/template.ts';
 import type { Variables } from '../values/variables.ts';
 import { accountField, type Login } from './logins.ts';
 import { jsonFields } from './request-fields.ts';

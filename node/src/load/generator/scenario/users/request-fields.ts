@@ -1,8 +1,7 @@
-import { parseExactly } from '../../../plan/expression/values.ts';
+import { parseExactly } from '../../../syntax/expression/values.ts';
 import { columnVariables, variablesUnsetAt } from '../../../plan/flow.ts';
-import { bodyOf, requestOf } from '../../../plan/kinds/kinds.ts';
+import { bodyOf, generalFields, jsonTemplateToken, readsOf, requestOf, sentFields } from '../../../plan/steps.ts';
 import type { NameValue, Plan, Scenario, Step } from '../../../plan/plan.ts';
-import { generalFields, jsonTemplateToken, readsOf, sentFields } from '../../../plan/template/fields.ts';
 
 /** The templates of a request, in a form that is the same however the plan spells them. */
 export interface RequestFields {

@@ -1,10 +1,8 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { indexTable } from '../../../plan/files/index-table.ts';
+import { type Cell, type IndexedTable, indexTable, readList, TableRows } from '../../../plan/rows.ts';
 import type { DataSet, DataTable, LargeFile, Plan } from '../../../plan/plan.ts';
-import { TableRows, type Cell, type IndexedTable } from '../../../plan/files/table.ts';
 import type { Variables, VariableSources } from './variables.ts';
-import { readList } from '../../../plan/files/read-list.ts';
 import { invariant } from '../../../../lib/invariant.ts';
 
 /** A `dataFile` or a data set. */

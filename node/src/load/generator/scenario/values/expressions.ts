@@ -1,12 +1,11 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
-import { ExpressionFailure, spend } from '../../../plan/expression/budget.ts';
-import { compileProgram, programOf } from '../../../plan/expression/program.ts';
-import { elementsOf, spelledValue } from '../../../plan/expression/spelled.ts';
-import type { Subject } from '../../../plan/expression/subject.ts';
-import { maxValueLength } from '../../../plan/expression/values.ts';
+import { ExpressionFailure, spend } from '../../../syntax/expression/budget.ts';
+import { compileProgram, programOf } from '../../../syntax/expression/program.ts';
+import { elementsOf, spelledValue } from '../../../syntax/expression/spelled.ts';
+import type { Binding, Subject } from '../../../syntax/expression/subject.ts';
+import { maxValueLength } from '../../../syntax/expression/values.ts';
 import type { NameValue, Plan } from '../../../plan/plan.ts';
-import { templateExpressions } from '../../../plan/template/used-variables.ts';
-import type { Binding } from '../../../plan/kinds/kind.ts';
+import { templateExpressions } from '../../../plan/steps.ts';
 import { JsonDocument } from '../response/json-document.ts';
 import { JsonTemplate } from './json-template.ts';
 import type { Value, Variables } from './variables.ts';

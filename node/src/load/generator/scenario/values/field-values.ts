@@ -1,10 +1,10 @@
 import { parse, stringify } from 'lossless-json';
 import { isNestedDeeper } from '../../../../lib/text/json-depth.ts';
-import { ExpressionFailure, spend } from '../../../plan/expression/budget.ts';
-import { isList } from '../../../plan/expression/values.ts';
+import { ExpressionFailure, spend } from '../../../syntax/expression/budget.ts';
+import { isList } from '../../../syntax/expression/values.ts';
 import { planLimits } from '../../../plan/limits.ts';
 import type { Field } from '../../../plan/plan.ts';
-import { parseTemplate, solePlaceholder, type Template } from '../../../plan/template/template.ts';
+import { parseTemplate, solePlaceholder, type Template } from '../../../syntax/template.ts';
 import type { Variables } from './variables.ts';
 
 /** The values that a query or a form sends under one name: a single value, or with `each` the elements of a list. */

@@ -1,7 +1,7 @@
-import { spend } from '../../../plan/expression/budget.ts';
-import { parseTemplate } from '../../../plan/template/template.ts';
-import { jsonTemplateToken } from '../../../plan/template/fields.ts';
-import { isJsonScalar, jsonSpelling } from '../../../plan/values/spelling.ts';
+import { spend } from '../../../syntax/expression/budget.ts';
+import { parseTemplate } from '../../../syntax/template.ts';
+import { jsonTemplateToken } from '../../../plan/steps.ts';
+import { isJsonScalar, jsonSpelling } from '../../../syntax/values/spelling.ts';
 import { checkLength, maxBodyLength, type Value, type Variables } from './variables.ts';
 
 /** How a value is written into JSON. */

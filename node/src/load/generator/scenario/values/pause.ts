@@ -1,7 +1,7 @@
 import { parseDurationMs } from '../../../../lib/text/units.ts';
-import { ExpressionFailure } from '../../../plan/expression/budget.ts';
-import { compileProgram } from '../../../plan/expression/program.ts';
-import { Boxed, numberOf } from '../../../plan/expression/types.ts';
+import { ExpressionFailure } from '../../../syntax/expression/budget.ts';
+import { compileProgram } from '../../../syntax/expression/program.ts';
+import { Boxed, numberOf } from '../../../syntax/expression/types.ts';
 import { planLimits } from '../../../plan/limits.ts';
 import type { Step } from '../../../plan/plan.ts';
 import { evaluateBetweenSteps } from './expressions.ts';

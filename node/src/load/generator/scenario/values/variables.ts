@@ -1,14 +1,14 @@
 import { clip } from '../../../../lib/text/clip.ts';
-import { convertInPieces, ExpressionFailure, spend, withBudget } from '../../../plan/expression/budget.ts';
-import type { Scope } from '../../../plan/expression/frame.ts';
-import { programOf, type Program } from '../../../plan/expression/program.ts';
-import { asTyped, spelledValue } from '../../../plan/expression/spelled.ts';
-import type { Subject } from '../../../plan/expression/subject.ts';
-import { isList, typedValue, type Value } from '../../../plan/expression/values.ts';
+import { convertInPieces, ExpressionFailure, spend, withBudget } from '../../../syntax/expression/budget.ts';
+import type { Scope } from '../../../syntax/expression/frame.ts';
+import { programOf, type Program } from '../../../syntax/expression/program.ts';
+import { asTyped, spelledValue } from '../../../syntax/expression/spelled.ts';
+import type { Subject } from '../../../syntax/expression/subject.ts';
+import { isList, typedValue, type Value } from '../../../syntax/expression/values.ts';
 import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
-import { isExpression, placeholdersOf, type Template } from '../../../plan/template/template.ts';
-import { spellsBoolean } from '../../../plan/values/spelling.ts';
+import { isExpression, placeholdersOf, type Template } from '../../../syntax/template.ts';
+import { spellsBoolean } from '../../../syntax/values/spelling.ts';
 import { IterationRandom } from './random.ts';
 
 export type { Value };

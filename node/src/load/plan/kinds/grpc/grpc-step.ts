@@ -1,7 +1,7 @@
 import { expression, json, template } from '../declare.ts';
 import { headerFields } from '../request/request-step.ts';
 import { noBody, omit, type RequestSpec, type StepBase, type StepKind, type TargetSpec } from '../kind.ts';
-import { grpcStatuses } from './statuses.ts';
+import { grpcStatuses } from '../../statuses.ts';
 
 /** A gRPC call. Its `headers` are the metadata. */
 export interface GrpcStep extends StepBase, Pick<TargetSpec, 'headers' | 'withoutHeaders'> {

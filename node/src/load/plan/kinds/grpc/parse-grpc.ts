@@ -1,5 +1,5 @@
 import { jsonOf } from '../../build/values.ts';
-import { isGrpcStatus } from '../../values/statuses.ts';
+import { isGrpcStatus } from '../expected-status.ts';
 import { buildHeaders } from '../request/build.ts';
 import { headerViolations } from '../request/rules.ts';
 import { receivingKeys, type StepSyntax, withStepsViolations } from '../step-syntax.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { planLimits } from '../../limits.ts';
 import { checkedText, expression, jsonValue } from '../../schema/fields.ts';
-import { pathProblem } from '../../values/addresses.ts';
+import { pathProblem } from '../../../syntax/values/addresses.ts';
 import { filePath, requestSchema } from '../request/schema.ts';
 import { onMessageSchema } from '../../schema/metrics.ts';
 import { rpcOf } from './grpc-step.ts';

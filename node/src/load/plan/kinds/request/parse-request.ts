@@ -1,4 +1,4 @@
-import { isGrpcStatus } from '../../values/statuses.ts';
+import { isGrpcStatus } from '../expected-status.ts';
 import { receivingKeys, type StepSyntax, withStepsViolations } from '../step-syntax.ts';
 import { buildBody, buildTarget } from './build.ts';
 import { requestViolations } from './rules.ts';

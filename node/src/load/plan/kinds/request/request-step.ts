@@ -1,6 +1,6 @@
 import { expression, type Fields, json, template } from '../declare.ts';
 import { noBody, type RequestSpec, type StepBase, type StepKind } from '../kind.ts';
-import { httpStatuses } from './statuses.ts';
+import { httpStatuses } from '../../statuses.ts';
 
 export interface RequestStep extends StepBase, RequestSpec {
   readonly kind: 'request';

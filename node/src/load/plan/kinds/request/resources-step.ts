@@ -1,5 +1,5 @@
 import { omit, type StepBase, type StepKind } from '../kind.ts';
-import { httpStatuses } from './statuses.ts';
+import { httpStatuses } from '../../statuses.ts';
 
 /**
  * The row for the images, scripts and styles of a page. It directly follows the row of the page, whose step loads them,

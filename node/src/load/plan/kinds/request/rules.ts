@@ -1,4 +1,4 @@
-import { defaultHeaders, headerProblem } from '../../values/headers.ts';
+import { defaultHeaders, headerProblem } from '../../../syntax/values/headers.ts';
 import { planLimits } from '../../limits.ts';
 import { type Violation, type Path, atKey, missing } from '../../problems.ts';
 import { type StepDraft, keysIn } from '../../draft/draft.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { pathProblem } from '../../values/addresses.ts';
-import { commonMethods, methodSyntax, parseMethod } from '../../values/methods.ts';
+import { pathProblem } from '../../../syntax/values/addresses.ts';
+import { commonMethods, methodSyntax, parseMethod } from '../../../syntax/values/methods.ts';
 import { planLimits } from '../../limits.ts';
 import {
   checkedText,
@@ -14,7 +14,7 @@ import {
 } from '../../schema/fields.ts';
 import { eachSchema, fieldsSchema } from '../../schema/form-fields.ts';
 import { onMessageSchema } from '../../schema/metrics.ts';
-import { parseHostPattern } from '../../values/host-patterns.ts';
+import { parseHostPattern } from '../../../syntax/values/host-patterns.ts';
 
 const methodTexts: FieldTexts = {
   title: methodSyntax,

@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { planLimits } from '../../limits.ts';
 import { checkedText, expression, duration } from '../../schema/fields.ts';
-import { sampleText, scanTemplate } from '../../template/template.ts';
-import { pathProblem } from '../../values/addresses.ts';
-import { isHeaderName } from '../../values/headers.ts';
+import { sampleText, scanTemplate } from '../../../syntax/template.ts';
+import { pathProblem } from '../../../syntax/values/addresses.ts';
+import { isHeaderName } from '../../../syntax/values/headers.ts';
 import { requestSchema } from '../request/schema.ts';
 import { messageKeys } from '../message/schema.ts';
 import { onMessageSchema } from '../../schema/metrics.ts';

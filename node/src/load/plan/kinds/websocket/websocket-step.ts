@@ -10,7 +10,7 @@ import {
 import { expression, template } from '../declare.ts';
 import { messageFields } from '../message/message-step.ts';
 import { headerFields } from '../request/request-step.ts';
-import { httpStatuses } from '../request/statuses.ts';
+import { httpStatuses } from '../../statuses.ts';
 
 /** Opens a WebSocket for its inner steps. Its `path` has http(s) in place of ws(s). */
 export interface WebSocketStep extends StepBase, TargetSpec {

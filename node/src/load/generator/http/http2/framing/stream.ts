@@ -1,4 +1,4 @@
-import { trimValue } from '../../../../plan/values/headers.ts';
+import { trimValue } from '../../../../syntax/values/headers.ts';
 import { describeHeader, readContentLength, unrequestedSwitch } from '../../header-rules.ts';
 import type { Field } from '../hpack/tables.ts';
 

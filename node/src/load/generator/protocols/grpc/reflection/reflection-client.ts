@@ -2,7 +2,7 @@ import { orNull } from '../../../../../lib/or-null.ts';
 import { clip } from '../../../../../lib/text/clip.ts';
 import type { ErrorCategory } from '../../../../measure/measurements.ts';
 import { noStatus, statusName } from '../../../../measure/statuses.ts';
-import { protobuf } from '../../../../plan/grpc/protobuf.ts';
+import { protobuf } from '../../../../syntax/protobuf/protobuf.ts';
 import type { TrafficMask } from '../../../../secrets/traffic-mask.ts';
 import type { HttpClient } from '../../../http/client.ts';
 import { Exchange } from '../../../http/exchange.ts';

@@ -1,9 +1,7 @@
 import { monotonicMs } from '../../../../../lib/clock.ts';
-import type { ReflectedCall } from '../../../../plan/grpc/reflected-calls.ts';
-import type { GrpcStep } from '../../../../plan/kinds/grpc/grpc-step.ts';
-import { omit } from '../../../../plan/kinds/kind.ts';
+import { type GrpcStep, omit, type ReflectedCall } from '../../../../plan/steps.ts';
 import type { NameValue, Plan } from '../../../../plan/plan.ts';
-import { parseTemplate } from '../../../../plan/template/template.ts';
+import { parseTemplate } from '../../../../syntax/template.ts';
 import type { TrafficMask } from '../../../../secrets/traffic-mask.ts';
 import type { HttpClient } from '../../../http/client.ts';
 import { HeaderSelection } from '../../../http/header-selection.ts';

@@ -2,7 +2,7 @@ import { shortList } from '../../../../../lib/collections.ts';
 import { messageOf } from '../../../../../lib/errors.ts';
 import { orNull } from '../../../../../lib/or-null.ts';
 import { clip } from '../../../../../lib/text/clip.ts';
-import { decodeFile, type FileDescriptor, methodsIn, packFiles } from '../../../../plan/grpc/descriptors.ts';
+import { decodeFile, type FileDescriptor, methodsIn, packFiles } from '../../../../syntax/protobuf/descriptors.ts';
 import { addProto, type ReflectionClient } from './reflection-client.ts';
 
 const maxFiles = 1_000;

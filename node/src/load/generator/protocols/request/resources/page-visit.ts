@@ -1,11 +1,11 @@
 import { invariant } from '../../../../../lib/invariant.ts';
-import type { RequestStep } from '../../../../plan/kinds/request/request-step.ts';
+import type { RequestStep } from '../../../../plan/steps.ts';
 import type { NameValue, Plan } from '../../../../plan/plan.ts';
-import { type HostPattern, matchesHost, parseHostPattern } from '../../../../plan/values/host-patterns.ts';
+import { type HostPattern, matchesHost, parseHostPattern } from '../../../../syntax/values/host-patterns.ts';
 import { type CachedResponse, conditionsFor, type RequestHeader } from '../../../http/http-cache.ts';
 import type { OriginOf } from '../../../http/origin.ts';
 import { maxRedirects, redirectTarget } from '../../../http/redirect.ts';
-import { redirectStatuses } from '../../../../plan/kinds/request/statuses.ts';
+import { redirectStatuses } from '../../../../plan/statuses.ts';
 import { hostOf, type HttpRequest } from '../../../http/request.ts';
 import type { FoundResources, ResourceType } from '../../../scenario/response/html/find-resources.ts';
 import type { QueueResources, ResourceQueue, StepContext } from '../../../scenario/step-protocol.ts';

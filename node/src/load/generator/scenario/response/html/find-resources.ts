@@ -1,4 +1,4 @@
-import { resourceLimits } from '../../../../plan/kinds/request/resources-step.ts';
+import { resourceLimits } from '../../../../plan/steps.ts';
 import type { ResponseView } from '../response-view.ts';
 import type { PageElement } from './html-page.ts';
 import { chooseImage, matchesMedia } from './responsive-images.ts';
