@@ -147,6 +147,7 @@ const withNumbers = (...numbers: string[]): string =>
 
 it.each([
   [withNumbers('731 200 9', '444 200 9', '412 404 9'), /no status in 1 of 3 lines, such as 731.*sed -E/],
+  [withNumbers('731 200 9 -', '868 200 9 ann'), /\( \[0-9-\]\+\)\{2\}/],
   [withNumbers('1731 200 9', '88 200 9'), /another number between the request and the status.*sed -E/],
   [withNumbers('731 -', '868 -', '902 -'), /no status in 3 of 3 lines.*real-traffic\.md/],
   [`---\ninsertId: a\ntextPayload: ${line(0, '/')}`, /YAML from gcloud.*gcloud logging read .*--format=json/],

@@ -22,8 +22,8 @@ export class StatusCheck {
   #example = 0;
   #nextStatuses = 0;
   #nextSuccesses = 0;
-  /** How many numbers follow the request. */
-  #numbers = 0;
+  /** How many numbers follow each request. With three, the remedy spares the lines that have only a status and a size. */
+  #numbers = 3;
 
   add(status: number, tail: readonly string[]): void {
     this.#lines++;
@@ -36,7 +36,7 @@ export class StatusCheck {
     if (tail[0]?.length !== 3 || !statuses.has(Number(tail[0]))) return;
     this.#nextStatuses++;
     if (tail[0] === '200') this.#nextSuccesses++;
-    this.#numbers ||= [...tail, ''].findIndex((field) => !/^(?:\d+|-)$/.test(field)) + 1;
+    if (!/^(?:\d+|-)$/.test(tail[1] ?? '')) this.#numbers = 2;
   }
 
   /** Says why the numbers cannot be statuses, and what to do. Null if they can. */
