@@ -93,7 +93,11 @@ export class TryPrinter implements TrialListener {
 
   /** Returns a sentence for each page at which steps ended although they asked for different ones. */
   doubts(): readonly string[] {
-    return doubtsAboutTrial(this.#scenario, (row) => this.#tried.get(row)?.bins);
+    const steps = this.#scenario.steps.map((step, row) => {
+      const method = this.#tried.get(row)?.exchanges[0]?.request.method;
+      return step.kind === 'request' && method !== undefined ? { ...step, method } : step;
+    });
+    return doubtsAboutTrial({ ...this.#scenario, steps }, (row) => this.#tried.get(row)?.bins);
   }
 
   /** Returns the line that ends the iteration. */

@@ -84,6 +84,7 @@ function* observedSteps(input: ReportInput, until: number): Generator<PlacedStep
       const otherStatuses = partialStatuses.filter((status) => statuses.has(status));
       yield {
         ...step,
+        ...(sentCount(sent, 'submissions') > 0 && { isSubmission: true }),
         names: { scenario: scenario.name, step: scenario.steps[row]!.name },
         position,
         bins: sumOf(spans),

@@ -21,6 +21,8 @@ export type DistinctName =
 export type SentCount =
   /** The requests that `requests` may lack, because they were not compared with the others. */
   | 'uncompared'
+  /** The requests other than GET and HEAD, of a step whose method has variables. */
+  | 'submissions'
   | 'redirectedToGet'
   /** The part of `redirectedToGet` in which the target only corrected the address. */
   | 'movedToGet'

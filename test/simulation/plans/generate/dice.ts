@@ -15,6 +15,7 @@ const newerFeatures = [
   'resources',
   'arrivals',
   'timestamps',
+  'methods',
 ];
 
 /** Without these, every iteration ends within the few seconds that a stop leaves it. */
@@ -46,12 +47,20 @@ export class Dice extends Random {
     if (this.mayStop) this.#excluded = [...this.#excluded, ...lengthyFeatures];
   }
 
-  uses(feature: string, probability = 1): boolean {
+  has(feature: string): boolean {
     return (
       !this.#excluded.includes(feature) &&
-      (this.#theme.with.includes(feature) || new Random(this.#seed, feature).chance(0.5)) &&
-      this.chance(probability)
+      (this.#theme.with.includes(feature) || new Random(this.#seed, feature).chance(0.5))
     );
+  }
+
+  uses(feature: string, probability = 1): boolean {
+    return this.has(feature) && this.chance(probability);
+  }
+
+  /** Returns dice whose throws leave the rest of the plan as it is, so that the fixed sample keeps its rare cases. */
+  apart(label: string): Dice {
+    return new Dice(Math.floor(new Random(this.#seed, label).between(0, 1e9)), this.#excluded);
   }
 
   whole(min: number, max: number): number {

@@ -56,6 +56,12 @@ export function request(dice: Dice, values: Values, route: string): Request {
   };
 }
 
+/** Returns a template that gives one of two methods, the second of which may be invalid. */
+export function variableMethod(dice: Dice, values: Values): string {
+  const other = dice.pick(['GET', 'post', 'Delete', 'PURGE', 'Refresh', 'CONNECT', 'GET /a', '', 'null', '12']);
+  return `\${${values.condition()} ? "${dice.pick(['GET', 'POST', 'put'])}" : "${other}"}`;
+}
+
 /** `values` must always be set. */
 export function extraction(
   dice: Dice,

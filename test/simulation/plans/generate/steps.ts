@@ -1,6 +1,6 @@
 import type { Mapping, Pause, Step } from '../plan.ts';
 import type { Dice } from './dice.ts';
-import { assertion, behaviour, extraction, request } from './requests.ts';
+import { assertion, behaviour, extraction, request, variableMethod } from './requests.ts';
 import { constant, kinds, Values, withParts, type Kind, type Variable } from './values.ts';
 
 /** What a step can use at its place. Steps add their variables to it. */
@@ -64,6 +64,9 @@ function requestStep(scope: Scope, isCertain = false, extraWords: readonly strin
   const readable = [...scope.columns, ...scope.variables].filter(({ mayBeUnset }) => !(isCertain && mayBeUnset));
   const step: Step = { name, request: request(dice, new Values(dice, readable), [name, ...words].join('-')) };
   const values = certainValuesOf(scope);
+  const ofMethod = dice.apart(name);
+  if (!isCertain && dice.has('methods') && ofMethod.chance(0.15))
+    step.request!.method = variableMethod(ofMethod, certainValuesOf({ ...scope, dice: ofMethod }));
   if (dice.uses('assertions', scope.isHook ? 0.05 : 0.25)) step.assertions = [assertion(dice, values)];
   if (dice.uses('continue', 0.4)) step.onFailure = 'continue';
   if (dice.uses('redirects', 0.1)) step.followRedirects = false;

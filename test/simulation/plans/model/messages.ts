@@ -31,7 +31,7 @@ export function build(
   const [path, query] = render(request.path, lookup).split('?');
   return {
     isAway: false,
-    method: request.method ?? 'GET',
+    method: methodOf(render(request.method ?? 'GET', lookup)),
     path: decodeURIComponent(path!),
     query: [...new URLSearchParams(query), ...fieldsOf(request.queryParams ?? {}, lookup)],
     headers: Object.fromEntries(
@@ -39,6 +39,11 @@ export function build(
     ),
     body,
   };
+}
+
+function methodOf(text: string): string {
+  if (!/^[a-z]+$/i.test(text) || /^(?:connect|null)$/i.test(text)) throw new Failure('not a method');
+  return /^(?:get|post|put|patch|delete|purge)$/i.test(text) ? text.toUpperCase() : text;
 }
 
 const authorization = (auth: Auth, lookup: Lookup): string =>

@@ -164,7 +164,8 @@ export const laterFormats: readonly LogFormat[] = [
   },
   {
     number: 28,
-    feature: 'monitoring, auth.selfSigned, auth.header, response.bodyBytes, or the sizes and addresses of responses',
+    feature:
+      'monitoring, auth.selfSigned, auth.header, response.bodyBytes, a method with variables, or the sizes and addresses of responses',
     isUsedBy: (command) => command.kind === 'finishRun' && command.readings !== undefined,
   },
 ];

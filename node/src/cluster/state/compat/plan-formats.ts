@@ -3,9 +3,9 @@ import type { Plan, Scenario } from '../../../load/plan/plan.ts';
 import { strictOnlyFunctions } from '../../../load/syntax/expression-text.ts';
 import { functionsCalledIn, messageFieldsReadIn, responseFieldsReadIn } from '../../../load/plan/steps.ts';
 import type { Threshold } from '../../../load/plan/thresholds.ts';
-import { commonMethods } from '../../../load/syntax/values/methods.ts';
 import { formatOfKeys } from '../../../load/plan/stored.ts';
 import { hasVariablePosition } from '../../../load/syntax/values/css-selector.ts';
+import { commonMethods, hasVariableMethod } from '../../../load/syntax/values/methods.ts';
 
 /**
  * Returns the log format that a plan needs, or 0 if every version can read it. Each key has its format in
@@ -21,6 +21,7 @@ export function formatOfPlan(plan: Plan): number {
     sequencesOf(plan).some(({ steps }) => steps.flatMap(jsonPathsOf).some(isNewerJsonPath)) ? 25 : 0,
     sequencesOf(plan).some(selectsByVariablePosition) ? 27 : 0,
     responseFieldsReadIn(plan).includes('bodyBytes') ? 28 : 0,
+    sequencesOf(plan).some(({ steps }) => steps.some((step) => 'method' in step && hasVariableMethod(step))) ? 28 : 0,
   );
 }
 

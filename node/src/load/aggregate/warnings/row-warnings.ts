@@ -1,8 +1,10 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
-import { maxDistinct } from '../../measure/sent.ts';
+import type { Measurements } from '../../measure/measurements.ts';
+import { maxDistinct, sentCount } from '../../measure/sent.ts';
 import { nodesOf, hasNextRow } from '../../plan/flow.ts';
 import type { FlowNode, Plan } from '../../plan/plan.ts';
+import { hasVariableMethod } from '../../syntax/values/methods.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { readersOf, type SequenceUses, type Use, usesOf } from '../../validate/warnings/variable-uses.ts';
 import { type DataUse, dataUsesOf } from '../build-sent.ts';
@@ -17,7 +19,7 @@ export function rowWarnings(report: RunReport, input: ReportInput): readonly War
   const plan = input.observedPlan;
   if (plan === undefined) return [];
   return dataUsesOf(plan, summaryOf(input).whole).flatMap((use) => [
-    ...repeatedInLoop(use, plan, report),
+    ...repeatedInLoop(use, plan, report, summaryOf(input).whole),
     ...(use.source.strategy === 'unique' ? [] : fewRows(use, plan)),
   ]);
 }
@@ -63,7 +65,7 @@ function fewRows(use: DataUse, plan: Plan): readonly Warning[] {
 }
 
 /** A row that is also read outside the loop, such as an account, is meant to last for the whole iteration. */
-function repeatedInLoop(use: DataUse, plan: Plan, report: RunReport): readonly Warning[] {
+function repeatedInLoop(use: DataUse, plan: Plan, report: RunReport, measured: Measurements): readonly Warning[] {
   const { isPerUser, strategy, rowCount } = use.source;
   const isUnique = strategy === 'unique';
   if (isPerUser || (!isUnique && use.iterations > enoughRows * rowCount)) return [];
@@ -76,10 +78,15 @@ function repeatedInLoop(use: DataUse, plan: Plan, report: RunReport): readonly W
     const uses = usesOf(plan, plan.scenarios[at]!);
     const readers = readersOf(use.variables, uses);
     if (!readers.every((reader) => isRepeatedAlike(reader, uses))) return [];
+    const writes = (row: number): boolean => {
+      const step = plan.scenarios[at]!.steps[row]!;
+      if (step.kind !== 'request') return false;
+      const { sent } = measured.scenarios[at]!.steps[row]!;
+      return hasVariableMethod(step) ? sentCount(sent, 'submissions') > 0 : step.method !== 'GET';
+    };
     const row = readers
       // Reading the same item again is ordinary, unless the plan has asked for unique rows.
-      .filter(({ step }) => isUnique || (step?.kind === 'request' && step.method !== 'GET'))
-      .flatMap(({ node }) => ('step' in node ? [node.step] : []))
+      .flatMap(({ node }) => ('step' in node && (isUnique || writes(node.step)) ? [node.step] : []))
       .find((each) => rounds[each]! > iterations);
     if (row === undefined) return [];
     // Only one of several parallel branches may take rows.

@@ -1,6 +1,6 @@
 import { invariant } from '../../../lib/invariant.ts';
 import { columnVariables, flowOf, hasLastingUsers, isRepeatedStep, nodesOf, variablesSetBy } from '../../plan/flow.ts';
-import { kindOf, loadsResources, requestOf } from '../../plan/steps.ts';
+import { kindOf, loadsResources } from '../../plan/steps.ts';
 import type { FlowKey, FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { scheduleOf } from '../../plan/schedules.ts';
 import { maskExpression } from '../../secrets/mask-expression.ts';
@@ -101,7 +101,6 @@ function compileCache(
     values: extract.map(({ name }, at) => ({ name, key: shared?.[at]!.name ?? name })),
     forOthers: login && shared ? new Extractor(extractionsOfOthers(logins, login, row)) : null,
     mayLogIn: login || plan.hasEarlierRules ? null : scenario,
-    isGet: requestOf(scenario.steps[row]!)?.method === 'GET',
   };
 }
 

@@ -6,6 +6,7 @@ import { Origin } from '../http/origin.ts';
 import type { HttpRequest } from '../http/request.ts';
 import type { RequestBody } from '../protocols/request/request-body.ts';
 import { compileHeaders } from '../protocols/request/request-headers.ts';
+import { compileMethod } from '../protocols/request/request-method.ts';
 import { expectsBody } from '../protocols/request/request-template.ts';
 import { compileTarget } from '../protocols/request/target.ts';
 import type { SampleVariables } from './sample-variables.ts';
@@ -30,9 +31,11 @@ export function compileHead(
   const spec = requestOf(step)!;
   const base = new Origin(new URL(sampleBaseUrl(plan)));
   const target = compileTarget(sampleBaseUrl(plan), spec, (url) => new Origin(url));
+  const methodOf = compileMethod(spec.method);
   const templates = compileHeaders(plan, step, body);
   const auth = compileAuth(plan, scenario, step, tokens);
   return (variables, bodyBytes) => {
+    const method = variables.attempt(methodOf) ?? 'POST';
     const rendered = variables.attempt(() => variables.bounded(() => target.render(variables)));
     const { origin, path } = rendered ?? { origin: base, path: spec.path };
     const headers = templates.map(({ name, value }) => ({
@@ -44,11 +47,11 @@ export function compileHead(
       if (!has && spec.withoutHeaders?.includes(name) !== true) headers.push({ name, value });
     };
     add('host', origin.authority);
-    if (body !== null || expectsBody(spec.method)) add('content-length', String(bodyBytes));
+    if (body !== null || expectsBody(method)) add('content-length', String(bodyBytes));
     if (plan.traceparent) add('traceparent', variables.standIn(traceparentBytes).text);
     const credentials = variables.attempt(() => auth?.credentials(variables, 0));
     if (credentials && 'length' in credentials && origin.id === base.id)
       for (const { name, value } of credentials) add(name.toLowerCase(), value);
-    return { origin, method: spec.method, path, headers, body: null, parseOptions, http1: null };
+    return { origin, method, path, headers, body: null, parseOptions, http1: null };
   };
 }

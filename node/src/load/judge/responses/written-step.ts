@@ -2,6 +2,7 @@ import { iterationFlowOf, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { Assertion, FlowNode, Scenario } from '../../plan/plan.ts';
 import { bodyFields, responseFieldsIn } from '../../syntax/expression-text.ts';
 import { sentFields } from '../../plan/steps.ts';
+import { hasVariableMethod, isRead } from '../../syntax/values/methods.ts';
 import type { StepResponses } from '../../result/schema/report.ts';
 import { maskPath } from '../../secrets/mask-path.ts';
 
@@ -15,7 +16,10 @@ export interface WrittenStep extends Omit<StepResponses, 'bins'> {
   readonly isOfIteration: boolean;
 }
 
-/** Describes each step of a scenario. A step that is no plain HTTP request gets null. */
+/**
+ * Describes each step of a scenario. A step that is no plain HTTP request gets null. Only a run shows whether a step
+ * whose method has variables is a submission.
+ */
 export function writtenStepsOf(scenario: Scenario): readonly (WrittenStep | null)[] {
   // A step that is repeated until something is ready expects several kinds of response, and the plan tells them apart.
   const polls = nodesOf(wholeFlowOf(scenario)).flatMap((node) =>
@@ -30,7 +34,7 @@ export function writtenStepsOf(scenario: Scenario): readonly (WrittenStep | null
     const varying = sentFields(step).filter(({ placeholders }) => placeholders.length > 0);
     return {
       ...(checked && { checked }),
-      ...(step.method !== 'GET' && step.method !== 'HEAD' && { isSubmission: true }),
+      ...(!isRead(step) && !hasVariableMethod(step) && { isSubmission: true }),
       path: path.includes('${') ? null : maskPath(path),
       isFixed: step.bodyBytes === null && varying.every(({ place }) => place === 'header'),
       isOfIteration: ofIteration.includes(row),

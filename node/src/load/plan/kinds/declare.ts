@@ -2,7 +2,7 @@
 export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
 
 /** The parts of a request or a message. `name` is that of a field or a file in a form. */
-const sentPlaces = ['path', 'query', 'header', 'body', 'form', 'name', 'message'] as const;
+const sentPlaces = ['method', 'path', 'query', 'header', 'body', 'form', 'name', 'message'] as const;
 export type SentPlace = (typeof sentPlaces)[number];
 
 /**

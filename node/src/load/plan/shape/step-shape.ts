@@ -106,6 +106,7 @@ export const call = z.strictObject({ function: z.string(), with: z.string(), as:
 /** Every kind of step is stored with the keys of a request; stored-plan.ts converts between that form and `Step`. */
 export const step = z.strictObject({
   name: z.string(),
+  /** A template since log format 28. */
   method: z.string(),
   /** A template. Either relative to baseUrl or a complete http(s) URL. */
   path: z.string(),

@@ -6,6 +6,7 @@ import type { NameValue, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { functionNames } from '../../syntax/expression-text.ts';
 import { isSecretName } from '../../syntax/template.ts';
+import { hasVariableMethod } from '../../syntax/values/methods.ts';
 import { credentialHeader } from '../../secrets/traffic-mask.ts';
 import { requestOf, type RequestSpec } from '../../plan/steps.ts';
 import { placeholderWarnings } from './placeholder-warnings.ts';
@@ -117,7 +118,7 @@ function changingUuids({ tables }: Plan, { steps, retry, data }: Scenario, step:
         `each retry of "${step.name}" has a new idempotency key, so the target takes it for another request; ${remedy}`,
       ),
     ];
-  if (!hasNewUuid(path.split('?', 1)[0]!)) return [];
+  if (!hasNewUuid(path.split('?', 1)[0]!) || hasVariableMethod({ method })) return [];
   // PUT and POST may well create another item.
   const creator = /^(?:PUT|POST)$/.test(method)
     ? undefined
@@ -131,7 +132,7 @@ function changingUuids({ tables }: Plan, { steps, retry, data }: Scenario, step:
       ),
     ];
   const first = steps.find((each) => requestOf(each)?.path === path)!;
-  if (requestOf(first)!.method === method) return [];
+  if (requestOf(first)!.method === method || hasVariableMethod(requestOf(first)!)) return [];
   return [
     warning(
       'uuid_changes',

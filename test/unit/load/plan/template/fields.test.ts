@@ -45,7 +45,7 @@ const everyField = planWith(`
     - { type: xpath, path: '//a[.="\${@}"]', expected: '\${@}' }
     - { type: expression, expect: '@ == ""' }
     thinkTime: '\${@}'
-  - { if: '@ == ""', request: { method: PUT, path: /, headers: { A: '\${@}' }, body: '\${@}' } }
+  - { if: '@ == ""', request: { method: '\${@}', path: /, headers: { A: '\${@}' }, body: '\${@}' } }
   - { forEach: { in: '[@]', as: d }, steps: [{ set: { e: '\${@}' } }] }`);
 
 const count = everyField.split('@').length - 1;

@@ -1,6 +1,6 @@
 import { METHODS } from 'node:http';
 import { expect, it } from 'vitest';
-import { parseMethod } from '../../../../../node/src/load/syntax/values/methods.ts';
+import { methodOfValue, parseMethod, parseMethodTemplate } from '../../../../../node/src/load/syntax/values/methods.ts';
 
 it('accepts the methods that Node.js knows, and other tokens as they are written', () => {
   for (const value of [...METHODS.filter((each) => each !== 'CONNECT'), 'PRI', 'LIST', 'BATCH', 'Refresh_1'])
@@ -8,12 +8,21 @@ it('accepts the methods that Node.js knows, and other tokens as they are written
   expect(['get', 'PropFind'].map(parseMethod)).toMatchObject([{ value: 'GET' }, { value: 'PROPFIND' }]);
 });
 
+it('keeps a template only if its fixed parts fit a method', () => {
+  const texts = ['${m}', '${a ? "GET" : "PUT"}', 'PROP${rest}', 'GET ${path}', '${m', '$${m}'];
+  expect(texts.filter((text) => parseMethodTemplate(text).ok)).toEqual(texts.slice(0, 3));
+});
+
+it('takes no value of another type for a method', () => {
+  expect(['null', 'true', '12', '-1', '[1]', 'put'].map(methodOfValue)).toEqual([null, null, null, null, null, 'PUT']);
+});
+
 it.each([
   ['psot', 'did you mean "POST"?'],
   ['OPTION', 'did you mean "OPTIONS"?'],
   ['connect', 'config.proxy'],
   ['GET /\r\nA: b', 'write one word'],
-  ['${method}', 'without variables'],
+  ['${method}', 'write one word'],
   ['', 'write one word'],
 ])('refuses %j', (text, hint) => {
   expect(parseMethod(text)).toEqual({ ok: false, message: expect.stringContaining(hint) as string });

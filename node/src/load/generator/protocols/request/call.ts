@@ -109,6 +109,10 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     return isOpen && !owesFirstEvent(this.context.measured, this.#request);
   }
 
+  get firstRequest(): HttpRequest {
+    return this.#firstRequest;
+  }
+
   get lastRequest(): HttpRequest {
     return this.#request;
   }

@@ -12,6 +12,7 @@ import { binHeaders, BinRecorder } from './bin-recorder.ts';
 import { Call, type ResponseReader } from './call.ts';
 import type { ExampleSource } from './example-picker.ts';
 import { redirectStatuses } from '../../../plan/statuses.ts';
+import { hasVariableMethod, isRead } from '../../../syntax/values/methods.ts';
 import { RequestSender } from './request-sender.ts';
 import { RequestTemplate } from './request-template.ts';
 import { longWaitMs } from './timed-step.ts';
@@ -63,7 +64,7 @@ export class RequestProtocol implements Protocol {
     const keptBytes = needs.body ? keptBodyBytes : this.#showsBodies ? reusableBytes : 0;
     const readerFor = ownReader ?? compileStream(step, keptBytes, this.#transcript);
     const keeping = (...headers: readonly string[]): ParseOptions => ({
-      isHead: step.method === 'HEAD',
+      isHead: false,
       keepBody: needs.body,
       keepErrorBody: this.#showsBodies,
       keepHeaders: HeaderSelection.of([
@@ -84,10 +85,12 @@ export class RequestProtocol implements Protocol {
     const bins = readerFor === null ? new BinRecorder(!isAboutRedirect) : undefined;
     const { timeoutMs } = needs;
     const send = this.#sender.compile(step, { timeoutMs, followsRedirects, resendsAfter417, iap, bins });
+    const countsSubmissions = hasVariableMethod(step);
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random, context.recorder);
-      if (request === null) context.end('template_error', template.whyNot(context.variables), nowMs);
-      else send(context, request, readerFor?.(context) ?? null);
+      if (request === null) return context.end('template_error', template.whyNot(context.variables), nowMs);
+      if (countsSubmissions && !isRead(request)) context.recorder?.count('submissions');
+      send(context, request, readerFor?.(context) ?? null);
     };
   }
 

@@ -7,13 +7,15 @@ import type { StepRecorder } from '../../scenario/sent/step-recorder.ts';
 import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, type RequestBody } from './request-body.ts';
 import { compileHeaders, generalHeaders, type HeaderTemplate } from './request-headers.ts';
+import { compileMethod } from './request-method.ts';
+import { hasVariableMethod } from '../../../syntax/values/methods.ts';
 import { compileTarget, type Target } from './target.ts';
 import type { OriginOf } from '../../http/origin.ts';
 import { checkLength, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
 
 /** The request of a step. A request without variables is rendered only once, when the plan is compiled. */
 export class RequestTemplate {
-  readonly #method: string;
+  readonly #method: ReturnType<typeof compileMethod>;
   readonly #target: Target;
   /** Null if the address has variables. */
   readonly #fixedTarget: ReturnType<Target['render']>;
@@ -22,8 +24,8 @@ export class RequestTemplate {
   readonly #hasHost: boolean;
   readonly #hasClientHeader: boolean;
   readonly #body: RequestBody | null;
-  readonly #sendsLength: boolean;
   readonly #parseOptions: ParseOptions;
+  readonly #parseOptionsOfHead: ParseOptions;
   /** The `${...}` that are sent as text, each with the position by which measurements refer to it. */
   readonly #textValues: readonly (readonly [number, string])[];
   readonly #fixed: HttpRequest | null;
@@ -31,21 +33,21 @@ export class RequestTemplate {
   /** The step must be one that sends a request. `body` replaces its own body. */
   constructor(plan: Plan, step: Step, parseOptions: ParseOptions, originOf: OriginOf, body?: RequestBody) {
     const request = requestOf(step)!;
-    this.#method = request.method;
+    this.#method = compileMethod(request.method);
     this.#parseOptions = parseOptions;
+    this.#parseOptionsOfHead = forHead(parseOptions);
     this.#target = compileTarget(plan.baseUrl, request, originOf);
     this.#fixedTarget = this.#target.isFixed ? this.#target.render(null) : null;
     this.#body = body ?? compileBody(request, plan);
     this.#headers = compileHeaders(plan, step, this.#body).map((header) => renderHeader(header, null) ?? header);
     this.#hasHost = this.#headers.some(({ name }) => name.toLowerCase() === 'host');
     this.#hasClientHeader = this.#headers.some(isClientHeader);
-    this.#sendsLength = this.#body !== null || expectsBody(request.method);
     const sentNames = new Set(generalHeaders(plan, step).map(({ name }) => name));
     const sentHeaders = plan.headers.filter(({ name }) => sentNames.has(name));
     const numbered = textValuesAt(step, plan.headers);
     this.#textValues = textValuesAt(step, sentHeaders).map((each) => [numbered.indexOf(each), each]);
     const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);
-    this.#fixed = isFixed ? this.#render(null, null) : null;
+    this.#fixed = isFixed && !hasVariableMethod(request) ? this.#render(null, null) : null;
   }
 
   /** Returns null if a variable is not set, its value is not allowed in its place, or the request exceeds a limit. */
@@ -71,6 +73,8 @@ export class RequestTemplate {
   }
 
   #render(variables: Variables | null, random: Random | null): HttpRequest | null {
+    const method = this.#method(variables);
+    if (method === null) return null;
     const target = this.#fixedTarget ?? this.#target.render(variables);
     if (target === null) return null;
     const { origin, path } = target;
@@ -84,15 +88,25 @@ export class RequestTemplate {
     }
     const body = this.#body?.render(variables, random) ?? null;
     if (body === null && this.#body !== null) return null;
-    if (this.#sendsLength) headers.push({ name: 'Content-Length', value: String(body?.length ?? 0) });
-    const parseOptions = this.#parseOptions;
-    const request = { origin, method: this.#method, path, headers, body, parseOptions, http1: null };
+    if (body !== null || expectsBody(method))
+      headers.push({ name: 'Content-Length', value: String(body?.length ?? 0) });
+    const parseOptions = method === 'HEAD' ? this.#parseOptionsOfHead : this.#parseOptions;
+    const request = { origin, method, path, headers, body, parseOptions, http1: null };
     return this.#hasClientHeader ? withClientBehaviour(request) : request;
   }
 }
 
 /** Methods that may expect a body send Content-Length even if the body is empty (RFC 9110, section 8.6). */
-export const expectsBody = (method: string): boolean => !['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE'].includes(method);
+export const expectsBody = (method: string): boolean => !withoutBody.has(method);
+
+const withoutBody = new Set(['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']);
+
+/** A redirect never changes the method HEAD. */
+const forHead = (options: ParseOptions): ParseOptions => ({
+  ...options,
+  isHead: true,
+  ...(options.afterRedirect && { afterRedirect: forHead(options.afterRedirect) }),
+});
 
 const isRendered = (header: HeaderTemplate | NameValue): header is NameValue => typeof header.value === 'string';
 

@@ -95,7 +95,7 @@ export class ResponseJudge {
       if (failedAssertions !== null) checker.count(failedAssertions, view, this.#context, read !== null);
       if (problem !== null) return this.#breakOff(problem, byStatus);
       if (cache !== null && missing === 0 && failedAssertions?.length === 0)
-        withWorkLimit(() => this.#context.state.remember(cache, view, chain?.receivedCookies ?? [], nowMs));
+        withWorkLimit(() => this.#context.state.remember(cache, view, chain, nowMs));
       if (findings.resources) this.resources = resources!.queue(findings.resources, this.#context, chain!);
       return this.#conclude(findings, byStatus);
     } catch (error) {

@@ -11,6 +11,8 @@ import type { Variables } from '../values/variables.ts';
 
 /** The requests that led to a response: the step's request and its redirects. */
 export interface RequestChain {
+  /** Absent in the copy for another thread. */
+  readonly firstRequest?: { readonly method: string };
   /** The origin of the last request, and its path with the query. */
   readonly lastRequest: { readonly origin: { readonly id: string }; readonly path: string };
   /** The cookies of all responses, in order. */

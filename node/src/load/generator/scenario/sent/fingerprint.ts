@@ -3,6 +3,7 @@ import type { NameValue } from '../../../plan/plan.ts';
 
 /** The parts by which requests differ. Of a body that is read from disk, only the pieces in memory count. */
 export interface ComparedRequest {
+  readonly method?: string;
   readonly path: string;
   readonly headers: readonly NameValue[];
   readonly body: Buffer | { readonly inMemory?: readonly Buffer[] } | null;
@@ -27,11 +28,18 @@ export class Fingerprinter {
   readonly #texts: { name: string; seed: number; value: string; hash: number; isIgnored: boolean }[] = [];
   /** A body without variables is the same buffer each time. */
   readonly #bodies = new WeakMap<Buffer, number>();
+  readonly #comparesMethods: boolean;
+
+  /** A method without variables is left out, so that older nodes get the same fingerprints. */
+  constructor(comparesMethods = false) {
+    this.#comparesMethods = comparesMethods;
+  }
 
   /** Returns null while the step has used up its bytes. */
-  of({ path, headers, body }: ComparedRequest): number | null {
+  of({ method = '', path, headers, body }: ComparedRequest): number | null {
     if ((this.#bytesLeft += bytesPerRequest) < 0) return null;
     let hash = this.#ofText(0, '', path);
+    if (this.#comparesMethods) hash = hashText(method, hash);
     // A sum lets an ignored header be present or absent.
     for (let at = 0; at < headers.length; at++)
       hash = (hash + this.#ofText(at + 1, headers[at]!.name, headers[at]!.value)) | 0;

@@ -3,6 +3,7 @@ import type { SentCount } from '../../../measure/sent.ts';
 import { nodesOf, wholeFlowOf } from '../../../plan/flow.ts';
 import type { Plan, Scenario } from '../../../plan/plan.ts';
 import { actionAt, fieldsOf } from '../../../plan/steps.ts';
+import { hasVariableMethod } from '../../../syntax/values/methods.ts';
 import type { DataSource, ScenarioData } from '../values/data-source.ts';
 import type { NamedValue, Value, Variables } from '../values/variables.ts';
 import { DistinctRecorder, StepRecorder } from './step-recorder.ts';
@@ -21,9 +22,10 @@ export function createRecorders(
     if (file !== null) ids.set(file, files[at]!.id);
     const { steps } = scenarios[at]!;
     // Each step has its own key, so that the log does not even show whether two steps sent the same.
-    const recorders = steps.map(
-      (step, row) => new StepRecorder(step, digestKey === undefined ? null : `${digestKey} ${at} ${row}`),
-    );
+    const recorders = steps.map((step, row) => {
+      const [planned, key] = [scenario.steps[row]!, digestKey === undefined ? null : `${digestKey} ${at} ${row}`];
+      return new StepRecorder(step, key, 'method' in planned && hasVariableMethod(planned));
+    });
     return steps.length === 0 ? null : new ScenarioRecorder(scenario, recorders, steps[0]!, ids);
   });
 }

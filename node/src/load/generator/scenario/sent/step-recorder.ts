@@ -36,13 +36,14 @@ export class DistinctRecorder {
 /** Records what one step sends. */
 export class StepRecorder {
   readonly #measured: StepMeasurements;
-  readonly #fingerprinter = new Fingerprinter();
+  readonly #fingerprinter: Fingerprinter;
   readonly #requests: DistinctRecorder | null;
   /** A request without variables is the same object each time. One with a body is not kept, because it may be large. */
   #previous: ComparedRequest | null = null;
 
   /** `key` must be the same for this step on all nodes. Without it, requests are not compared. */
-  constructor(measured: StepMeasurements, key: string | null) {
+  constructor(measured: StepMeasurements, key: string | null, comparesMethods = false) {
+    this.#fingerprinter = new Fingerprinter(comparesMethods);
     this.#measured = measured;
     this.#requests = key === null ? null : new DistinctRecorder(measured, 'requests', (value) => digestOf(key, value));
   }

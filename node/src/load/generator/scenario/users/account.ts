@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { childrenOf, columnVariables, wholeFlowOf } from '../../../plan/flow.ts';
 import type { FlowNode, NameValue, Plan, Scenario } from '../../../plan/plan.ts';
 import { isExpression, scanTemplate, variablesOf } from '../../../syntax/template.ts';
+import { methodOfValue } from '../../../syntax/values/methods.ts';
 import type { Variables } from '../values/variables.ts';
 import { accountField, type Login } from './logins.ts';
 import { jsonFields } from './request-fields.ts';
@@ -104,7 +105,14 @@ class LoginPreview {
     const isOwn = this.#login.preparingRows?.includes(row)
       ? (this.#render(path) + this.#fill(fields)).includes(changing)
       : this.#fill(fields.filter(({ name }) => accountField.test(name))).includes(unknown);
-    const parts = [conditions, method, this.#render(path), this.#fill(fields), this.#fill(headers)];
+    const rendered = this.#render(method);
+    const parts = [
+      conditions,
+      methodOfValue(rendered) ?? rendered,
+      this.#render(path),
+      this.#fill(fields),
+      this.#fill(headers),
+    ];
     const request = (this.requests[row] = digest(JSON.stringify([...parts, isOwn && this.#scenario.name])));
     for (const { name, ...sought } of this.#scenario.steps[row]!.extract) {
       const mark = 'pick' in sought && sought.pick === 'random' ? changing : unknown;

@@ -1,8 +1,9 @@
 import { clearsCookies, nodesOf, wholeFlowOf } from '../../../plan/flow.ts';
 import type { Extraction, NameValue, Plan, Scenario } from '../../../plan/plan.ts';
 import { schedulesOf } from '../../../plan/schedules.ts';
+import { hasVariableMethod, isRead } from '../../../syntax/values/methods.ts';
 import { cachedRows, preparesSession, type ScenarioRequests } from './preparation.ts';
-import { isRead, requestFieldsOf, type RequestFields } from './request-fields.ts';
+import { requestFieldsOf, type RequestFields } from './request-fields.ts';
 
 // A user must choose its session before it sends the first step, so logins are recognized from the plan alone.
 
@@ -70,11 +71,11 @@ export function extractionsOfOthers(
   own: Login,
   row: number,
 ): readonly Extraction[] {
-  const { method, path } = own.requests[row]!;
+  const request = own.requests[row]!;
+  const mayBeSame = (other: RequestFields): boolean =>
+    other.path === request.path && (other.method === request.method || [other, request].some(hasVariableMethod));
   const all = [...logins.values()].flatMap(({ requests, sharedSteps }) =>
-    [...sharedSteps].flatMap(([at, extractions]) =>
-      requests[at]!.method === method && requests[at]!.path === path ? extractions : [],
-    ),
+    [...sharedSteps].flatMap(([at, extractions]) => (mayBeSame(requests[at]!) ? extractions : [])),
   );
   const byName = new Map(all.map((each) => [each.name, each]));
   for (const { name } of own.sharedSteps.get(row)!) byName.delete(name);

@@ -1,5 +1,6 @@
 import type { Scenario } from '../../../plan/plan.ts';
-import { isRead, type RequestFields } from './request-fields.ts';
+import { isRead } from '../../../syntax/values/methods.ts';
+import type { RequestFields } from './request-fields.ts';
 
 /** A scenario, with what each of its steps sends. */
 export interface ScenarioRequests {

@@ -5,6 +5,7 @@ import type { NameValue, Plan, Scenario, Step } from '../../../plan/plan.ts';
 
 /** The templates of a request, in a form that is the same however the plan spells them. */
 export interface RequestFields {
+  /** One that is known only during the run counts as one that may write. */
   readonly method: string;
   /** Without the query. */
   readonly path: string;
@@ -13,8 +14,6 @@ export interface RequestFields {
   /** The headers, and the keys of `auth`. */
   readonly headers: readonly NameValue[];
 }
-
-export const isRead = ({ method }: RequestFields): boolean => method === 'GET' || method === 'HEAD';
 
 /** Splits what a step sends into fields, so that the requests of two scenarios can be compared. */
 export function requestFieldsOf(plan: Plan, scenario: Scenario, step: Step): RequestFields {

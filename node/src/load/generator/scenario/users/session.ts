@@ -1,6 +1,6 @@
 import { CookieJar, type ReceivedCookies } from '../../http/cookie-jar.ts';
 import type { Extractor } from '../response/extractor.ts';
-import type { ResponseView } from '../response/response-view.ts';
+import type { RequestChain, ResponseView } from '../response/response-view.ts';
 import type { Value, Variables } from '../values/variables.ts';
 import type { HttpCache } from '../../http/http-cache.ts';
 
@@ -14,12 +14,12 @@ export interface StepCache {
   readonly forOthers: Extractor | null;
   /** The scenario of the step, if no login was recognized in it, so that any of its cached steps may be one. */
   readonly mayLogIn: object | null;
-  readonly isGet: boolean;
 }
 
 interface CachedStep {
   readonly step: StepCache;
   readonly atMs: number;
+  readonly isGet: boolean;
   readonly values: ReadonlyMap<string, Value>;
   readonly cookies: readonly ReceivedCookies[];
   /** Whether a cached step of another scenario sets a cookie of the same name to another value. */
@@ -52,7 +52,7 @@ export class Session {
     id: StepCache | string,
     step: StepCache,
     view: ResponseView,
-    cookies: readonly ReceivedCookies[],
+    chain: RequestChain | null,
     nowMs: number,
   ): void {
     const all = (this.#cached ??= new Map<StepCache | string, CachedStep>());
@@ -60,7 +60,8 @@ export class Session {
     step.forOthers?.extract(view, found);
     const values = new Map(found.changes);
     for (const { name, key } of step.values) values.set(key, view.variables.own(name)!);
-    const cached = { step, atMs: nowMs, values, cookies: [...cookies], isContested: false, givenTo: new Set([step]) };
+    const [cookies, isGet] = [[...(chain?.receivedCookies ?? [])], chain?.firstRequest?.method === 'GET'];
+    const cached = { step, atMs: nowMs, isGet, values, cookies, isContested: false, givenTo: new Set([step]) };
     for (const other of all.values()) if (areRivals(cached, other)) cached.isContested = other.isContested = true;
     all.set(id, cached).set(step, cached);
   }
@@ -95,7 +96,7 @@ function areRivals(one: CachedStep, other: CachedStep): boolean {
   if (one.step.mayLogIn === other.step.mayLogIn) return false;
   // Beside a recognized login, the cookie of a cached page is just the anonymous session that the login has replaced.
   const unsure = [one, other].filter(({ step }) => step.mayLogIn !== null);
-  if (unsure.length === 1 && (one.step.isGet || other.step.isGet)) return false;
+  if (unsure.length === 1 && (one.isGet || other.isGet)) return false;
   const pairsOf = ({ cookies }: CachedStep): readonly string[] =>
     cookies.flatMap(({ headers }) => headers.map((header) => header.split(';', 1)[0]!));
   const nameOf = (pair: string): string => pair.split('=', 1)[0]!;

@@ -1,5 +1,5 @@
 import type { CookieJar, ReceivedCookies } from '../../http/cookie-jar.ts';
-import type { ResponseView } from '../response/response-view.ts';
+import type { RequestChain, ResponseView } from '../response/response-view.ts';
 import type { Value, Variables } from '../values/variables.ts';
 import type { Account } from './account.ts';
 import { Session, type StepCache } from './session.ts';
@@ -117,8 +117,8 @@ export class UserState {
   }
 
   /** Keeps the values that the step has just extracted, and the cookies that it has received. */
-  remember(step: StepCache, view: ResponseView, received: readonly ReceivedCookies[], nowMs: number): void {
-    this.#session.remember(this.#stepKeys?.get(step.row) ?? step, step, view, received, nowMs);
+  remember(step: StepCache, view: ResponseView, chain: RequestChain | null, nowMs: number): void {
+    this.#session.remember(this.#stepKeys?.get(step.row) ?? step, step, view, chain, nowMs);
   }
 
   /** Restores the variables and cookies that a cached step set. Returns false if the step has to be sent. */

@@ -31,7 +31,7 @@ export const request: StepKind<RequestStep> = {
   protocolOf: ({ stream }) => (stream === undefined ? null : 'streams'),
   requestOf: (step) => step,
   fields: {
-    method: null,
+    method: template('method', 'request.method'),
     path: template('path', 'request.path'),
     queryParams: { name: null, value: template('query', 'request.queryParams') },
     ...headerFields('header', 'request.headers'),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { pathProblem } from '../../../syntax/values/addresses.ts';
-import { commonMethods, methodSyntax, parseMethod } from '../../../syntax/values/methods.ts';
+import { commonMethods, methodSyntax, parseMethodTemplate } from '../../../syntax/values/methods.ts';
 import { planLimits } from '../../limits.ts';
 import {
   checkedText,
@@ -19,10 +19,10 @@ import { parseHostPattern } from '../../../syntax/values/host-patterns.ts';
 const methodTexts: FieldTexts = {
   title: methodSyntax,
   description:
-    'Any method but CONNECT. A request with a body must name its method. Letter case does not matter for the standard methods.',
+    'Any method but CONNECT. A request with a body must name its method. Letter case does not matter for the standard methods. Template.',
   mask: 'prose',
 };
-const method = parsedText(methodTexts, parseMethod).meta({
+const method = parsedText(methodTexts, parseMethodTemplate).meta({
   ...methodTexts,
   hasSyntax: true,
   examples: [...commonMethods],

@@ -1,0 +1,71 @@
+import { expect, it } from 'vitest';
+import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
+import { compileMethod } from '../../../../node/src/load/generator/protocols/request/request-method.ts';
+import { compileAccount } from '../../../../node/src/load/generator/scenario/users/account.ts';
+import { findLogins } from '../../../../node/src/load/generator/scenario/users/logins.ts';
+import { Variables } from '../../../../node/src/load/generator/scenario/values/variables.ts';
+import { trafficOf } from '../../../../node/src/load/generator/traffic/plan-traffic.ts';
+import { toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import { parseAndWarn, planOrThrow } from '../../../../node/src/load/validate/check-plan.ts';
+
+const base = {
+  config: { baseUrl: 'http://127.0.0.1:1' },
+  load: { model: 'concurrent', users: 1, iterations: 10 },
+};
+const parsed = (keys: object) => planOrThrow(parseAndWarn(JSON.stringify({ ...base, ...keys })));
+const planWith = (method: string, keys: object = {}, stepKeys: object = {}) =>
+  parsed({ ...keys, scenarios: [{ name: 'a', steps: [{ request: { method, path: '/a' }, ...stepKeys }] }] });
+const rowsWith = (method: string) => ({ data: { call: { rows: [{ method }] } } });
+const emptyVariables = () => new Variables({ shared: [], unixMs: () => 0, uuid: () => '' });
+
+it('a method that never changes is stored and checked like a literal', () => {
+  const variables = { verb: 'head' };
+  expect(toStoredPlan(planWith('${verb}', { variables }))).toEqual(toStoredPlan(planWith('HEAD')));
+  const assertions = [{ type: 'bodyContains', text: 'a' }];
+  expect(() => planWith('${verb}', { variables }, { assertions })).toThrow('the response to HEAD has no body');
+});
+
+it('any other method needs log format 28', () => {
+  const variables = { verb: 'GET' };
+  const extract = [{ type: 'header', header: 'Allow', name: 'verb' }];
+  const plans = [
+    planWith('${call.method}', rowsWith('GET')),
+    planWith('${verb}', { variables }, { extract }),
+    planWith('${verb}', { variables: { verb: 'not one' } }),
+    planWith('${env.VERB}'),
+  ];
+  expect(plans.map(formatOfPlan)).toEqual([28, 28, 28, 28]);
+  expect(formatOfPlan(planWith('${verb}', { variables }))).toBeLessThan(28);
+});
+
+it.each(['GET', 'PROPFIND'])('the estimate of traffic goes by the method %s of a row', (method) => {
+  expect(trafficOf(planWith('${call.method}', rowsWith(method))).total).toEqual(trafficOf(planWith(method)).total);
+});
+
+it('a secret gives only a standard method, and no message quotes it', () => {
+  const variables = emptyVariables();
+  const methodOf = (text: string): string | null => {
+    variables.assign('m', { text, isJson: false, isSecret: true });
+    return compileMethod('${m}')(variables);
+  };
+  expect(['put', 'hunter2'].map(methodOf)).toEqual(['PUT', null]);
+  expect(variables.problem).toBe('the value of ${m} is a secret, so it must be a standard method such as GET or POST');
+});
+
+it('two scenarios share a login if they send it with the same method', () => {
+  const logsIn = (method: string, name: string) => ({
+    name,
+    steps: [
+      { request: { method, path: '/login', form: { user: 'ann' } }, cache: { ttl: '1m' } },
+      { request: { path: '/' } },
+    ],
+  });
+  const plan = parsed({ ...rowsWith('POST'), scenarios: [logsIn('POST', 'a'), logsIn('${call.method}', 'b')] });
+  const keyOf = (at: number, method: string): string => {
+    const [scenario, variables] = [plan.scenarios[at]!, emptyVariables()];
+    variables.set('call.method', method);
+    return compileAccount(plan, scenario, findLogins(plan).get(scenario)!)(variables).key;
+  };
+  expect(keyOf(1, 'post')).toBe(keyOf(0, ''));
+  expect(keyOf(1, 'PUT')).not.toBe(keyOf(0, ''));
+});
