@@ -126,7 +126,8 @@ function release(version: Version): Trial {
 /** Compares what the latest release makes of a plan and of its misspellings, without running them. */
 async function reading(runs: Runs): Promise<string[]> {
   const latest = await loadBuild(await findRelease(comparedReleases['0.8.0']));
-  return compareReadings(latest, current, write(runs.plan, new Target(runs.plan).origins.home, false), runs.seed);
+  const plan = corrections.reduce((each, { of, avoid }) => (of.includes('0.8.0') ? avoid(each) : each), runs.plan);
+  return compareReadings(latest, current, write(plan, new Target(plan).origins.home, false), runs.seed);
 }
 
 export const trials: Readonly<Record<string, Trial>> = {
