@@ -8,7 +8,7 @@ import type { Environment } from '../../settings/fields.ts';
 import type { Settings } from '../../settings/schema.ts';
 import { secretsIn, type SecretValues } from '../plan/secrets.ts';
 import { withShownTarget } from './shown-target.ts';
-import { requireCodeAllowed } from '../generator/code/permission.ts';
+import { requireCodeAllowed } from '../generator/code-permission.ts';
 
 /**
  * Reads the secrets and environment variables that a plan uses. Rejects with NOT_SET_UP, and a message that names each

@@ -4,7 +4,7 @@ import { deferred } from '../../../lib/async/deferred.ts';
 import { monotonicMs } from '../../../lib/clock.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
-import { requireCodeAllowed } from './permission.ts';
+import { requireCodeAllowed } from '../code-permission.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { RunSecrets } from '../../secrets/run-secrets.ts';
 import type { TrafficMask } from '../../secrets/traffic-mask.ts';

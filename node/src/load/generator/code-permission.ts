@@ -1,6 +1,6 @@
-import { TuttiError } from '../../../lib/errors.ts';
-import { clip } from '../../../lib/text/clip.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { TuttiError } from '../../lib/errors.ts';
+import { clip } from '../../lib/text/clip.ts';
+import type { Plan } from '../plan/plan.ts';
 
 /** Throws NOT_SET_UP if the plan has code that `machine`, such as "this machine", does not allow. */
 export function requireCodeAllowed({ code }: Pick<Plan, 'code'>, isAllowed: boolean, machine: string): void {
