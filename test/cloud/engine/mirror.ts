@@ -2,7 +2,7 @@ import type { FakeGoogleCloud, FakeMachine } from '../../support/cloud/fake-goog
 import type { ObjectAttributes, ObjectVersion } from '../../support/cloud/fake-objects.ts';
 import type { Resource, ResourceHooks } from '../provider/fake-project.ts';
 import { attributesOf, contentOf, refreshedObject } from '../provider/gcp-storage.ts';
-import { textOf, textsAt, type Values } from '../provider/values.ts';
+import { textOf, textsAt, type Values, valuesAt } from '../provider/values.ts';
 
 /** Returns an instance as Compute Engine lists it while it runs. */
 export function machineOf({ inputs }: Resource): FakeMachine {
@@ -17,6 +17,16 @@ export function machineOf({ inputs }: Resource): FakeMachine {
     machineType: `zones/${textOf(inputs, 'zone')}/machineTypes/${textOf(inputs, 'machineType')}`,
     networkInterfaces: [{ networkIP: networkIP!, subnetwork: subnetwork! }],
   };
+}
+
+/** Returns a worker pool as Cloud Run lists it. */
+export function poolOf({ id, inputs, outputs }: Resource): FakeGoogleCloud['pools'][number] {
+  const { labels, scaling } = inputs as { labels: object; scaling: object };
+  const { latestCreatedRevision, latestReadyRevision } = outputs;
+  const [terminalCondition] = valuesAt(outputs, 'terminalConditions') as [Values];
+  const template = { containers: [{ env: valuesAt(inputs, 'template.containers.envs') }] };
+  const rollout = { template, latestCreatedRevision, latestReadyRevision, terminalCondition };
+  return { name: id, labels, scaling, ...rollout };
 }
 
 const diskOf = ({ inputs }: Resource): FakeGoogleCloud['disks'][number] => ({
@@ -43,10 +53,7 @@ export function mirroredTo(google: FakeGoogleCloud, store: () => ObjectStore, ho
   const { disks, machines, storage } = google;
   const otherPools = ({ id }: Resource): typeof google.pools => google.pools.filter(({ name }) => name !== id);
   // The provider sends the whole pool with every change, and so its number of instances too.
-  const sendPool = (pool: Resource): void => {
-    const { labels, scaling } = pool.inputs as { labels: object; scaling: object };
-    google.pools = [...otherPools(pool), { name: pool.id, labels, scaling }];
-  };
+  const sendPool = (pool: Resource): void => void (google.pools = [...otherPools(pool), poolOf(pool)]);
   const upload = async (resource: Resource): Promise<void> => {
     const { inputs, outputs } = resource;
     // The program must get the generation that the nodes see.

@@ -3,6 +3,7 @@ import { AccountQuota } from './account-quota.ts';
 import { type Action, needsOfResource } from './permissions.ts';
 import { Propagation } from './propagation.ts';
 import type { ResourceKind } from './resource-kind.ts';
+import { rollOut, rolloutOutputs } from './rollouts.ts';
 import { textOf, unknownMarker, type Value, type Values } from './values.ts';
 
 /** An existing resource. */
@@ -27,9 +28,9 @@ export interface ResourceHooks {
 /** An error with the message of the real provider or API. */
 export class ProviderError extends Error {}
 
-/** If the hook `made` throws this, the resource exists although the provider reports an error. */
-export class PartialCreation extends ProviderError {
-  resource?: Resource;
+/** An error with which Pulumi still stores a state. If the hook `made` throws it, the resource exists. */
+export class PartialFailure extends ProviderError {
+  resource?: Pick<Resource, 'id' | 'outputs'>;
 }
 
 /**
@@ -51,6 +52,8 @@ export class FakeProject {
   readonly propagation = new Propagation();
   /** Tells whether the machine with this name has stopped. */
   isStopped: (name: string) => boolean = () => false;
+  /** Returns why a new revision of this service or worker pool does not become ready, or null. */
+  revisionFailure: (inputs: Values) => string | null = () => null;
   readonly #accountQuota = new AccountQuota();
   readonly #kinds: Readonly<Record<string, ResourceKind>>;
   readonly #effects: ResourceHooks;
@@ -86,11 +89,12 @@ export class FakeProject {
     return this.resources.filter((resource) => resource.type === type).map(({ outputs }) => outputs);
   }
 
-  /** Returns the outputs of the resource with this project, region and name. */
+  /** Returns the outputs of the resource with this project, place and name. */
   lookUp(type: string, inputs: Values): Values {
     this.#requirePermissions(type, 'get', inputs);
-    return this.#existing(type, this.#kinds[type]!.id({ project: textOf(inputs, 'project'), inputs, serial: 0 }))
-      .outputs;
+    const kind = this.#kinds[type]!;
+    const { outputs } = this.#existing(type, kind.id({ project: textOf(inputs, 'project'), inputs, serial: 0 }));
+    return kind.lookedUp?.(outputs) ?? outputs;
   }
 
   async make(type: string, project: string, inputs: Values): Promise<Resource> {
@@ -120,27 +124,40 @@ export class FakeProject {
     const computed = Object.entries(kind.computed).map(
       ([name, compute]) => [name, compute({ ...context, id })] as const,
     );
-    const outputs = { ...inputs, ...Object.fromEntries(computed.filter(([, value]) => value !== null)) };
+    const failure = kind.hasRevisions ? this.revisionFailure(inputs) : null;
+    const outputs = {
+      ...inputs,
+      ...Object.fromEntries(computed.filter(([, value]) => value !== null)),
+      ...(kind.hasRevisions && rollOut({ id, inputs }, {}, failure)),
+    };
     const resource = { type, id, inputs, outputs, isInEffect: this.propagation.of(type) };
     // Stored before the hook runs, so that a concurrent request for the same name fails; removed if the hook fails.
     this.#resources.set(keyOf(type, id), resource);
     try {
       await this.#effects.made?.(resource);
     } catch (error) {
-      if (error instanceof PartialCreation) error.resource = resource;
+      if (error instanceof PartialFailure) error.resource = resource;
       else this.#resources.delete(keyOf(type, id));
       throw error;
     }
+    // The provider does not read a resource after an error, so the state lacks what Google has computed.
+    if (failure !== null)
+      throw Object.assign(new PartialFailure(`Error waiting to create ${id}: ${failure}`), {
+        resource: { id, outputs: { project, ...inputs } },
+      });
     return resource;
   }
 
   async change(type: string, id: string, inputs: Values): Promise<Resource> {
     const before = this.#existing(type, id);
     this.#requirePermissions(type, 'update', inputs);
-    const recomputed = this.#kinds[type]!.recomputed?.({ id, inputs });
-    const after = { ...before, inputs, outputs: { ...withoutInputs(before), ...recomputed, ...inputs } };
+    const { hasRevisions, recomputed } = this.#kinds[type]!;
+    const failure = hasRevisions ? this.revisionFailure(inputs) : null;
+    const computed = hasRevisions ? rollOut({ id, inputs }, before.outputs, failure) : recomputed?.({ id, inputs });
+    const after = { ...before, inputs, outputs: { ...withoutInputs(before), ...computed, ...inputs } };
     await this.#effects.changed?.(before, after);
     this.#resources.set(keyOf(type, id), after);
+    if (failure !== null) throw new ProviderError(`Error waiting to update ${id}: ${failure}`);
     return after;
   }
 
@@ -201,9 +218,14 @@ export class FakeProject {
   }
 }
 
-/** Returns the outputs that a preview shows for a new resource. */
-export function previewOutputs(kind: ResourceKind, inputs: Values): Values {
-  const unknown = Object.keys(kind.computed).filter((name) => !Object.hasOwn(inputs, name));
+/** Returns the names of the outputs that Google computes for a resource with these inputs. */
+export const computedNames = (kind: ResourceKind, inputs: Values): readonly string[] =>
+  [...Object.keys(kind.computed), ...(kind.hasRevisions ? rolloutOutputs : [])].filter(
+    (name) => !Object.hasOwn(inputs, name),
+  );
+
+/** Returns the outputs that a preview shows, by default for a new resource. */
+export function previewOutputs(kind: ResourceKind, inputs: Values, unknown = computedNames(kind, inputs)): Values {
   return { ...inputs, ...Object.fromEntries(unknown.map((name): [string, Value] => [name, unknownMarker])) };
 }
 

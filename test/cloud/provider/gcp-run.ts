@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto';
 import { idsAt, named, replacedBy, selfLink } from './gcp-network.ts';
 import type { Context, ResourceKind, Rule } from './resource-kind.ts';
 import { textOf, textsAt, type Values } from './values.ts';
@@ -17,8 +16,6 @@ const inRegion = ({ project, inputs }: Omit<Context, 'id'>): string =>
 
 const serviceOf = ({ project, inputs }: Omit<Context, 'id'>): string =>
   `projects/${project}/locations/${textOf(inputs, 'location')}/services/${textOf(inputs, 'name')}`;
-const revisionOf = ({ id, inputs }: Pick<Context, 'id' | 'inputs'>): string =>
-  `${id}/revisions/${hash('sha256', JSON.stringify(inputs.template)).slice(0, 8)}`;
 
 /** A worker pool or a service. `collection` is its part of an id. */
 function containerKind(module: string, docs: string, collection: string, rules: readonly Rule[]): ResourceKind {
@@ -29,6 +26,8 @@ function containerKind(module: string, docs: string, collection: string, rules: 
     autonamed: 'name',
     uses: (context) => [...subnetsOf(context.inputs), ...accountsAt(context, 'template.serviceAccount')],
     holds: subnetsOf,
+    hasRevisions: true,
+    storesFailedUpdate: true,
     locations: (inputs) => [textOf(inputs, 'location')],
     rules: [
       { at: 'name', matches: /^[a-z]([-a-z0-9]{0,47}[a-z0-9])?$/, docs: `${runDocs}/deploy-worker-pools` },
@@ -64,9 +63,9 @@ export const gcpRun: Readonly<Record<string, ResourceKind>> = {
     computed: {
       project: ({ project }) => project,
       uri: ({ inputs }) => `https://${textOf(inputs, 'name')}.a.run.app`,
-      latestReadyRevision: revisionOf,
     },
-    recomputed: (context) => ({ latestReadyRevision: revisionOf(context) }),
+    lookup: 'gcp:cloudrunv2/getService:getService',
+    lookedUp: ({ template, ...others }) => ({ ...others, templates: [template!] }),
   },
   'gcp:cloudrunv2/serviceIamMember:ServiceIamMember': {
     module: 'cloudrunv2/serviceIamMember',
@@ -88,6 +87,7 @@ export const gcpRun: Readonly<Record<string, ResourceKind>> = {
     module: 'cloudscheduler/job',
     docs: jobDocs,
     api: 'cloudscheduler.googleapis.com',
+    storesFailedUpdate: true,
     autonamed: 'name',
     uses: (context) =>
       ['oauth', 'oidc'].flatMap((kind) => accountsAt(context, `httpTarget.${kind}Token.serviceAccountEmail`)),

@@ -123,6 +123,7 @@ export const gcpStorage: Readonly<Record<string, ResourceKind>> = {
       ),
     ],
     id: ({ inputs }) => `${textOf(inputs, 'bucket')}-${textOf(inputs, 'name')}`,
+    unknownInUpdate: ['generation', 'md5hash'],
     recomputed: ({ inputs }) => ({ md5hash: digest('md5', inputs) }),
     computed: {
       outputName: ({ inputs }) => textOf(inputs, 'name'),

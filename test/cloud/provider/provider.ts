@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { ProviderError, previewOutputs, type FakeProject } from './fake-project.ts';
+import { computedNames, PartialFailure, ProviderError, previewOutputs, type FakeProject } from './fake-project.ts';
 import { diffInputs, checkInputs } from './check-inputs.ts';
 import type { ResourceKind } from './resource-kind.ts';
 import type { Problem } from './shape.ts';
@@ -28,6 +28,12 @@ export interface Difference {
 
 export interface State {
   readonly id: string;
+  readonly outputs: Values;
+}
+
+/** What Pulumi has stored for a resource. */
+export interface Stored {
+  readonly inputs: Values;
   readonly outputs: Values;
 }
 
@@ -66,9 +72,9 @@ export class FakeProvider {
     return { inputs, problems: checkInputs(kind, this.#shapes[kind.module]!, withoutGeneratedNames(inputs)) };
   }
 
-  diff(type: string, before: Values, after: Values): Difference {
+  diff(type: string, before: Stored, after: Values): Difference {
     const kind = this.kindOf(type);
-    const { changes, replaces } = diffInputs(kind, withoutGeneratedNames(before), withoutGeneratedNames(after));
+    const { changes, replaces } = diffInputs(kind, comparedPart(kind, before), withoutGeneratedNames(after));
     // A replacement with a fixed name cannot be created before the old resource is deleted.
     const isNamedByProgram = kind.autonamed === undefined || !generatedNames(after).includes(kind.autonamed);
     return { changes, replaces, deleteBeforeReplace: replaces.length > 0 && isNamedByProgram };
@@ -86,17 +92,28 @@ export class FakeProvider {
     return { id: made.id, outputs: keepSecret(made.outputs, inputs) };
   }
 
-  async update(type: string, id: string, before: Values, given: Values, isPreview: boolean): Promise<State> {
+  async update(type: string, id: string, before: Stored, given: Values, isPreview: boolean): Promise<State> {
     const kind = this.kindOf(type);
     const inputs = withoutGeneratedNames(given);
-    const { stopsFor } = diffInputs(kind, withoutGeneratedNames(before), inputs);
+    const { changes, stopsFor } = diffInputs(kind, comparedPart(kind, before), inputs);
     if (stopsFor.length > 0 && !this.#options.cloud.isStopped(textOf(inputs, 'name')))
       throw new ProviderError(
         `Changing ${stopsFor.join(', ')} on a started instance requires stopping it: set allowStoppingForUpdate`,
       );
-    if (isPreview) return { id, outputs: previewOutputs(kind, inputs) };
-    const changed = await this.#options.cloud.change(type, id, unwrapAllSecrets(inputs));
-    return { id, outputs: keepSecret(changed.outputs, inputs) };
+    const computed = computedNames(kind, inputs);
+    const kept = Object.fromEntries(Object.entries(before.outputs).filter(([name]) => computed.includes(name)));
+    if (isPreview) return { id, outputs: { ...kept, ...previewOutputs(kind, inputs, kind.unknownInUpdate ?? []) } };
+    const { cloud } = this.#options;
+    // The engine repeats an update that has failed, even without a difference.
+    const found = kind.storesFailedUpdate && changes.length === 0 ? await cloud.read(type, id) : null;
+    try {
+      const { outputs } = found ?? (await cloud.change(type, id, unwrapAllSecrets(inputs)));
+      return { id, outputs: keepSecret(outputs, inputs) };
+    } catch (error) {
+      if (!kind.storesFailedUpdate) throw error;
+      const resource = { id, outputs: { ...kept, ...inputs } };
+      throw Object.assign(new PartialFailure((error as Error).message), { resource });
+    }
   }
 
   /** Returns null if there is no resource with this id. `before` are its inputs in the state; an import has none. */
@@ -152,6 +169,13 @@ function withName({ autonamed }: ResourceKind, urn: string, before: Values, give
   const kept = generatedNames(before).includes(autonamed) ? before[autonamed] : undefined;
   const name = kept ?? `${urn.split('::').at(-1)!}-${randomBytes(4).toString('hex').slice(0, 7)}`;
   return { ...given, [autonamed]: name, [generatedNamesKey]: [autonamed] };
+}
+
+/** Returns the values with which the provider compares new inputs. */
+function comparedPart(kind: ResourceKind, { inputs, outputs }: Stored): Values {
+  if (!kind.storesFailedUpdate) return withoutGeneratedNames(inputs);
+  const computed = computedNames(kind, inputs);
+  return Object.fromEntries(Object.entries(outputs).filter(([name]) => !computed.includes(name)));
 }
 
 function generatedNames(inputs: Values): readonly string[] {

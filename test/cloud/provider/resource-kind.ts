@@ -62,10 +62,21 @@ export interface ResourceKind {
   };
   /** The function of the provider that reads one resource of this type. */
   readonly lookup?: string;
+  /** What that function returns, if not the outputs as they are. */
+  readonly lookedUp?: (outputs: Values) => Values;
   readonly id: (context: Omit<Context, 'id'>) => string;
   readonly computed: Readonly<Record<string, (context: Context) => Value>>;
   /** The computed outputs that an update changes. */
   readonly recomputed?: (context: Pick<Context, 'id' | 'inputs'>) => Values;
+  /** The computed outputs that the preview of an update does not know. It shows the old values of all others. */
+  readonly unknownInUpdate?: readonly string[];
+  /** Whether a change of its template starts a revision on Cloud Run, which may fail. */
+  readonly hasRevisions?: boolean;
+  /**
+   * Whether the provider returns the new inputs as the state even if an update fails. Such a provider compares new inputs
+   * with that state, and only reads the resource if they are the same.
+   */
+  readonly storesFailedUpdate?: boolean;
   /** Returns why the resource cannot be deleted, in the words of the real provider, or null. */
   readonly deletionProblem?: (inputs: Values) => string | null;
   /**

@@ -6,8 +6,8 @@ import status from '@pulumi/pulumi/proto/status_pb.js';
 import any from 'google-protobuf/google/protobuf/any_pb.js';
 import empty from 'google-protobuf/google/protobuf/empty_pb.js';
 import struct from 'google-protobuf/google/protobuf/struct_pb.js';
-import { PartialCreation } from './fake-project.ts';
-import type { FakeProvider } from './provider.ts';
+import { PartialFailure } from './fake-project.ts';
+import type { FakeProvider, Stored } from './provider.ts';
 import type { Problem } from './shape.ts';
 import type { Values } from './values.ts';
 
@@ -58,7 +58,7 @@ function handlersOf(provider: FakeProvider): grpc.UntypedServiceImplementation {
       return checked(inputs, problems);
     }),
     diff: unary((request: messages.DiffRequest) => {
-      const found = provider.diff(typeOf(request.getUrn()), read(request.getOldInputs()), read(request.getNews()));
+      const found = provider.diff(typeOf(request.getUrn()), storedIn(request), read(request.getNews()));
       return new messages.DiffResponse()
         .setChanges(found.changes.length > 0 ? DiffChanges.DIFF_SOME : DiffChanges.DIFF_NONE)
         .setDiffsList([...found.changes])
@@ -71,7 +71,7 @@ function handlersOf(provider: FakeProvider): grpc.UntypedServiceImplementation {
       return new messages.CreateResponse().setId(id).setProperties(write(outputs));
     }),
     update: unary(async (request: messages.UpdateRequest) => {
-      const inputs = [read(request.getOldInputs()), read(request.getNews())] as const;
+      const inputs = [storedIn(request), read(request.getNews())] as const;
       const { outputs } = await provider.update(
         typeOf(request.getUrn()),
         request.getId(),
@@ -113,7 +113,7 @@ function unary<Request, Response>(
 
 function failureOf(error: unknown): Partial<grpc.ServiceError> {
   const failure = { code: grpc.status.UNKNOWN, details: error instanceof Error ? error.message : String(error) };
-  if (!(error instanceof PartialCreation)) return failure;
+  if (!(error instanceof PartialFailure)) return failure;
   const { id, outputs } = error.resource!;
   const created = new messages.ErrorResourceInitFailed().setId(id).setProperties(write(outputs));
   const detail = new any.Any();
@@ -126,6 +126,10 @@ function failureOf(error: unknown): Partial<grpc.ServiceError> {
 
 const typeOf = (urn: string): string => urn.split('::')[2]!.split('$').at(-1)!;
 const read = (value: struct.Struct | undefined): Values => value?.toJavaScript() ?? {};
+const storedIn = (request: messages.DiffRequest | messages.UpdateRequest): Stored => ({
+  inputs: read(request.getOldInputs()),
+  outputs: read(request.getOlds()),
+});
 const write = (values: Values): struct.Struct => struct.Struct.fromJavaScript(values);
 
 function checked(inputs: Values, problems: readonly Problem[]): messages.CheckResponse {

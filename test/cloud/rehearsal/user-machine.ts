@@ -10,7 +10,7 @@ import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { FakeGoogleCloud } from '../../support/cloud/fake-google-cloud.ts';
 import { type Need, need } from '../../support/cloud/iam/principal.ts';
 import { needsOfRequest } from '../../support/cloud/iam/requests.ts';
-import { machineOf } from '../engine/mirror.ts';
+import { machineOf, poolOf } from '../engine/mirror.ts';
 import type { Workspace } from '../engine/workspace.ts';
 import { gcloudSettings } from '../proof/gcloud-parser.ts';
 import { providerToken } from '../provider/provider.ts';
@@ -210,10 +210,9 @@ export class UserMachine {
     if (instances.some(({ name }) => machines.get(name).isAsleep))
       google.lastOperation = 'compute.instances.guestTerminate';
     google.disks.splice(0, Infinity, ...all('Disk').map(placed));
-    google.pools = all('WorkerPool').map(({ id, inputs }) => ({
-      name: id,
-      labels: inputs.labels as object,
-      scaling: { manualInstanceCount: Number(cloudRun.pools.includes(textOf(inputs, 'name'))) },
+    google.pools = all('WorkerPool').map((pool) => ({
+      ...poolOf(pool),
+      scaling: { manualInstanceCount: Number(cloudRun.pools.includes(textOf(pool.inputs, 'name'))) },
     }));
     for (const { inputs } of all('SecretVersion'))
       google.secrets.set(textOf(inputs, 'secret'), [textOf(inputs, 'secretData')]);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, type TestContext } from 'vitest';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import { googleResources, small, stackWith } from '../../cloud/proof/stacks.ts';
-import { PartialCreation, type Resource, type ResourceHooks } from '../../cloud/provider/fake-project.ts';
+import { PartialFailure, type Resource, type ResourceHooks } from '../../cloud/provider/fake-project.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
@@ -91,7 +91,7 @@ new LoadTest('shop', {
 it('a disk that the provider could not read back is still destroyed', { timeout }, async (test) => {
   const made = ({ type }: Resource): Promise<void> =>
     type.endsWith(':Disk')
-      ? Promise.reject(new PartialCreation('Error when reading or editing ComputeDisk: Error 403: SERVICE_DISABLED'))
+      ? Promise.reject(new PartialFailure('Error when reading or editing ComputeDisk: Error 403: SERVICE_DISABLED'))
       : Promise.resolve();
   const { stack, all, left, useProgram } = await open(test, 'gce', { made });
   useProgram(withLateWarnings);

@@ -1,9 +1,9 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { mirroredTo } from '../../cloud/engine/mirror.ts';
 import { changedPaths } from '../../cloud/provider/changes.ts';
-import { FakeProject, type ResourceHooks } from '../../cloud/provider/fake-project.ts';
+import { FakeProject, type PartialFailure, type ResourceHooks } from '../../cloud/provider/fake-project.ts';
 import { gcpKinds } from '../../cloud/provider/gcp.ts';
-import { FakeProvider } from '../../cloud/provider/provider.ts';
+import { FakeProvider, type Stored } from '../../cloud/provider/provider.ts';
 import { secret, unknownMarker, type Values } from '../../cloud/provider/values.ts';
 import { FakeGoogleCloud } from '../../support/cloud/fake-google-cloud.ts';
 
@@ -34,6 +34,8 @@ async function open(hooks?: ResourceHooks): Promise<{ provider: FakeProvider; cl
     await provider.create(types.service, config, { service: `${api}.googleapis.com`, disableOnDestroy: false }, false);
   return { provider, cloud };
 }
+
+const stored = (inputs: Values): Stored => ({ inputs, outputs: inputs });
 
 const problemsOf = async (type: string, inputs: Values): Promise<readonly string[]> => {
   const { provider } = await open();
@@ -131,7 +133,7 @@ describe('the fake provider rejects', () => {
 
 describe('an update', () => {
   const differ = async (type: string, before: Values, after: Values): Promise<object> =>
-    (await open()).provider.diff(type, before, after);
+    (await open()).provider.diff(type, stored(before), after);
 
   it('changes attributes and addresses in place, but replaces a machine for a new image or name', async () => {
     const inPlace = {
@@ -177,15 +179,68 @@ describe('an update', () => {
     await provider.create(types.network, config, { name: 'n' }, false);
     const { id } = await provider.create(types.instance, config, machine, false);
     const bigger = { ...machine, machineType: 'e2-medium' };
-    await expect(provider.update(types.instance, id, machine, bigger, false)).rejects.toThrow('requires stopping');
+    await expect(provider.update(types.instance, id, stored(machine), bigger, false)).rejects.toThrow(
+      'requires stopping',
+    );
     const allowed = await provider.update(
       types.instance,
       id,
-      machine,
+      stored(machine),
       { ...bigger, allowStoppingForUpdate: true },
       false,
     );
     expect(allowed.outputs.machineType).toBe('e2-medium');
+  });
+});
+
+// Google's provider 7.33.0 gives these states under OpenTofu, against a stand-in for Cloud Run.
+describe.for(['service:Service', 'workerPool:WorkerPool'])('an update of a %s', (name) => {
+  const type = `gcp:cloudrunv2/${name}`;
+  const withImage = (image: string): Values => ({
+    name: 'shop',
+    location: 'us-east1',
+    template: { containers: [{ image }] },
+  });
+  const inputs = withImage('two');
+  const revision = (serial: number): unknown => expect.stringMatching(new RegExp(`/revisions/shop-0+${serial}$`));
+  async function openService(hooks?: ResourceHooks) {
+    const { provider, cloud } = await open(hooks);
+    const { id, outputs } = await provider.create(type, config, withImage('one'), false);
+    const first = { inputs: withImage('one'), outputs };
+    const update = (before: Stored, isPreview = false): Promise<Stored> =>
+      provider.update(type, id, before, inputs, isPreview).then((state) => ({ inputs, outputs: state.outputs }));
+    const fail = (): Promise<Stored> =>
+      update(first).then(
+        () => expect.unreachable(),
+        (error: unknown) => ({ inputs, outputs: (error as PartialFailure).resource!.outputs }),
+      );
+    return { provider, cloud, first, update, fail };
+  }
+
+  it('keeps the computed outputs in a preview', async () => {
+    const { first, update } = await openService();
+    expect((await update(first, true)).outputs).toMatchObject({ ...inputs, latestReadyRevision: revision(1) });
+  });
+
+  it('is stored if its revision fails, and then succeeds without a rollout', async () => {
+    const { provider, cloud, update, fail } = await openService();
+    cloud.revisionFailure = () => 'no port';
+    const failed = await fail();
+    const old = { ...inputs, latestReadyRevision: revision(1) };
+    expect(failed.outputs).toMatchObject({ ...old, latestCreatedRevision: revision(1) });
+    const repeated = await update(failed);
+    expect(repeated.outputs).toMatchObject({ ...old, latestCreatedRevision: revision(2) });
+    expect(provider.diff(type, repeated, inputs).changes).toEqual([]);
+  });
+
+  it('is stored if Google refuses it, and is sent again only by the third attempt', async () => {
+    const answers = [new Error('429')];
+    const { update, fail } = await openService({
+      changed: () => (answers.length > 0 ? Promise.reject(answers.pop()!) : Promise.resolve()),
+    });
+    const repeated = await update(await fail());
+    expect(repeated.outputs).toMatchObject(withImage('one'));
+    expect((await update(repeated)).outputs).toMatchObject({ ...inputs, latestReadyRevision: revision(2) });
   });
 });
 
@@ -210,7 +265,7 @@ describe('a refresh', () => {
     const { id } = await provider.create(types.object, config, inputs, false);
     const drift = async (): Promise<object> => {
       const read = (await provider.read(types.object, id, inputs))!;
-      return { ...provider.diff(types.object, read.inputs, inputs), generation: read.outputs.generation };
+      return { ...provider.diff(types.object, read, inputs), generation: read.outputs.generation };
     };
     expect(await drift()).toMatchObject({ changes: [] });
     const generation = storage.upload('plans', 'plan', 'theirs', attributes);
