@@ -1,5 +1,8 @@
 import { unlessMissing } from '../../../node/src/for-infra/google.ts';
+import { shortList } from '../../../node/src/lib/collections.ts';
+import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { isStopped } from '../cloud/google/compute.ts';
+import type { PoolMachine } from '../cloud/google/pools.ts';
 import type { TestVersion } from '../cloud/uploads/stack-tests.ts';
 import { describeWakeCost, StackMachines } from '../cloud/wake/machines.ts';
 import { UploadWaker } from '../cloud/wake/upload-waker.ts';
@@ -48,19 +51,36 @@ export async function wakerFor(
   return (await storage.stat(configBucket, object)) === null ? null : waker;
 }
 
-/** Resolves with whether the pools need a new cluster because they have stopped, and says what that costs. */
+/**
+ * Resolves with whether the pools need a new cluster, and says why and what that costs. They do if they have stopped, or if
+ * their last rollout has failed: Pulumi stores a failed update, and sends it again only with a change such as a new cluster.
+ * Aborts the update if a run keeps it from repeating a rollout.
+ */
 export async function shouldWakePools(context: UpContext, config: StackConfig): Promise<boolean> {
   const bucket = discoveryBucketOf(config);
-  const pools = await unlessUnreadable(context, 'whether the nodes have stopped', async () => {
+  const found = await unlessUnreadable(context, 'whether the nodes have stopped', async () => {
     // A new project may not have Cloud Run's API yet.
     const revisions = (await unlessMissing(context.storage.list(bucket, revisionsFolder))) ?? [];
-    return revisions.length === 0 ? [] : context.pools.list(config.project, config.stack, config.regions);
+    if (revisions.length === 0) return null;
+    // An interrupted update leaves more than one revision.
+    const newest = revisions.map(({ generation }) => BigInt(generation)).reduce((a, b) => (a > b ? a : b));
+    return { newest: String(newest), pools: await context.pools.list(config.project, config.stack, config.regions) };
   });
-  if (!pools?.some(isStopped)) return false;
+  if (found === null) return false;
+  const { newest, pools } = found;
+  // The pool of a node that this update removes does not have to work.
+  const wanted = planCluster(config).nodes.map(poolNameOf);
+  const behind = pools.filter((pool) => wanted.includes(pool.name) && !isStopped(pool) && pool.clusterId !== newest);
+  if (behind.length === 0 && !pools.some(isStopped)) return false;
+  const reason = behind.length === 0 ? 'the pools have stopped' : describeBehind(behind);
   // The remaining nodes may still have a run. If none remains, the last report of their leader is out of date.
-  if (!pools.every(isStopped) && (await revisionProblem(context, config, bucket, '')) !== null) return false;
-  context.progress(
-    `the pools have stopped, so an update starts a new cluster; ${describeWakeCost(costOf(config, null))}`,
-  );
+  const problem = pools.every(isStopped) ? null : await revisionProblem(context, config, bucket, '');
+  if (problem !== null) return behind.length === 0 ? false : context.abort(`${reason}, but ${problem}`);
+  context.progress(`${reason}, so an update starts a new cluster; ${describeWakeCost(costOf(config, null))}`);
   return true;
+}
+
+function describeBehind(pools: readonly PoolMachine[]): string {
+  const names = pools.map(({ name, failure }) => (failure === undefined ? name : `${name} (${visibleText(failure)})`));
+  return `Cloud Run has not rolled out the last change of ${shortList(names, 3).join(', ')}`;
 }

@@ -72,6 +72,50 @@ it('machines start only for an update whose test has yet to run', { timeout }, a
   expect(google.machines).toEqual([]);
 });
 
+it('pools whose update has failed get a new cluster before the next test runs', { timeout }, async (test) => {
+  let isRefused = false;
+  const isInEurope = (inputs: Values): boolean => inputs.location === 'europe-west1';
+  const { google, leader, project, stack } = await open(test, 'cloudrun', {
+    changed: ({ inputs }) => (isRefused && isInEurope(inputs) ? Promise.reject(new Error('429')) : Promise.resolve()),
+  });
+  const deploy = async (generation: string): Promise<string> => {
+    await stack.configure({ 'tutti:runtime.generation': generation, 'tutti:triggers[0]': generation });
+    return stack.run('up', ...atOnce);
+  };
+  const health = async (): Promise<string> => outputsSchema.parse(await stack.outputs()).cloudRun!.health;
+  const expectRolledOut = async (runs: number): Promise<void> => {
+    const value = (await health()).split('/').at(-2);
+    for (const { outputs } of project.resources.filter(({ type }) => type.endsWith(':WorkerPool'))) {
+      expect(valuesAt(outputs, 'template.containers.envs')).toContainEqual({ name: 'CLUSTER_ID', value });
+      expect(outputs.latestReadyRevision).toBe(outputs.latestCreatedRevision);
+    }
+    expect(leader.runs).toBe(runs);
+  };
+
+  isRefused = true;
+  await expect(deploy('2')).rejects.toThrow('429');
+  isRefused = false;
+  const printed = await stack.run('up', ...atOnce);
+  await expectRolledOut(2);
+  expect(printed).toMatch(/not rolled out the last change of tutti-dev-euw1-1, so an update starts a new cluster/);
+
+  project.revisionFailure = (inputs) => (isInEurope(inputs) ? 'no quota' : null);
+  await expect(deploy('3')).rejects.toThrow('no quota');
+  await expect(stack.up()).rejects.toThrow('no quota');
+  expect(leader.runs).toBe(2);
+  project.revisionFailure = () => null;
+  await stack.up();
+  await expectRolledOut(3);
+  expect(await stack.run('up', ...atOnce)).not.toContain('new cluster');
+
+  const { bucket, object } = objectOf(await health());
+  const run = { runId: 'run-9', state: 'running' };
+  google.put(bucket, object, JSON.stringify({ written_at: new Date(Date.now() + dayMs), run }));
+  google.pools[0]!.terminalCondition = { state: 'CONDITION_FAILED', message: 'no quota' };
+  await expect(stack.up()).rejects.toThrow(/\(no quota\).* run-9 is in progress/);
+  await stack.destroy();
+});
+
 it('stopped pools get a new time limit and then a new cluster, which later updates keep', { timeout }, async (test) => {
   let failing: string | null = null;
   const { google, leader, project, stack } = await open(test, 'cloudrun', {
@@ -114,8 +158,10 @@ it('stopped pools get a new time limit and then a new cluster, which later updat
   failing = '/jobs/';
   await expect(stack.up()).rejects.toThrow('503');
   expect(running()).toBe(0);
+  const oldJobs = all('Job');
   failing = 'europe-west1/workerPools/';
   await expect(stack.up()).rejects.toThrow('503');
+  for (const job of all('Job')) expect(oldJobs).not.toContainEqual(job);
   failing = null;
   await expectUp('new', 3);
   await expectUp('same', 3);

@@ -3,16 +3,26 @@ import { lastPart } from './inventory.ts';
 import { allPages } from '../../../../node/src/for-infra/google.ts';
 import type { GoogleRest } from './requests.ts';
 
+export interface PoolMachine extends Machine {
+  /** The cluster that its template names. Absent until the revision with that template has become ready. */
+  readonly clusterId?: string | undefined;
+}
+
 /** The worker pools of Cloud Run. Each has one instance, so the commands treat it as a machine whose zone is its region. */
 export interface Pools {
   /** Lists the pools in these regions that carry the labels of a stack. */
-  list(project: string, stack: string, regions: readonly string[]): Promise<readonly Machine[]>;
+  list(project: string, stack: string, regions: readonly string[]): Promise<readonly PoolMachine[]>;
 }
 
 interface Pool {
   readonly name: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly scaling?: { readonly manualInstanceCount?: number };
+  readonly template?: {
+    readonly containers?: readonly { readonly env?: readonly { readonly name: string; readonly value?: string }[] }[];
+  };
+  readonly latestCreatedRevision?: string;
+  readonly latestReadyRevision?: string;
   readonly reconciling?: boolean;
   readonly terminalCondition?: { readonly state?: string; readonly message?: string };
 }
@@ -26,7 +36,7 @@ interface PoolList {
 export function poolsOf(rest: GoogleRest): Pools {
   return {
     async list(project, stack, regions) {
-      const inRegion = async (region: string): Promise<readonly Machine[]> => {
+      const inRegion = async (region: string): Promise<readonly PoolMachine[]> => {
         const found: Pool[] = [];
         const path = `projects/${project}/locations/${region}/workerPools`;
         for await (const page of allPages((next) => rest<PoolList>({ api: 'run', path, query: { ...next } })))
@@ -40,11 +50,17 @@ export function poolsOf(rest: GoogleRest): Pools {
   };
 }
 
-function machineOf({ name: fullName, reconciling, scaling, terminalCondition }: Pool, zone: string): Machine {
-  const name = lastPart(fullName);
+function machineOf(pool: Pool, zone: string): PoolMachine {
+  const { reconciling, scaling, terminalCondition } = pool;
+  const name = lastPart(pool.name);
   const known = { name, id: name, zone, startedAt: null, stoppedAt: null, maxRunSecs: null };
   if (terminalCondition?.state === 'CONDITION_FAILED')
     return { ...known, status: 'FAILED', failure: terminalCondition.message ?? 'Cloud Run gives no reason' };
   if ((scaling?.manualInstanceCount ?? 0) === 0) return { ...known, status: 'TERMINATED' };
-  return { ...known, status: reconciling === true ? 'STAGING' : 'RUNNING' };
+  return { ...known, status: reconciling === true ? 'STAGING' : 'RUNNING', clusterId: clusterIdOf(pool) };
 }
+
+const clusterIdOf = ({ latestCreatedRevision, latestReadyRevision, template }: Pool): string | undefined =>
+  latestReadyRevision === latestCreatedRevision
+    ? template?.containers?.[0]?.env?.find(({ name }) => name === 'CLUSTER_ID')?.value
+    : undefined;

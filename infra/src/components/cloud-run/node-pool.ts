@@ -79,6 +79,8 @@ export class NodePool extends ComponentResource {
       {
         name: `${poolNameOf(node)}-stop`,
         region: stop.region,
+        // Pulumi stores a failed update, so without a new text, a retry in the same minute would leave the old limit.
+        description: stop.at.apply((at) => `Stops the pool at ${at}. Set at ${new Date().toISOString()}.`),
         schedule: stop.at.apply((at) => stopSchedule(Date.now(), Date.parse(at))),
         timeZone: 'Etc/UTC',
         retryConfig: { retryCount: 5, minBackoffDuration: '30s' },
