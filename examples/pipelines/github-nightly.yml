@@ -11,7 +11,7 @@ permissions:
   contents: read
   id-token: write
 
-# All runs of this workflow use the same stack, so each waits until the previous one has ended.
+# All runs use the same stack, so only one runs at a time. Only one more waits: GitHub cancels it when another arrives.
 concurrency: nightly-load-test
 
 env:
