@@ -1,13 +1,17 @@
 // Deploys an image to a private staging service, tests it from inside its network, and promotes it if it passes.
 import { Service } from '@pulumi/gcp/cloudrunv2/service.js';
 import { ServiceIamMember } from '@pulumi/gcp/cloudrunv2/serviceIamMember.js';
-import { Config, interpolate } from '@pulumi/pulumi';
-import { LoadTest } from 'tutti-cloud/pulumi';
+import { Config, interpolate, RunError } from '@pulumi/pulumi';
+import { LoadTest, servedImage } from 'tutti-cloud/pulumi';
 
 const config = new Config();
 const region = config.require('region');
 const subnet = config.require('subnet');
-const image = config.require('image');
+// In the stack's file, the image would soon be out of date, and an update from a fresh checkout would bring it back.
+const image = process.env.IMAGE;
+if (!image) throw new RunError('set IMAGE to the image that this update is to deploy: IMAGE=... pulumi up');
+// A pipeline sets this for each job, so that a repeated job rolls out and tests again.
+const attempt = process.env.ATTEMPT || '1';
 
 const service = new Service('shop', {
   location: region,
@@ -15,10 +19,14 @@ const service = new Service('shop', {
   deletionProtection: false,
   template: {
     containers: [{ image }],
+    annotations: { attempt },
     // Requests from a Shared VPC count as internal only if the service is attached to that network.
     vpcAccess: { networkInterfaces: [{ subnetwork: subnet }] },
   },
 });
+
+// After a failed rollout, Cloud Run goes on serving the old image. This then fails the update before any test starts.
+const staged = servedImage(service, image);
 
 const test = new LoadTest('checkout', {
   regions: [region],
@@ -34,11 +42,9 @@ const test = new LoadTest('checkout', {
   plan: 'plan.yaml',
   variables: { site: service.uri },
   uploadVariables: true,
-  // A pipeline sets `attempt`, so that a repeated job tests again.
-  triggers: [image, service.latestReadyRevision, config.get('attempt') ?? '1'],
-  label: service.latestReadyRevision.apply((name) => name.split('/').at(-1)!),
-  baseline: 'lastPassed',
-  strictBaseline: true,
+  revision: staged,
+  triggers: [attempt],
+  baseline: 'recent',
   wait: true,
 
   // The nodes may send identity tokens to the service, and the service admits their accounts.
@@ -55,14 +61,14 @@ const test = new LoadTest('checkout', {
     ),
 });
 
-// The image comes from the tested service, because an update with --target may have left that service out.
-const testedImage = service.template.apply(({ containers }) => containers![0]!.image);
-new Service('production', {
+const production = new Service('production', {
   location: region,
   ingress: 'INGRESS_TRAFFIC_INTERNAL_ONLY',
   deletionProtection: false,
-  template: { containers: [{ image: test.passed.apply(() => testedImage) }] },
+  template: { containers: [{ image: test.passed.apply(() => staged) }], annotations: { attempt } },
 });
+// The update must not succeed while production still serves an older image.
+servedImage(production, image);
 
 export const { verdict, exitCode, report, verdictLink, verdictSummary } = test;
 // For `tutti cloud status --cwd .` and other commands.

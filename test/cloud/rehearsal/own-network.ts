@@ -59,7 +59,8 @@ export async function rehearseOwnNetwork(
     // The example needs a Node.js that runs TypeScript, which this machine's may not.
     const { environment } = user.workspace;
     const PATH = `${dirname(process.execPath)}:${environment.PATH!}`;
-    const stack = await Stack.init({ folder, environment: { ...environment, PATH } }, 'dev');
+    const IMAGE = 'us-docker.pkg.dev/cloudrun/container/hello';
+    const stack = await Stack.init({ folder, environment: { ...environment, PATH, IMAGE } }, 'dev');
     await stack.configure({ 'gcp:project': project, region, subnet: sharedSubnetIn(region) });
     await upAndDestroy({ world, company, user, stack, folder, tutti, say, signal });
     assert.deepEqual(user.google.denied, []);
@@ -103,7 +104,6 @@ async function upAndDestroy(rehearsal: Rehearsal): Promise<void> {
 
 async function testService({ world, stack, say }: Rehearsal): Promise<StackOutputs> {
   world.services.lateGrantRefusals = 2;
-  await stack.configure({ image: 'us-docker.pkg.dev/cloudrun/container/hello' });
   await stack.preview();
   const failure = await stack.up().then(() => '', String);
   const all = await stack.outputs();

@@ -1,6 +1,7 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, type TestContext, vi } from 'vitest';
@@ -8,20 +9,36 @@ import { parse } from 'yaml';
 import { FakeLeader } from '../../cloud/engine/fake-leader.ts';
 import { PulumiSandbox } from '../../cloud/engine/sandbox.ts';
 import { Stack } from '../../cloud/engine/stack.ts';
+import type { Resource, ResourceHooks } from '../../cloud/provider/fake-project.ts';
+import { textsAt, type Values } from '../../cloud/provider/values.ts';
+import { commandsUnder } from '../../cloud/rehearsal/manual-commands.ts';
 import { availableOrSkip } from '../../support/available.ts';
+import { Principal } from '../../support/cloud/iam/principal.ts';
+import { documentedRoles } from '../../support/cloud/iam/roles.ts';
 import { buildTimeoutMs } from '../../support/go-build.ts';
 import { findPulumi } from '../../support/pulumi/find.ts';
 
 const timeout = buildTimeoutMs + 900_000;
 const held = 'the resources that need a pass stay as they are';
 
-const { jobs } = parse(readFileSync('examples/pipelines/github-pulumi.yml', 'utf8')) as {
+const manual = (block: number): string =>
+  commandsUnder('Deploying with Pulumi', { page: 'docs/reference/pipelines.md', block });
+const roles = manual(0).match(/roles\/[\w.]+/g)!;
+
+const { env: shared, jobs } = parse(readFileSync('examples/pipelines/github-pulumi.yml', 'utf8')) as {
+  readonly env: Readonly<Record<string, string>>;
   readonly jobs: { readonly deploy: { readonly steps: readonly { readonly name?: string; readonly run: string }[] } };
 };
 
-/** Opens examples/pulumi. The rehearsal own-network has its subnet; here, the nodes get a network of their own. */
-async function open(test: TestContext) {
-  const sandbox = await PulumiSandbox.open(await availableOrSkip(test, findPulumi));
+const scriptOf = (step: string): string => jobs.deploy.steps.find(({ name }) => name === step)!.run;
+const imageIn = (inputs: Values): string | undefined => textsAt(inputs, 'template.containers.image')[0];
+
+/**
+ * Opens examples/pulumi, with the stack and the roles of the manual. The rehearsal own-network has its subnet; here, the
+ * nodes get a network of their own.
+ */
+async function open(test: TestContext, hooks: ResourceHooks = {}) {
+  const sandbox = await PulumiSandbox.open(await availableOrSkip(test, findPulumi), hooks);
   onTestFinished(() => sandbox.close());
   const folder = join(sandbox.directory, 'deploy');
   cpSync('examples/pulumi', folder, { recursive: true });
@@ -43,13 +60,23 @@ async function open(test: TestContext) {
     ...sandbox.workspace.environment,
     PATH: `${dirname(process.execPath)}:${sandbox.workspace.environment.PATH!}`,
   };
-  const stack = await Stack.init({ folder, environment }, 'dev');
-  await stack.configure({ 'gcp:project': 'my-project', region: 'us-east1', subnet: 'unused', image: 'shop:1' });
+  sandbox.project.user = Principal.user(...roles);
+  sandbox.google.user = sandbox.project.user;
+  const commands = manual(1)
+    .match(/^pulumi .*/gm)!
+    .join('\n')
+    .replaceAll('europe-west1', 'us-east1');
+  execFileSync('bash', ['-ec', commands], {
+    cwd: folder,
+    env: { ...process.env, ...environment, PROJECT: 'my-project' },
+  });
+  /** Returns the stack as a user runs it by hand, by default with the attempt of the first job. */
+  const withImage = (IMAGE: string, ATTEMPT = '7-1'): Stack =>
+    new Stack({ folder, environment: { ...environment, IMAGE, ATTEMPT } }, 'dev');
 
   const startStep = (step: string, variables: object) => {
-    const env = { ...process.env, ...environment, ...variables, STACK: 'dev', CI: 'true', GITHUB_RUN_ID: '7' };
-    const script = jobs.deploy.steps.find(({ name }) => name === step)!.run;
-    const shell = spawn('bash', ['-eo', 'pipefail', '-c', script], { cwd: folder, env, detached: true });
+    const env = { ...process.env, ...environment, ...variables, STACK: 'dev', CI: 'true' };
+    const shell = spawn('bash', ['-eo', 'pipefail', '-c', scriptOf(step)], { cwd: folder, env, detached: true });
     onTestFinished(() => void shell.kill('SIGKILL'));
     return {
       pid: shell.pid!,
@@ -57,24 +84,28 @@ async function open(test: TestContext) {
     };
   };
   const startJob = (image: string, attempt = 1) =>
-    startStep('Deploy, test and promote', { IMAGE: image, GITHUB_RUN_ATTEMPT: attempt });
+    startStep('Deploy, test and promote', {
+      IMAGE: image,
+      ATTEMPT: shared.ATTEMPT!.replace('${{ github.run_id }}', '7').replace('${{ github.run_attempt }}', `${attempt}`),
+    });
   const job = async (image: string, attempt = 1) => {
     const isGreen = await startJob(image, attempt).ended;
     rmSync(join(folder, 'summary.md'), { force: true });
     await startStep('Write the summary', { GITHUB_STEP_SUMMARY: 'summary.md' }).ended;
     return `${isGreen ? 'green' : 'red'}\n${readFileSync(join(folder, 'summary.md'), 'utf8')}`;
   };
-  const inProduction = (): string | undefined =>
-    /shop:\d/.exec(
-      JSON.stringify(sandbox.project.resources.filter(({ id }) => id.includes('/services/production'))),
-    )?.[0];
+  const serviceNamed = (name: string): Resource | undefined =>
+    sandbox.project.resources.find(({ id, type }) => type.endsWith(':Service') && id.includes(`/services/${name}-`));
+  const inProduction = (): string | undefined => imageIn(serviceNamed('production')?.inputs ?? {});
   const leader = new FakeLeader(sandbox, 'checkout');
   leader.measuredRegion = 'us-east1';
-  return { sandbox, stack, edit, job, startJob, inProduction, leader };
+  return { sandbox, folder, withImage, edit, job, startJob, serviceNamed, inProduction, leader };
 }
 
 it('the workflow promotes only an image that has passed or was accepted', { timeout }, async (test) => {
-  const { sandbox, stack, edit, job, inProduction, leader } = await open(test);
+  const { sandbox, folder, withImage, edit, job, inProduction, leader } = await open(test);
+  const stackFile = readFileSync(join(folder, 'Pulumi.dev.yaml'), 'utf8');
+  let stack = withImage('shop:1');
   expect(await stack.run('preview')).toMatch(
     /production +create[^]*starts a run, because this is the stack's first test/,
   );
@@ -85,6 +116,8 @@ it('the workflow promotes only an image that has passed or was accepted', { time
     'starts a run, because it replaces the test',
   );
 
+  stack = withImage('shop:2');
+  expect(await stack.run('preview')).toMatch(/starts a run, because the revision/);
   leader.verdict = 'degraded';
   const failed = await job('shop:2');
   expect(failed).toMatch(/^red[^]*a trigger has changed[^]*the test failed with exit code 121/);
@@ -102,22 +135,28 @@ it('the workflow promotes only an image that has passed or was accepted', { time
   const [, bucket, record] = /^red[^]*to accept this run: .* gs:\/\/([^/]+)\/(\S+)/.exec(await job('shop:3'))!;
   expect(inProduction()).toBe('shop:2');
   sandbox.google.put(bucket!, record!, 'somebody');
+  stack = withImage('shop:3');
   await stack.up();
   expect([inProduction(), leader.runs]).toEqual(['shop:3', 4]);
+
+  // A fresh checkout has no image to which it could go back.
+  expect(readFileSync(join(folder, 'Pulumi.dev.yaml'), 'utf8')).toBe(stackFile);
+  const before = sandbox.project.resources;
+  await expect(withImage('').up()).rejects.toThrow('set IMAGE to');
+  expect(sandbox.project.resources).toEqual(before);
   await stack.run('destroy', '--yes', '--skip-preview', '--run-program');
   expect(inProduction()).toBeUndefined();
 });
 
 it('production stays as it is while there is no result', { timeout }, async (test) => {
-  const { sandbox, stack, edit, job, startJob, inProduction, leader } = await open(test);
+  const { sandbox, withImage, edit, job, startJob, inProduction, leader } = await open(test);
   expect(await job('shop:1')).toMatch(/^green/);
-  await stack.configure({ image: 'shop:2' });
-  for (const targets of [['production'], ['shop', 'production']]) {
-    await expect(stack.up(...targets.map((name) => `--target=**::${name}`))).rejects.toThrow(
-      new RegExp(`${held}.*has not run`),
-    );
-    expect([inProduction(), leader.runs]).toEqual(['shop:1', 1]);
-  }
+  const stack = withImage('shop:2');
+  await expect(stack.up('--target=**::production')).rejects.toThrow('was last asked for shop:1');
+  await expect(stack.up('--target=**::shop', '--target=**::production')).rejects.toThrow(
+    new RegExp(`${held}.*has not run`),
+  );
+  expect([inProduction(), leader.runs]).toEqual(['shop:1', 1]);
 
   leader.verdict = null;
   const { pid, ended } = startJob('shop:2');
@@ -135,4 +174,92 @@ it('production stays as it is while there is no result', { timeout }, async (tes
   expect(inProduction()).toBe('shop:1');
   await stack.destroy();
   expect(inProduction()).toBeUndefined();
+});
+
+it('no test starts for an image that staging does not serve', { timeout }, async (test) => {
+  let isRefused = false;
+  const { sandbox, withImage, job, serviceNamed, inProduction, leader } = await open(test, {
+    changed: ({ id }) =>
+      isRefused && id.includes('/services/shop-') ? Promise.reject(new Error('503')) : Promise.resolve(),
+  });
+  const breakImage = (image: string): void => {
+    sandbox.project.revisionFailure = (inputs) => (imageIn(inputs) === image ? 'no port' : null);
+  };
+  const expectRefusal = async (image: string, reason: RegExp, ...flags: readonly string[]): Promise<void> => {
+    const state = () => [inProduction(), leader.runs, sandbox.project.resources.length];
+    const before = state();
+    const printed = await withImage(image)
+      .up(...flags)
+      .then(() => 'succeeded', String);
+    expect(state()).toEqual(before);
+    expect(printed).toMatch(new RegExp(`the service shop does not serve ${image}: ${reason.source}`));
+    expect(printed).not.toMatch(/\n\s+at |promises/);
+  };
+
+  breakImage('shop:1');
+  expect(await job('shop:1')).toMatch(/^red[^]*no port/);
+  await expectRefusal('shop:1', /its rollout has failed \(no port\); /);
+  breakImage('shop:2');
+  expect(await job('shop:1', 2)).toMatch(/^green/);
+
+  expect(await job('shop:2')).toMatch(/^red[^]*no port/);
+  const failed = /its rollout has failed \(no port\), and shop-\w+-00002 is still/;
+  // At first, even the revisions in Pulumi's state show nothing wrong.
+  for (const flags of [['--exclude=**::shop'], [], ['--refresh'], ['--continue-on-error']])
+    await expectRefusal('shop:2', failed, ...flags);
+  expect(await withImage('shop:3').run('preview')).toContain('starts a run');
+  expect(await job('shop:2', 2)).toMatch(/^red[^]*no port/);
+  expect([inProduction(), leader.runs]).toEqual(['shop:1', 1]);
+
+  isRefused = true;
+  expect(await job('shop:3')).toMatch(/^red[^]*503/);
+  isRefused = false;
+  await expectRefusal('shop:3', /Cloud Run was last asked for shop:2; repeat this update with --refresh/);
+  await withImage('shop:3').up('--refresh');
+  expect([inProduction(), leader.runs]).toEqual(['shop:3', 2]);
+
+  const trafficStatuses = [
+    { type: 'TRAFFIC_TARGET_ALLOCATION_TYPE_LATEST', revision: '', percent: 10 },
+    { type: 'TRAFFIC_TARGET_ALLOCATION_TYPE_REVISION', revision: 'shop-old', percent: 90 },
+  ];
+  Object.assign(serviceNamed('shop')!.outputs, { trafficStatuses });
+  await expectRefusal('shop:4', /90 % of its traffic goes to shop-old/);
+  await withImage('').destroy();
+  expect([serviceNamed('shop'), inProduction()]).toEqual([undefined, undefined]);
+});
+
+it('no update succeeds while production has not rolled out its image', { timeout }, async (test) => {
+  const { sandbox, withImage, job, leader } = await open(test);
+  expect(await job('shop:1')).toMatch(/^green/);
+  sandbox.project.revisionFailure = (inputs) =>
+    textsAt(inputs, 'name')[0]!.startsWith('production') ? 'no secret' : null;
+  expect(await job('shop:2')).toMatch(/^red[^]*no secret/);
+  sandbox.project.revisionFailure = () => null;
+  await expect(withImage('shop:2').up()).rejects.toThrow('the service production does not serve shop:2');
+  expect(leader.runs).toBe(2);
+  expect(await job('shop:2', 2)).toMatch(/^green/);
+});
+
+it("the workflow's account gets the roles of a sleeping stack, except those for tunnels and logs", () => {
+  const needed = documentedRoles('sleeping').filter((role) => !/iap|osAdminLogin|logging/.test(role));
+  expect(roles.toSorted()).toEqual([...needed, 'roles/artifactregistry.admin'].sort());
+  const created = commandsUnder('Google Cloud without keys', { page: 'docs/reference/pipelines.md' });
+  const [, account] = /service-accounts create (\S+)/.exec(created)!;
+  expect(JSON.stringify(jobs)).toContain(`"service_account":"${account!}@`);
+  expect(created).toContain(`create ${shared.PULUMI_BACKEND_URL!.replace(/\$\{\{.*\}\}/, '$PROJECT')} `);
+});
+
+it('the workflow refuses a commit that is not the newest of its branch', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'tutti-commits-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const git = (...args: readonly string[]): string =>
+    execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.com', ...args], { cwd, encoding: 'utf8' });
+  git('init', '--initial-branch=main');
+  git('remote', 'add', 'origin', cwd);
+  for (const message of ['older', 'newer']) git('commit', '--allow-empty', '--message', message);
+  const statusOf = (commit: string): number | null => {
+    const env = { ...process.env, GITHUB_REF: 'refs/heads/main', GITHUB_SHA: git('rev-parse', commit).trim() };
+    return spawnSync('bash', ['-eo', 'pipefail', '-c', scriptOf('Refuse an older commit')], { cwd, env }).status;
+  };
+  expect([statusOf('HEAD'), statusOf('HEAD~')]).toEqual([0, 1]);
 });
