@@ -36,6 +36,23 @@ it.each([
   expect([...steps[0]!.errors.keys()]).toEqual(errors);
 });
 
+it.each(['//', '/\\', '///'])(
+  'a raw path that begins with %s and a host goes to the base URL as it is',
+  async (start) => {
+    const arrived: string[] = [];
+    const serve = (name: string) =>
+      http(({ url }, response) => {
+        arrived.push(`${name} ${url}`);
+        response.end();
+      });
+    const [base, other] = [await serve('base'), await serve('other')];
+    const path = `${start}127.0.0.1:${other}/a`;
+    for (const written of [path, '${path}'])
+      await runIterations(planOf(base, { path }, { request: { path: written, rawPath: true } }), [[0]]);
+    expect(arrived).toEqual([`base ${path}`, `base ${path}`]);
+  },
+);
+
 it.each([
   [{ request: { path: 'http://a.test/', rawPath: true } }, 'because rawPath'],
   [{ request: { path: '/' }, assertions }, 'assertions[0].logged'],

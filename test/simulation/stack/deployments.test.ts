@@ -12,6 +12,26 @@ import { Stack } from './test-stack.ts';
 
 const long = { tags: 'long' };
 const keys = { baseline: 'lastPassed' };
+const strict = { ...keys, strictBaseline: true };
+
+describe('in a strict stack', () => {
+  it('a run with a laxer threshold becomes the baseline only once it is accepted', async () => {
+    const stack = new Stack({ keys: strict });
+    await stack.deploy();
+    const threshold = 'metric: responseTime, expect: p50 < baseline + 700ms';
+    const lax = await stack.deploy({ revision: 2, responseMs: 600, threshold });
+    expect([lax.exitCode, (await stack.deploy({ revision: 3, threshold: undefined })).exitCode]).toEqual([0, 99]);
+    stack.accept(lax);
+    expect((await stack.deploy({ revision: 4 })).exitCode).toBe(0);
+  });
+
+  it('a broken run with another load is no baseline, even if it is accepted', async () => {
+    const stack = new Stack({ keys: strict });
+    await stack.deploy();
+    stack.accept(await stack.deploy({ revision: 2, rate: 9, responseMs: 5, isBroken: true }));
+    expect((await stack.deploy({ revision: 3, rate: 5, responseMs: 100, isBroken: false })).exitCode).toBe(0);
+  });
+});
 
 describe('the baseline', () => {
   it('is the last test that passed with the same load, and no upload', async () => {

@@ -89,23 +89,6 @@ it('a removed region is a change of load', async () => {
   expect((await stack.deploy({ revision: 2, regions: 3 })).summary).toMatch(/^Failed.*no longer comes from us-west1/);
 });
 
-it('a run with a laxer threshold becomes the baseline only once it is accepted', async () => {
-  const stack = new Stack({ keys });
-  await stack.deploy();
-  const threshold = 'metric: responseTime, expect: p50 < baseline + 700ms';
-  const lax = await stack.deploy({ revision: 2, responseMs: 600, threshold });
-  expect([lax.exitCode, (await stack.deploy({ revision: 3, threshold: undefined })).exitCode]).toEqual([0, 99]);
-  stack.accept(lax);
-  expect((await stack.deploy({ revision: 4 })).exitCode).toBe(0);
-});
-
-it('a broken run with another load is no baseline, even if it is accepted', async () => {
-  const stack = new Stack({ keys });
-  await stack.deploy();
-  stack.accept(await stack.deploy({ revision: 2, rate: 9, responseMs: 5, isBroken: true }));
-  expect((await stack.deploy({ revision: 3, rate: 5, responseMs: 100, isBroken: false })).exitCode).toBe(0);
-});
-
 it('deleting the old versions of the plan does not make the next test the first', async () => {
   const stack = new Stack({ keys });
   await stack.deploy();

@@ -20,14 +20,16 @@ const dashboard = JSON.parse(read('grafana/dashboards/tutti.json')) as {
   readonly templating: { readonly list: readonly (Pick<Panel, 'type' | 'datasource'> & { readonly query: string })[] };
 };
 const rules = (parse(read('prometheus/rules.yml')) as Rules).groups.flatMap((group) => group.rules);
-const recorded = new Set(rules.map(({ record }) => record));
+const recorded = new Map(rules.map(({ record, expr }) => [record, expr]));
+const withoutRules = (query: string): string =>
+  query.replace(/\btutti:[\w:]+/g, (name) => (recorded.has(name) ? withoutRules(recorded.get(name)!) : name));
 const queries = [
   ...rules.map(({ expr }) => expr),
   ...dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr)),
   ...dashboard.templating.list.filter(({ type }) => type === 'query').map(({ query }) => query),
 ];
-/** The labels of each metric that a node exports, by the name of the metric. */
-const metrics = new Map<string, Set<string>>();
+/** The labels of each metric that a node exports, and of the one that Prometheus adds, by the name of the metric. */
+const metrics = new Map([['up', new Set(['job', 'instance'])]]);
 
 beforeAll(async () => {
   const cluster = {
@@ -72,12 +74,16 @@ describe('the queries of Prometheus and Grafana', () => {
   });
 
   it.each(queries)('use existing metrics and labels: %s', (query) => {
-    const names = [...query.matchAll(/\btutti[_:][\w:]+/g)].map(([name]) => name).filter((name) => !recorded.has(name));
-    expect(names.filter((name) => !metrics.has(name))).toEqual([]);
+    const whole = withoutRules(query);
+    const names = whole.match(/\btutti[_:][\w:]+|\bup\b/g) ?? [];
+    // A metric without a sample in the report would hide its labels.
+    expect(names.filter((name) => !metrics.get(name)?.size)).toEqual([]);
     const known = new Set(names.flatMap((name) => [...metrics.get(name)!]));
-    if (names.some((name) => metrics.get(name)!.size === 0)) return; // The report has no sample, so the labels are unknown.
-    const asked = [...query.matchAll(/by \(([^)]*)\)/g)].flatMap((match) => match[1]!.split(', '));
-    if (names.length > 0) expect(asked.filter((label) => !known.has(label))).toEqual([]);
+    const lists = [
+      ...whole.matchAll(/\b(?:by|on|without) ?\(([^)]+)\)|label_values\(\w+, (\w+)\)|(\w+) ?(?:=~?|!=|!~) ?"/g),
+    ];
+    const asked = lists.flatMap(([, list, value, selected]) => (list ?? value ?? selected!).split(/, ?/));
+    expect(asked.filter((label) => !known.has(label))).toEqual([]);
   });
 
   it('use the Prometheus that the viewer chooses, which may be the provisioned one', () => {
