@@ -76,7 +76,7 @@ it(
     await page.evaluate(`for (const each of document.querySelectorAll('details')) each.open = true`);
     await expectExplanation();
     await page.goto(`http://${api}/`);
-    await region(page, 'Verdict').getByText('explains').first().waitFor();
+    await region(page, 'Outcome').getByText('explains').first().waitFor();
     await page.getByRole('button', { name: 'read an article' }).click();
     await expectExplanation();
     expect(faults).toEqual([]);

@@ -118,7 +118,7 @@ describe('the history of a cluster', { timeout }, () => {
     for (const { run } of [after, before]) await page.getByLabel(`Compare ${run.id}`).check();
     expect(await accessibilityProblems(page)).toEqual([]);
     await page.getByRole('button', { name: 'Compare' }).click();
-    const headline = await page.getByRole('region', { name: 'Verdict' }).getByRole('heading').textContent();
+    const headline = await page.getByRole('region', { name: 'Outcome' }).getByRole('heading').textContent();
     expect(headline).toMatch(/^Worse: the p99 of step <b>home<\/b> rose by (\d+ %|a factor of \d+)/);
     await page.getByRole('region', { name: 'Both runs over time' }).getByText('p95 before').waitFor();
     await page.getByRole('region', { name: 'Distribution of <b>home</b>' }).waitFor();

@@ -94,7 +94,7 @@ it(
     await page.getByText('skipping 1 threshold with a baseline').waitFor();
     await cluster.until('the page to start the run', async () => {
       await press(button(page, 'Start'));
-      await region(page, 'Verdict').or(page.locator('#findings .problem')).waitFor();
+      await region(page, 'Outcome').or(page.locator('#findings .problem')).waitFor();
       const refusals = await page.locator('#findings .problem').allTextContents();
       if (refusals.length > 0) throw new Error(refusals.join());
       return true;
@@ -165,7 +165,7 @@ it(
     expect(report.run.ended).toBe('stopped');
     const listed = (await events.getByRole('listitem').allTextContents()).join('\n');
     for (const { text } of report.events!) expect(listed).toContain(text);
-    const verdict = await region(page, 'Verdict').textContent();
+    const verdict = await region(page, 'Outcome').textContent();
     expect(verdict).toContain('1 of 2 thresholds failed, 1 skipped');
     expect(verdict).toContain('part of the load or of the measurements is missing');
     expect(await region(page, 'Figures').textContent()).toContain(

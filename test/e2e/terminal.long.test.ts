@@ -48,7 +48,7 @@ const stopAtFailure = 'thresholds: [{ metric: failedRequests, expect: count < 1,
 const wholeView =
   /^結果 shop · .*\nrunning [█░]+ .* of 5:00\n[^]*^now .*\/s[^]*^whole run .*\ds?m?s\n[^]*^errors[^]*^nodes[^]*^(IN PROGRESS|FAILING)/m;
 /** A busy machine may spoil the verdict, whose reasons then take the place of the charts. */
-const inCharts = ({ source }: RegExp): RegExp => new RegExp(`${source}|^verdict (?:DEGRADED|GENERATOR|TARGET)`, 'm');
+const inCharts = ({ source }: RegExp): RegExp => new RegExp(`${source}|^warning (?:DEGRADED|GENERATOR|TARGET)`, 'm');
 const charts = inCharts(/^requests completed per second +time +now +whole run\n[^]*^response time, p99/);
 const answering = /^\d+ iterations? in flight/m;
 const partsOfView = /^running [█░]|completed per second|┤|^IN PROGRESS|^FAILING|^now /m;

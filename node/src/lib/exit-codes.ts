@@ -38,3 +38,20 @@ export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
   134: 'a node shut down gracefully because SIGABRT or SIGUSR2 told it to restart; its supervisor has to start it again',
   137: 'a node killed itself with SIGKILL because its disk hung (139 if it was the first process of a container); everything it had acknowledged is stored',
 };
+
+/** What to do after each exit code, for the same places. */
+export const exitCodeAdvice: Readonly<Record<ExitCode, string>> = {
+  0: 'If failed requests should fail the run, add a threshold on `failedRequests`.',
+  1: 'Remove the cause that the message names, and repeat the command.',
+  99: 'Read the failed thresholds and the errors in the summary, and fix the server or the limit.',
+  104: 'Correct what the message names. `tutti validate` checks a plan without sending anything.',
+  105: 'Run the test again if you need all of it; the result covers the time until the stop.',
+  119: 'You need not do anything, because the next test starts the machine again.',
+  120: 'If the server was too slow, lower the load or raise `maxInFlight`. Otherwise add cores or machines.',
+  121: 'Run the test again. To accept a small loss, set `config.allowLost`.',
+  122: 'Check the addresses in `--node`, and that a majority of the nodes is running.',
+  123: 'Remove the cause that the report names, such as a failed setup, and run the test again.',
+  130: 'Follow the run with `tutti watch`, or end it with `tutti stop`.',
+  134: 'Start the node again, unless its supervisor does.',
+  137: 'Check the disk, and start the node again.',
+};

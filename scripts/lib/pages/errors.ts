@@ -1,6 +1,6 @@
 import { errorReasons } from '../../../node/src/lib/error-reasons.ts';
 import { errorCodes } from '../../../node/src/lib/errors.ts';
-import { exitCodeMeanings } from '../../../node/src/lib/exit-codes.ts';
+import { exitCodeAdvice, exitCodeMeanings, exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { table } from './table.ts';
 
 /** Returns the page of errors, made from the tables of error codes and exit codes. */
@@ -11,7 +11,9 @@ export function errorsPage(): string {
       Object.entries(errorCodes).flatMap(([code, error]) => (isListed(error) ? [[`\`${code}\``, error.meaning]] : [])),
     );
   const reasons = Object.entries(errorReasons).map(([reason, { meaning }]) => `| \`${reason}\` | ${meaning} |`);
-  const exits = Object.entries(exitCodeMeanings).map(([code, meaning]) => `| ${code} | ${meaning} |`);
+  const exits = Object.values(exitCodes).map(
+    (code) => `| ${code} | ${exitCodeMeanings[code]} | ${exitCodeAdvice[code]} |`,
+  );
   return `# Errors and exit codes
 
 This page lists the error codes in tutti's messages and API responses, and the [exit codes](#exit-codes-of-tutti) of the command.
@@ -48,14 +50,14 @@ ${reasons.join('\n')}
 
 Where k6 has an exit code for the same outcome, tutti uses the same code.
 
-\`tutti run\` and \`tutti submit --wait\` exit with a code that reflects the run's thresholds and verdict. Failed requests alone do not
+\`tutti run\` and \`tutti submit --wait\` exit with a code that says whether the thresholds passed, and whether the load was sent as planned. Failed requests alone do not
 change the exit code. They cause exit code 99 only if they fail a threshold, or if nearly all iterations failed.
 
 \`tutti result\` and \`tutti status\` exit with 0 once they have printed their output, even if the run failed. They exit with 122 if the
 cluster has no leader.
 
-| code | meaning |
-|---|---|
+| code | meaning | what to do |
+|---|---|---|
 ${exits.join('\n')}
 `;
 }

@@ -117,7 +117,7 @@ describe('each iteration of a replayed plan', () => {
   it('keeps the title if the search has found an existing page', async () => {
     const pages = new Map([['Apple trees', ['Old']]]);
     const { plays } = await editWiki(pages);
-    expect([plays[0], pages.size]).toEqual(['sends find without a mark', 1]);
+    expect([plays[0], pages.size]).toEqual(['sends find without a random part', 1]);
   });
 });
 
@@ -130,7 +130,7 @@ describe('a replay', () => {
       postForm('/trips', { search: 'Night trains' }),
       postJson('/trips', { note: 'Window seat', city: 'Oslo' }),
     ]);
-    expect([differing, plays[0]]).toEqual([null, 'sends city without a mark']);
+    expect([differing, plays[0]]).toEqual([null, 'sends city without a random part']);
     expect(site.lines().join()).not.toMatch(/Berg\+|trains\+/);
     expect(site.lines().at(-1)).toMatch(/"Window seat \w{10}","city":"Oslo"/);
   });

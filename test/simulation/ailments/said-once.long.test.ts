@@ -14,7 +14,7 @@ const facts = [
   /status 429/,
   /status 503/,
   /a timeout/,
-  /target served \d|levelled off|highest rate|no rate.* held/,
+  /target served \d|levelled off|highest sustained|sustained no rate/,
   /queue grew|levelled off|piled up/,
   /\d of [\d,]+ requests failed/,
   /target stalled/,

@@ -54,7 +54,7 @@ describe('the course of a run', () => {
   it('gives the throughput of an overloaded target, whose queue is no stall', () => {
     const report = reportOf({ rate: 52 }, ailment('overload', 0, 40, { capacity: 40 }));
     expect(textOf(report)).toMatch(
-      /^from the start, the target served 40 requests a second of the 52 offered, and its queue grew until p95 reached 6\.\d+ s$/,
+      /^from the start, the target served 40 requests a second of the 52 requested, and its queue grew until p95 reached 6\.\d+ s$/,
     );
     expect(report.stalls).toBeUndefined();
     expect(keyFigures(report)[1]!.label).toBe('Sent per second');
@@ -95,7 +95,7 @@ describe('the course of a run', () => {
       'an overload whose first seconds were sent late',
       { late: { fromMs: 0, toMs: 2_000, ms: 400, isReading: false } },
       [ailment('overload', 0, 40, { capacity: 15 })],
-      /served 15 requests a second of the 20 offered/,
+      /served 15 requests a second of the 20 requested/,
     ],
     [
       'the end of a cold start on a busy machine',

@@ -28,7 +28,7 @@ export const overlappingFindings: NonNullable<RunReport['findings']> = [
   {
     ...found,
     code: 'target_overloaded',
-    text: 'from 0:10 to 0:45, the target served 40 requests a second of the 52 offered, and its queue grew',
+    text: 'from 0:10 to 0:45, the target served 40 requests a second of the 52 requested, and its queue grew',
     figures: { servedPerSecond: 40.2 },
     fromMs: 10_000,
     toMs: 45_000,

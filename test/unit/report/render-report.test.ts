@@ -141,14 +141,16 @@ describe('the verbose text report', () => {
     Object.assign(second!, { requests: 15, failed: 5 });
     second!.errors.set('template_error', 3).set('timeout_error', 2);
     const page = text(input({ regions: [{ region: 'eu', measurements }] }), 200);
-    expect(page).toMatch(/Not included .*: 2 requests that failed without a response, 3 steps that could not be built/);
+    expect(page).toMatch(
+      /Not included .*: 2 requests that failed without a response, 3 steps with a missing or invalid value/,
+    );
     expect(page).toMatch(/^ {2}template_error {2}3 {2}\w/m);
     expect(page).toMatch(/^ {2}timeout_error {3}2 {2}\w/m);
     expect(page).toMatch(/^ {2}not extracted {3}4 {2}.*\(list products: 4\)$/m);
     second!.errors.delete('timeout_error');
     second!.requests -= 2;
     expect(text(input({ regions: [{ region: 'eu', measurements }] }), 200)).toMatch(
-      /Not included .*: 3 steps that could not be built/,
+      /Not included .*: 3 steps with a missing or invalid value/,
     );
   });
 

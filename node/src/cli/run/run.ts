@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { exitCodeMeanings, exitCodes } from '../../lib/exit-codes.ts';
+import { exitCodeAdvice, exitCodeMeanings, exitCodes } from '../../lib/exit-codes.ts';
 import { onStopRequest } from '../../lib/process/stop-requests.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
 import { exitCodeOf } from '../../load/judgement.ts';
@@ -35,8 +35,8 @@ interface RunOptions extends PlanOverrides, PassEnvOptions, BaselineOptions, Out
 
 const notes = `
 Exit codes of all commands:
-${Object.entries(exitCodeMeanings)
-  .map(([code, meaning]) => `  ${code.padStart(3)}  ${meaning}`)
+${Object.values(exitCodes)
+  .map((code) => `  ${String(code).padStart(3)}  ${exitCodeMeanings[code]}\n       ${exitCodeAdvice[code]}`)
   .join('\n')}
 
 Examples:

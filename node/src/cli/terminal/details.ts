@@ -248,7 +248,7 @@ function verdict(report: RunReport, width: number): Section {
   const failed = judged.filter((_, at) => thresholds[at]!.passed === false).slice(0, maxFailedThresholdsShown);
   const why = reasons.slice(0, maxReasonsShown).flatMap((each) => wrap(`  - ${each}`, width, '    '));
   const doubt = isDoubtful(report.verdict)
-    ? [[...label('verdict'), span(title)], ...why.map((line) => [span(line)])]
+    ? [[...label('warning'), span(title)], ...why.map((line) => [span(line)])]
     : [];
   const headline = `${outcome.toUpperCase()}: ${reason}`;
   const brief = [[span(headline, toneColors[tone])], ...failed, ...doubt];

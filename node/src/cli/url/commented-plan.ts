@@ -5,7 +5,7 @@ const step = ['scenarios', 0, 'steps', 0];
 
 /** Each comment stands above its key, if the plan has that key. */
 const comments: readonly (readonly [parent: readonly (string | number)[], key: string, comment: string])[] = [
-  [['load'], 'target', 'Iterations that start each second, however slowly the target responds.'],
+  [['load'], 'target', 'The rate: iterations that start each second, however slowly the server responds.'],
   [['load'], 'users', 'Each user starts its next iteration as soon as its last one has ended.'],
   [['load'], 'iterations', 'The load ends after this many iterations.'],
   [[], 'scenarios', 'An iteration runs the steps of one scenario in order. Add your next request as another step.'],

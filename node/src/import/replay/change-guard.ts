@@ -40,7 +40,7 @@ export class ChangeGuard {
       if (variable === undefined && item !== undefined)
         return described(
           `it would change the recorded "${item}"`,
-          'the list does not show the mark of that text, so users cannot find their own rows. Record a shorter text',
+          'the list does not show the random part that tutti adds to that text, so users cannot find their own rows. Record a shorter text',
         );
     }
     return null;

@@ -100,7 +100,7 @@ export function correctionsFor(
 function marking(texts: readonly TypedText[], isOn: boolean, base: Changes): readonly Correction[] {
   const marks = new Map([...base.marks, ...texts.map((typed) => [typed.text, { ...typed, isOn }] as const)]);
   const fields = [...new Set(texts.map(({ field }) => field || 'a text'))].join(', ');
-  const description = isOn ? `makes ${fields} unique` : `sends ${fields} without a mark`;
+  const description = isOn ? `makes ${fields} unique` : `sends ${fields} without a random part`;
   return texts.length === 0 ? [] : [{ changes: { ...base, marks }, description, marks: isOn ? 'added' : 'removed' }];
 }
 

@@ -39,7 +39,7 @@ export function overwrittenText(
   if (unexpected !== null || !recorded.asserts.every((mark) => showsOwn(response, mark))) {
     // A list of everybody's items also has those of the earlier attempts.
     const text = ofConcurrent.find((each) => !ofEarlier.includes(each));
-    return text === undefined ? null : shared(`it shows "${text}" with the mark of another user`, unexpected);
+    return text === undefined ? null : shared(`it shows "${text}" with the random part of another user`, unexpected);
   }
   if (request.method !== 'GET' || ofConcurrent.length + ofEarlier.length > 0) return null;
   // Two users may happen to take turns. Then the address has shown an earlier user's text, which is now gone.

@@ -53,7 +53,7 @@ function proofOf(step: DraftStep, steps: readonly DraftStep[]): readonly [isConf
     return [false, whatToLookFor(step, steps.slice(0, at)) + (warning ?? '')];
   }
   const { text } = reader.recorded!.confirms.get(step)!;
-  return [true, `${reader === step ? 'its response' : `"${reader.name}"`} shows "${text}" with its mark`];
+  return [true, `${reader === step ? 'its response' : `"${reader.name}"`} shows "${text}" with its random part`];
 }
 
 /** Names the item of a change, and the values that the item should have afterwards. */

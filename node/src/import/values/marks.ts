@@ -87,7 +87,7 @@ export class Marks {
 
   /** The variables that each iteration sets. */
   get variables(): readonly (readonly [string, { readonly value: string; readonly comment: string }])[] {
-    const comment = "marks a text as this iteration's own";
+    const comment = "a random part, which tells this iteration's text from others";
     return this.all.map(({ text, variable }) => [variable, { value: valueFor(text), comment }]);
   }
 

@@ -33,7 +33,12 @@ export const measurementCodes = {
     'heldUserMs',
   ),
   load_never_began: row('missing', 'The run had no time left for a load with `afterScenario`.'),
-  iterations_unsent: row('missing', 'The first request of iterations could not be built.', 'iterations', 'started'),
+  iterations_unsent: row(
+    'missing',
+    'Iterations sent nothing, because their first request had a missing or invalid value.',
+    'iterations',
+    'started',
+  ),
   iterations_unanswered: row('missing', 'The run stopped waiting for iterations.', 'iterations', 'started'),
   counts_unbalanced: row('missing', 'The counts do not add up, which is a bug in tutti.'),
 

@@ -138,8 +138,8 @@ function missingIterationReasons(judged: VerdictInput): readonly Finding[] {
     reasons.push(
       found(
         'iterations_unsent',
-        `${ofAll(unsent, counts.fired)} iterations sent nothing, because their first request could not be built ` +
-          '(template_error); `tutti try` shows why',
+        `${ofAll(unsent, counts.fired)} iterations sent nothing, because their first request had a missing or invalid value ` +
+          '(template_error); `tutti try` shows which',
         { iterations: unsent, started: counts.fired },
       ),
     );

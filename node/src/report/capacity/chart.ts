@@ -64,7 +64,7 @@ export function chartLines({ runs, line, x, y }: Plot, colors: Colors, width: nu
     '',
   );
   return [
-    `${colors.bold('p95 over iterations/s')}   ${held} held  ${failed} failed${others.length > 0 ? `  ${notSent} ${[...new Set(others)].join(' or ')}` : ''}`,
+    `${colors.bold('p95 over iterations/s')}   ${held} passed  ${failed} failed${others.length > 0 ? `  ${notSent} ${[...new Set(others)].join(' or ')}` : ''}`,
     ...grid.map((cells, row) =>
       (
         colors.dim(`${(labels.get(row) ?? '').padStart(labelWidth)}${labels.has(row) ? '┤' : '│'}`) + cells.join('')

@@ -108,7 +108,7 @@ function rateChart({ runs, line, x, y }: Plot, held: SearchRun | null): Markup {
   ]);
   const rates = [...new Set(runs.map(({ ratePerSecond }) => ratePerSecond))].sort((one, other) => one - other);
   const halfWay = (at: number): number => ((rates[at - 1] ?? 0) + (rates[at] ?? Infinity)) / 2;
-  const tip = 'the highest rate that held';
+  const tip = 'the highest rate that passed';
   const hasFailed = runs.some(({ result }) => result !== 'held');
   return chart({
     title: 'Response time over iterations per second',
@@ -117,7 +117,7 @@ function rateChart({ runs, line, x, y }: Plot, held: SearchRun | null): Markup {
     shapes,
     legend: [
       ...names.map((name) => ({ name, color: seriesColors[name] })),
-      ...(hasFailed ? [{ name: 'did not hold', color: seriesColors.failed }] : []),
+      ...(hasFailed ? [{ name: 'did not pass', color: seriesColors.failed }] : []),
     ],
     marks: held === null ? [] : [{ value: held.ratePerSecond, label: `${shortRate(held.ratePerSecond)}/s`, tip }],
     tips: rates.map((ratePerSecond, at) => {

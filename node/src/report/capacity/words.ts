@@ -66,17 +66,17 @@ function disagreementText({ failed, held }: Disagreement, runs: readonly SearchR
   const hasTime = failed.reason?.includes(formatTime(failed.response, 'p95')) === true;
   return (
     `the runs disagree: run ${numberOf(failed, runs)} failed ${(hasTime ? atRate : figures)(failed)} (${failed.reason}), ` +
-    `but run ${numberOf(held, runs)} held ${figures(held)}`
+    `but run ${numberOf(held, runs)} passed ${figures(held)}`
   );
 }
 
 function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
   const rates = held && ratesText(held.ratePerSecond, held.requestsPerSecond);
   const times = held && `with p95 ${formatTime(held.response, 'p95')} and p99 ${formatTime(held.response, 'p99')}`;
-  const atLeast = rates === null ? 'no rate could be tested' : `the target holds at least ${rates}, ${times}`;
+  const atLeast = rates === null ? 'no rate could be tested' : `the target sustains at least ${rates}, ${times}`;
   const failure = limit && `${atRate(limit)}, ${limit.reason}`;
   const known = [
-    rates === null ? 'no rate has held so far' : `${rates} held, ${times}`,
+    rates === null ? 'no rate has passed so far' : `${rates} passed, ${times}`,
     failure ?? 'no limit was found',
   ].join('; ');
   const unfinished = (word: string, ...notes: readonly string[]): Headline => ({
@@ -90,14 +90,14 @@ function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
       return {
         outcome: 'Capacity',
         tone: 'good',
-        reason: `the target holds ${rates}, ${times}; ${failure}`,
+        reason: `the target sustains ${rates}, ${times}; ${failure}`,
         notes: [],
       };
     case 'max':
       return {
-        outcome: 'Held',
+        outcome: 'Sustained',
         tone: 'good',
-        reason: `the target holds at least ${rates}, which is --max, ${times}`,
+        reason: `the target sustains at least ${rates}, which is --max, ${times}`,
         notes: ['raise --max to find its limit'],
       };
     case 'none': {
@@ -117,10 +117,7 @@ function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
     case 'notRecovered':
       return unfinished('Inconclusive', `the target did not recover from the overload: at the lowest rate, ${reason}`);
     case 'unstable':
-      return unfinished(
-        'Inconclusive',
-        'the target held the same rate in one run but not in another; raise --duration',
-      );
+      return unfinished('Inconclusive', 'the same rate passed in one run and failed in another; raise --duration');
     case 'lost':
       return unfinished('Inconclusive', `load or measurements were missing in three runs in a row: ${reason}`);
     case 'stopped':
@@ -131,7 +128,7 @@ function outcomeOf({ outcome, reason, held, limit }: Capacity): Headline {
 }
 
 const resultWords: Readonly<Record<SearchRun['result'], string>> = {
-  held: 'held',
+  held: 'passed',
   failed: 'failed',
   generators: 'generators too slow',
   workers: 'too few workers',
@@ -186,5 +183,5 @@ export function ruleNote({ thresholds, arrivals }: Capacity): string {
     arrivals === 'random'
       ? 'Arrivals were random.'
       : 'Arrivals were even; --arrivals random adds the bursts of real users.';
-  return `A rate holds if few requests fail and the target keeps up with every step.${own} ${spacing}`;
+  return `A rate passes if few requests fail and the target keeps up with every step.${own} ${spacing}`;
 }

@@ -144,7 +144,7 @@ const judgementWords = { worse: 'worse', better: 'better', unclear: 'no clear ch
 
 /**
  * A percentile that falls between a group of fast and a group of slow requests has a huge confidence interval. Above
- * this ratio between its ends, the table just says "very wide".
+ * this ratio between its ends, the table just says "too uncertain".
  */
 const widestRangeFactor = 10;
 
@@ -153,7 +153,8 @@ const unitOf = (figure: ComparedFigure): string => (figure === 'failed' ? ' poin
 function rangeText({ interval, judgement }: Change, figure: ComparedFigure): string {
   if (interval === null) return '';
   const [low, high] = interval;
-  if (figure !== 'failed' && judgement === 'unclear' && 1 + high > widestRangeFactor * (1 + low)) return 'very wide';
+  if (figure !== 'failed' && judgement === 'unclear' && 1 + high > widestRangeFactor * (1 + low))
+    return 'too uncertain';
   if (isManifold(high)) return `×${factor(low)} to ×${factor(high)}`;
   return `${percent(low, '')} to ${percent(high, unitOf(figure))}`;
 }

@@ -36,14 +36,14 @@ export function episodeTable(report: RunReport): Table {
     figure('From', ({ fromMs }) => clockTime(fromMs)),
     figure('To', ({ toMs }) => clockTime(toMs)),
     column('Users', 'users', formatCount),
-    column('Offered/s', 'offeredPerSecond', roundRate),
+    column('Requested/s', 'offeredPerSecond', roundRate),
     column('Served/s', 'servedPerSecond', roundRate),
     column('Failed', 'failedShare', (share) => formatShare(share, 1)),
     figure('Time', timeText),
     column('Usually', 'usualMs', formatMs),
   ];
   return tableOf(
-    'Episodes',
+    'Times of trouble',
     episodes,
     columns.filter(({ cell, kind }) => kind === 'text' || episodes.some(cell)),
   );

@@ -38,7 +38,7 @@ export function loadTable(report: RunReport): Table<LoadReport> {
   const isPaced = loads.some(({ overruns }) => overruns !== undefined);
   const columns = Object.values(loadColumns).filter((column) => isPaced || column !== loadColumns.overruns);
   const note = `Missed = dropped + not started + lost.${isPaced ? ' Overruns are iterations that took longer than their pacing.' : ''}`;
-  const verdict = text<LoadReport>('Verdict', (load) => verdictText(load, report), {
+  const verdict = text<LoadReport>('Measurement', (load) => verdictText(load, report), {
     isUnbroken: true,
     tone: loadTone,
   });

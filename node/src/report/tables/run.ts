@@ -35,7 +35,9 @@ export function thresholdTable(report: RunReport): Table {
 
 export const storyTable = (moments: readonly Moment[]): Table =>
   tableOf('Events', moments, [
-    ...(moments.some(({ mark }) => mark !== null) ? [figure<Moment>('Mark', ({ mark }) => String(mark ?? ''))] : []),
+    ...(moments.some(({ mark }) => mark !== null)
+      ? [figure<Moment>('In charts', ({ mark }) => String(mark ?? ''))]
+      : []),
     figure('Time', ({ atMs }) => clockTime(atMs)),
     text('What happened', (moment) => moment.text),
   ]);

@@ -91,7 +91,7 @@ export function Verdict({ report }: { readonly report: RunReport }): ComponentCh
 export function verdictCard(headline: Headline, explanation: ComponentChildren): ComponentChild {
   return h(
     'section',
-    { class: `card verdict ${headline.tone}`, 'aria-label': 'Verdict' },
+    { class: `card verdict ${headline.tone}`, 'aria-label': 'Outcome' },
     h('h2', null, headlineText(headline)),
     sentences('p', headline.notes),
     explanation,

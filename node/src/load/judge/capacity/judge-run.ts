@@ -123,7 +123,7 @@ type Result = readonly [result: SearchRun['result'], reason?: string | undefined
 
 /** A target that answers with another page has not shown that it holds the rate, however quick it was. */
 function withDoubt([result, reason]: Result, report: RunReport, { heldReports = [] }: Criteria): Result {
-  const [doubt] = doubtsSince(heldReports, report, 'the runs that held');
+  const [doubt] = doubtsSince(heldReports, report, 'the runs that passed');
   if (doubt === undefined) return [result, reason];
   return ['failed', result === 'failed' ? `${reason}, and ${doubt}` : doubt];
 }
@@ -166,7 +166,7 @@ function unbuiltOf(report: RunReport, criteria: Criteria): Result | null {
   if (busy !== undefined)
     return ['failed', `requests piled up until all ${formatCount(busy.rows)} rows of "${clip(busy.name)}" were in use`];
   const [reason] = measuredSteps(report).flatMap(({ errorReasons }) => errorReasons?.template_error ?? []);
-  const unbuilt = `${share} of the requests could not be built: ${reason ?? 'tutti try shows why'}`;
+  const unbuilt = `${share} of the requests were not sent, because a value was missing or invalid: ${reason ?? 'tutti try shows which'}`;
   return ['aborted', unbuilt + slowdownIn(report, criteria)];
 }
 

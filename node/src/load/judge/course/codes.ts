@@ -6,7 +6,7 @@ const times = ['usualMs', 'slowMs'] as const;
 /** What a target can be found to have done. */
 export const courseCodes = {
   target_overloaded: {
-    meaning: 'The target served fewer requests than were offered, and the others queued up.',
+    meaning: 'The target served fewer requests than the load asked for, and the others queued up.',
     figures: ['servedPerSecond', 'offeredPerSecond', 'slowMs', ...common],
   },
   target_saturated: {

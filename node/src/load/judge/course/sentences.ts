@@ -79,7 +79,7 @@ function hasChanged(one: Points, other: Points, amount: 'users' | 'offered'): bo
 function offer({ worst, figures }: Incident): string {
   const [first, ...later] = thirdsOf(worst);
   const isMean = later.some((part) => hasChanged(first!, part, 'offered'));
-  return `of the ${roundRate(figures.offeredPerSecond!)} offered${isMean ? ' on average' : ''}`;
+  return `of the ${roundRate(figures.offeredPerSecond!)} requested${isMean ? ' on average' : ''}`;
 }
 
 function failed({ worst, subject }: Incident): string {

@@ -47,13 +47,13 @@ export function heldText(report: RunReport): string | null {
   const told = throughputFinding(held, report);
   if (told !== undefined) return otherLimitText(held, told, ofLoad)?.concat(ignoredText(report)) ?? null;
   const { ratePerSecond, requestsPerSecond, users, limit } = held;
-  const doubt = hasOwnDelays(report) ? '; the generators could not keep up, so the target may hold more' : '';
+  const doubt = hasOwnDelays(report) ? '; the generators could not keep up, so the target may sustain more' : '';
   const rate = `rate${ofLoad}`;
-  if (ratePerSecond === null) return `no ${rate} held${limit ? `: ${limit.text}` : ''}${doubt}`;
+  if (ratePerSecond === null) return `the target sustained no ${rate}${limit ? `: ${limit.text}` : ''}${doubt}`;
   const withUsers = users === undefined ? '' : `, with ${formatCounted(users, 'user')}`;
   const noHigherLoad = users === undefined ? '; no higher load lasted long enough to judge' : '';
   const beyond = limit ? `; beyond that, ${limit.text}` : noHigherLoad;
-  return `the highest ${rate} that held was ${ratesText(ratePerSecond, requestsPerSecond)}${withUsers}${beyond}${doubt}${ignoredText(report)}`;
+  return `the highest sustained ${rate} was ${ratesText(ratePerSecond, requestsPerSecond)}${withUsers}${beyond}${doubt}${ignoredText(report)}`;
 }
 
 /** The windows that prove a rate are too short for most gauges, so their thresholds may have failed at that rate. */

@@ -75,7 +75,7 @@ function missingTimes(report: RunReport): readonly string[] {
   const lacksUnanswered = !rulesOf(run).timesUnanswered && run.ended !== null;
   const atEnd = lacksUnanswered ? books.unanswered - whenLost : 0;
   const parts = [
-    [notBuilt, 'step', 'that could not be built'],
+    [notBuilt, 'step', 'with a missing or invalid value'],
     [splitNotBuilt(report).calls, 'failed call', 'of code, counted in the row of a neighbouring step'],
     [atEnd, 'iteration', 'unanswered at the end'],
     [whenLost, 'iteration', 'in flight on a node that was lost'],

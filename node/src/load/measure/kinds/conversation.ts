@@ -41,7 +41,7 @@ export const sendWords: StepWords = {
     protocol_error: 'the message was not sent because the target broke the protocol or exceeded a limit',
     client_error: 'the target rejected the conversation before the message was sent',
     server_error: 'the target ended the conversation with an error before the message was sent',
-    template_error: 'the message could not be built because a variable or an expression had no usable value',
+    template_error: 'the message was not sent, because a variable or an expression had no usable value',
   },
 };
 

@@ -14,7 +14,7 @@ export const grpcWords: StepWords = {
     protocol_error: 'the response was not valid gRPC or exceeded a limit',
     client_error: 'the target rejected the call',
     server_error: 'the target could not carry out the call',
-    template_error: 'the call could not be built because a variable or an expression had no usable value',
+    template_error: 'the call was not sent, because a variable or an expression had no usable value',
     auth_error: 'the call was not made because no token could be obtained',
   },
 };

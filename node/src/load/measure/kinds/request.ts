@@ -38,7 +38,7 @@ export const requestWords: StepWords = {
     client_error: 'the target responded with status 4xx',
     server_error: 'the target responded with status 5xx',
     assertion_failed: 'the response did not meet an assertion of the plan',
-    template_error: 'the request could not be built because a variable or an expression had no usable value',
+    template_error: 'the request was not sent, because a variable or an expression had no usable value',
     local_error: 'the generating machine ran out of sockets, ports or memory',
     auth_error: 'the request was not sent because no token could be obtained',
     code_error: "a function of the plan's code failed",

@@ -35,7 +35,7 @@ export const webSocketWords: StepWords = {
     client_error: 'the target refused the WebSocket with status 4xx',
     server_error: 'the target refused the WebSocket with status 5xx',
     assertion_failed: 'the handshake did not meet an assertion of the plan',
-    template_error: 'the handshake could not be built because a variable or an expression had no usable value',
+    template_error: 'the handshake was not sent, because a variable or an expression had no usable value',
     auth_error: 'the WebSocket was not opened because no token could be obtained',
   },
 };

@@ -120,7 +120,7 @@ export const loadSchema = z
           .max(planLimits.ratePerSecond)
           .meta({
             title: `0, or a number from ${planLimits.ratePerSecondMin} to ${planLimits.ratePerSecond}`,
-            description: 'The rate, unless there are `stages`. 0 turns the load off.',
+            description: 'The rate in iterations a second, unless there are `stages`. 0 turns the load off.',
           })
           .optional(),
         stages: stages
@@ -134,7 +134,10 @@ export const loadSchema = z
         iterations,
         ...anyRate,
       })
-      .meta({ description: 'Iterations start at a rate per second, across the cluster.' }),
+      .meta({
+        description:
+          'Iterations start at a rate per second, across the cluster. Despite its name, `rps` counts iterations, not requests.',
+      }),
     z
       .strictObject({
         model: z.literal('ramp'),

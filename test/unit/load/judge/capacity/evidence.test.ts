@@ -27,13 +27,13 @@ describe('a search', () => {
     const ofRate = capacity.runs.filter(({ ratePerSecond }) => ratePerSecond === 12);
     expect([capacity.outcome, ...ofRate.map(({ result }) => result)]).toEqual(['max', 'failed', 'held']);
     expect(plotOf(capacity, 'p95')!.runs).toEqual(expect.arrayContaining(ofRate));
-    expect(headlineOfCapacity(capacity)).toMatchObject({ outcome: 'Held in doubt', tone: 'warning' });
+    expect(headlineOfCapacity(capacity)).toMatchObject({ outcome: 'Sustained in doubt', tone: 'warning' });
     const text = renderCapacityText(capacity, { color: false, width: 300, verbose: false });
     const rows = text.split('\n').filter((line) => /^ *\d+ +[\d.]+ +[\d.]+ +[\d.]+ m?s /.test(line));
     expect(rows.map((row) => Number(row.trim().split(/ +/)[1]))).toEqual(capacity.runs.map((run) => run.ratePerSecond));
     for (const medium of [text, renderCapacityMarkdown(capacity), renderCapacityHtml(capacity)])
       expect(medium).toMatch(
-        /runs disagree: run 2 failed at 12\/s with p95 ≥ [\d.]+ s .*but run \d+ held at 12\/s with p95 1\d\d ms/,
+        /runs disagree: run 2 failed at 12\/s with p95 ≥ [\d.]+ s .*but run \d+ passed at 12\/s with p95 1\d\d ms/,
       );
   });
 

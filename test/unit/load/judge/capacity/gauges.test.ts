@@ -91,6 +91,6 @@ it('says that the rate that held on a ramp ignores a failed threshold on a gauge
   const input = runAgainst(quick, plan).reportInput();
   const textWith = (value: number): string | null =>
     heldText(buildReport({ ...input, readings: [{ name: 'cpu', series: [{ labels: '', samples: [[9, value]] }] }] }));
-  expect(textWith(0.9)).toMatch(/^the highest rate that held .*; this ignores the failed threshold cpu max < 0.8$/);
+  expect(textWith(0.9)).toMatch(/^the highest sustained rate .*; this ignores the failed threshold cpu max < 0.8$/);
   expect(textWith(0.7)).not.toContain('ignores');
 });

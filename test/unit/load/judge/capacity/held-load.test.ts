@@ -39,7 +39,7 @@ it.each([
 it('the headline and every format say it', async () => {
   const report = await reportOf(siteOf(4, 50), shortRamp);
   const rate = report.held!.ratePerSecond!;
-  const sentence = `highest rate that held was ${Number(rate.toPrecision(3))} iterations/s; beyond that, requests piled up`;
+  const sentence = `highest sustained rate was ${Number(rate.toPrecision(3))} iterations/s; beyond that, requests piled up`;
   expect(headlineOf(report).notes).toContain(`the ${sentence}`);
   for (const format of ['html', 'md', 'xml'] as const) expect(renderAs(format, report)).toContain(sentence);
   const [names, cells] = renderAs('csv', report)
@@ -67,7 +67,7 @@ it('a pause of the target is no limit, but a threshold of a step is', { tags: 'l
 
 it('no rate holds if everything fails, and a constant load says nothing', async () => {
   const failing = await reportOf({ responseMs: () => 5, answer: () => ({ status: 500 }) }, shortRamp);
-  expect(headlineOf(failing).notes).toContain('no rate held: too many of the requests failed');
+  expect(headlineOf(failing).notes).toContain('the target sustained no rate: too many of the requests failed');
   expect((await reportOf(siteOf(4, 50), '{ model: rps, target: 5 }')).held).toBeUndefined();
 });
 

@@ -69,7 +69,7 @@ describe('the search finds within 10 % the capacity of', () => {
     });
     expectFound(capacity, 25);
     expect(sentenceOf(capacity)).toMatch(
-      /^the target holds 2[\d.]+ iterations\/s \(7[\d.]+ requests\/s\), with p95 .*; at /,
+      /^the target sustains 2[\d.]+ iterations\/s \(7[\d.]+ requests\/s\), with p95 .*; at /,
     );
   });
 
@@ -121,7 +121,7 @@ describe('the search', () => {
     const held = await searchAgainst(siteOf(4, 50), { max: 25, min: 10 });
     expect(steps(held)).toEqual(['10 held', '20 held', '25 held', '25 held']);
     expect(sentenceOf(held)).toMatch(
-      /^the target holds at least 25 iterations\/s, which is --max, with p95 7\d\.\d ms and p99 7\d\.\d ms$/,
+      /^the target sustains at least 25 iterations\/s, which is --max, with p95 7\d\.\d ms and p99 7\d\.\d ms$/,
     );
     expect(sentenceOf(await searchAgainst(siteOf(1, 200), { max: 100 }))).toBe(
       'even the lowest rate failed: at 10/s, requests piled up',
@@ -133,7 +133,7 @@ describe('the search', () => {
     { tags: 'long' },
     async () => {
       const slowSender = await searchAgainst({ responseMs: () => 10, sendCpuMs: 40 }, { max: 100 });
-      expect(sentenceOf(slowSender)).toMatch(/^the target holds at least 2[\d.]+ .* the generators were the limit$/);
+      expect(sentenceOf(slowSender)).toMatch(/^the target sustains at least 2[\d.]+ .* the generators were the limit$/);
       const config = '{ baseUrl: "https://127.0.0.1", duration: 1m, workers: 15 }';
       expect((await searchAgainst({ responseMs: () => 1_000 }, { max: 100, plan: { config } })).outcome).toBe(
         'workers',
@@ -199,7 +199,7 @@ it('every format has the answer and a chart, and names stay text', { tags: 'long
   const [html, markdown] = [renderCapacityHtml(capacity), renderCapacityMarkdown(capacity)];
   const text = renderCapacityText(capacity, { color: false, width: 100 });
   for (const each of [html, markdown, text])
-    expect(each).toContain(`target holds ${capacity.held!.ratePerSecond} iterations/s`);
+    expect(each).toContain(`target sustains ${capacity.held!.ratePerSecond} iterations/s`);
   for (const each of [markdown, text]) expect(each).toMatch(/[│┤].*×[^]*[│┤].*●/);
   expect(html).toContain('aria-label="Response time over iterations per second"');
   expect(html).not.toContain('<b>');

@@ -78,7 +78,7 @@ it('does not blame the target for requests of a small load that could not be bui
   const broken = '{ request: { method: GET, path: "/${1 / randomInt(0, 0)}" } }';
   const scenarios = `[{ name: a, steps: [${broken}] }, { name: b, ${rate(30)}, ${searches} }]`;
   const { outcome, reason } = await searchAgainst({ responseMs: () => 2 }, { max: 0.2, min: 0.2, plan: { scenarios } });
-  expect([outcome, reason]).toEqual(['aborted', expect.stringContaining('could not be built')]);
+  expect([outcome, reason]).toEqual(['aborted', expect.stringContaining('a value was missing or invalid')]);
 });
 
 it('an ordinary run gives the held rate of the load that grows', () => {

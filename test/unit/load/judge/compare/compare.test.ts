@@ -118,8 +118,8 @@ describe('a comparison', () => {
   it('gives no figures for the range of a median that falls between a fast and a slow step', () => {
     const steps = { fast: {}, slow: { factor: 1_000 } };
     const text = textOf(run(1, steps), run(2, steps));
-    expect(text).toMatch(/All steps\n +p50 .* very wide +no clear change/);
-    expect(text.slice(text.indexOf('\nfast\n')).match(/very wide/g)).toHaveLength(1);
+    expect(text).toMatch(/All steps\n +p50 .* too uncertain +no clear change/);
+    expect(text.slice(text.indexOf('\nfast\n')).match(/too uncertain/g)).toHaveLength(1);
   });
 
   it('notes another number of iterations', () => {
