@@ -26,6 +26,11 @@ function runOf(timesMs: readonly number[], atLeast?: readonly string[]): RunRepo
   } as never;
 }
 
+it('equal times need no longer test', () => {
+  const run = runOf(Array.from({ length: 200 }, () => 100));
+  expect(shortTestWarning([thresholdOf('p95 < baseline + 20%')], [run], 10_000)).toBeNull();
+});
+
 describe('the typical value', () => {
   const threshold = thresholdOf('p95 < baseline + 20%');
 

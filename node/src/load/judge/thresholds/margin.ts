@@ -88,7 +88,9 @@ function samplingError(threshold: BaselineThreshold, report: RunReport): number 
   const fastest = { statistic: 'min', z: -Math.sqrt(2 * Math.log(own.count + 1)) } as const;
   const slopeTo = (neighbour: Pick<BaselineThreshold, 'statistic'> & { readonly z: number }): number => {
     const found = baselineValue({ ...threshold, statistic: neighbour.statistic }, report);
-    return typeof found === 'string' || found.value <= 0 ? 0 : Math.log(found.value / own.value) / (neighbour.z - z);
+    if (typeof found === 'string' || found.value <= 0) return 0;
+    // Equal percentiles would give -0 on one side, and then no harmonic mean.
+    return Math.abs(Math.log(found.value / own.value) / (neighbour.z - z));
   };
   const below = slopeTo(ranks[at - 1] ?? fastest);
   // In a short run, the next percentile may be the very same request.

@@ -66,7 +66,9 @@ describe('a time with other responses', () => {
     const report = reportOf(site, [get('/item/${iteration}')], ramp);
     expect(report.held!.ratePerSecond).toBeGreaterThan(13);
     expect(report.held!.ratePerSecond).toBeLessThan(17);
-    expect(headlineOf(report).notes.at(-1)).toMatch(/sustained rate was 1.*; beyond that, step .* may have got the wrong page$/);
+    expect(headlineOf(report).notes.at(-1)).toMatch(
+      /sustained rate was 1.*; beyond that, step .* may have got the wrong page$/,
+    );
   });
 
   it('leaves thresholds and the exit code alone, but is in no trend', () => {
