@@ -137,7 +137,7 @@ describe('the course of a run', () => {
       'a rate limit',
       { shape: 'ramp', rate: 80 },
       [ailment('rateLimit', 20, 40, { limit: 40 })],
-      /^from 0:2\d, the target served 40 requests a second of the 6\d offered on average, and the others failed with status 429$/,
+      /^from 0:2\d, the target served 40 requests a second of the 6\d requested on average, and the others failed with status 429$/,
     ],
     [
       'a rate limit with the status of an outage, on a site with uneven response times',
