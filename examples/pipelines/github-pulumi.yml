@@ -6,6 +6,10 @@ name: Deploy
 on:
   push:
     branches: [main]
+  workflow_dispatch:
+    inputs:
+      commit:
+        description: To roll back, the whole hash of a commit that has passed
 
 permissions:
   contents: read
@@ -18,7 +22,7 @@ concurrency: deploy
 env:
   STACK: dev
   # Build and push this image in an earlier job.
-  IMAGE: ${{ vars.IMAGE_REPOSITORY }}:${{ github.sha }}
+  IMAGE: ${{ vars.IMAGE_REPOSITORY }}:${{ inputs.commit || github.sha }}
   # A repeated job has a new attempt, so it rolls out and tests again.
   ATTEMPT: ${{ github.run_id }}-${{ github.run_attempt }}
   PULUMI_BACKEND_URL: gs://${{ vars.GOOGLE_PROJECT }}-tutti-state
@@ -27,6 +31,8 @@ env:
 jobs:
   deploy:
     runs-on: ubuntu-latest
+    # A run that is started by hand on another branch must not deploy that branch.
+    if: github.ref == 'refs/heads/main'
     timeout-minutes: 60
     defaults:
       run:
@@ -36,7 +42,7 @@ jobs:
       # The checkout comes first, because it would delete the file that the login writes.
       - uses: actions/checkout@v5
 
-      # A repeated run keeps its commit, and GitHub does not promise the order of runs. To roll back, push a revert.
+      # A repeated run keeps its commit, and GitHub does not promise the order of runs. To roll back, start the workflow by hand.
       - name: Refuse an older commit
         run: |
           newest=$(git ls-remote --exit-code origin "$GITHUB_REF" | cut -f1)

@@ -1,6 +1,8 @@
 // Says whether an update starts a run, and why.
+import { visibleText } from '../../../node/src/lib/escape/terminal.ts';
 import { dateOf } from '../cloud/gate/describe.ts';
-import { hasTextOf, latestTest, type StackVersions, type TestVersion } from '../cloud/uploads/stack-tests.ts';
+import { hasTextOf, latestTest, ownTests, type StackVersions, type TestVersion } from '../cloud/uploads/stack-tests.ts';
+import type { StackConfig } from '../config/schema.ts';
 import { isUnknown } from '../config/unknown.ts';
 import { identityMetadata, type TestIdentity } from '../plan/test-request.ts';
 
@@ -24,6 +26,21 @@ export const startsRun = (change: string | null): string =>
 
 export const startsNoRun = ({ uploadedAt }: TestVersion): string =>
   `this update starts no new run, because the revision, the triggers, the plan and its files are the same as on ${dateOf(uploadedAt)}`;
+
+/**
+ * Warns that an update takes the stack back to an earlier revision, or returns null. A checkout with an old stack file looks just
+ * like a rollback, and would restore a laxer baseline although the service has not changed.
+ */
+export function rollbackWarning(before: StackVersions, { baseline, revision }: StackConfig): string | null {
+  const revisions = ownTests(before).map(({ test }) => test?.revision);
+  const last = revisions.at(-1);
+  if (baseline !== 'recent' || revision === undefined || last === undefined) return null;
+  if (revision === last || !revisions.includes(revision)) return null;
+  return visibleText(
+    `this update goes back from ${last} to ${revision}, and so to the baseline of that time if that revision has passed; ` +
+      `if your service still runs ${last}, name that as tutti:revision, which also undoes this`,
+  );
+}
 
 /** Returns the sentence of a preview. `identity` is null while a variable is unknown. */
 export function forecast(before: StackVersions | null, identity: TestIdentity | null, isReplaced: boolean): string {

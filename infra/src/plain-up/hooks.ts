@@ -12,7 +12,7 @@ import { planObject, requestPlaces, strictObject } from '../plan/test-request.ts
 import type { DeployHooks } from '../program.ts';
 import { identityOf, noteNewRevision } from '../stack-test/start.ts';
 import { latestTest, placeFor, readVersions, type StackVersions } from '../cloud/uploads/stack-tests.ts';
-import { changeOf, forecast } from './announce.ts';
+import { changeOf, forecast, rollbackWarning } from './announce.ts';
 import { checkKeys, checkUpgraded, checkVoters, revisionProblem, stopCommandOf, unlessUnreadable } from './checks.ts';
 import type { UpContext } from './context.ts';
 import { previewTest, runTest } from './run-test.ts';
@@ -86,6 +86,8 @@ export function updateHooks(
     },
     afterRequest(isPlanned) {
       if (isPreview) progress(forecast(before, deployed && identityOf(deployed, config), isPlanned));
+      const rollback = before && rollbackWarning(before, config);
+      if (rollback) progress(rollback, 'warning');
     },
     async beforeRevision(bucket, digest) {
       const problem = isPlain ? await revisionProblem(context, config, bucket, digest) : null;

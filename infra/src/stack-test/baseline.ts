@@ -8,7 +8,7 @@ import { readResult as parseResult } from '../../../node/src/load/saved-results.
 import { CloudFailure } from '../cloud/failure.ts';
 import type { Storage } from '../cloud/google/storage.ts';
 import { runNameOf } from '../cloud/gate/describe.ts';
-import { failedShareOf, fixedConditions, relativeConditions } from '../cloud/gate/judge-test.ts';
+import { changedPages, failedShareOf, fixedConditions, relativeConditions } from '../cloud/gate/judge-test.ts';
 import { hasStrictBaseline } from '../config/gate.ts';
 import type { StackConfig } from '../config/schema.ts';
 import { linkPrefix, objectOf } from '../outputs.ts';
@@ -16,6 +16,9 @@ import type { DeployedPlan } from '../plan-file.ts';
 import { ownTests, type StackVersions, type TestVersion } from '../cloud/uploads/stack-tests.ts';
 import { isKept, type KeptPass, type Pass, PastTests } from './past-tests.ts';
 import { loadObstacle, mixDigest, regionChange } from './same-load.ts';
+
+/** The metadata of an object has room for only a few thousand bytes. */
+const maxAcceptedPages = 20;
 
 type Comparison = NonNullable<StackTest['comparison']>;
 type PlanText = Pick<LoadedPlan, 'text' | 'files'>;
@@ -78,7 +81,7 @@ export async function withStackBaseline(
   if (isUnused) {
     // `recent` compares the responses all the same.
     const compared = found === null || found === 'gone' ? unchanged : await withLimits(progress, test, found);
-    return { ...compared, comparison: { ...common, kind: 'unused' } };
+    return { ...compared, comparison: { ...common, ...acceptedPagesOf(found), kind: 'unused' } };
   }
   if (found === null) {
     const which = isStrict ? '' : ' with the same load';
@@ -92,7 +95,7 @@ export async function withStackBaseline(
   if (found === 'gone') return impossible('the result of the baseline is gone');
   const { agreed, rollsBackTo, runs }: Baseline = found;
   const newest = runs[0]!;
-  const known = { failedShare: failedShareOf(newest.report), origin: originOf(newest) };
+  const known = { failedShare: failedShareOf(newest.report), origin: originOf(newest), ...acceptedPagesOf(found) };
   const obstacle = isStrict ? obstacleTo(test, newest) : null;
   if (obstacle !== null) return impossible(obstacle, known);
   const limited = await withLimits(progress, test, found);
@@ -116,6 +119,13 @@ function originOf({ isAccepted = false, report, version }: Run): Comparison['ori
   if (version === undefined) return undefined;
   const inherited = isAccepted ? undefined : version.test?.comparison?.origin;
   return inherited ?? { name: runNameOf(report), p95: report.totals.response.p95, isAccepted };
+}
+
+function acceptedPagesOf(found: Baseline | 'gone' | null): Pick<Comparison, 'acceptedPages'> {
+  if (found === null || found === 'gone') return {};
+  const { isAccepted, report, version } = found.runs[0]!;
+  const pages = [...(isAccepted ? changedPages(report) : []), ...(version?.test?.comparison?.acceptedPages ?? [])];
+  return pages.length === 0 ? {} : { acceptedPages: pages.slice(0, maxAcceptedPages) };
 }
 
 async function chooseAmong(past: PastTests, test: Test, earlier: StackVersions): Promise<Baseline | 'gone' | null> {

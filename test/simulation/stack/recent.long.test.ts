@@ -55,6 +55,37 @@ it('a rollback is tested against its baseline of that time, and the stack goes o
   expect(codesOf(await deployAll(stack, [310, 500], 6))).toEqual([0, 99]);
 });
 
+it('an old stack file is announced as a rollback, and naming the real revision undoes it', async () => {
+  const stack = new Stack({ keys });
+  const usual = await deployAll(stack, [300, 100, 100, 100, 100]);
+  expect(usual.map(({ printed }) => printed).join()).not.toContain('goes back');
+  for (const options of [{ preview: true }, { keepsService: true }])
+    expect((await stack.deploy({ revision: 1 }, options)).printed).toContain('back from revision-5 to revision-1,');
+  expect((await stack.deploy({ revision: 5 })).exitCode).toBe(0);
+  expect((await stack.deploy({ revision: 6, responseMs: 280 })).exitCode).toBe(99);
+});
+
+it.for([undefined, 'metric: failedRequests, expect: share < 1%'])(
+  'a page that comes in the middle of each run needs one acceptance, with the threshold %s',
+  async (threshold) => {
+    const stack = new Stack({ threshold, seconds: 20 });
+    let attempt = 0;
+    const job = async (laterBytes: number) => {
+      stack.sim.target.bodyBytes = 12_000;
+      const update = await stack.begin({ keys: { ...keys, triggers: [`attempt ${++attempt}`] } });
+      await stack.pass(14_000);
+      stack.sim.target.bodyBytes = laterBytes;
+      stack.service = { ...stack.service, responseMs: 20 };
+      return stack.end(update);
+    };
+    const first = await job(600);
+    expect(first.exitCode).toBe(99);
+    stack.accept(first);
+    expect((await job(600)).printed).toContain('the test passes, because such responses were accepted');
+    expect(codesOf([await job(620), await job(100)])).toEqual([0, 99]);
+  },
+);
+
 it('a rollback to the first revision is compared with its own run', async () => {
   const stack = new Stack({ keys });
   await deployAll(stack, [100, 140]);

@@ -61,6 +61,7 @@ function uncheckedLine(report: RunReport, { test }: TestVersion): string | null 
 function wrongPageLine(report: RunReport, { test }: TestVersion): string | null {
   const doubt = doubtText(report);
   if (doubt === null) return null;
+  if (test?.baseline === 'recent') return `WARNING: ${doubt}; the test passes, because such responses were accepted`;
   const asBaseline = test?.comparison?.kind === 'first' || test?.comparison?.origin !== undefined;
   const effect = asBaseline ? ', and as a baseline its times could fail a sound revision' : '';
   return `WARNING: ${doubt}; the test passes all the same${effect}. The report has an assertion that settles the doubt`;

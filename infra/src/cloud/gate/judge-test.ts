@@ -6,7 +6,7 @@ import { doubtText, exitCodeOf } from '../../../../node/src/load/judgement.ts';
 import { worstFailures } from '../../../../node/src/load/figures/undiluted.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { describeThreshold } from '../../../../node/src/load/plan/thresholds.ts';
-import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import type { ResponseChange, RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { deviationOf } from '../uploads/deviation.ts';
 import type { TestVersion } from '../uploads/stack-tests.ts';
 
@@ -14,6 +14,8 @@ import type { TestVersion } from '../uploads/stack-tests.ts';
 const brokenFromPoints = 10;
 /** A region that is there for this share of a run still sets nearly the same percentiles. */
 const minPresence = 0.9;
+/** A page whose size differs by more than this factor from an accepted one is another page. */
+const samePageFactor = 1.25;
 
 /** What the run of a stack's test means for the update (ADR 161). */
 export interface Judgement {
@@ -77,8 +79,26 @@ function failureBesideBaseline(report: RunReport, version: TestVersion): string 
   return `even without its baseline, it has exit code ${exitCode}: ${exitCodeMeanings[exitCode]}`;
 }
 
-const wrongPages = (report: RunReport, { test }: TestVersion): string | null =>
-  test?.baseline === 'recent' ? doubtText(report) : null;
+const pageOf = ({ code, scenario, step, address, bytes }: ResponseChange): [hash: number, bytes: number] => [
+  hashOfText(JSON.stringify([code, scenario, step, address])),
+  Math.round(bytes),
+];
+
+/** Identifies the pages that replaced others within a run. A repeated test gets them again, whatever its baseline is. */
+export const changedPages = ({ responseChanges = [] }: RunReport): [hash: number, bytes: number][] =>
+  responseChanges.filter(({ isAgainstBaseline }) => !isAgainstBaseline).map(pageOf);
+
+function wrongPages(report: RunReport, { test }: TestVersion): string | null {
+  if (test?.baseline !== 'recent') return null;
+  const isAccepted = (change: ResponseChange): boolean => {
+    const [hash, bytes] = pageOf(change);
+    const isSame = ([other, size]: readonly [number, number]): boolean =>
+      other === hash && Math.max(size, bytes) <= samePageFactor * Math.min(size, bytes);
+    return !change.isAgainstBaseline && test.comparison?.acceptedPages?.some(isSame) === true;
+  };
+  const responseChanges = report.responseChanges?.filter((change) => !isAccepted(change)) ?? [];
+  return responseChanges.length === 0 ? null : doubtText({ ...report, responseChanges });
+}
 
 function whyNotCompared(report: RunReport, version: TestVersion, isStrict = false): string | null {
   const comparison = version.test?.comparison;

@@ -41,6 +41,8 @@ const comparison = z.object({
   failedShare: z.number().optional(),
   /** The last accepted run, or else the first baseline. Each test passes it on, so it outlasts its result. */
   origin: z.object({ name: z.string(), p95: z.number(), isAccepted: z.boolean() }).optional(),
+  /** The pages that accepted runs got within a run: a hash of step and address, and the size. Each test passes them on. */
+  acceptedPages: z.array(z.tuple([z.number(), z.number()])).optional(),
   /** For a rollback, the version of the plan with which its revision had passed. */
   rollsBackTo: z.string().optional(),
   /** Present if no node had read the previous test, which therefore has left nothing that a clean-up could delete. */
