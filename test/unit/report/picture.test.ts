@@ -41,7 +41,7 @@ const drawn = (...given: Parameters<typeof runOf>): ReturnType<typeof valuesOf> 
 describe('the offered load', () => {
   it('includes the requests that queue up, and all steps of dropped iterations', () => {
     expect(drawn([{ waiting: 12 }, { waiting: 24 }, { waiting: 24, dropped: 4 }])).toMatchObject({
-      offered: [52, 52, 52],
+      requested: [52, 52, 52],
       sent: [52, 52, 40],
       succeeded: [40, 40, 40],
     });
@@ -50,7 +50,7 @@ describe('the offered load', () => {
   it('includes the later steps that an overloaded target holds back', () => {
     const findings = [{ ...overlappingFindings[0]!, fromMs: 1_000, figures: { offeredPerSecond: 66 } }];
     const periods = [{ started: 20 }, { started: 20, waiting: 9 }];
-    expect(drawn(periods, { findings })).toMatchObject({ offered: [40, 66], sent: [40, 49] });
+    expect(drawn(periods, { findings })).toMatchObject({ requested: [40, 66], sent: [40, 49] });
   });
 
   it('stays level where the seconds of a long run have been merged', () => {
@@ -60,19 +60,19 @@ describe('the offered load', () => {
       { fromMs: 4_000, toMs: 8_000, requests: 160, waiting: 78 },
       { fromMs: 8_000, toMs: 9_000, waiting: 108 },
     ];
-    expect(drawn(periods).offered).toEqual([52, 52, 52]);
+    expect(drawn(periods).requested).toEqual([52, 52, 52]);
   });
 
   it('stays level during a stall, and the burst after it does not flatten the chart', () => {
     const stalled = [40, 80, 120].map((waiting) => ({ requests: 0, waiting }));
     const picture = runPicture(runOf([...stalled, { requests: 160 }]));
-    expect(valuesOf(picture).offered).toEqual([40, 40, 40, 40]);
+    expect(valuesOf(picture).requested).toEqual([40, 40, 40, 40]);
     expect(scaleOf(picture!.panels[0]!).remark).toBe('the peak of 160 is above the chart');
   });
 
   it('does not fall by the waiting requests of a lost node', () => {
     const nodes = [{ ...minute.nodes[0]!, lost: null, countedMs: 1_000 }];
-    expect(drawn([{ waiting: 60 }, { requests: 20, waiting: 30 }], { nodes }).offered![1]).toBe(20);
+    expect(drawn([{ waiting: 60 }, { requests: 20, waiting: 30 }], { nodes }).requested![1]).toBe(20);
   });
 
   it('counts a step that could not be built, but a closed conversation only once', () => {
@@ -80,7 +80,7 @@ describe('the offered load', () => {
       { failed: 15, notBuilt: 5 },
       { failed: 5, notBuilt: 5, failedByClose: 5 },
     ];
-    expect(drawn(periods)).toMatchObject({ offered: [45, 40], succeeded: [30, 40], failed: [15, 5] });
+    expect(drawn(periods)).toMatchObject({ requested: [45, 40], succeeded: [30, 40], failed: [15, 5] });
   });
 
   it('weighs dropped iterations by the steps of their own load', () => {
@@ -91,7 +91,7 @@ describe('the offered load', () => {
       books,
       timeline: [timeline![at]],
     }));
-    expect(drawn(timeline!, { loads: loads as unknown as LoadReport[] }).offered).toEqual([60, 50]);
+    expect(drawn(timeline!, { loads: loads as unknown as LoadReport[] }).requested).toEqual([60, 50]);
   });
 
   it('of users is what they sent, below their number', () => {
@@ -100,7 +100,7 @@ describe('the offered load', () => {
       { books: { ...minute.books, planned: null } },
     );
     expect(values).toMatchObject({ active: [10, 20, 20], sent: [40, 40, 40] });
-    expect(values).not.toHaveProperty('offered');
+    expect(values).not.toHaveProperty('requested');
   });
 });
 

@@ -66,7 +66,7 @@ export function tracesOf(report: RunReport, axis: Span, widthMs: number): Readon
   const rateWidthMs = Math.max(widthMs, steadyWidthMs(periods));
   // Users wait for each response, so they offer no load that is independent of the target.
   const hasRate = books.planned !== null || loads.some(({ users }) => users === null);
-  const offered = counted('Requested', hasRate ? 'offered' : 'sent', seriesColors.load, (it: Traffic) => it.offered);
+  const offered = counted('Requested', hasRate ? 'requested' : 'sent', seriesColors.load, (it: Traffic) => it.offered);
   const sent = counted('Sent', 'sent', seriesColors.load, (it: Traffic) => it.sent);
   const succeeded = counted('Succeeded', 'succeeded', 'blue', (it: Traffic) => it.succeeded);
   const users = level('Users', 'active', 'teal', (it: Span & { users: number }) => it.users);
