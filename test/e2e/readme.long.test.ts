@@ -19,13 +19,14 @@ const commands = script.trimEnd().split('\n');
 
 let shop: Server;
 let folder: string;
+const port = (): number => (shop.address() as AddressInfo).port;
 beforeAll(async () => {
   shop = createServer(listener(createShop(Math.random)));
   await once(shop.listen(0, '127.0.0.1'), 'listening');
   folder = mkdtempSync(join(tmpdir(), 'tutti-readme-'));
   // A busy machine must not fail the threshold.
   const lenient = plan.replace('< 500ms', '< 1m');
-  writeFileSync(join(folder, 'plan.yaml'), withPorts(lenient, { 18080: (shop.address() as AddressInfo).port }));
+  writeFileSync(join(folder, 'plan.yaml'), withPorts(lenient, { 18080: port() }));
 });
 afterAll(() => {
   shop.close();
@@ -49,6 +50,14 @@ async function ended(command: string): Promise<{ readonly code: number | null; r
 }
 
 describe('README.md', () => {
+  it('begins with one line that tests a URL', { timeout: 200_000 }, async () => {
+    const [line] = /^npx tutti run http.*/m.exec(readme)!;
+    const report = join(folder, 'report.html');
+    const { text } = await ended(withPorts(line, { 18080: port() }).replace('report.html', report));
+    expect(text).toMatch(/(planned|iterations) +200\b/);
+    expect(readFileSync(report, 'utf8')).toContain('/products');
+  });
+
   it('has a plan of at most ten lines, and commands to run', () => {
     expect(plan.trimEnd().split('\n').length).toBeLessThanOrEqual(10);
     expect(commands.length).toBeGreaterThan(1);
