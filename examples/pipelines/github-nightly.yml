@@ -1,5 +1,5 @@
 # Runs a load test every night on a stack that sleeps in between. Save this as .github/workflows/nightly-load-test.yml.
-# "A nightly test" in docs/reference/sleep.md says how to create the stack.
+# "A nightly test" in docs/reference/pipelines.md says how to create the stack.
 name: Nightly load test
 
 on:

@@ -77,7 +77,7 @@ export async function main(argv: readonly string[]): Promise<never> {
 export function cloudProgram(interrupts: Interrupts): Command {
   const program = new Command('tutti cloud')
     .description(
-      'Run load tests on Google Cloud: create a cluster, upload plans, read results, remove it all (docs/reference/tutti-cloud.md).',
+      'Run load tests on Google Cloud: create a cluster, upload plans, read results, remove it all (docs/reference/pulumi.md).',
     )
     .showHelpAfterError('(tutti cloud --help lists the commands)')
     .showSuggestionAfterError()

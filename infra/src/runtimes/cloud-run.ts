@@ -17,7 +17,11 @@ import type { Foundation, RevisionCheck, RunningNodes } from './runtime.ts';
 
 const minuteMs = 60_000;
 
-/** Declares the network, a Cloud Run worker pool for each node, the discovery bucket, and the relay. */
+/**
+ * Declares the network, a Cloud Run worker pool for each node, the discovery bucket, and the relay. Google's documentation
+ * does not confirm that a pool accepts the variable PORT, that other regions reach it on two ports, or that its CPU limit
+ * leaves heartbeats on time, so suspect these first if a real cluster does not form or keeps electing.
+ */
 export function runOnPools(
   foundation: Foundation,
   runtime: CloudRunRuntime,

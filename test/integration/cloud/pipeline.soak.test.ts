@@ -162,7 +162,7 @@ it(
     const leader = new FakeLeader(sandbox, 'nightly');
     const { env, scriptOf } = workflowOf('github-nightly');
     expect(scriptOf('Install tutti')).toBe(workflowOf('github-google-cloud').scriptOf('Install tutti'));
-    const manual = readFileSync('docs/reference/sleep.md', 'utf8');
+    const manual = readFileSync('docs/reference/pipelines.md', 'utf8');
     const [create] = /^tutti cloud up .*/m.exec(manual)!;
     expect(await startJob(`${create} --yes --no-wait`, {}).ended).toMatch(/exit 0$/);
 

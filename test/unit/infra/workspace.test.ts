@@ -89,9 +89,11 @@ describe('docs/reference/google-cloud.md', () => {
     expect(page.match(/^\| roles\//gm)).toHaveLength(operatorRoles.length);
   });
 
-  it('has a row for every key of a stack', () => {
+  it('has one row for every key of a stack', () => {
     const keys = Object.keys(stackSchema.shape).filter((key) => !['stack', 'project'].includes(key));
-    for (const key of keys) expect(page).toContain(`tutti:${key}\``);
+    const rows = [...page.matchAll(/^\| `tutti:([\w.]+)`/gm)].map(([, key]) => key!);
+    expect(new Set(rows.map((key) => key.split('.')[0]))).toEqual(new Set(keys));
+    expect(rows).toEqual([...new Set(rows)]);
     expect(page).toContain('| `gcp:project`');
   });
 });

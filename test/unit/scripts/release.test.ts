@@ -15,7 +15,7 @@ const expected = {
   'infra/policy/package.json': '"version": "9.8.7"',
   Dockerfile: 'ARG VERSION=9.8.7',
   'README.md': 'tutti-9.8.7.tgz',
-  'docs/reference/tutti-cloud.md': 'tutti-cloud-9.8.7.tgz',
+  'docs/reference/pulumi.md': 'tutti-cloud-9.8.7.tgz',
   'examples/deploy/helm/Chart.yaml': 'version: 9.8.7',
   'examples/deploy/kubernetes.yaml': '/tutti:9.8.7',
   'examples/deploy/tutti.nomad.hcl': '/tutti:9.8.7',

@@ -33,9 +33,7 @@ async function examine(context: CloudContext, options: CommandOptions): ReturnTy
   } catch (thrown) {
     if (!(thrown instanceof CloudFailure)) throw thrown;
     const section =
-      thrown.exitCode === exitCodes.invalidInput
-        ? 'google-cloud.md, "Configuration"'
-        : 'tutti-cloud.md, "Installation"';
+      thrown.exitCode === exitCodes.invalidInput ? 'google-cloud.md, "Configuration"' : 'pulumi.md, "Installation"';
     const findings = [gcloud, missing('stack', thrown.message, `docs/reference/${section}`), login];
     return { findings, areQuotasChecked: false };
   }

@@ -251,7 +251,7 @@ export function timeLimitWarnings(
   if (leftMs > knownDurationMs(plan) + metricsDelayMsOf(plan) + minuteMs) return [];
   return [
     `the nodes reach their time limit in ${Math.max(1, Math.ceil(leftMs / minuteMs))} min, so the run may end without a result; ` +
-      'see docs/reference/time-limits.md',
+      'see docs/reference/cloud-costs.md#time-limits',
   ];
 }
 

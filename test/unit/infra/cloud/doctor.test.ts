@@ -96,7 +96,7 @@ describe('doctor', () => {
 
   it.each<[string, CloudFailure, string, string]>([
     ['an invalid configuration', CloudFailure.input('tutti:regions: is required'), 'google-cloud', 'Configuration'],
-    ['a missing pulumi', new CloudFailure('pulumi was not found'), 'tutti-cloud', 'Installation'],
+    ['a missing pulumi', new CloudFailure('pulumi was not found'), 'pulumi', 'Installation'],
   ])('reports %s, and still checks the login', async (_, failure, page, chapter) => {
     const { code, findings } = await findingsOf({
       engine: { config: () => Promise.reject(failure) },
