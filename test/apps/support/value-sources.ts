@@ -1,4 +1,4 @@
-/** Every source of a value, with what each spelling must mean there. docs/reference/values.md has the same table. */
+/** Every source of a value, with what each spelling must mean there. */
 
 interface Case {
   readonly written: string;

@@ -1,4 +1,4 @@
-// docs/reference/data.md: which rows the iterations may get.
+// Which rows the iterations may get. This is stricter about their order than docs/reference/data.md.
 import { check } from '../difference.ts';
 import {
   dataOf,

@@ -1,4 +1,4 @@
-// docs/reference/values.md: a value has a type and a spelling.
+// docs/reference/values.md: a value has a type. It also has a spelling, such as `1.10`, which text keeps.
 import { Plain, type DataSet, type Written } from '../plan.ts';
 
 export interface Scalar {
