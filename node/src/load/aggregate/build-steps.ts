@@ -39,7 +39,7 @@ import type { StepClass } from '../plan/step-classes.ts';
 export interface StepSum extends StepMeasurements {
   /** The sum of each class of step, if there are several. */
   readonly classes?: readonly (readonly [StepClass, StepMeasurements])[];
-  /** The resources of pages, which the sum leaves out. */
+  /** The resources of pages. The sum leaves them out, because many quick images would hide a slow page. */
   readonly resources?: StepMeasurements;
 }
 
