@@ -30,6 +30,21 @@ export interface Headline<Each = string> {
   readonly notes: readonly Each[];
 }
 
+type Success = 'Passed' | 'Completed';
+type Caveat =
+  | 'failures'
+  | 'lost load'
+  | 'failures and lost load'
+  | 'outages'
+  | 'overload'
+  | 'stalls'
+  | 'slowdown'
+  | 'doubts';
+type Unfinished = 'In progress' | 'Failing' | 'Stopped' | 'Aborted' | 'Incomplete';
+/** Every outcome that the headline of a run can have. The manual's table needs a row for each. */
+export type RunOutcome = Success | `${Success} with ${Caveat}` | 'Failed' | 'Too slow' | 'Inconclusive' | Unfinished;
+type RunHeadline = Headline<Note> & { readonly outcome: RunOutcome };
+
 /** Puts the outcome of a run into the words that the terminal, the page and the report files share. */
 export function headlineOf(report: RunReport): Headline {
   const headline = notedHeadlineOf(report);
@@ -92,12 +107,12 @@ function withDeviations(headline: Headline<Note>, report: RunReport): Headline<N
  * tutti cannot know that another page is wrong, so the exit code stays. The doubt is part of the reason, because lists
  * and the outputs of a stack show no notes.
  */
-function withDoubt(headline: Headline<Note>, report: RunReport): Headline<Note> {
+function withDoubt(headline: RunHeadline, report: RunReport): RunHeadline {
   const doubt = doubtText(report);
   const { outcome, tone, reason } = headline;
   if (doubt === null || tone === 'bad') return headline;
   if (tone === 'warning') return { ...headline, reason: `${reason}; ${doubt}` };
-  const word = tone === 'good' ? `${outcome} with doubts` : outcome;
+  const word: RunOutcome = outcome === 'Passed' || outcome === 'Completed' ? `${outcome} with doubts` : outcome;
   return { ...headline, outcome: word, tone: 'warning', reason: `${reason}, but ${doubt}` };
 }
 
@@ -113,7 +128,7 @@ export function failureNotes(report: RunReport): readonly Note[] {
 }
 
 /** The first outcome that applies wins, so they stand in the order of their weight. */
-function outcomeOf(report: RunReport): Headline<Note> {
+function outcomeOf(report: RunReport): RunHeadline {
   const { run, verdict, thresholds = [], skippedThresholds = [] } = report;
   if (verdict.kind === 'aborted') {
     const [outcome, tone] = run.ended === 'stopped' ? (['Stopped', 'warning'] as const) : (['Aborted', 'bad'] as const);
@@ -133,7 +148,7 @@ function outcomeOf(report: RunReport): Headline<Note> {
     ...remarks(cappedIterations(report)),
   ];
   /** Without a reason of its own, a headline has the first of the problems. */
-  const headline = (outcome: string, tone: Headline['tone'], reason?: string): Headline<Note> =>
+  const headline = (outcome: RunOutcome, tone: Headline['tone'], reason?: string): RunHeadline =>
     reason === undefined
       ? { outcome, tone, reason: problems[0]!.text, notes: problems.slice(1) }
       : { outcome, tone, reason, notes: problems };
