@@ -75,7 +75,7 @@ function rateOf(row: CsvRow, run: RunReport['run']): number | null {
   return durationMs > 0 && !row.stage ? rounded(requestRateOf(row, { durationMs })) : null;
 }
 
-/** Add new columns to `laterColumns`, so that the existing columns keep their positions. */
+/** New columns go to the end of `allColumns`, so that the existing ones keep their positions. */
 const columns: readonly Column[] = [
   ['run_id', (_row, { id }) => id],
   ['scope', ({ scope }) => scope],

@@ -30,7 +30,7 @@ describe.each(Object.entries(formats))('the %s report', (_format, render) => {
       /[Tt]he target stalled for 6\.0 s/,
       /succeeded:? (p50 )?[\d. ]*600 ?ms/,
       /only because failed requests are included: 600 ms without them/,
-      /84 of 100 steps failed \(84\.0 %; 9 not built\)/,
+      /84 of 100 steps failed \(84\.0 %; 9 not sent\)/,
       /because requests got no response/,
       /first byte/i,
       /status 503, server_error.*deadlock detected/,

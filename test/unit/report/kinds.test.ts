@@ -119,9 +119,9 @@ describe('a conversation that the target closed', () => {
     expect(shareOf({ metric: 'requests', outcome: 'succeeded' })).toEqual([6, 10]);
   });
 
-  it.each(formats)('is not called "not built" in %s, also in a result of 0.3.0', async (format) => {
+  it.each(formats)('is not called "not sent" in %s, also in a result of 0.3.0', async (format) => {
     for (const text of [textOf(format, report), textOf(format, await ofOlderRelease(report))]) {
-      expect(text).toContain('1 not built; 4 closed by the target');
+      expect(text).toContain('1 not sent; 4 closed by the target');
       expect(text).toContain('Not included in these times: 1 step with a missing or invalid value.');
       expect(text).toMatch(/reset_error.*closed by the target before the user was done/);
     }

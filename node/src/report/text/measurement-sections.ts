@@ -53,7 +53,7 @@ export function allTotals(report: RunReport, _colors: Colors, width: number): Te
   const failed = failedText(sum.failedRequests - notBuilt - calls, sum.requests);
   const facts: readonly (Fact | false)[] = [
     ['requests', `${formatCount(sum.requests)}${open} (${formatRate(sum.requestsPerSecond)} per second), ${failed}`],
-    notBuilt > 0 && ['not built', `${formatCounted(notBuilt, 'step')}, which failed without sending a request`],
+    notBuilt > 0 && ['not sent', `${formatCounted(notBuilt, 'step')}, which failed for a missing or invalid value`],
     calls > 0 && ['code', `${formatCounted(calls, 'call')} failed between requests`],
     closed > 0 && ['closed', `${formatCounted(closed, 'conversation')} among these failures, closed by the target`],
     ...mainFacts(report),

@@ -38,7 +38,7 @@ export function failedRequests(report: RunReport): FailedRequests | null {
   const cause = isTotalFailure(report) ? null : mainCause(report);
   const share = [
     classes.map((each) => shareText(each) + (classes.length > 1 ? ` of the ${each.only!}` : '')).join(', '),
-    ...(notBuilt > 0 ? [`${formatCount(notBuilt)} not built`] : []),
+    ...(notBuilt > 0 ? [`${formatCount(notBuilt)} not sent`] : []),
     ...(closed > 0 ? [`${formatCount(closed)} closed by the target`] : []),
     ...(calls > 0 ? [`${formatCount(calls)} in calls of code`] : []),
     ...(rejected > 0 ? [`${formatCount(rejected)} failed by onMessage`] : []),
