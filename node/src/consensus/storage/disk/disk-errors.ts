@@ -25,7 +25,7 @@ const meanings: Record<string, string> = {
 export const lostDiskRemedy =
   'as long as the other nodes form a majority, empty this data directory, and no other, and start this node. If its ' +
   'state is in PostgreSQL or a store of your own, delete that too (docs/reference/storage.md, "Empty a node"). With ' +
-  'DISCOVERY_MODE=consul, gce or api-server, they admit it as a new member within seconds. In a program of your own, ' +
+  'DISCOVERY_MODE=consul, gcs, gce or api-server, they admit it as a new member within seconds. In a program of your own, ' +
   'call removeNode and addNode, open the node with `join`, even if it founded the cluster, and call promote. With a ' +
   'static list, use `tutti cluster remove` and `tutti cluster add` (docs/reference/operation.md, "A lost disk"). If the disks ' +
   'of a majority are lost, none of that works: run `tutti recover` on one that is left';
