@@ -22,7 +22,7 @@ it("under the README's settings, no slower revision passes unaccepted, and no so
   const expected = [
     'compared 0',
     'compared 99',
-    'not compared 99',
+    'not comparable 99',
     'rollback 0',
     'median of 5',
     'failed rollout',
