@@ -139,7 +139,7 @@ function missingIterationReasons(judged: VerdictInput): readonly Finding[] {
       found(
         'iterations_unsent',
         `${ofAll(unsent, counts.fired)} iterations sent nothing, because their first request had a missing or invalid value ` +
-          '(template_error); `tutti try` shows which',
+          '(template_error); the errors of the step say which',
         { iterations: unsent, started: counts.fired },
       ),
     );

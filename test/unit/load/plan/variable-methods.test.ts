@@ -13,8 +13,14 @@ const base = {
   load: { model: 'concurrent', users: 1, iterations: 10 },
 };
 const parsed = (keys: object) => planOrThrow(parseAndWarn(JSON.stringify({ ...base, ...keys })));
+const textWith = (method: string, keys: object, stepKeys: object = {}) =>
+  JSON.stringify({
+    ...base,
+    ...keys,
+    scenarios: [{ name: 'a', steps: [{ request: { method, path: '/a' }, ...stepKeys }] }],
+  });
 const planWith = (method: string, keys: object = {}, stepKeys: object = {}) =>
-  parsed({ ...keys, scenarios: [{ name: 'a', steps: [{ request: { method, path: '/a' }, ...stepKeys }] }] });
+  planOrThrow(parseAndWarn(textWith(method, keys, stepKeys)));
 const rowsWith = (method: string) => ({ data: { call: { rows: [{ method }] } } });
 const emptyVariables = () => new Variables({ shared: [], unixMs: () => 0, uuid: () => '' });
 
@@ -25,13 +31,28 @@ it('a method that never changes is stored and checked like a literal', () => {
   expect(() => planWith('${verb}', { variables }, { assertions })).toThrow('the response to HEAD has no body');
 });
 
+it.each(['PSOT', 'CONNECT', '', 'not one'])('a variable with the method "%s" gets the refusal of a literal', (verb) => {
+  const problemsOf = (method: string, keys: object) => {
+    const result = parseAndWarn(textWith(method, keys));
+    return result.ok ? [] : result.problems.map(({ field, message }) => ({ field, message }));
+  };
+  const ofLiteral = problemsOf(verb, {});
+  expect(ofLiteral).toHaveLength(1);
+  expect(problemsOf('${verb}', { variables: { verb } })).toEqual(ofLiteral);
+  expect(problemsOf('${on ? verb : "GET"}', { variables: { verb, on: true } })).toEqual(ofLiteral);
+});
+
+it.each([200, true, '[1]', '${user}'])('a variable with the value %j is refused as a method', (verb) => {
+  expect(() => planWith('${verb}', { variables: { verb } })).toThrow(/method: expected GET, .* found/);
+});
+
 it('any other method needs log format 28', () => {
   const variables = { verb: 'GET' };
   const extract = [{ type: 'header', header: 'Allow', name: 'verb' }];
   const plans = [
     planWith('${call.method}', rowsWith('GET')),
     planWith('${verb}', { variables }, { extract }),
-    planWith('${verb}', { variables: { verb: 'not one' } }),
+    planWith('${verb}', { variables: { verb: 'not one' } }, { extract }),
     planWith('${env.VERB}'),
   ];
   expect(plans.map(formatOfPlan)).toEqual([28, 28, 28, 28]);
@@ -50,6 +71,21 @@ it('a secret gives only a standard method, and no message quotes it', () => {
   };
   expect(['put', 'hunter2'].map(methodOf)).toEqual(['PUT', null]);
   expect(variables.problem).toBe('the value of ${m} is a secret, so it must be a standard method such as GET or POST');
+});
+
+it.each([
+  ['PSOT', false, 'the text "PSOT"; did you mean "POST"?'],
+  ['GET ', false, 'the text "GET "; did you mean "GET"?'],
+  ['null', false, 'found null; check'],
+  ['connect', false, 'CONNECT opens a tunnel'],
+  ['PSOT', true, 'is a secret, so it must be a standard method such as GET or POST'],
+  // A mask would not recognize a secret that was cut off.
+  [`7${'0a'.repeat(40)}`, false, 'is not a method that can be sent; give it one such as GET or POST'],
+])('the error for the method "%s" quotes it only if that is safe', (text, isSecret, expected) => {
+  const variables = emptyVariables();
+  variables.assign('m', { text, isJson: false, ...(isSecret && { isSecret }) });
+  expect(compileMethod('${m}')(variables)).toBeNull();
+  expect(variables.problem).toContain(expected);
 });
 
 it('two scenarios share a login if they send it with the same method', () => {

@@ -13,7 +13,7 @@ import { variablesIn } from '../../syntax/local-names.ts';
 import type { DraftedDocument } from '../draft/draft.ts';
 import type { EarlyFields } from './early-fields.ts';
 import { holdsContainer } from '../../syntax/values/spelling.ts';
-import { methodOfValue } from '../../syntax/values/methods.ts';
+import { parseMethodValue } from '../../syntax/values/methods.ts';
 import { type Warning, warning } from '../warning.ts';
 
 /** The texts that are fixed before the run, like figures. Each node adds its own secrets to the addresses. */
@@ -91,7 +91,7 @@ export class FigureFiller {
         .join(traceId);
     const names = variablesIn(text, field.mask === 'expression', path.at(-1) === 'regex');
     const place = path.filter((key) => typeof key === 'string').join('.');
-    if (place.endsWith('.request.method')) return this.#filledMethod(text, names);
+    if (place.endsWith('.request.method')) return this.#filledMethod(text, names, path);
     const isPause = /\.(?:thinkTime|pacing)$/.test(place);
     const mayChange = isPause && names.some((name) => this.#changing.has(name));
     const isFixed = (isFigure(field) || fixedTexts.includes(place) || fixedPlaces.test(place)) && !mayChange;
@@ -111,11 +111,12 @@ export class FigureFiller {
   }
 
   /** A method that never changes becomes a literal, so that rules, warnings and logins know it before the run. */
-  #filledMethod(text: string, names: readonly string[]): string {
+  #filledMethod(text: string, names: readonly string[], path: Path): string {
     const computed = names.some((name) => this.#changing.has(name)) ? null : this.#constants.render(text);
-    const method = computed?.ok === true ? methodOfValue(computed.value.text) : null;
+    const method = computed?.ok === true ? parseMethodValue(computed.value.text) : null;
     for (const name of names) (method === null ? this.usedInRun : this.usedBeforeRun).add(name);
-    return method ?? text;
+    if (method?.ok === false) this.violations.push({ path, message: method.message });
+    return method?.ok === true ? method.value : text;
   }
 
   /** A share that is only too small must not turn its scenario off unnoticed. */

@@ -34,10 +34,12 @@ export const isRead = ({ method }: { readonly method: string }): boolean => meth
 
 export const methodSyntax = `${commonMethods.join(', ')} or another HTTP method`;
 
-/** Returns the method for the value of a template, or null. A missing field or a wrong column may give null or a number. */
-export function methodOfValue(text: string): string | null {
+/** Like `parseMethod`, for the value of a template. A missing field or a wrong column may give null or a number. */
+export function parseMethodValue(text: string): ParseResult<string> {
   const parsed = parseMethod(text);
-  return parsed.ok && !/^(?:null|true|false)$|^[^a-z]/i.test(text) ? parsed.value : null;
+  return parsed.ok && /^(?:null|true|false)$|^[^a-z]/i.test(text)
+    ? { ok: false, message: `expected ${methodSyntax}, found ${clip(text)}; check where the value comes from` }
+    : parsed;
 }
 
 /** Like `parseMethod`, but keeps a template whose fixed parts a method can have. */

@@ -1,6 +1,10 @@
 import { METHODS } from 'node:http';
 import { expect, it } from 'vitest';
-import { methodOfValue, parseMethod, parseMethodTemplate } from '../../../../../node/src/load/syntax/values/methods.ts';
+import {
+  parseMethod,
+  parseMethodTemplate,
+  parseMethodValue,
+} from '../../../../../node/src/load/syntax/values/methods.ts';
 
 it('accepts the methods that Node.js knows, and other tokens as they are written', () => {
   for (const value of [...METHODS.filter((each) => each !== 'CONNECT'), 'PRI', 'LIST', 'BATCH', 'Refresh_1'])
@@ -14,7 +18,9 @@ it('keeps a template only if its fixed parts fit a method', () => {
 });
 
 it('takes no value of another type for a method', () => {
-  expect(['null', 'true', '12', '-1', '[1]', 'put'].map(methodOfValue)).toEqual([null, null, null, null, null, 'PUT']);
+  expect(['null', 'true', '12', '-1', '[1]', 'put'].map(parseMethodValue).filter(({ ok }) => ok)).toEqual([
+    { ok: true, value: 'PUT' },
+  ]);
 });
 
 it.each([

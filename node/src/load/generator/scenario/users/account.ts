@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { childrenOf, columnVariables, wholeFlowOf } from '../../../plan/flow.ts';
 import type { FlowNode, NameValue, Plan, Scenario } from '../../../plan/plan.ts';
 import { isExpression, scanTemplate, variablesOf } from '../../../syntax/template.ts';
-import { methodOfValue } from '../../../syntax/values/methods.ts';
+import { parseMethodValue } from '../../../syntax/values/methods.ts';
 import type { Variables } from '../values/variables.ts';
 import { accountField, type Login } from './logins.ts';
 import { jsonFields } from './request-fields.ts';
@@ -106,9 +106,10 @@ class LoginPreview {
       ? (this.#render(path) + this.#fill(fields)).includes(changing)
       : this.#fill(fields.filter(({ name }) => accountField.test(name))).includes(unknown);
     const rendered = this.#render(method);
+    const real = parseMethodValue(rendered);
     const parts = [
       conditions,
-      methodOfValue(rendered) ?? rendered,
+      real.ok ? real.value : rendered,
       this.#render(path),
       this.#fill(fields),
       this.#fill(headers),
