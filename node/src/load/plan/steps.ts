@@ -36,7 +36,14 @@ export {
   sentFields,
   type TextField,
 } from './template/fields.ts';
-export { inExpression, jsonValuesOf, listWarning, textValuesAt, textValuesOf } from './template/sent-values.ts';
+export {
+  inExpression,
+  jsonValuesOf,
+  listWarning,
+  soleValueOf,
+  textValuesAt,
+  textValuesOf,
+} from './template/sent-values.ts';
 export {
   functionsCalledIn,
   isUnreadAfterStart,

@@ -24,6 +24,9 @@ export const functionNames: readonly string[] = [
   ...strictOnlyFunctions,
 ];
 
+/** The functions that turn a value into text, without the spelling that it has in the plan. */
+export const encoders: readonly string[] = ['urlEncode', 'xmlEscape', 'base64', 'base64Url', 'hex', 'sha256', 'string'];
+
 /** The methods that take a variable, as in `ids.map(id, id + 1)`. */
 export const loopNames: readonly string[] = ['all', 'exists', 'exists_one', 'filter', 'map'];
 
@@ -161,18 +164,64 @@ const callsIn = (source: string): readonly string[] =>
     kind === 'name' && tokens[index + 1]?.text === '(' && !keywords.includes(text) ? text : [],
   );
 
-/**
- * Spells an expression in one way, for warnings that look for a pattern: every string is `""`, the variable of a loop is
- * `_`, `vars.` is left out, and only `in` has spaces.
- */
-export function outlineOf(source: string): string {
-  const ofLoops = new Set(referencesIn(source).flatMap(({ at, isOfLoop }) => (isOfLoop ? at : [])));
-  const texts = tokensOf(source).map((each) => {
-    if (each.kind === 'string') return withContent(each, '');
-    return ofLoops.has(each.at) ? '_' : each.text === 'in' ? ' in ' : each.text;
-  });
-  return texts.join('').replace(/(?<![\w.])vars\./g, '');
+/** A token, together with what belongs to it: the keys of a name, the arguments of a call, the content of a bracket. */
+export interface Term {
+  /** `local` is the variable of a loop. */
+  readonly kind: Token['kind'] | 'local' | 'call' | 'method';
+  /** A name has its fields and literal positions, as in `order.times[0]`, but no `vars.`. A bracket is its opening. */
+  readonly text: string;
+  readonly at: number;
+  readonly end: number;
+  readonly inside: readonly Term[];
 }
+
+/** Reads a valid expression for code that looks for a pattern. `(a).b + f(1)` has the terms `a`, `b`, `+` and `f`. */
+export function termsOf(source: string): readonly Term[] {
+  const ofLoops = new Set(referencesIn(source).flatMap(({ at, isOfLoop }) => (isOfLoop ? at : [])));
+  const tokens = tokensOf(source);
+  let next = 0;
+  const readKeys = (): string => {
+    const [sign, key, after] = tokens.slice(next, next + 3);
+    const isField = key?.kind === 'field' && after?.text !== '(';
+    if (!isField && !(sign?.text === '[' && key?.kind === 'number' && after?.text === ']')) return '';
+    next += isField ? 2 : 3;
+    return (isField ? `.${key.text}` : `[${key.text}]`) + readKeys();
+  };
+  const readTerms = (): readonly Term[] => {
+    const terms: Term[] = [];
+    for (let each = tokens[next++]; each && !')]}'.includes(each.text); each = tokens[next++]) {
+      const isName = each.kind === 'name' && each.text !== 'in';
+      const isCall = (isName || each.kind === 'field') && tokens[next]?.text === '(';
+      if (isCall) next++;
+      const text = isName && !isCall ? (each.text + readKeys()).replace(/^vars\./, '') : each.text;
+      const inside = isCall || '([{'.includes(text) ? readTerms() : [];
+      const kind = isCall ? (isName ? 'call' : 'method') : ofLoops.has(each.at) ? 'local' : each.kind;
+      const last = tokens[next - 1] ?? each;
+      if (text === '(' && inside.length === 1) terms.push(inside[0]!);
+      else if (text !== '.') terms.push({ kind, text, at: each.at, end: last.at + last.text.length, inside });
+    }
+    return terms;
+  };
+  return readTerms();
+}
+
+/** Lists the parts of an expression at any depth. Commas, `?:`, `&&`, `||` and the `further` signs separate them. */
+export function clausesIn(source: string, ...further: readonly string[]): readonly (readonly Term[])[] {
+  const separators = [',', '?', ':', '&&', '||', ...further];
+  const split = (terms: readonly Term[]): readonly (readonly Term[])[] => {
+    const clauses: Term[][] = [[]];
+    for (const each of terms) {
+      if (separators.includes(each.text)) clauses.push([]);
+      else clauses.at(-1)!.push(each);
+    }
+    return terms.length === 0 ? [] : [...clauses, ...terms.flatMap(({ inside }) => split(inside))];
+  };
+  return split(termsOf(source));
+}
+
+/** Lists the calls of these functions in an expression. */
+export const callsOf = (names: readonly string[], source: string): readonly Term[] =>
+  clausesIn(source).flatMap((terms) => terms.filter(({ kind, text }) => kind === 'call' && names.includes(text)));
 
 const fieldsOf = (subject: string, condition: string): readonly string[] =>
   referencesIn(condition).flatMap(({ text, key, isOfLoop }) => (text === subject && key && !isOfLoop ? key.name : []));

@@ -92,6 +92,35 @@ it.each<[string, string | null, ...Parameters<typeof planWith>]>([
     20,
     `{ name: other, load: { model: rps, target: 1 }, steps: [${get('/')}] }`,
   ],
+  ...(
+    [
+      ['a remainder of vars', 'iteration % 2 had only 1', get('/${vars.iteration % 2}')],
+      ['a remainder in a string', null, get('/${"iteration % 2"}')],
+      ['a remainder in a loop', null, get('/${[1].map(iteration, iteration % 2)[0]}')],
+      ['a copy with spaces', 'iteration % 2 had only 1', `{ set: { n: '\${int( iteration )}' } }, ${get('/${n % 2}')}`],
+    ] as const
+  ).map(([title, expected, steps]): [string, string | null, ...Parameters<typeof planWith>] => [
+    title,
+    expected,
+    steps,
+    '',
+    20,
+    `{ name: other, load: { model: rps, target: 1 }, steps: [${get('/')}] }`,
+  ]),
+  [
+    'a string that only looks like a fresh value',
+    'ran 6 times with only 2 of the unique rows',
+    get('/${item.id}/${"uuid"}', 'repeat: { times: 3 }'),
+    data(9, 'strategy: unique'),
+    2,
+  ],
+  [
+    'a fresh value in a loop',
+    null,
+    get('/${item.id}/${vars.uuid}', 'repeat: { times: 3 }'),
+    data(9, 'strategy: unique'),
+    2,
+  ],
   ['a unique row for each element', null, eachOf(3, '', get('/${item.id}/${one}')), data(9, 'strategy: unique'), 2],
   [
     'numbers with gaps',

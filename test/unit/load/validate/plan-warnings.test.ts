@@ -54,6 +54,10 @@ const inSeries = (first: string, later = logIn('${a.name}'), load = once): Parts
 const account = (set: string, iterations: string): Parts => ({
   others: `{name: b, load: {model: concurrent, users: 1, iterations: ${iterations}}, onStart: [${logIn(`\${${set}.name}`)}], steps: [${get(`/\${${set}.name}`)}]}`,
 });
+const withKey = (value: string): Parts => ({
+  scenario: 'config: {retryCount: 1}',
+  steps: posting(`headers: {Idempotency-Key: '${value}'}`),
+});
 const basic = (value: string): Parts => ({ top: `setup: [${posting(`headers: {Authorization: 'Basic ${value}'}`)}]` });
 
 /** Each row has a part of the warning, a plan that gets it, and changes that each make the plan sound. */
@@ -384,6 +388,53 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     },
     { scenario: '' },
     { steps: `{set: {key: '\${uuid}'}}, ${posting("headers: {Idempotency-Key: '${key}'}")}` },
+  ],
+  ['a new idempotency key', withKey('${"k-" + uuid}'), withKey('${"${uuid}"}'), withKey('$${uuid}')],
+  ['a new idempotency key', withKey('${string(vars.newUuid)}'), withKey('${["a"].map(uuid, uuid)[0]}')],
+  ['every request fetches a new token', oauth('${"n-" + uuid}'), oauth('${timestamp / 3600000}')],
+  ['every request fetches a new token', oauth('${timestamp}'), oauth('$${timestamp}')],
+  [
+    'a UUID is new at each use',
+    { steps: `{request: {method: PUT, path: '/\${user > 0 ? uuid : ""}'}}, ${get('/${user > 0 ? uuid : ""}')}` },
+  ],
+  ['sends in its body', { steps: `${create.replace('uuid', '"o-" + uuid')}, ${get('/orders/${"o/" + uuid}')}` }],
+  ['use bodySize', { steps: get('/${randomString((200000))}') }, { steps: get('/${"randomString(999999)"}') }],
+  ['use bodySize', { steps: get('/${randomString(0x30000, "ab")}') }, { steps: get('/${randomString(200000 / 100)}') }],
+  [
+    'add "pick: first"',
+    { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/', `if: '"id" in vars'`)}` },
+    { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/${"has(vars.id)"}')}` },
+  ],
+  [
+    'loses the spelling',
+    { top: 'variables: {v: 1.10}', steps: get('/${urlEncode(vars.v)}') },
+    { steps: get('/${v}/${"urlEncode(v)"}') },
+    { steps: get('/${v}/${["a"].map(v, urlEncode(v))[0]}') },
+  ],
+  ['without its spelling', { top: 'variables: {a: [1.10]}', steps: get('/${a.join(")")}') }],
+  [
+    'without its spelling',
+    { top: 'variables: {a: {v: 2.0, n: 2}}', steps: `{set: {b: '\${a["v"]}'}}, ${get('/${b}')}` },
+    { steps: `{set: {b: '\${a["n"]}'}}, ${get('/${b}')}` },
+  ],
+  ['as a number', computing('${formatDate(now(), "YYYY)")}', 't0 * 2'), computing('${string(1).size()}', 't0 * 2')],
+  ['as a time', computing('${ now( ) + duration("1s") }', 'now() - t0')],
+  ['as a number', computing('${timestamp}', '1 - vars . t0'), computing('${timestamp}', 'has( vars.t0 )')],
+  [
+    'leaves out the whole seconds',
+    computing('${now()}', '(now() - timestamp(string(t0))).getMilliseconds()'),
+    computing('${now()}', '(now() - timestamp(t0) + now()).getMilliseconds()'),
+  ],
+  ['drops the remainder', { steps: get('/', `timeout: '\${size("abcde") / 2}s'`) }],
+  [
+    'every iteration begins with its first value again',
+    { ...oauth('${n}'), top: 'variables: {n: a}', steps: get('/', extract('n')) },
+    { steps: `${get('/', extract('n'))}, ${get()}` },
+  ],
+  [
+    'sends the text $verb; for the value of the variable, write ${verb}',
+    { top: 'variables: {verb: GET}', steps: '{request: {method: $verb, path: /}}' },
+    { top: '' },
   ],
   [
     'rules out a redirect',

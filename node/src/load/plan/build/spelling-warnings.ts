@@ -1,6 +1,7 @@
 import { isLosslessNumber, parse } from 'lossless-json';
 import { orNull } from '../../../lib/or-null.ts';
 import { groupBy, shortList } from '../../../lib/collections.ts';
+import { encoders, type Term, termsOf } from '../../syntax/expression-text.ts';
 import { plainValue, typedValue } from '../../syntax/expression/values.ts';
 import type { ReadTable } from '../files/table.ts';
 import { nodesOf, sequencesOf, wholeFlowOf } from '../flow.ts';
@@ -8,7 +9,7 @@ import type { Plan, Scenario } from '../plan.ts';
 import { fieldOf, type Path } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import { isContainer } from '../resolve/fields.ts';
-import { jsonValuesOf, textValuesAt } from '../template/sent-values.ts';
+import { jsonValuesOf, soleValueOf, textValuesAt } from '../template/sent-values.ts';
 import { sentFields } from '../template/fields.ts';
 import { type Warning, warning } from '../warning.ts';
 import type { PlanDocument } from '../yaml/document.ts';
@@ -107,13 +108,15 @@ function distinctReferences(plan: Plan): readonly Reference[] {
 function sentReferences(plan: Plan, sequence: Scenario): readonly Reference[] {
   const copies = new Map<string, Reference>();
   const resolve = (source: string): Reference => {
-    const [name = '', ...keys] = referenceIn(source);
+    // Outside an expression, a name may have a hyphen.
+    const [name = '', ...keys] =
+      /^[\w.-]+$/.test(source) && !source.startsWith('vars.') ? source.split('.') : referenceIn(termsOf(source));
     return (copies.get(name) ?? [name]).concat(keys);
   };
   return nodesOf(wholeFlowOf(sequence)).flatMap((node) => {
     if (node.type === 'forEach') copies.set(node.as, [...resolve(node.in), anyKey]);
     if (node.type === 'set')
-      for (const { name, value } of node.values) copies.set(name, resolve(/^"?\$\{(.*)\}"?$/.exec(value)?.[1] ?? ''));
+      for (const { name, value } of node.values) copies.set(name, resolve(soleValueOf(value) ?? ''));
     if (!('step' in node)) return [];
     const step = sequence.steps[node.step]!;
     const typed = new Set(jsonValuesOf(step).map(({ placeholder }) => placeholder));
@@ -122,16 +125,18 @@ function sentReferences(plan: Plan, sequence: Scenario): readonly Reference[] {
   });
 }
 
+const literalKeyIn = ([key, next]: readonly Term[]): string | undefined =>
+  !next && (key?.kind === 'string' || key?.kind === 'number') ? /^["']?([\w-]+)["']?$/.exec(key.text)?.[1] : undefined;
+
 /** Reads an expression that only selects or encodes a value. Returns no keys for a calculation. */
-function referenceIn(source: string): Reference {
-  const path = source
-    .trim()
-    .replace(/^(?:urlEncode|xmlEscape|base64|base64Url|hex|sha256|string|dyn)\((.*)\)$/, '$1')
-    .replace(/^toJson\((.*)\)$/, `$1.${anyNumber}`)
-    .replace(/^randomElement\(([^()]*)\)/, `$1.${anyKey}`)
-    .replace(/\.join\([^()]*\)$/, `.${anyKey}`)
-    .replace(/\[(?:(\d+)|["']([\w-]+)["'])\]/g, '.$1$2')
-    .replace(/\[[^[\]]*\]/g, `.${anyKey}`)
-    .replace(/^vars\./, '');
-  return /^[\w.*-]+$/.test(path) ? path.split('.') : [];
+function referenceIn(terms: readonly Term[]): Reference {
+  const keys = terms.flatMap(({ kind, text, inside }, at): readonly (string | undefined)[] => {
+    if (kind === 'name' || kind === 'field') return text === 'vars' ? [] : text.match(/\w+/g)!;
+    if (kind === 'method') return [text === 'join' ? anyKey : undefined];
+    if (text === '[' && at > 0) return [literalKeyIn(inside) ?? anyKey];
+    const [name, ...rest] = kind === 'call' ? referenceIn(inside) : [];
+    if (text === 'toJson' || text === 'randomElement') return [name, ...rest, text === 'toJson' ? anyNumber : anyKey];
+    return text === 'dyn' || encoders.includes(text) ? [name, ...rest] : [undefined];
+  });
+  return keys.every((key) => key !== undefined) && terms.every(({ text }) => text !== 'in') ? keys : [];
 }

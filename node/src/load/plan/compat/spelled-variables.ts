@@ -68,7 +68,10 @@ export function withVariablesUsedAsText(plan: Plan): Plan {
   };
 }
 
-/** Returns, for each name in the plan's expressions, whether they use it only as text. */
+/**
+ * Returns, for each name in the plan's expressions, whether they use it only as text. The answer decides what a plan
+ * stores and sends, so its patterns stay those of version 0.8.0, although they miss `string (a)` and know no loops.
+ */
 function textUsesIn(plan: Plan, sentAsText: (source: string) => boolean): ReadonlyMap<string, boolean> {
   const texts = textNamesIn(plan);
   const booleans = new Set(plan.variables?.filter(({ text }) => spellsBoolean(text)).map(({ name }) => name));

@@ -5,6 +5,7 @@ import { allSteps } from '../draft/steps.ts';
 import { resultsIn } from '../draft/written-fields.ts';
 import { valueAt } from '../raw-values.ts';
 import { annotatedSchema, isFigure, type JsonSchema, typesOf } from '../schema/json-schema.ts';
+import { replaceTokens, type Token } from '../../syntax/expression-text.ts';
 import { scanTemplate } from '../../syntax/template.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import type { Constants } from './constants.ts';
@@ -132,9 +133,9 @@ export class FigureFiller {
 
   #noteRemainder(text: string, path: Path): void {
     for (const part of scanTemplate(text).parts) {
-      if (typeof part === 'string' || !part.variable.includes('/') || /["']/.test(part.variable)) continue;
+      if (typeof part === 'string' || !part.variable.includes('/')) continue;
       const written = `\${${part.variable}}`;
-      const exact = written.replace(/\/(\s*\d+(?![\w.]))?/g, (all, divisor) => (divisor ? `${all}.0` : '* 1.0 /'));
+      const exact = `\${${replaceTokens(part.variable, asFraction)}}`;
       const [got, meant] = [this.#constants.render(written), this.#constants.render(exact)];
       if (got.ok && meant.ok && Math.abs(Number(got.value.text) - Number(meant.value.text)) > 0)
         this.remainders.set(
@@ -161,6 +162,13 @@ export class FigureFiller {
     const computed = this.#constants.render(value);
     if (computed.ok) values.set(name, computed.value);
   }
+}
+
+/** Changes the tokens of a division so that it keeps its remainder. */
+function asFraction({ text }: Token, at: number, tokens: readonly Token[]): string | false {
+  const isWholeDivisor = (index: number): boolean =>
+    tokens[index - 1]?.text === '/' && /^\d+$/.test(tokens[index]?.text ?? '');
+  return text === '/' ? !isWholeDivisor(at + 1) && '* 1.0 /' : isWholeDivisor(at) && `${text}.0`;
 }
 
 /** Reads a text as YAML would if it stood in the field without quotes. */

@@ -6,6 +6,10 @@ import { type Subject, type Warning, warning } from '../warning.ts';
 
 /** Finds the places where the type of a value matters: JSON keeps it, while URLs, headers and forms have only text. */
 
+/** Returns the content of the `${...}` that a value in a JSON template consists of, with or without quotes, or null. */
+export const soleValueOf = (json: string): string | null =>
+  solePlaceholder(scanTemplate(json.startsWith('"') ? (JSON.parse(json) as string) : json).parts);
+
 /** Lists the `${...}` that stand for a whole value in the JSON templates of a step or a node. */
 export function jsonValuesOf(
   action: Step | FlowNode,
@@ -15,7 +19,7 @@ export function jsonValuesOf(
     .flatMap(({ value }) => [...value.matchAll(jsonTemplateToken)])
     .flatMap(({ 0: token, 1: bare, index, input }) => {
       if (input[index + token.length] === ':') return [];
-      const placeholder = bare ?? solePlaceholder(scanTemplate(JSON.parse(token) as string).parts);
+      const placeholder = bare ?? soleValueOf(token);
       return placeholder === null ? [] : [{ placeholder, isQuoted: bare === undefined }];
     });
 }

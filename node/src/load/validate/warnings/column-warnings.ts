@@ -1,14 +1,13 @@
 import { clip } from '../../../lib/text/clip.ts';
 import type { Cell } from '../../plan/rows.ts';
 import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
-import { outlineOf } from '../../syntax/expression-text.ts';
+import { clausesIn } from '../../syntax/expression-text.ts';
 import { rowsOf } from './url-warnings.ts';
 import type { SequenceUses } from './variable-uses.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
 const sampledRows = 100;
-/** Matches names that are compared or added, as in `a < b` or `a + b + c`. A quoted text counts as a name. */
-const operation = /(?<![\w."])[\w."]+(?:(?:[<>]=?|\+)[\w."]+)+/g;
+const operators = ['<', '<=', '>', '>=', '+'];
 /** Digits with a leading zero are a code, such as a part of a telephone number. */
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 
@@ -21,11 +20,14 @@ export function columnWarnings(plan: Plan, uses: readonly SequenceUses[]): reado
   return uses.flatMap(({ sequence, all }) => {
     const written = new Set(all.flatMap(({ writes }) => writes));
     return [...new Set(all.flatMap(({ placeholders }) => placeholders))]
-      .flatMap((source) => outlineOf(source).match(operation) ?? [])
-      .flatMap((found) => {
-        const names = found.split(/[<>]=?|\+/);
+      .flatMap((source) => clausesIn(source, '==', '!=', 'in'))
+      .flatMap((terms) => {
+        // Only names are compared or added, as in `a < b` or `a + b + c`.
+        const names = terms.flatMap(({ kind, text }) => (kind === 'name' ? text : []));
+        const signs = terms.filter(({ kind }) => kind !== 'name').map(({ text }) => text);
+        if (names.length < 2 || !signs.every((sign) => operators.includes(sign))) return [];
         if (!names.every((name) => !written.has(name) && holdsNumbers(sequence, name))) return [];
-        const effect = found.includes('+') ? '9 + 10 is 910' : '9 is greater than 10';
+        const effect = signs.includes('+') ? '9 + 10 is 910' : '9 is greater than 10';
         return warning(
           'columns_computed_as_text',
           `scenario:${sequence.name}#${names[0]!},${names[1]!}`,

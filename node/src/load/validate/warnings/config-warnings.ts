@@ -3,6 +3,7 @@ import { generalHeaders } from '../../generator/protocols/request/request-header
 import { sequencesOf } from '../../plan/flow.ts';
 import { requestOf } from '../../plan/steps.ts';
 import { formOf, type Plan, type Scenario } from '../../plan/plan.ts';
+import { placeholdersOf, scanTemplate } from '../../syntax/template.ts';
 import { hasNewUuid } from './request-warnings.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
@@ -64,7 +65,7 @@ function unsentHeaders(plan: Plan): readonly Warning[] {
 function tokenPerRequest(plan: Plan): readonly Warning[] {
   return [plan, ...plan.scenarios]
     .flatMap(({ auth }) => formOf(auth))
-    .filter(({ value }) => hasNewUuid(value) || value.includes('${timestamp}'))
+    .filter(({ value }) => hasNewUuid(value) || placeholdersOf(scanTemplate(value).parts).includes('timestamp'))
     .map(({ name }) =>
       warning(
         'token_per_request',

@@ -5,6 +5,7 @@ import { columnVariables } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { predecessorsOf, scheduleOf } from '../../plan/schedules.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
+import { sampleText, scanTemplate } from '../../syntax/template.ts';
 import { isOpenEnded } from '../../schedule/choose-scenario.ts';
 import { type RowSource, rowSourcesOf } from '../../schedule/row-sources.ts';
 import { iterationsOf, usersOf } from './data-warnings.ts';
@@ -75,7 +76,7 @@ interface RowRequest {
 const requestsWith = (columns: readonly string[], uses: SequenceUses): readonly RowRequest[] =>
   readersOf(columns, uses).flatMap(({ step }) => {
     if (step?.kind !== 'request') return [];
-    const path = step.path.replace(/\$\{[^}]*\}/g, '*').split('?', 1)[0]!;
+    const path = sampleText(scanTemplate(step.path).parts, '*').split('?', 1)[0]!;
     const collection = path.replace(/(?:\/\*)?\/?$/, '');
     const words = `${step.name} ${collection}`;
     const mayCreate = /^(?:POST|PUT)$/.test(step.method) && !loginWords.test(words) && !readingWords.test(words);

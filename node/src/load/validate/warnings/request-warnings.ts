@@ -1,14 +1,15 @@
 import { unpack } from '../../../lib/packed.ts';
 import { asUtf8 } from '../../../lib/text/decode-unicode.ts';
 import { generalHeaders, headerNamesOf } from '../../generator/protocols/request/request-headers.ts';
+import { jsonFields } from '../../generator/scenario/users/request-fields.ts';
 import { sequencesOf, sharedVariables, variablesSetIn } from '../../plan/flow.ts';
 import type { NameValue, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { functionNames } from '../../syntax/expression-text.ts';
-import { isSecretName } from '../../syntax/template.ts';
+import { isSecretName, scanTemplate, variablesOf } from '../../syntax/template.ts';
 import { hasVariableMethod } from '../../syntax/values/methods.ts';
 import { credentialHeader } from '../../secrets/traffic-mask.ts';
-import { requestOf, type RequestSpec } from '../../plan/steps.ts';
+import { requestOf, type RequestSpec, sentFields } from '../../plan/steps.ts';
 import { placeholderWarnings } from './placeholder-warnings.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
@@ -103,7 +104,21 @@ function mislabelledEncoding(plan: Plan, step: Step): Warning[] {
 const claimsCompression = ({ name, value }: NameValue): boolean =>
   /^content-encoding$/i.test(name) && /^(?:(?:x-)?gzip|deflate|br|zstd|compress|snappy)\b/i.test(value);
 
-export const hasNewUuid = (template: string): boolean => /(?<!\$)\$\{(?:uuid|newUuid)\}/.test(template);
+const isUuid = (name: string): boolean => name === 'uuid' || name === 'newUuid';
+
+/** Spells a template with NUL for each `${...}` that reads a new UUID, and without a `/` or a `?` in any other. */
+const withUuidMarks = (template: string): string =>
+  scanTemplate(template)
+    .parts.map((part) =>
+      typeof part === 'string'
+        ? part
+        : variablesOf([part]).some(isUuid)
+          ? '\0'
+          : `{${part.variable.replace(/[/?]/g, ' ')}}`,
+    )
+    .join('');
+
+export const hasNewUuid = (template: string): boolean => withUuidMarks(template).includes('\0');
 
 /** Warns where two requests are meant to have the same UUID. */
 function changingUuids({ tables }: Plan, { steps, retry, data }: Scenario, step: Step): Warning[] {
@@ -118,7 +133,7 @@ function changingUuids({ tables }: Plan, { steps, retry, data }: Scenario, step:
         `each retry of "${step.name}" has a new idempotency key, so the target takes it for another request; ${remedy}`,
       ),
     ];
-  if (!hasNewUuid(path.split('?', 1)[0]!) || hasVariableMethod({ method })) return [];
+  if (!/^[^?]*\0/.test(withUuidMarks(path)) || hasVariableMethod({ method })) return [];
   // PUT and POST may well create another item.
   const creator = /^(?:PUT|POST)$/.test(method)
     ? undefined
@@ -145,12 +160,16 @@ function changingUuids({ tables }: Plan, { steps, retry, data }: Scenario, step:
 /** Returns whether the step sends a new UUID as an id to a path such as `/orders`, while `itemPath` is `/orders/${uuid}`. */
 function createsItemAt(step: Step, itemPath: string): boolean {
   if (step.kind !== 'request') return false;
-  const { path, body, content } = step;
-  const collection = path.split('?', 1)[0]!.replace(/\/?$/, '/');
-  if (!itemPath.startsWith(collection) || !hasNewUuid(itemPath.slice(collection.length).split('/', 1)[0]!))
-    return false;
-  if (content?.type === 'form') return content.fields.some(({ name, value }) => /id$/i.test(name) && hasNewUuid(value));
-  return /id"?\s*[:=>]\s*"?\$\{(?:uuid|newUuid)\}/i.test(content?.type === 'json' ? content.text : (body ?? ''));
+  const collection = withUuidMarks(step.path).split('?', 1)[0]!.replace(/\/?$/, '/');
+  const item = withUuidMarks(itemPath);
+  if (!item.startsWith(collection) || !/^[^/]*\0/.test(item.slice(collection.length))) return false;
+  const isNewId = ({ name, value }: NameValue): boolean => /id$/i.test(name) && hasNewUuid(value);
+  return sentFields(step).some((field) => {
+    if (field.place !== 'body') return field.place === 'form' && isNewId(field);
+    return field.syntax === 'json'
+      ? jsonFields(field.value).some(isNewId)
+      : /id"?\s*[:=>]\s*"?\0/i.test(withUuidMarks(field.value));
+  });
 }
 
 /** Returns a check that warns of a `bodyFile` with variables, and reads each file once. */

@@ -3,7 +3,7 @@ import { checkExpression, type Place } from '../../syntax/expression/check.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../syntax/local-names.ts';
-import { namesIn, outlineOf, referencesIn } from '../../syntax/expression-text.ts';
+import { clausesIn, isIdentifier, namesIn, type Term, termsOf } from '../../syntax/expression-text.ts';
 import { isExpression } from '../../syntax/template.ts';
 import { builtinNumbers, isText, type ValueType, type ValueTypes, valueTypes } from './value-types.ts';
 import type { SequenceUses } from './variable-uses.ts';
@@ -22,19 +22,19 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
     const origins = new Map(valueTypes(plan, each, uses));
     const fields = new Map<string, string>();
     // The type check knows only variables, so a field that is always text stands in as one.
-    const asVariable = (path: string): string => {
+    const asVariable = (path: string): string | null => {
       const origin = origins.get(path);
-      if (!isText(origin)) return path;
+      if (!isText(origin)) return isIdentifier(path) ? path : null;
       const name = path.replace(/\W/g, '__');
       fields.set(name, path);
       origins.set(name, origin!);
       return name;
     };
     const mistaken = sources.flatMap((written) => {
-      const starts = referencesIn(written).flatMap(({ at, text, key, isOfLoop }) =>
-        isOfLoop ? [] : text === 'vars' && key ? key.at : at,
+      const source = valuesIn(termsOf(written)).reduceRight(
+        (rest, { text, at, end }) => rest.slice(0, at) + (asVariable(text) ?? rest.slice(at, end)) + rest.slice(end),
+        written,
       );
-      const source = written.replace(fieldPath, (path, at: number) => (starts.includes(at) ? asVariable(path) : path));
       const { variables } = namesIn(source);
       const texts = [...new Set(variables)].filter((name) => isText(origins.get(name)));
       if (texts.length === 0) return [];
@@ -47,7 +47,7 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
       ...mistaken.map((name) =>
         describeMistake(sequence, clip(withWrittenNames(fields.get(name) ?? name)), origins.get(name)!),
       ),
-      ...(sources.map(outlineOf).some(dropsSeconds)
+      ...(sources.some(dropsSeconds)
         ? [
             warning(
               'whole_seconds_dropped',
@@ -60,12 +60,22 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
   });
 }
 
-/** Matches `order.times[0]`, without a method that is called on it. */
-const fieldPath = /(?<!has\()\b(?!vars\.)[A-Za-z_]\w*(?:\.\w+\b(?!\()|\[\d+\])+/g;
+/** Lists the names whose values an expression reads. `has` only tests whether there is one. */
+const valuesIn = (terms: readonly Term[]): readonly Term[] =>
+  terms.flatMap((each) => (each.kind === 'name' ? each : each.text === 'has' ? [] : valuesIn(each.inside)));
 const bindings = ['response', 'message', 'event'] as const;
 
-const dropsSeconds = (outline: string): boolean =>
-  /-(?:[\w.]+|timestamp\([^()]*\))\)\.getMilliseconds\(/.test(outline) && !outline.includes('getSeconds');
+/** Recognizes `(a - b).getMilliseconds()`, where `b` is not a literal duration. */
+function dropsSeconds(source: string): boolean {
+  const clauses = clausesIn(source);
+  const isDifference = ({ text, inside }: Term): boolean =>
+    text === '(' && inside.at(-2)?.text === '-' && inside.at(-1)!.text !== 'duration';
+  return (
+    clauses.some((terms) =>
+      terms.some((each, at) => isDifference(each) && terms[at + 1]?.text === 'getMilliseconds'),
+    ) && !clauses.flat().some(({ text }) => text === 'getSeconds')
+  );
+}
 
 function describeMistake(sequence: Scenario, name: string, origin: ValueType): Warning {
   if (origin === 'time')
@@ -85,12 +95,11 @@ function describeMistake(sequence: Scenario, name: string, origin: ValueType): W
 }
 
 /** Returns the variables with which an expression has a type error as long as they are text, and none once converted. */
-function misusedTexts(written: string, texts: readonly string[], origins: ValueTypes): readonly string[] {
-  const { calls, variables } = namesIn(written);
+function misusedTexts(source: string, texts: readonly string[], origins: ValueTypes): readonly string[] {
+  const { calls, variables } = namesIn(source);
   // An expression that asks for a type is prepared for several.
   if (calls.includes('type')) return [];
   const binding = bindings.find((name) => variables.includes(name) && !origins.has(name));
-  const source = written.replace(/(?<!has\(|[\w.])vars\.(?=\w)/g, '');
   const fitsWith = (converted: readonly string[]): boolean => {
     const typeOf: Place['typeOf'] = (name) => {
       if (converted.includes(name)) return origins.get(name) === 'time' ? null : 'int';

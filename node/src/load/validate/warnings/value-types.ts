@@ -2,7 +2,9 @@ import { orNull } from '../../../lib/or-null.ts';
 import type { Value } from '../../syntax/expression/values.ts';
 import { columnVariables } from '../../plan/flow.ts';
 import type { Extraction, Plan } from '../../plan/plan.ts';
-import { isSecretName, scanTemplate } from '../../syntax/template.ts';
+import { soleValueOf } from '../../plan/steps.ts';
+import { termsOf } from '../../syntax/expression-text.ts';
+import { isSecretName } from '../../syntax/template.ts';
 import { spellsBoolean } from '../../syntax/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { readsIn, type SequenceUses } from './variable-uses.ts';
@@ -88,17 +90,16 @@ function typeOfExtraction(each: Extraction): ValueType | null {
   return each.type !== 'jsonPath' && each.type !== 'xpath' && /^"[^$]*"$/.test(each.default ?? '""') ? 'text' : null;
 }
 
-/** Matches the calls that turn a number or a time into text. */
-const textConversion = /^(?:string|formatDate)\((?:[^()]|\([^()]*\))*\)$/;
-
 /** `json` is a value of `set`, in which a variable without quotes becomes a number if it looks like one. */
 function typeOfTemplate(json: string, types: ValueTypes): ValueType | null {
   if (!json.startsWith('"')) return typeOfValue({ text: json, isJson: true });
-  const [first, ...rest] = scanTemplate(JSON.parse(json) as string).parts;
-  if (typeof first !== 'object' || rest.length > 0) return 'text';
-  const { variable } = first;
+  const variable = soleValueOf(json);
+  if (variable === null) return 'text';
   if (types.has(variable)) return isText(types.get(variable)) ? 'text' : types.get(variable)!;
   if (builtinNumbers.includes(variable)) return variable;
-  if (/^now\(\)(?:\s*[+-]\s*duration\([^()]*\))?$/.test(variable)) return 'time';
-  return isSecretName(variable) || textConversion.test(variable) ? 'text' : null;
+  const shape = termsOf(variable)
+    .map(({ kind, text }) => (kind === 'call' ? `${text}()` : text))
+    .join(' ');
+  if (['now()', 'now() + duration()', 'now() - duration()'].includes(shape)) return 'time';
+  return isSecretName(variable) || shape === 'string()' || shape === 'formatDate()' ? 'text' : null;
 }

@@ -13,7 +13,7 @@ import {
 import { plainValue, typedValue, type Value } from '../../syntax/expression/values.ts';
 import { formOf, type Plan } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../syntax/local-names.ts';
-import { outlineOf } from '../../syntax/expression-text.ts';
+import { callsOf, clausesIn, encoders, type Term } from '../../syntax/expression-text.ts';
 import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../syntax/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { isText, type ValueTypes, valueTypes } from './value-types.ts';
@@ -48,23 +48,22 @@ function listsAsText(plan: Plan, { sequence }: SequenceUses, types: ValueTypes):
   );
 }
 
-/** Matches `a == b` and `a != b`, if nothing else binds to either side. An empty string stands for any string. */
-const equality = /(?<=^|[(,?:&|])([\w.]+|"")[=!]=([\w.]+|"")(?=$|[),?:&|])/g;
 const typeNames = { boolean: 'true or false', number: 'a number', text: 'text' } as const;
 
 /** In CEL, values of different types are simply unequal, so `readOnly != true` holds for "yes", "true" and 1. */
 function neverEqual({ sequence, all }: SequenceUses, types: ValueTypes): readonly Warning[] {
-  const typeOf = (operand: string): keyof typeof typeNames | null => {
-    if (operand === 'true' || operand === 'false') return 'boolean';
-    const type = /^\d/.test(operand) ? 'number' : types.get(operand);
-    if (operand === '""' || isText(type)) return 'text';
+  const typeOf = ({ kind, text }: Term): keyof typeof typeNames | null => {
+    if (text === 'true' || text === 'false') return 'boolean';
+    const type = kind === 'name' ? types.get(text) : kind === 'number' ? kind : null;
+    if ((kind === 'string' && !/^b/i.test(text)) || isText(type)) return 'text';
     return type === 'boolean' || type === 'number' ? type : null;
   };
   const sources = new Set(all.flatMap(({ placeholders }) => placeholders).filter((each) => /[=!]=/.test(each)));
   return [...sources].flatMap((source) => {
-    const comparisons = [...outlineOf(source).matchAll(equality)].map(([, left = '', right = '']) => {
-      const [name, other] = types.has(left) ? [left, right] : [right, left];
-      return { name, has: typeOf(name), wanted: typeOf(other) };
+    const comparisons = clausesIn(source).flatMap(([left, sign, right, ...rest]) => {
+      if (rest.length > 0 || (sign?.text !== '==' && sign?.text !== '!=')) return [];
+      const [variable, other] = types.has(left!.text) ? [left!, right!] : [right!, left!];
+      return { name: variable.text, has: typeOf(variable), wanted: typeOf(other) };
     });
     return comparisons.flatMap(({ name, has, wanted }) => {
       // Text that is used as a number has a warning of its own (type-warnings.ts).
@@ -151,13 +150,13 @@ function capitalsInBodies(plan: Plan, { sequence, all }: SequenceUses): readonly
   });
 }
 
-const encodedName = /\b(urlEncode|xmlEscape|base64|base64Url|hex|sha256|string)\(\s*(\w+)\s*\)/g;
-
 /** An expression sees only the value, so `urlEncode(version)` makes 1.1 of 1.10. */
 function lostSpellings({ variables = [] }: Plan, { sequence, all }: SequenceUses): readonly Warning[] {
   const written = new Set(all.flatMap(({ writes }) => writes));
-  const calls = all.flatMap(({ placeholders }) => [...placeholders.join().matchAll(encodedName)]);
-  const functions = new Map(calls.map(([, call, name]) => [name, call]));
+  const calls = all.flatMap(({ placeholders }) => placeholders.flatMap((source) => callsOf(encoders, source)));
+  const functions = new Map(
+    calls.flatMap(({ text, inside: [value, next] }) => (value?.kind === 'name' && !next ? [[value.text, text]] : [])),
+  );
   return variables
     .filter(({ name, isJson }) => isJson && functions.has(name) && !written.has(name))
     .filter((value) => plainValue(typedValue(value)).text !== value.text)

@@ -2,7 +2,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import { maxRandomLength } from '../../syntax/expression/functions.ts';
 import { columnVariables, sharedVariables, hasNextRow } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { functionNames } from '../../syntax/expression-text.ts';
+import { callsOf, functionNames, referencesIn, termsOf } from '../../syntax/expression-text.ts';
 import { generalFields, readsOf } from '../../plan/steps.ts';
 import { builtinVariables } from '../../syntax/template.ts';
 import { readsIn, type SequenceUses, type Use } from './variable-uses.ts';
@@ -85,7 +85,13 @@ function forgottenChanges(plan: Plan, { sequence, onStart, iteration }: Sequence
 }
 
 const countsUp = ({ node, placeholders }: Use, name: string): boolean =>
-  node.type === 'set' && placeholders.some((each) => each.replaceAll(' ', '') === `${name}+1`);
+  node.type === 'set' &&
+  placeholders.some(
+    (each) =>
+      termsOf(each)
+        .map(({ text }) => text)
+        .join(' ') === `${name} + 1`,
+  );
 
 function rowsAfterOnStart(plan: Plan, { sequence, onStart, iteration }: SequenceUses): readonly Warning[] {
   const { name, data, sets = [], steps, load = plan.load } = sequence;
@@ -122,10 +128,12 @@ function impossibleValues({ sequence, all }: SequenceUses): readonly Warning[] {
   return all.flatMap(({ step, placeholders }) => {
     const { name } = step ?? sequence;
     const subject: Subject = step ? `step:*/${name}` : `scenario:${name}`;
-    const lengths = [...placeholders.join(' ').matchAll(/\brandomString\(\s*(\d+)\s*[,)]/g)];
+    const calls = placeholders.flatMap((source) => callsOf(['randomString'], source));
     const base64 = step?.kind === 'send' && step.binary === true ? (step.body ?? '') : '';
     return [
-      lengths.some(([, length]) => Number(length) > maxRandomLength) &&
+      calls.some(
+        ({ inside: [length, next] }) => Number(length?.text) > maxRandomLength && (next?.text ?? ',') === ',',
+      ) &&
         warning(
           'random_string_too_long',
           subject,
@@ -142,9 +150,15 @@ function impossibleValues({ sequence, all }: SequenceUses): readonly Warning[] {
   });
 }
 
+/** Lists the variables that an expression tests for being set, as in `has(vars.id)` or `'id' in vars`. */
+const testedIn = (source: string): readonly string[] => [
+  ...callsOf(['has'], source).map(({ inside }) => inside[0]!.text),
+  ...referencesIn(source).flatMap(({ at, key }) => (key && key.at < at ? key.name : [])),
+];
+
 /** An unset variable usually fails the next step, so only a variable that is tested or has an earlier value gets a warning. */
 function wildcardsWithoutPick({ all }: SequenceUses): readonly Warning[] {
-  const tested = all.flatMap(({ placeholders }) => placeholders.join().match(/(?<=has\(vars\.)\w+/g) ?? []);
+  const tested = all.flatMap(({ placeholders }) => placeholders.flatMap(testedIn));
   const optional = new Set([...tested, ...all.flatMap(({ node, writes }) => (node.type === 'set' ? writes : []))]);
   return all.flatMap(({ step }) =>
     (step?.extract ?? [])

@@ -4,7 +4,15 @@ import { describe, expect, it } from 'vitest';
 import { checkExpression } from '../../../../../node/src/load/syntax/expression/check.ts';
 import { environment, usesOf, variableOf } from '../../../../../node/src/load/syntax/expression/parse-tree.ts';
 import { renameInCel } from '../../../../../node/src/load/syntax/local-names.ts';
-import { namesIn, outlineOf, responseFieldsIn, tokensOf } from '../../../../../node/src/load/syntax/expression-text.ts';
+import {
+  callsOf,
+  functionNames,
+  namesIn,
+  responseFieldsIn,
+  type Term,
+  termsOf,
+  tokensOf,
+} from '../../../../../node/src/load/syntax/expression-text.ts';
 import { keepOnlyLikelyVariables } from '../../../../../node/src/load/plan/template/literal-text.ts';
 import { scanTemplate } from '../../../../../node/src/load/syntax/template.ts';
 import { maskExpression } from '../../../../../node/src/load/secrets/mask-expression.ts';
@@ -105,6 +113,9 @@ describe('the reader of expressions, against the CEL library', () => {
         expect(found.calls.toSorted()).toEqual(
           calls.flatMap(({ op, args }) => (op === 'call' ? args[0] : [])).toSorted(),
         );
+        expect(callsOf(functionNames, source)).toHaveLength(
+          calls.filter(({ op, args }) => op === 'call' && functionNames.includes(args[0])).length,
+        );
         expect(responseFieldsIn(source).toSorted()).toEqual(
           named.flatMap((each) => (each.name === 'response' ? (each.key ?? []) : [])).toSorted(),
         );
@@ -179,8 +190,14 @@ describe('the reader of expressions', () => {
     );
   });
 
-  it('outlines an expression', () => {
-    expect(outlineOf("vars . on == r'a' && n in ids.map(n, n + b'x')")).toBe('on==""&&n in ids.map(_,_+b"")');
+  it('groups tokens into terms', () => {
+    const shown = ({ kind, text, inside }: Term): unknown[] => [`${kind} ${text}`, ...inside.map(shown)];
+    expect(termsOf('(vars . on[0].a) in [0].map(n, size(n.b) + 1)').map(shown)).toEqual([
+      ['name on[0].a'],
+      ['name in'],
+      ['sign [', ['number 0']],
+      ['method map', ['local n'], ['sign ,'], ['call size', ['local n.b']], ['sign +'], ['number 1']],
+    ]);
   });
 
   it.each(["string('id' in vars)", 'string((env).A)', "string(vars[r'id'])", 'string(id) // as text'])(

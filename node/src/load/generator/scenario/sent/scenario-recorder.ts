@@ -2,7 +2,8 @@ import type { Measurements, StepMeasurements } from '../../../measure/measuremen
 import type { SentCount } from '../../../measure/sent.ts';
 import { nodesOf, wholeFlowOf } from '../../../plan/flow.ts';
 import type { Plan, Scenario } from '../../../plan/plan.ts';
-import { actionAt, fieldsOf } from '../../../plan/steps.ts';
+import { actionAt, fieldsOf, soleValueOf } from '../../../plan/steps.ts';
+import { clausesIn, type Term, termsOf } from '../../../syntax/expression-text.ts';
 import { hasVariableMethod } from '../../../syntax/values/methods.ts';
 import type { DataSource, ScenarioData } from '../values/data-source.ts';
 import type { NamedValue, Value, Variables } from '../values/variables.ts';
@@ -38,21 +39,32 @@ interface RecordedSource {
   readonly reads: SentCount;
 }
 
-/** Matches `a % 10`, `a % count`, `a % size(list)` and `a % list.size()`. */
-const remainder = /(?<![\w.])(\w+)\)?\s*%\s*(?:size\(\s*)?(\w+)/g;
+/** Returns the argument if a term is a call of this function, and otherwise the term. */
+const without = (name: string, term: Term): Term =>
+  term.kind === 'call' && term.text === name ? term.inside[0]! : term;
 
 /** Lists the divisors of `iteration`, and of the variables that `set` or `with` copies it to, as the plan writes them. */
 function divisorsIn(scenario: Scenario): readonly string[] {
   const nodes = nodesOf(wholeFlowOf(scenario));
   const copies = new Set(['iteration']);
+  const isCopy = ({ kind, text }: Term): boolean => kind === 'name' && copies.has(text);
   for (const { name, value } of nodes.flatMap((node) => (node.type === 'set' ? node.values : []))) {
-    if (copies.has(/^"?\$\{(?:int\()?(\w+)\)?\}"?$/.exec(value)?.[1] ?? '')) copies.add(name);
+    const terms = termsOf(soleValueOf(value) ?? '');
+    if (terms.length === 1 && isCopy(without('int', terms[0]!))) copies.add(name);
     else copies.delete(name);
   }
   return nodes
     .flatMap((node) => fieldsOf(actionAt(scenario, node)).flatMap(({ placeholders }) => placeholders))
-    .flatMap((text) => [...text.matchAll(remainder)])
-    .flatMap(([, dividend, divisor]) => (copies.has(dividend!) ? divisor! : []));
+    .flatMap((source) => clausesIn(source))
+    .flatMap((terms) =>
+      terms.flatMap(({ text }, at) => {
+        if (text !== '%') return [];
+        // As in `a % 10`, `int(a) % count`, `(1 + a) % size(list)` and `a % list.size()`.
+        const [left, divisor] = [terms[at - 1]!, without('size', terms[at + 1]!)];
+        const dividend = left.text === '[' ? left : (left.inside.at(-1) ?? left);
+        return isCopy(dividend) && (divisor.kind === 'name' || divisor.kind === 'number') ? divisor.text : [];
+      }),
+    );
 }
 
 /** Records what the iterations of one scenario use and send. */
