@@ -1,5 +1,5 @@
 import { sumBy } from '../../lib/sum.ts';
-import { flowKeys, nodesOf } from '../plan/flow.ts';
+import { flowKeys, nodesOf, rowsIn } from '../plan/flow.ts';
 import type { Assertion, FlowNode } from '../plan/plan.ts';
 import { breakdownOf, percentilesOfStep, responseTimesOf } from './breakdown.ts';
 import { withoutBodies } from '../measure/examples.ts';
@@ -207,7 +207,7 @@ function stepRanges(
   return new Map(
     nodesOf(flow).flatMap((node) => {
       if (!('group' in node) || node.group === null) return [];
-      const inside = nodesOf(node.steps).flatMap((each) => ('step' in each ? [each.step] : []));
+      const inside = rowsIn(node.steps);
       const last = Math.max(...inside);
       const range = {
         firstStep: Math.min(...inside),

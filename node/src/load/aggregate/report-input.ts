@@ -18,7 +18,7 @@ import type {
   ScenarioReport,
   StepReport,
 } from '../result/schema/report.ts';
-import { nodesOf } from '../plan/flow.ts';
+import { rowsIn } from '../plan/flow.ts';
 import type { TermsFrom } from './stages/planned-stages.ts';
 import type { LostLoad } from '../result/schema/verdict-shapes.ts';
 
@@ -102,7 +102,7 @@ export interface ReportedScenario extends Pick<Scenario, 'name' | 'measured' | '
 
 /** Returns the positions of the steps that belong to an iteration, unlike those of `onStart` and `onStop`. */
 export function iterationSteps({ steps, onStart = [], onStop = [] }: ReportedScenario): readonly number[] {
-  const ofUser = nodesOf([...onStart, ...onStop]).flatMap((node) => ('step' in node ? [node.step] : []));
+  const ofUser = rowsIn([...onStart, ...onStop]);
   return [...steps.keys()].filter((step) => !ofUser.includes(step) && steps[step]!.kind !== 'resources');
 }
 

@@ -18,7 +18,7 @@ import { planOf, regionsNamedIn, type Schedule, schedulesOf } from '../plan/sche
 import { formatCount } from '../../lib/text/format-number.ts';
 import { httpLimits } from './http/limits.ts';
 import { inFlightLimit } from './in-flight.ts';
-import { assumedResources, kindOf, loadsResources, requestOf, resourceLimits } from '../plan/steps.ts';
+import { assumedResources, headerOf, kindOf, loadsResources, requestOf, resourceLimits } from '../plan/steps.ts';
 
 /** Warnings assume a fast target, so that they appear only if a limit is certainly too low. */
 const quickResponseMs = 100;
@@ -83,14 +83,11 @@ function turnoverWarning(plan: Plan, limits: ConnectionLimits): string | null {
 
 /** Returns whether the connection of a step ends with its response. */
 export function closesConnection({ connections, headers, httpVersion, pool }: Plan, step: Step): boolean {
-  const request = requestOf(step);
-  if (request === null || opensConnection(step)) return false;
+  if (requestOf(step) === null || opensConnection(step)) return false;
   if (connections === 'perRequest' || pool.maxIdlePerHost === 0) return true;
   // HTTP/2 leaves the header out.
   if (httpVersion !== undefined || kindOf(step).connection !== 'pooled') return false;
-  const general = request.withoutHeaders?.includes('connection') === true ? [] : headers;
-  const header = [...request.headers, ...general].find(({ name }) => name.toLowerCase() === 'connection');
-  return /\bclose\b/i.test(header?.value ?? '');
+  return /\bclose\b/i.test(headerOf({ headers }, step, 'connection'));
 }
 
 const connectsPerUser = ({ connections, scenarios }: Plan): boolean =>

@@ -39,6 +39,10 @@ export function nodesOf(flow: readonly FlowNode[]): readonly FlowNode[] {
   return flow.flatMap((node) => [node, ...nodesOf(childrenOf(node))]);
 }
 
+/** Lists the positions of all steps in a flow. */
+export const rowsIn = (flow: readonly FlowNode[] = []): readonly number[] =>
+  nodesOf(flow).flatMap((node) => ('step' in node ? node.step : []));
+
 /** Lists the nodes directly inside a node, including both branches of an `if`. */
 export const childrenOf = (node: FlowNode): readonly FlowNode[] =>
   node.type === 'if' ? [...node.steps, ...node.else] : 'steps' in node ? node.steps : [];
@@ -72,6 +76,26 @@ export const isRepeatedStep = (node: Extract<FlowNode, { type: 'repeat' }>): boo
 export const sequencesOf = ({ setup, scenarios, teardown }: Plan): readonly Scenario[] =>
   [setup ?? [], scenarios, teardown ?? []].flat();
 
+interface Sequences<Sequence> {
+  readonly scenarios: readonly Sequence[];
+  readonly setup?: Sequence;
+  readonly teardown?: Sequence;
+}
+
+/** Returns a plan in which the setup, the scenarios and the teardown are converted. */
+export function mapSequences<Whole, From, To>(
+  plan: Whole & Sequences<From>,
+  convert: (sequence: From) => To,
+): Omit<Whole, keyof Sequences<To>> & Sequences<To> {
+  const { scenarios, setup, teardown } = plan;
+  return {
+    ...(plan as Omit<Whole, keyof Sequences<To>>),
+    scenarios: scenarios.map(convert),
+    ...(setup && { setup: convert(setup) }),
+    ...(teardown && { teardown: convert(teardown) }),
+  };
+}
+
 /** Lists the variables of all data sets, or of those at the given positions. They have names such as `account.name`. */
 export function columnVariables(
   { sets = [], tables = [] }: Pick<Plan, 'sets' | 'tables'>,
@@ -90,7 +114,7 @@ export function columnVariables(
 /** Lists the variables that a scenario gets from its data or sets itself, optionally only those that one step can see. */
 export function variablesSetIn(plan: Plan, scenario: Scenario, before?: Step): readonly string[] {
   const { data, sets = [], onStart = [], onStop = [] } = scenario;
-  if (nodesOf(onStop).some((node) => 'step' in node && scenario.steps[node.step] === before)) {
+  if (rowsIn(onStop).some((row) => scenario.steps[row] === before)) {
     const ofUser = sets.filter((set) => plan.sets![set]!.per === 'user');
     return [...columnVariables(plan, ofUser), ...variablesSetBy(scenario, [...onStart, ...onStop], before)];
   }
@@ -120,6 +144,12 @@ export function sharedVariables(plan: Plan, sequence: Scenario | undefined): rea
   return [...builtinVariables, ...counter, ...variables.map(({ name }) => name), ...ofSetup];
 }
 
+/** Lists all variables of a scenario, the setup or the teardown, optionally only those that one step can see. */
+export const variablesKnownIn = (plan: Plan, sequence: Scenario, before?: Step): readonly string[] => [
+  ...sharedVariables(plan, sequence),
+  ...variablesSetIn(plan, sequence, before),
+];
+
 /**
  * Lists the variables that only later steps or other scenarios have. A general header or `auth` with such a variable is
  * left out: before the login there is no token to send.
@@ -128,8 +158,7 @@ export function variablesUnsetAt(plan: Plan, step: Step): ReadonlySet<string> {
   const sequences = sequencesOf(plan);
   const own = sequences.find(({ steps }) => steps.includes(step));
   const unset = new Set([...columnVariables(plan), ...sequences.flatMap((each) => variablesSetIn(plan, each))]);
-  for (const name of sharedVariables(plan, own)) unset.delete(name);
-  for (const name of own === undefined ? [] : variablesSetIn(plan, own, step)) unset.delete(name);
+  for (const name of own ? variablesKnownIn(plan, own, step) : sharedVariables(plan, own)) unset.delete(name);
   return unset;
 }
 

@@ -31,12 +31,14 @@ export {
   generalFields,
   generalHeaderFields,
   jsonTemplateToken,
+  withQuotedVariables,
   readsOf,
   resultsOf,
   sentFields,
   type TextField,
 } from './template/fields.ts';
 export {
+  headerOf,
   inExpression,
   jsonValuesOf,
   listWarning,

@@ -1,7 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { distinctCount, sentCount, type SentValues } from '../../measure/sent.ts';
-import { childrenOf, columnVariables, iterationFlowOf, nodesOf } from '../../plan/flow.ts';
+import { childrenOf, columnVariables, iterationFlowOf, rowsIn } from '../../plan/flow.ts';
 import { resourceLimits, sentFields } from '../../plan/steps.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
@@ -160,7 +160,7 @@ function skippedBlocks(scenario: ObservedScenario, flow: readonly FlowNode[]): r
     whySkipped: () => string | null,
     otherwise = '',
   ): readonly Warning[] => {
-    const rows = nodesOf(nodes).flatMap((node) => ('step' in node ? [node.step] : []));
+    const rows = rowsIn(nodes);
     if (rows.some((row) => !report.steps[row]!.neverRan)) return skippedBlocks(scenario, nodes);
     // An inner block may be the one that skipped the steps.
     const why = nodes.some(alwaysSends) ? whySkipped() : null;

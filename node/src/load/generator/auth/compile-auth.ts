@@ -1,7 +1,7 @@
-import { authHeaderOf, authsOf, requestOf } from '../../plan/steps.ts';
+import { authFieldsOf, authHeaderOf, authsOf, readsOf, requestOf } from '../../plan/steps.ts';
 import { columnVariables, variablesUnsetAt } from '../../plan/flow.ts';
 import { formOf, type Auth, type NameValue, type Plan, type Scenario, type Step } from '../../plan/plan.ts';
-import { isSecretName, parseTemplate, variablesOf, type Template } from '../../syntax/template.ts';
+import { isSecretName, parseTemplate, type Template } from '../../syntax/template.ts';
 import { isFromIap } from '../http/iap.ts';
 import type { Authorizer, Credentials, MissingCredentials } from '../scenario/flow/actions.ts';
 import { FieldValues } from '../scenario/values/field-values.ts';
@@ -106,8 +106,7 @@ class AuthTemplate {
       typeof text === 'string' && text.includes('${') ? [[name, parseTemplate(text)] as const] : [],
     );
     this.#form = formOf(auth).map((field) => [field.name, new FieldValues(field)]);
-    const templates = [...this.#fields.map(([, value]) => value), ...this.#form.map(([, { template }]) => template)];
-    this.variables = [...templates.flatMap((each) => variablesOf(each, columns)), ...(front?.variables ?? [])];
+    this.variables = [...readsOf(authFieldsOf(auth), columns), ...(front?.variables ?? [])];
   }
 
   /** Fills in the variables. Returns null if a template cannot be rendered. `variables.problem` then says why. */

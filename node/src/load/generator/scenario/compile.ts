@@ -1,5 +1,5 @@
 import { invariant } from '../../../lib/invariant.ts';
-import { columnVariables, flowOf, hasLastingUsers, isRepeatedStep, nodesOf, variablesSetBy } from '../../plan/flow.ts';
+import { columnVariables, flowOf, hasLastingUsers, isRepeatedStep, rowsIn, variablesSetBy } from '../../plan/flow.ts';
 import { kindOf, loadsResources } from '../../plan/steps.ts';
 import type { FlowKey, FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { scheduleOf } from '../../plan/schedules.ts';
@@ -131,9 +131,7 @@ class FlowCompiler {
 
   /** Compiles one of the lists of the scenario, such as `onStart`. Its failures count for its own rows if it has any. */
   compile(nodes: readonly FlowNode[]): readonly Action[] {
-    this.#lastRow =
-      nodesOf(nodes).findLast((node) => 'step' in node)?.step ??
-      this.#scenario.steps.findLastIndex(({ kind }) => kind !== 'resources');
+    this.#lastRow = rowsIn(nodes).at(-1) ?? this.#scenario.steps.findLastIndex(({ kind }) => kind !== 'resources');
     return this.#actions(nodes);
   }
 

@@ -1,5 +1,5 @@
-import { iterationFlowOf, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
-import type { Assertion, FlowNode, Scenario } from '../../plan/plan.ts';
+import { iterationFlowOf, nodesOf, rowsIn, wholeFlowOf } from '../../plan/flow.ts';
+import type { Assertion, Scenario } from '../../plan/plan.ts';
 import { bodyFields, responseFieldsIn } from '../../syntax/expression-text.ts';
 import { sentFields } from '../../plan/steps.ts';
 import { hasVariableMethod, isRead } from '../../syntax/values/methods.ts';
@@ -41,9 +41,6 @@ export function writtenStepsOf(scenario: Scenario): readonly (WrittenStep | null
     };
   });
 }
-
-const rowsIn = (flow: readonly FlowNode[]): readonly number[] =>
-  nodesOf(flow).flatMap((node) => ('step' in node ? node.step : []));
 
 function checksOf(assertion: Assertion): readonly NonNullable<StepResponses['checked']>[] {
   switch (assertion.type) {

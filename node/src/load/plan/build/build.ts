@@ -7,6 +7,7 @@ import { iterationSources } from '../rules/data-rules.ts';
 import type { AuthInput } from '../schema/auth.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import { buildThresholds } from '../schema/thresholds.ts';
+import { mapSequences } from '../flow.ts';
 import { withLiteralText } from '../template/literal-text.ts';
 import { variablesIn, variablesReadBy } from '../template/used-variables.ts';
 import type { PlanDocument } from '../yaml/document.ts';
@@ -119,14 +120,9 @@ export function withScenarioIteration(plan: Plan): Plan {
     return plan;
   // Such a plan was valid in version 0.5.0, which took the name as text.
   if (!variablesIn(withLiteralText(plan)).has('scenarioIteration')) return plan;
-  const marked = (each: Scenario): Scenario =>
-    variablesReadBy(plan, each).has('scenarioIteration') ? { ...each, hasScenarioIteration: true } : each;
-  return {
-    ...plan,
-    scenarios: scenarios.map(marked),
-    ...(setup && { setup: marked(setup) }),
-    ...(teardown && { teardown: marked(teardown) }),
-  };
+  return mapSequences(plan, (each): Scenario =>
+    variablesReadBy(plan, each).has('scenarioIteration') ? { ...each, hasScenarioIteration: true } : each,
+  );
 }
 
 function buildGeneralHeaders(input: PlanInput['config']['customHeaders'], document: PlanDocument): Plan['headers'] {

@@ -1,5 +1,5 @@
 import type { FlowNode } from '../flow-node.ts';
-import { flowKeys } from '../flow.ts';
+import { flowKeys, mapSequences } from '../flow.ts';
 import type { KeyOfAny } from '../kinds/declare.ts';
 import { noBody } from '../kinds/kind.ts';
 import { kindOf, requestOf } from '../kinds/kinds.ts';
@@ -14,7 +14,7 @@ type StoredScenario = StoredPlan['scenarios'][number];
 
 /** Returns a plan in the form that every release reads from the log, and that `tutti validate --json` prints. */
 export const toStoredPlan = (plan: Plan): StoredPlan => ({
-  ...mapSequences(plan, storeScenario),
+  ...(mapSequences(plan, storeScenario) as Omit<StoredPlan, 'warnings'>),
   ...(plan.warnings && storeWarnings(plan.warnings)),
 });
 
@@ -23,30 +23,9 @@ export const formatOfKeys = (plan: Plan): number => logFormatOf(planShape, toSto
 
 /** The inverse of `toStoredPlan`. */
 export const fromStoredPlan = ({ warningCodes, ...plan }: StoredPlan): Plan => ({
-  ...mapSequences(plan, restoreScenario),
+  ...(mapSequences(plan, restoreScenario) as Omit<Plan, 'warnings'>),
   ...(plan.warnings && { warnings: restoreWarnings(plan.warnings, warningCodes) }),
 });
-
-interface Sequences<Sequence> {
-  readonly scenarios: readonly Sequence[];
-  readonly setup?: Sequence;
-  readonly teardown?: Sequence;
-}
-
-type Unconverted = Omit<StoredPlan, keyof Sequences<unknown> | 'warnings' | 'warningCodes'>;
-
-function mapSequences<From, To>(
-  plan: Unconverted & Sequences<From>,
-  convert: (sequence: From) => To,
-): Unconverted & Sequences<To> {
-  const { scenarios, setup, teardown } = plan;
-  return {
-    ...(plan as Unconverted),
-    scenarios: scenarios.map(convert),
-    ...(setup && { setup: convert(setup) }),
-    ...(teardown && { teardown: convert(teardown) }),
-  };
-}
 
 function storeScenario(scenario: Scenario): StoredScenario {
   let scopePath = '';

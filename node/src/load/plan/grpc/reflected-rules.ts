@@ -5,7 +5,7 @@ import { childrenOf, nodesOf, wholeFlowOf } from '../flow.ts';
 import { bodyOf } from '../kinds/kinds.ts';
 import type { FlowNode, Step } from '../plan.ts';
 import { fieldOf } from '../problems.ts';
-import { jsonTemplateToken } from '../template/fields.ts';
+import { withQuotedVariables } from '../template/fields.ts';
 import { callViolations } from './call-rules.ts';
 import { isJsonObject } from '../../syntax/protobuf/json-mapping.ts';
 import type { ReflectedCall } from './reflected-calls.ts';
@@ -57,9 +57,5 @@ function draftOf(step: Step): StepDraft {
 /** Returns the JSON that a step sends, with each variable as a text. */
 function messageOf(step: Step): unknown {
   const { content } = bodyOf(step);
-  if (content?.type !== 'json') return undefined;
-  const quoted = content.text.replace(jsonTemplateToken, (token) =>
-    token.startsWith('"') ? token : JSON.stringify(token),
-  );
-  return parse(quoted);
+  return content?.type === 'json' ? parse(withQuotedVariables(content.text)) : undefined;
 }

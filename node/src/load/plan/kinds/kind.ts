@@ -44,6 +44,16 @@ export interface StepKind<Step> {
   restore(stored: StoredStep): Step;
 }
 
+/** What all kinds have in common whose steps send no request of their own. */
+export const withoutRequest = {
+  opensScope: 'never',
+  statuses: null,
+  connection: null,
+  protocolOf: () => null,
+  requestOf: () => null,
+} as const;
+export const requestKeys = ['method', 'path', 'queryParams', 'headers'] as const;
+
 /** Returns a copy of an object without some keys. */
 export function omit<Value extends object, Key extends keyof Value>(
   value: Value,

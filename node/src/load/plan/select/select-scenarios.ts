@@ -1,7 +1,7 @@
 import { type Alias, isAlias, isCollection, type Node, parseDocument, Scalar, visit } from 'yaml';
 import { TuttiError } from '../../../lib/errors.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
-import { sequencesOf, sharedVariables, variablesSetIn } from '../flow.ts';
+import { sequencesOf, variablesKnownIn } from '../flow.ts';
 import { isMeasured, mayRecord, choosesScenario } from '../metrics.ts';
 import type { Plan } from '../plan.ts';
 import type { Path } from '../problems.ts';
@@ -73,7 +73,7 @@ export const hasIdleRegions = (plan: Plan): boolean =>
 /** Returns a test for a general header or `auth` that the `rest` never sends, because it lacks one of its variables. */
 function needsOthersCheck(plan: Plan, rest: Plan, lostSets: readonly string[]): (templates: unknown) => boolean {
   const variablesIn = (each: Plan): ReadonlySet<string> =>
-    new Set(sequencesOf(each).flatMap((steps) => [...sharedVariables(each, steps), ...variablesSetIn(each, steps)]));
+    new Set(sequencesOf(each).flatMap((steps) => variablesKnownIn(each, steps)));
   const [before, after] = [variablesIn(plan), variablesIn(rest)];
   return (templates) =>
     textsIn(templates, [])

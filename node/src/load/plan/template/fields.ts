@@ -18,6 +18,10 @@ export interface TextField extends Pick<Declaration, 'syntax' | 'place'>, Omit<P
 /** Matches a string in a JSON template, or a `${...}` that stands for a whole value, whose content it captures. */
 export const jsonTemplateToken = /"(?:[^"\\]|\\.)*"|\$\{([^}]*)\}/g;
 
+/** Turns a JSON template into JSON, in which each `${...}` is text. */
+export const withQuotedVariables = (json: string): string =>
+  json.replace(jsonTemplateToken, (token) => (token.startsWith('"') ? token : JSON.stringify(token)));
+
 function placeholdersIn(text: string, syntax: Declaration['syntax']): readonly string[] {
   if (syntax === 'expression') return text === '' ? [] : [text];
   if (!text.includes('${')) return [];

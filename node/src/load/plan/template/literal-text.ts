@@ -7,7 +7,7 @@ import {
   referencesIn,
   strictOnlyFunctions,
 } from '../../syntax/expression-text.ts';
-import { sequencesOf, sharedVariables, variablesSetIn } from '../flow.ts';
+import { mapSequences, sequencesOf, variablesKnownIn } from '../flow.ts';
 import { baseFields } from '../kinds/common-fields.ts';
 import { type FieldTree, lenientIn, type LenientSyntax } from '../kinds/declare.ts';
 import { planLimits } from '../limits.ts';
@@ -188,15 +188,11 @@ export interface LenientField {
 
 /** Returns the plan with the text of each lenient field changed. */
 export function mapLenientFields(plan: Plan, change: (text: string, field: LenientField) => string): Plan {
-  const variablesOf = (each: Scenario): readonly string[] => [
-    ...sharedVariables(plan, each),
-    ...variablesSetIn(plan, each),
-  ];
   const isAmong = (names: readonly string[]): ((name: string) => boolean) => {
     const known = new Set(names);
     return (name) => known.has(name) || isSecretName(name);
   };
-  const isInAnyScenario = isAmong(sequencesOf(plan).flatMap(variablesOf));
+  const isInAnyScenario = isAmong(sequencesOf(plan).flatMap((each) => variablesKnownIn(plan, each)));
   const headers = plan.headers.map(({ name, value }) => ({
     name,
     value: change(value, {
@@ -207,7 +203,7 @@ export function mapLenientFields(plan: Plan, change: (text: string, field: Lenie
     }),
   }));
   const changeSteps = (scenario: Scenario): Scenario => {
-    const isVariable = isAmong(variablesOf(scenario));
+    const isVariable = isAmong(variablesKnownIn(plan, scenario));
     const changeStep = (step: Step): Step => {
       const changeItem = <Item extends object>(item: Item, noun: string, list: 'extract' | 'assertions'): Item => {
         const field = {
@@ -229,12 +225,5 @@ export function mapLenientFields(plan: Plan, change: (text: string, field: Lenie
     };
     return { ...scenario, steps: scenario.steps.map(changeStep) };
   };
-  const { setup, scenarios, teardown } = plan;
-  return {
-    ...plan,
-    headers,
-    scenarios: scenarios.map(changeSteps),
-    ...(setup && { setup: changeSteps(setup) }),
-    ...(teardown && { teardown: changeSteps(teardown) }),
-  };
+  return mapSequences({ ...plan, headers }, changeSteps);
 }

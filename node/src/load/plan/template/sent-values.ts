@@ -50,6 +50,13 @@ export function textValuesAt(step: Step, generalHeaders: Plan['headers'] = []): 
   return [...new Set(textValuesOf([...head, ...generalHeaders, ...form]))];
 }
 
+/** Returns the template of a header that a step has itself or from `customHeaders`, or an empty text. */
+export function headerOf(plan: Pick<Plan, 'headers'>, step: Step, lowerName: string): string {
+  const { headers = [], withoutHeaders = [] } = requestOf(step) ?? {};
+  const general = withoutHeaders.includes(lowerName) ? [] : plan.headers;
+  return [...headers, ...general].find(({ name }) => name.toLowerCase() === lowerName)?.value ?? '';
+}
+
 /** Spells a variable for an expression, where a hyphen would be a minus. */
 export const inExpression = (name: string): string => (/^\w+-[\w-]*$/.test(name) ? `vars["${name}"]` : name);
 

@@ -1,5 +1,5 @@
 import { messageFieldsIn, namesIn, responseFieldsIn } from '../../syntax/expression-text.ts';
-import { columnVariables, isRepeatedStep, nodesOf, sequencesOf, wholeFlowOf } from '../flow.ts';
+import { columnVariables, isRepeatedStep, nodesOf, rowsIn, sequencesOf, wholeFlowOf } from '../flow.ts';
 import { withLiteralText } from './literal-text.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../plan.ts';
 import { isExpression } from '../../syntax/template.ts';
@@ -19,7 +19,7 @@ export const variablesReadBy = (
 /** Returns whether a scenario has `onStart`, and reads none of these variables anywhere else. */
 export function isUnreadAfterStart(plan: Plan, { onStart, ...scenario }: Scenario, names: Iterable<string>): boolean {
   if (onStart === undefined) return false;
-  const rows = nodesOf(onStart).flatMap((node) => ('step' in node ? node.step : []));
+  const rows = rowsIn(onStart);
   const later = variablesReadBy(plan, { ...scenario, steps: scenario.steps.filter((_, row) => !rows.includes(row)) });
   return [...names].every((name) => !later.has(name));
 }

@@ -1,5 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { columnVariables, nodesOf, sequencesOf, wholeFlowOf } from '../../plan/flow.ts';
+import { columnVariables, nodesOf, rowsIn, sequencesOf, wholeFlowOf } from '../../plan/flow.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
 import { variablesReadBy } from '../../plan/steps.ts';
@@ -33,7 +33,7 @@ export function idleSessionNames(plan: Plan): readonly Warning[] {
         `scenario:${scenario.name}`,
         `${problem} only the scenarios of one "concurrent" load share users; remove it`,
       );
-    if (!nodesOf(scenario.onStart ?? []).some((node) => 'step' in node)) return [];
+    if (rowsIn(scenario.onStart).length === 0) return [];
     return warning(
       'session_name_unused',
       `scenario:${scenario.name}`,

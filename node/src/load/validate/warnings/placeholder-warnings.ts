@@ -1,4 +1,4 @@
-import { columnVariables, sequencesOf, sharedVariables, variablesSetIn } from '../../plan/flow.ts';
+import { columnVariables, sequencesOf, variablesKnownIn } from '../../plan/flow.ts';
 import {
   authFieldsOf,
   fieldsOf,
@@ -89,7 +89,7 @@ function variablesOf(plan: Plan, sequences: readonly Scenario[], before?: Step):
   const list = (): ReadonlyMap<string, string> => {
     // The setup and the teardown get no rows.
     const columns = sequences.some((each) => plan.scenarios.includes(each)) ? [...columnVariables(plan)] : [];
-    const own = sequences.flatMap((each) => [...sharedVariables(plan, each), ...variablesSetIn(plan, each, before)]);
+    const own = sequences.flatMap((each) => variablesKnownIn(plan, each, before));
     return new Map([
       ...columns.map((name) => [name.slice(name.indexOf('.') + 1), name] as const),
       ...[...columns, ...own].map((name) => [name, name] as const),

@@ -2,18 +2,16 @@ import { unpack } from '../../../lib/packed.ts';
 import { asUtf8 } from '../../../lib/text/decode-unicode.ts';
 import { generalHeaders, headerNamesOf } from '../../generator/protocols/request/request-headers.ts';
 import { jsonFields } from '../../generator/scenario/users/request-fields.ts';
-import { sequencesOf, sharedVariables, variablesSetIn } from '../../plan/flow.ts';
+import { sequencesOf, variablesKnownIn } from '../../plan/flow.ts';
 import type { NameValue, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { functionNames } from '../../syntax/expression-text.ts';
 import { isSecretName, scanTemplate, variablesOf } from '../../syntax/template.ts';
 import { hasVariableMethod } from '../../syntax/values/methods.ts';
 import { credentialHeader } from '../../secrets/traffic-mask.ts';
-import { requestOf, type RequestSpec, sentFields } from '../../plan/steps.ts';
+import { headerOf, requestOf, type RequestSpec, sentFields } from '../../plan/steps.ts';
 import { placeholderWarnings } from './placeholder-warnings.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
-
-type Known = Pick<ReadonlySet<string>, 'has'>;
 
 /** Warns of valid requests that are sent differently than users of other tools expect. */
 export function requestWarnings(plan: Plan): readonly Warning[] {
@@ -21,12 +19,6 @@ export function requestWarnings(plan: Plan): readonly Warning[] {
   const variablesInFile = bodyFileCheck(plan);
   const ofSteps = sequencesOf(plan).flatMap((sequence) =>
     sequence.steps.flatMap((step) => {
-      // Listing the variables of each step takes seconds in a large plan, and few steps need them.
-      let names: ReadonlySet<string> | undefined;
-      const known: Known = {
-        has: (name) =>
-          (names ??= new Set([...sharedVariables(plan, sequence), ...variablesSetIn(plan, sequence, step)])).has(name),
-      };
       const request = requestOf(step);
       if (request === null) return [];
       return [
@@ -36,7 +28,7 @@ export function requestWarnings(plan: Plan): readonly Warning[] {
         ...mislabelledEncoding(plan, step),
         ...changingUuids(plan, sequence, step),
         ...(hasContentType ? [] : withoutContentType(step.name, request)),
-        ...variablesInFile(step.name, request, known),
+        ...variablesInFile(sequence, step),
         ...credentialsElsewhere(plan, step),
         ...unencodedBasic(plan, sequence, step.name, request),
       ];
@@ -90,8 +82,7 @@ function mislabelledJson({ headers }: Plan, step: Step): Warning[] {
 function mislabelledEncoding(plan: Plan, step: Step): Warning[] {
   if (step.kind !== 'request' || step.content?.type === 'file' || (!step.content && !step.body && !step.bodyBytes))
     return [];
-  const isGeneral = plan.headers.some(claimsCompression) && !headerNamesOf(step).has('content-encoding');
-  if (!isGeneral && !step.headers.some(claimsCompression)) return [];
+  if (!/^(?:(?:x-)?gzip|deflate|br|zstd|compress|snappy)\b/i.test(headerOf(plan, step, 'content-encoding'))) return [];
   return [
     warning(
       'body_not_compressed',
@@ -100,9 +91,6 @@ function mislabelledEncoding(plan: Plan, step: Step): Warning[] {
     ),
   ];
 }
-
-const claimsCompression = ({ name, value }: NameValue): boolean =>
-  /^content-encoding$/i.test(name) && /^(?:(?:x-)?gzip|deflate|br|zstd|compress|snappy)\b/i.test(value);
 
 const isUuid = (name: string): boolean => name === 'uuid' || name === 'newUuid';
 
@@ -173,16 +161,17 @@ function createsItemAt(step: Step, itemPath: string): boolean {
 }
 
 /** Returns a check that warns of a `bodyFile` with variables, and reads each file once. */
-function bodyFileCheck({
-  files = [],
-  sets = [],
-}: Plan): (step: string, request: RequestSpec, known: Known) => Warning[] {
+function bodyFileCheck(plan: Plan): (sequence: Scenario, step: Step) => Warning[] {
+  const { files = [], sets = [] } = plan;
   const namesByFile = new Map<number, readonly string[]>();
-  return (step, { content }, known) => {
+  return (sequence, step) => {
+    const { content } = requestOf(step)!;
     if (content?.type !== 'file' || files[content.file]!.large !== undefined) return [];
     const file = files[content.file]!;
     const names = namesByFile.get(content.file) ?? namesInFile(unpack(file.content));
     namesByFile.set(content.file, names);
+    // Listing the variables of each step takes seconds in a large plan, and few steps need them.
+    const known = new Set(names.length === 0 ? [] : variablesKnownIn(plan, sequence, step));
     const found = names.find(
       (name) =>
         known.has(name) ||
@@ -195,8 +184,8 @@ function bodyFileCheck({
     return [
       warning(
         'template_in_body_file',
-        `step:*/${step}#${file.name}`,
-        `"${step}" sends ${file.name} as it is, so \${${found}} in it stays text; to replace variables, write "bodyTemplate" instead of "bodyFile"`,
+        `step:*/${step.name}#${file.name}`,
+        `"${step.name}" sends ${file.name} as it is, so \${${found}} in it stays text; to replace variables, write "bodyTemplate" instead of "bodyFile"`,
       ),
     ];
   };

@@ -1,7 +1,7 @@
 import { accountField, loginWords, sendsAccount } from '../../generator/scenario/users/logins.ts';
 import { requestFieldsOf, type RequestFields } from '../../generator/scenario/users/request-fields.ts';
 import { credentialHeader } from '../../secrets/traffic-mask.ts';
-import { clearsCookies, iterationFlowOf, nodesOf, wholeFlowOf } from '../../plan/flow.ts';
+import { clearsCookies, iterationFlowOf, nodesOf, rowsIn, wholeFlowOf } from '../../plan/flow.ts';
 import { requestOf } from '../../plan/steps.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
@@ -79,7 +79,7 @@ function clearedLogin(plan: Plan, { sequence, requests, hasCredentials, reads }:
   const runsOnce = load.iterations === 1 || (load.model === 'concurrent' && load.iterationsPerUser === 1);
   if (cookies !== undefined || hasCredentials || runsOnce || !clearsCookies(flow)) return [];
   const requestsIn = (nodes: readonly FlowNode[]): readonly Request[] => {
-    const own = new Set(nodesOf(nodes).flatMap((node) => ('step' in node ? [steps[node.step]!] : [])));
+    const own = new Set(rowsIn(nodes).map((row) => steps[row]!));
     return requests.filter(({ step }) => own.has(step));
   };
   const login = requestsIn(onStart).findLast(isLogin);
@@ -158,8 +158,7 @@ const accountOf = ({ fields }: Request): string | undefined =>
   fields.find(({ name }) => accountField.test(name))?.value;
 
 const logsInEachTime = ({ login, sequence: { onStart = [], steps } }: Session): boolean =>
-  login!.step.cacheMs === undefined &&
-  !nodesOf(onStart).some((node) => 'step' in node && steps[node.step] === login!.step);
+  login!.step.cacheMs === undefined && !rowsIn(onStart).includes(steps.indexOf(login!.step));
 
 function uncachedForm({ sequence, requests, login, hasCredentials }: Session): readonly Warning[] {
   if (sequence.cookies === undefined || sequence.onStart || hasCredentials || login?.step.cacheMs === undefined)

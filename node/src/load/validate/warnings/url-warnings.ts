@@ -5,7 +5,7 @@ import { columnVariables } from '../../plan/flow.ts';
 import type { DataTable, Plan, Step } from '../../plan/plan.ts';
 import { scanTemplate } from '../../syntax/template.ts';
 import { formatCount } from '../../../lib/text/format-number.ts';
-import { requestOf, resultsOf, sentFields } from '../../plan/steps.ts';
+import { headerOf, resultsOf, sentFields } from '../../plan/steps.ts';
 import { distinctWarnings, type Warning, warning } from '../../plan/warning.ts';
 
 /**
@@ -82,12 +82,8 @@ function usesInPath(name: string, path: string): readonly Use[] {
   });
 }
 
-function sendsForm(step: Step, plan: Plan): boolean {
-  const { headers, withoutHeaders = [] } = requestOf(step)!;
-  const planHeaders = withoutHeaders.includes('content-type') ? [] : plan.headers;
-  const type = [...headers, ...planHeaders].find((header) => header.name.toLowerCase() === 'content-type');
-  return /^application\/x-www-form-urlencoded/i.test(type?.value ?? '');
-}
+const sendsForm = (step: Step, plan: Plan): boolean =>
+  /^application\/x-www-form-urlencoded/i.test(headerOf(plan, step, 'content-type'));
 
 function usesInForm(name: string, body: string): readonly Use[] {
   let before = '';

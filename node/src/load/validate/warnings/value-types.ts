@@ -2,7 +2,7 @@ import { orNull } from '../../../lib/or-null.ts';
 import type { Value } from '../../syntax/expression/values.ts';
 import { columnVariables } from '../../plan/flow.ts';
 import type { Extraction, Plan } from '../../plan/plan.ts';
-import { soleValueOf } from '../../plan/steps.ts';
+import { jsonTemplateToken, soleValueOf } from '../../plan/steps.ts';
 import { termsOf } from '../../syntax/expression-text.ts';
 import { isSecretName } from '../../syntax/template.ts';
 import { spellsBoolean } from '../../syntax/values/spelling.ts';
@@ -66,7 +66,7 @@ export function valueTypes(plan: Plan, { sequence, all }: SequenceUses, ofPlan: 
 /** Returns a value of `set` with null for each variable without quotes, or null if it is no object or list. */
 function outlineOf(json: string): unknown {
   if (!/^[[{]/.test(json)) return null;
-  const outline = json.replace(/("(?:[^"\\]|\\.)*")|\$\{[^}]*\}/g, (_, quoted?: string) => quoted ?? 'null');
+  const outline = json.replace(jsonTemplateToken, (token) => (token.startsWith('"') ? token : 'null'));
   // An expression without quotes has braces of its own, so the fields stay unknown.
   return orNull((): unknown => JSON.parse(outline));
 }

@@ -86,7 +86,7 @@ describe('a request', () => {
     const options = { isHead: false, keepBody: false, keepHeaders: HeaderSelection.all };
     const template = new RequestTemplate(plan, plan.scenarios[0]!.steps[0]!, options, (url) => new Origin(url));
     const body = template.render(variables, null as unknown as Random)?.body as Buffer | undefined;
-    return body?.toString() ?? template.whyNot(variables);
+    return body?.toString() ?? variables.problem;
   }
   const fields = (count: number): string => Array.from({ length: count }, (_, at) => `f${at}: '\${c}'`).join(', ');
 

@@ -72,7 +72,7 @@ class GrpcProtocol extends ConversationProtocol {
     let last: { readonly rendered: HttpRequest; readonly request: HttpRequest | string } | null = null;
     return (context, nowMs) => {
       const rendered = template.render(context.variables, context.random, context.recorder);
-      if (rendered === null) return context.end('template_error', template.whyNot(context.variables), nowMs);
+      if (rendered === null) return context.end('template_error', context.variables.problem, nowMs);
       if (last?.rendered !== rendered) last = { rendered, request: toCall(rendered) };
       const { request } = last;
       if (typeof request === 'string') return context.end('template_error', request, nowMs);

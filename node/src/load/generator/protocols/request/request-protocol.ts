@@ -88,7 +88,7 @@ export class RequestProtocol implements Protocol {
     const countsSubmissions = hasVariableMethod(step);
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random, context.recorder);
-      if (request === null) return context.end('template_error', template.whyNot(context.variables), nowMs);
+      if (request === null) return context.end('template_error', context.variables.problem, nowMs);
       if (countsSubmissions && !isRead(request)) context.recorder?.count('submissions');
       send(context, request, readerFor?.(context) ?? null);
     };

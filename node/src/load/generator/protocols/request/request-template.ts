@@ -50,7 +50,7 @@ export class RequestTemplate {
     this.#fixed = isFixed && !hasVariableMethod(request) ? this.#render(null, null) : null;
   }
 
-  /** Returns null if a variable is not set, its value is not allowed in its place, or the request exceeds a limit. */
+  /** Returns null if a value is missing or not allowed in its place, or exceeds a limit. `variables.problem` says why. */
   render(variables: Variables, random: Random, recorder: StepRecorder | null = null): HttpRequest | null {
     if (this.#fixed !== null) return this.#fixed;
     variables.listsAndNulls = null;
@@ -65,11 +65,6 @@ export class RequestTemplate {
       const kind = listsAndNulls.get(placeholder);
       if (kind !== undefined) recorder.count(`${kind}AsText${at}`);
     }
-  }
-
-  /** Says why `render` has just returned null. */
-  whyNot(variables: Variables): string {
-    return variables.problem;
   }
 
   #render(variables: Variables | null, random: Random | null): HttpRequest | null {

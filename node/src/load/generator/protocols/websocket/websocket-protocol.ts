@@ -57,7 +57,7 @@ class WebSocketProtocol extends ConversationProtocol {
     };
     return (context, nowMs) => {
       const request = template.render(context.variables, context.random, context.recorder);
-      if (request === null) return context.end('template_error', template.whyNot(context.variables), nowMs);
+      if (request === null) return context.end('template_error', context.variables.problem, nowMs);
       send(context, withUpgrade(request, step.subprotocols ?? []), {
         finish: (response, atMs, exchange) =>
           response.status === 101 ? open(context, response, exchange, atMs) : refusal(response, checker),

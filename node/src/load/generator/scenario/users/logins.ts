@@ -1,4 +1,4 @@
-import { clearsCookies, nodesOf, wholeFlowOf } from '../../../plan/flow.ts';
+import { clearsCookies, rowsIn, wholeFlowOf } from '../../../plan/flow.ts';
 import type { Extraction, NameValue, Plan, Scenario } from '../../../plan/plan.ts';
 import { schedulesOf } from '../../../plan/schedules.ts';
 import { hasVariableMethod, isRead } from '../../../syntax/values/methods.ts';
@@ -144,7 +144,7 @@ function loginOf(
   return { requests: essential, responseVariants, accountRows, session, preparingRows, sharedSteps };
 }
 
-const sendsOnStart = ({ onStart = [] }: Scenario): boolean => nodesOf(onStart).some((node) => 'step' in node);
+const sendsOnStart = ({ onStart }: Scenario): boolean => rowsIn(onStart).length > 0;
 
 /** Returns whether a request sends a password, or other values to the path of a login. */
 export const sendsAccount = (request: RequestFields): boolean =>

@@ -1,6 +1,6 @@
 import { parseExactly } from '../../../syntax/expression/values.ts';
 import { columnVariables, variablesUnsetAt } from '../../../plan/flow.ts';
-import { bodyOf, generalFields, jsonTemplateToken, readsOf, requestOf, sentFields } from '../../../plan/steps.ts';
+import { bodyOf, generalFields, readsOf, requestOf, sentFields, withQuotedVariables } from '../../../plan/steps.ts';
 import type { NameValue, Plan, Scenario, Step } from '../../../plan/plan.ts';
 
 /** The templates of a request, in a form that is the same however the plan spells them. */
@@ -54,8 +54,7 @@ export function jsonFields(text: string): readonly NameValue[] {
       ? Object.entries(value).flatMap(([key, inner]) => leavesOf(inner, name === '' ? key : `${name}.${key}`))
       : [{ name, value: String(value) }];
   try {
-    const json = text.replace(jsonTemplateToken, (token) => (token.startsWith('"') ? token : JSON.stringify(token)));
-    return leavesOf(parseExactly(json), '');
+    return leavesOf(parseExactly(withQuotedVariables(text)), '');
   } catch {
     return [{ name: '', value: text }];
   }

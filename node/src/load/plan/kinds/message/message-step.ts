@@ -1,5 +1,5 @@
 import { expression, type Fields, json, template } from '../declare.ts';
-import { omit, type MessageSpec, type StepBase, type StepKind } from '../kind.ts';
+import { omit, type MessageSpec, requestKeys, type StepBase, type StepKind, withoutRequest } from '../kind.ts';
 
 /** Sends a message in the innermost open conversation. */
 export interface SendStep extends StepBase, MessageSpec {
@@ -22,23 +22,14 @@ export const messageFields = (key: 'send' | 'websocket.reply' | 'websocket.heart
   content: { text: json('message', `${key}.json`), fields: null, parts: null },
 });
 
-const message = {
-  opensScope: 'never',
-  statuses: null,
-  connection: null,
-  protocolOf: () => null,
-  requestOf: () => null,
-} as const;
-const requestKeys = ['method', 'path', 'queryParams', 'headers'] as const;
-
 export const send: StepKind<SendStep> = {
-  ...message,
+  ...withoutRequest,
   fields: messageFields('send'),
   restore: (stored) => ({ ...omit(stored, ...requestKeys), kind: 'send' }),
 };
 
 export const receive: StepKind<ReceiveStep> = {
-  ...message,
+  ...withoutRequest,
   fields: { until: expression('condition', 'receive.until') },
   restore: (stored) => ({ ...omit(stored, ...requestKeys, 'body', 'bodyBytes'), kind: 'receive' }),
 };

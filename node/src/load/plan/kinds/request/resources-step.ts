@@ -1,4 +1,4 @@
-import { omit, type StepBase, type StepKind } from '../kind.ts';
+import { omit, requestKeys, type StepBase, type StepKind, withoutRequest } from '../kind.ts';
 import { httpStatuses } from '../../statuses.ts';
 
 /**
@@ -20,16 +20,10 @@ export const resourceLimits = {
 export const assumedResources = 20;
 
 export const resources: StepKind<ResourcesStep> = {
-  opensScope: 'never',
+  ...withoutRequest,
   statuses: httpStatuses,
-  connection: null,
-  protocolOf: () => null,
-  requestOf: () => null,
   fields: {},
-  restore: (stored) => ({
-    ...omit(stored, 'method', 'path', 'queryParams', 'headers', 'body', 'bodyBytes'),
-    kind: 'resources',
-  }),
+  restore: (stored) => ({ ...omit(stored, ...requestKeys, 'body', 'bodyBytes'), kind: 'resources' }),
 };
 
 /** Returns the row for the resources of the page with this name. */

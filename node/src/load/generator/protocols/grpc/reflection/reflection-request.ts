@@ -38,7 +38,7 @@ export async function reflectionRequest(
   const template = new RequestTemplate(general, asking, parseOptions, (url) => http.origin(url, true, 'http2'));
   let request: HttpRequest | null = template.render(variables, Math.random);
   if (request === null) {
-    const why = maskFor([]).excerpt(template.whyNot(variables));
+    const why = maskFor([]).excerpt(variables.problem);
     throw new Error(`reflection comes before the setup and the first iteration, when ${why}; ${addProto}`);
   }
   const auth = request.origin.id === new URL(plan.baseUrl).origin ? context.authOf(scenario, asking) : null;
