@@ -24,6 +24,8 @@ export const functionNames: readonly string[] = [
   ...strictOnlyFunctions,
 ];
 
+export const isRandom = (name: string): boolean => name.startsWith('random') || name === 'fake';
+
 /** The functions that turn a value into text, without the spelling that it has in the plan. */
 export const encoders: readonly string[] = ['urlEncode', 'xmlEscape', 'base64', 'base64Url', 'hex', 'sha256', 'string'];
 

@@ -4,7 +4,7 @@ import type { Measurements } from '../../measure/measurements.ts';
 import { maxDistinct, sentCount } from '../../measure/sent.ts';
 import { nodesOf, hasNextRow } from '../../plan/flow.ts';
 import type { FlowNode, Plan } from '../../plan/plan.ts';
-import { namesIn } from '../../syntax/expression-text.ts';
+import { isRandom, namesIn } from '../../syntax/expression-text.ts';
 import { hasVariableMethod } from '../../syntax/values/methods.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { readersOf, type SequenceUses, type Use, usesOf } from '../../validate/warnings/variable-uses.ts';
@@ -110,7 +110,7 @@ function repeatedInLoop(use: DataUse, plan: Plan, report: RunReport, measured: M
 
 const hasFreshValue = ({ placeholders, reads }: Use): boolean =>
   reads.some((name) => ['uuid', 'newUuid', 'timestamp'].includes(name)) ||
-  placeholders.flatMap((each) => namesIn(each).calls).some((name) => /^(?:random\w*|fake|now)$/.test(name));
+  placeholders.flatMap((each) => namesIn(each).calls).some((name) => isRandom(name) || name === 'now');
 
 /**
  * A loop repeats the row on purpose if it polls, or if something else changes from round to round: the row of another

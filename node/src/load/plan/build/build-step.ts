@@ -56,7 +56,10 @@ function asExpression(placeholder: string): string {
   return parts.length === 1 ? `vars['${placeholder}']` : `${parts[0]!}['${parts[1]!}']`;
 }
 
-/** Returns the usual range of a random function with literal arguments, and zeros for any other expression. */
+/**
+ * Returns the usual range of a random function with literal arguments, and zeros for any other expression. A plan stores
+ * this range, so the pattern stays that of version 0.8.0.
+ */
 function estimate(expression: string): readonly [number, number] {
   const [, name, first = 0, second = 0] =
     /^(randomNormal|randomInt)\(([\d.]+),([\d.]+)\)$/.exec(expression.replace(/\s/g, '')) ?? [];

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { childrenOf, columnVariables, wholeFlowOf } from '../../../plan/flow.ts';
 import type { FlowNode, NameValue, Plan, Scenario } from '../../../plan/plan.ts';
+import { isRandom, namesIn } from '../../../syntax/expression-text.ts';
 import { isExpression, scanTemplate, variablesOf } from '../../../syntax/template.ts';
 import { parseMethodValue } from '../../../syntax/values/methods.ts';
 import type { Variables } from '../values/variables.ts';
@@ -138,7 +139,7 @@ class LoginPreview {
   #valueOf(placeholder: string): string {
     if (!isExpression(placeholder) || this.#columns.has(placeholder)) return this.#variable(placeholder);
     const inputs = variablesOf([{ variable: placeholder }], this.#columns).map((name) => this.#variable(name));
-    return [placeholder, ...inputs, /random|fake|pick/.test(placeholder) ? changing : ''].join();
+    return [placeholder, ...inputs, namesIn(placeholder).calls.some(isRandom) ? changing : ''].join();
   }
 
   #variable(name: string): string {

@@ -59,6 +59,7 @@ const lookUp = (name: string): Steps => [
   get(`/${name}`, { cache, ...taking(name) }),
   order('main'),
 ];
+const nearStore = [logIn(), choose('${"pickup" + string(user)}'), get('/')];
 const anyStore = [logIn(), choose('${randomString(9)}'), get('/')];
 
 it.each<[string, number, ...Steps[]]>([
@@ -66,6 +67,7 @@ it.each<[string, number, ...Steps[]]>([
   ['a cookie that one scenario does not prepare', 2, [logIn(), get('/')], withCookie('north'), withCookie('south')],
   ['cached steps that only look something up', 1, lookUp('profile'), lookUp('catalog')],
   ['random choices', 2, anyStore, anyStore],
+  ['a choice that only sounds random', 1, nearStore, nearStore],
   ['different names', 2, [named('a'), get('/store/north')], [named('b'), order('main')]],
   ['one name', 1, [named('a'), choose('north'), get('/')], [named('a'), choose('south/session'), get('/')]],
   ['one name for a login that does not look like one', 1, [named('a', '/x'), get('/')], [named('a', '/x'), get('/')]],
