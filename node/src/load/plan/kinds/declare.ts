@@ -1,7 +1,10 @@
 /** See literal-text.ts. */
 export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
 
-/** The parts of a request or a message. `name` is that of a field or a file in a form. */
+/**
+ * The parts of a request or a message. `name` is that of a field or a file in a form. In a step, only the list `headers`
+ * has the place `header`, because masks and warnings go by a header's name.
+ */
 const sentPlaces = ['method', 'path', 'query', 'header', 'body', 'form', 'name', 'message'] as const;
 export type SentPlace = (typeof sentPlaces)[number];
 

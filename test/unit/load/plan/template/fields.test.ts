@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { stepKinds } from '../../../../../node/src/load/plan/kinds/kinds.ts';
 import { parsePlan } from '../../../../../node/src/load/plan/parse.ts';
 import { writtenKeys } from '../../../../../node/src/load/plan/draft/written-fields.ts';
 import { annotatedSchema, type JsonSchema } from '../../../../../node/src/load/plan/schema/json-schema.ts';
@@ -80,6 +81,17 @@ it('the declarations name the keys of a step that the manual calls templates, an
   const templates = offered.filter(([, text]) => /\bTemplates?\.|are templates/.test(text)).map(([key]) => key);
   // The values of `set` see each other, so a rule of its own checks them.
   expect(templates.filter((key) => !declared.includes(key))).toEqual(['set']);
+});
+
+it('a header of a step stands in `headers`, where masks and warnings find its name', () => {
+  const withPlace = (tree: unknown, path: string): readonly string[] =>
+    typeof tree === 'object' && tree !== null
+      ? Object.entries(tree).flatMap(([key, inner]) => withPlace(inner, `${path}.${key}`))
+      : tree === 'header'
+        ? [path]
+        : [];
+  const found = Object.values(stepKinds).flatMap(({ fields }) => withPlace(fields, ''));
+  expect(new Set(found), 'see "A field of a step" in CONTRIBUTING.md').toEqual(new Set(['.headers.value.place']));
 });
 
 it('a hyphen in an expression without braces subtracts', () => {
