@@ -60,8 +60,7 @@ async function openSite(): Promise<{ url: string; to: (path: string) => readonly
 
 it.for(byDepth({ all: ['bucket'], soak: ['bucket', 'Consul'] }))(
   'three nodes count what the target counts although their leader stops, and warn through the %s',
-  // A generator that gets no processor time during its node's grace period cannot report its last second.
-  { timeout: buildTimeoutMs + 300_000, retry: { count: 2, condition: /nodes with lost measurements/ } },
+  { timeout: buildTimeoutMs + 300_000 },
   async (kind, context) => {
     const bucket = kind === 'bucket' ? await bucketStore(context) : null;
     const store = bucket ?? (await consulStore(context));
@@ -101,7 +100,11 @@ scenarios:
     const ended = await cluster.until('the record of the end', hasEnded);
     const report = bucket ? (JSON.parse((await bucket.gcs.results())[0]!) as RunReport) : await cluster.report();
 
-    const different = (name: string) => ({ count: new Set(site.to(`/${name}`)).size });
+    // On a slow machine, the run lasts long enough to draw more than the 100 terms that tutti counts.
+    const different = (name: string) => {
+      const count = new Set(site.to(`/${name}`)).size;
+      return count > 100 ? { count: 100, isLowerBound: true } : { count };
+    };
     expect(new Set(report.nodes.map(({ node }) => node)).size).toBe(3);
     expect(
       report.nodes.filter(({ lost }) => lost !== null),
