@@ -10,6 +10,11 @@ export { timeDoubtKinds } from './files/time-doubts.ts';
 const timeSyntax =
   'seconds such as 12.5, a Unix time, or a time such as 2026-03-01T09:30:15Z or 09:30:15; a spreadsheet needs the format yyyy-mm-dd hh:mm:ss';
 
+/** A spreadsheet saves a long number as it shows it, such as 1.77239E+12. */
+const exponential = /^\d(?:[.,]\d+)?e\+?\d+$/i;
+const lostDigits =
+  'is a number with an exponent, as a spreadsheet saves it, and has probably lost its last digits; export the times again from their source, and give a spreadsheet that column as text';
+
 export type RowCounts = Pick<TimestampCurve, 'counts' | 'slotsPerSecond'>;
 
 /** What a column of times says. */
@@ -47,7 +52,9 @@ export function readRowTimes(table: IndexedTable, column: string): RowTimes {
   let [lateRow, wholeRow] = [0, 0];
   let first: number | undefined;
   for (let row = 1; row <= table.rowCount; row++) {
-    const time = timeInCell(table.row(row - 1)[position]!.text.trim());
+    const cell = table.row(row - 1)[position]!.text.trim();
+    const time = timeInCell(cell);
+    if (time === null && exponential.test(cell)) return { counts: refused(`the time in row ${row} ${lostDigits}`) };
     if (time === null) return { counts: refused(`row ${row} below any header has no valid time; write ${timeSyntax}`) };
     const before = Math.max(0, counts.length - 1);
     let at = time.second - (first ??= time.second);

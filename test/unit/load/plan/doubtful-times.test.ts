@@ -109,6 +109,12 @@ describe('the times of a load', () => {
     expect([0, 1, 2, 3].map((row) => arrivalTimeMs(load, row))).toEqual([0, 250, 500, 750]);
   });
 
+  it.each(['1.77239E+12', '2e+09', '1.77239E12'])('%s is refused with advice to go back to the original', (cell) => {
+    const [problem] = problemsOf(textOf([cell, cell]));
+    expect(problem).toMatch(/row 1 .*lost.*export the times again/);
+    expect(problem).not.toContain('yyyy');
+  });
+
   it.each([
     [['12:59:59', '01:00:00'], true],
     [['22:10:00', '00:30:00'], true],
