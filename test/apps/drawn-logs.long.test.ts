@@ -25,11 +25,22 @@ const prefixes: Record<string, (name: string, replica: number) => string> = {
   kubectl: (name, replica) => `[pod/${name}-7d9f8b6c5-x${replica + 1}x4z/${name}] `,
   stern: (name, replica) => `${name}-7d9f8b6c5-x${replica + 1}x4z ${name} `,
   syslog: (name, replica) => `Mar  1 18:00:00 box${replica} ${name}[4${replica}]: `,
+  'raw syslog': (name, replica) => `<190>Mar  1 18:00:00 box${replica} ${name}: `,
+  'syslog by RFC 5424': (name, replica) => `<190>1 ${stamp} box${replica} ${name} 4${replica} - - `,
+  'French syslog': (name, replica) => `janv. 05 18:00:00 box${replica} ${name}[4${replica}]: `,
+  'journal with full times': (name, replica) => `Sun 2026-03-01 18:00:00 UTC box${replica} ${name}[4${replica}]: `,
+  'journal with Unix times': (name, replica) => `1772388000.123456 box${replica} ${name}[4${replica}]: `,
   gcloud: (name) => `${name}\t`,
   grep: (name, replica) => `/var/log/${name}.log.${replica}:`,
   'unnamed, with times': () => `${stamp} stdout F `,
   unnamed: () => '',
 };
+
+/** Writes equal lines as rsyslog does. */
+const folded = (lines: readonly string[]): string[] =>
+  [...Map.groupBy(lines, String)].flatMap(([line, { length }]) =>
+    length === 1 ? line : [line, line.replace(/: (.*)/, `: message repeated ${length - 1} times: [ $1]`)],
+  );
 
 const extras = [
   ...['<duration>', '<process>', '<protocol>', '<id>', '<cache>', '<forwarded>', '"<forwarded>"', '<user>', '[<user>]'],
@@ -104,12 +115,15 @@ it.for(seeds)(
     const collector = random.pick(Object.keys(prefixes));
     const isNamed = !collector.startsWith('unnamed');
     const hasLength = site === 'one server' && seed % 4 < 2;
-    const hostField = random.pick(['leading', 'keyed', 'bare']);
+    const hostField = random.pick(['leading', 'keyed', 'bare', 'quoted']);
+    const client = site === 'hosts' ? '<client>' : random.pick(['<client>', '<client>', '<noClient>', '<namedClient>']);
     function drawServer(name: string, program = random.pick(programs)): Server {
       const host = (place: string, text: string): string => (site === 'hosts' && hostField === place ? text : '');
-      const client = host('leading', '<host>:443 ') || (random.chance(0.2) ? '<forwarded> ' : '');
+      const before =
+        host('leading', '<host>:443 ') || (client === '<client>' && random.chance(0.3) ? '<forwarded> ' : '');
       const more = [
         random.chance(0.8) ? '<headers>' : [],
+        host('quoted', '- "<host>"') || [],
         host('bare', '<host>') || [],
         host('keyed', 'host=<host>') || [],
       ];
@@ -117,7 +131,7 @@ it.for(seeds)(
       return {
         name,
         program,
-        format: [`${client}<client> <request>${hasLength ? ' <length>' : ''} <status>`, ...tail].join(' '),
+        format: [`${before}${client} <request>${hasLength ? ' <length>' : ''} <status>`, ...tail].join(' '),
       };
     }
 
@@ -144,10 +158,12 @@ it.for(seeds)(
 
     const sent: Sent[] = [];
     const counts = new Map<string, number>();
-    for (let number = 0; number < 90; number++) {
+    for (let number = 0; number < 96; number++) {
       const at = number % 3 === 0 ? targets.length - 1 : 0;
       const server = Math.min(at, servers.length - 1);
-      sent.push(await sendDrawn(random, proxyPort ?? ports[server]!, targets[at]!, number));
+      // The last requests are all the same, so that syslog can fold their lines.
+      const [source, own] = number < 90 ? [random, number] : [new Random(seed, 'same'), 90];
+      sent.push(await sendDrawn(source, proxyPort ?? ports[server]!, targets[at]!, own));
       counts.set(servers[server]!.name, (counts.get(servers[server]!.name) ?? 0) + 1);
     }
     // The ingress answers this itself.
@@ -158,14 +174,20 @@ it.for(seeds)(
     for (const [name, count] of counts)
       for (const line of await linesOf(sandbox, name, count))
         lines.push(`${prefixes[collector]!(name.slice(0, -1), Number(name.at(-1)))}${line}\n`);
-    writeFileSync(sandbox.path('access.log'), random.shuffled(lines).join(''), 'latin1');
+    const otherLines = collector === 'compose' && random.chance(0.5) ? 9_000 : 0;
+    const written = random.shuffled(collector === 'raw syslog' ? folded(lines) : lines);
+    const start = 'db-1  | LOG:  statement: select 1 from items\n'.repeat(otherLines);
+    writeFileSync(sandbox.path('access.log'), start + written.join(''), 'latin1');
 
     const rowsTo = (...wanted: string[]): string[] =>
       sent.flatMap(({ to, row }) => (wanted.includes(to) && row) || []).sort();
     const all = rowsTo('shop', 'wiki');
     const { rows, said } = await importFrom(sandbox, 'access.log');
     const drawn = `${site}, ${collector}\n${random.shuffled(lines).slice(0, 4).join('')}${said}`;
-    const doubts = /is not sure:\n((?: .*\n)+)/.exec(said)?.[1] ?? '';
+    const allDoubts = /is not sure:\n((?: .*\n)+)/.exec(said)?.[1] ?? '';
+    // Three accounts in quotes cannot be told from three services.
+    const hasAccounts = [...servers, proxy].some((each) => each?.format.includes(' "<account>"'));
+    const doubts = hasAccounts ? allDoubts.replace(/^.* 3 values of quoted field.*\n/gm, '') : allDoubts;
     const expectRows = async (words: string, expected: readonly string[]): Promise<void> =>
       expect((await importFrom(sandbox, words)).rows, `${words}\n${drawn}`).toEqual(expected);
 
@@ -175,11 +197,13 @@ it.for(seeds)(
       return expectRows('mended.log', all);
     }
     expect(said, drawn).toMatch(/read as:\n +\d+ .*client ident user \[time\] "request" status bytes/);
-    expect(said, drawn).not.toContain('cannot be read');
-    if (site === 'hosts') {
+    expect(/(\S+) of \S+ lines cannot be read/.exec(said)?.[1], drawn).toBe(otherLines > 0 ? '9,000' : undefined);
+    if (site === 'hosts' && hostField === 'quoted') {
+      expect([rows, doubts], drawn).toEqual([all, expect.stringMatching(/2 values of quoted field.*host=\$host/)]);
+    } else if (site === 'hosts') {
       const isChosen = hostField === 'keyed' || (hostField === 'leading' && collector === 'unnamed');
       expect(rows, drawn).toEqual(isChosen ? rowsTo('shop') : all);
-      expect(isChosen ? said : doubts, drawn).toContain('wiki.example');
+      expect(isChosen ? said : doubts, drawn).toContain(hostField === 'bare' ? '2 values of field' : 'wiki.example');
       const name = `wiki.example${hostField === 'leading' ? ':443' : ''}`;
       await expectRows(`access.log ${isChosen ? '--host wiki.example' : `--source ${name}`}`, rowsTo('wiki'));
     } else if (site === 'proxy' && !isNamed) {

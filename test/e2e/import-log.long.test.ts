@@ -147,6 +147,33 @@ it.for([
   expect((await tutti(`import a.log* ${options}`)).stderr).toContain('has 2 of 2 requests');
 });
 
+it.each([
+  ['my log.gz', '731 200 9', gzipSync],
+  ['mended.log', '0.123 200 9', String],
+])('the command that mends %s names that file', async (name, fields, pack) => {
+  const { folder, tutti } = folderWith({ [name]: pack((line(0, '/a') + line(1, '/b')).replaceAll('200 12', fields)) });
+  const { stderr } = await tutti(`import '${name}' ${options}`);
+  const [command, mended] = /(?:gzip|sed) -.* > (\S+)/.exec(stderr)!;
+  await run('sh', ['-c', `cd "$0" && ${command}`, folder]);
+  expect((await tutti(`import ${mended!} ${options}`)).stderr).toContain('has 2 of 2 requests');
+});
+
+it('the advised command removes users that were taken for hosts', async () => {
+  const { folder, tutti } = folderWith({ 'a.log': `ann.smith ${line(0, '/a')}bob.jones ${line(1, '/b')}` });
+  const { stderr } = await tutti(`import a.log ${options}`);
+  await run('sh', ['-c', `cd "$0" && ${/sed -E .*/.exec(stderr)![0]}`, folder]);
+  expect((await tutti(`import mended.log ${options} --force`)).stderr).toContain('has 2 of 2 requests');
+});
+
+it.each([
+  ['db-1  | LOG:  statement: select 1\n', 'none of its lines is a request'],
+  ['2026/03/14 00:00:00 [error] 7#7: *1 open() failed\n', 'it is an error log'],
+])('finds a request after thousands of lines such as %j', async (other, refusal) => {
+  const { tutti } = folderWith({ 'a.log': other.repeat(20_000) + line(0, '/a'), 'b.log': other.repeat(20_000) });
+  expect((await tutti(`import a.log ${options}`)).stderr).toMatch(/has 1 of 1 request.*20,000 of 20,001 lines cannot/s);
+  expect((await tutti(`import b.log ${options} --force`)).stderr).toContain(`b.log: ${refusal}`);
+});
+
 it('Ctrl-C leaves no file behind', async () => {
   const { folder } = folderWith({ 'a.log': line(0, `/${'\\xFF'.repeat(2_000)}`).repeat(2_500) });
   const child = spawn(resolve('node/bin/tutti'), ['import', 'a.log', ...options.split(' ')], {

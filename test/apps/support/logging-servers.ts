@@ -14,6 +14,13 @@ export type Program = (typeof programs)[number];
 /** How each program spells a part of its format, in the order of `programs`. */
 const spellings = {
   client: ['$remote_addr - $remote_user', '%h %l %u', '%(h)s %(l)s %(u)s'],
+  /** As gunicorn logs it on a Unix socket. */
+  noClient: [' - $remote_user', ' %l %u', ' %(l)s %(u)s'],
+  namedClient: [
+    '$http_x_account.example.com - $remote_user',
+    '%{X-Account}i.example.com %l %u',
+    '%({x-account}i)s.example.com %(l)s %(u)s',
+  ],
   forwarded: ['$http_x_forwarded_for', '%{X-Forwarded-For}i', '%({x-forwarded-for}i)s'],
   host: ['$host', '%{Host}i', '%({host}i)s'],
   request: ['[$time_local] "$request"', '%t "%r"', '%(t)s "%(r)s"'],

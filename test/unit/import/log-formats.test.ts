@@ -6,6 +6,7 @@ import { orNull } from '../../../node/src/lib/or-null.ts';
 import { detectLayout } from '../../../node/src/import/log/layout.ts';
 import { entry, importLog, line } from './logs.ts';
 
+const file = { name: 'a.log', argument: 'a.log', isGzip: false };
 const two = line(0, '/a') + line(1, '/b');
 
 it.each([
@@ -117,7 +118,7 @@ it.each([
   `openapi: 3.0.0\ninfo:\n  description: |\n    ${line(0, '/a')}`,
   JSON.stringify({ log: { entries: [entry(0, '/a'), two] } }, null, 2),
 ])('a file that only quotes a log is none: %#', (text) => {
-  expect(detectLayout(text)).toBeNull();
+  expect(detectLayout(text, file)).toBeNull();
 });
 
 it.each([
@@ -128,7 +129,7 @@ it.each([
   ['error log', '[Sat Mar 14 00:00:00.123456 2026] [core:error] [pid 7] AH00126'],
   ['--freshness', '[]\n'],
 ])('names the cause for another log: %s', (cause, text) => {
-  expect(() => detectLayout(text)).toThrow(new RegExp(`${cause}.*make a CSV file`));
+  expect(() => detectLayout(text, file)).toThrow(new RegExp(`${cause}.*make a CSV file`));
 });
 
 it.each([
@@ -148,7 +149,9 @@ const withNumbers = (...numbers: string[]): string =>
 it.each([
   [withNumbers('731 200 9', '444 200 9', '412 404 9'), /no status in 1 of 3 lines, such as 731.*sed -E/],
   [withNumbers('731 200 9 -', '868 200 9 ann'), /\( \[0-9-\]\+\)\{2\}/],
-  [withNumbers('1731 200 9', '88 200 9'), /another number between the request and the status.*sed -E/],
+  [withNumbers('1731 200 9', '88 200 9'), /another field between the request and the status.*sed -E/],
+  [withNumbers('0.123 200 9', '0.004 200 9'), /another field between the request and the status.*sed -E/],
+  [two.replaceAll('] "', '] a.test "'), /access log, but .*real-traffic\.md/],
   [withNumbers('731 -', '868 -', '902 -'), /no status in 3 of 3 lines.*real-traffic\.md/],
   [`---\ninsertId: a\ntextPayload: ${line(0, '/')}`, /YAML from gcloud.*gcloud logging read .*--format=json/],
   [`${JSON.stringify({ log: line(0, '/'), stream: 'stdout' })}\n`, /docker logs CONTAINER/],
@@ -160,4 +163,20 @@ it('takes the statuses that an application invents, and doubts lengths that look
   const invented = await importLog(withNumbers('200 404', '999 200', '200 500', '470 200'));
   expect([invented.paths.length, invented.summary.includes('not sure')]).toEqual([4, false]);
   expect((await importLog(withNumbers('412 200 9', '404 200 9'))).summary).toMatch(/not sure:\n.*never 200.*sed -E/);
+});
+
+it('counts each request that syslog has folded into one line', async () => {
+  const prefix = 'Mar 14 00:00:00 vm1 nginx: ';
+  const { paths, summary } = await importLog(
+    `${prefix}${line(0, '/a')}${prefix}message repeated 40 times: [ ${line(0, '/a').trim()}]
+${prefix}${line(1, '/b')}Mar 14 00:00:01 vm1 last message repeated 2 times
+${prefix}reloading\nMar 14 00:00:01 vm1 last message repeated 9 times
+${prefix}${line(2, '/c').replace('curl/8', 'x: message repeated 9 times: [ x').trim()} []`,
+  );
+  expect(paths).toEqual([...Array<string>(41).fill('/a'), '/b', '/b', '/b', '/c']);
+  expect(summary).toMatch(/ 44 {2}machine program client .*"user_agent"\n/);
+});
+
+it.each(['api-1  | {"item": 3}', 'check-1  | curl -s localhost'])('reads a log that also has %s', async (other) => {
+  expect((await importLog(`${other}\nweb-1  | ${line(0, '/a')}`)).paths).toEqual(['/a']);
 });

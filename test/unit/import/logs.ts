@@ -37,9 +37,9 @@ interface Conditions {
   readonly limits?: object;
 }
 
-/** Imports a log in memory. */
+/** Imports a log in memory. Its files are called a.log, b.log and so on. */
 export async function importLog(
-  text: string,
+  texts: string | readonly string[],
   options: ImportOptions = {},
   { pieceLength = 65_536, runBytes = 100_000, limits }: Conditions = {},
 ): Promise<{
@@ -57,9 +57,13 @@ export async function importLog(
     ...logLimits,
     ...limits,
   });
-  const splitter = log.addFile('a.log', detectLayout(text)!);
-  for (let at = 0; at < text.length; at += pieceLength) splitter.push(text.slice(at, at + pieceLength));
-  splitter.end();
+  for (const [number, text] of [texts].flat().entries()) {
+    const name = `${String.fromCharCode(97 + number)}.log`;
+    const file = { name, argument: name, isGzip: false };
+    const splitter = log.addFile(file, detectLayout(text, file)!);
+    for (let at = 0; at < text.length; at += pieceLength) splitter.push(text.slice(at, at + pieceLength));
+    splitter.end();
+  }
   const selection = select(log, options);
   let csv = '';
   const file = await writeDataFile(log, selection, (piece) => Promise.resolve(void (csv += piece)), {

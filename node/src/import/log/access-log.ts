@@ -7,6 +7,7 @@ import { type LogEntry, logLimits, splitTarget } from './entry.ts';
 import { fateOf, isTaken } from './fates.ts';
 import type { Layout } from './layout.ts';
 import { LineFormats } from './line-format.ts';
+import type { NamedFile } from './named-file.ts';
 import { RequestSample } from './repeats.ts';
 import { noHost, Sources } from './sources.ts';
 import type { LoggedRequest, RequestSorter } from './sorter.ts';
@@ -14,7 +15,7 @@ import type { Splitter } from './splitters.ts';
 import { secondOf } from '../../lib/text/times.ts';
 
 /** A host as one layer has logged it. */
-export type Site = Pick<LogEntry, 'host' | 'layer'>;
+export type Site = Pick<LogEntry, 'host' | 'layer' | 'hostMayBeUser'>;
 
 /** Unix seconds, without the second `to`. */
 export interface Window {
@@ -70,10 +71,19 @@ export class AccessLog {
     return [...this.zones][0] ?? 0;
   }
 
+  /** Whether most of the hosts could be users. Then none is shown. */
+  get hidesHosts(): boolean {
+    const named = this.sites.filter(({ host }) => host !== '');
+    return named.filter(({ hostMayBeUser }) => hostMayBeUser).length * 2 > named.length;
+  }
+
   /** Returns what takes the text of one file. */
-  addFile(name: string, layout: Layout): Splitter {
-    const { counts } = this;
-    return layout.splitter(
+  addFile(file: NamedFile, layout: Layout): Splitter {
+    const { counts, formats } = this;
+    const { name } = file;
+    const linesBefore = formats.all.map(({ lines }) => lines);
+    this.sources.beginFile(name);
+    const splitter = layout.splitter(
       (reading, number) => {
         if (++counts.lines > this.#limits.lines)
           throw refuse(
@@ -84,9 +94,16 @@ export class AccessLog {
         if (typeof reading === 'string') counts[reading]++;
         else this.#add(reading);
       },
-      this.formats,
+      formats,
       this.wantedHost !== undefined,
     );
+    return {
+      push: (piece) => splitter.push(piece),
+      end() {
+        splitter.end();
+        for (const [at, { lines, files }] of formats.all.entries()) if (lines !== linesBefore[at]) files.push(file);
+      },
+    };
   }
 
   /** Yields the requests of a window in order, without copies. Each is valid only until the next. */
@@ -123,7 +140,7 @@ export class AccessLog {
     const from = this.sources.add(isSource ? [asSource, ...entry.sources] : entry.sources);
     const origin = from.number;
     const fate = from.isWanted ? fateOf(entry, this.#takesStatic) : 'source';
-    const site = this.#siteOf(entry.layer, isSource ? '' : entry.host.slice(0, maxHostLength));
+    const site = this.#siteOf(entry, isSource ? '' : entry.host.slice(0, maxHostLength));
     const id = entry.id === '' ? 0 : hashOfId(entry.id, site);
     this.#sorter.add({ timeMs, id, site, origin, status, bytes, fate, path: isTaken(fate) ? path : '' });
     if (isTaken(fate)) from.requests++;
@@ -135,15 +152,16 @@ export class AccessLog {
     this.span.to = Math.max(this.span.to, secondOf(timeMs) + 1);
   }
 
-  #siteOf(layer: string, host: string): number {
+  #siteOf(entry: LogEntry, host: string): number {
+    const { layer, hostMayBeUser = false } = entry;
     const numbers = getOrAdd(this.#siteNumbers, layer, () => new Map<string, number>());
     const known = numbers.get(host);
     if (known !== undefined) return known;
     if (this.sites.length >= this.#limits.hosts && host !== '' && host !== this.wantedHost) {
-      if (this.wantedHost !== undefined) return this.#siteOf(layer, '');
+      if (this.wantedHost !== undefined) return this.#siteOf(entry, '');
       throw refuse(`the log has more than ${formatCount(this.#limits.hosts)} hosts; choose one with --host`);
     }
-    const site = { layer, host: detach(host) };
+    const site = { layer, host: detach(host), hostMayBeUser };
     numbers.set(site.host, this.sites.length);
     return this.sites.push(site) - 1;
   }

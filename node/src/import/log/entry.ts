@@ -10,6 +10,8 @@ export interface LogEntry {
   readonly layer: string;
   /** In lower case and without a port. Empty if the log does not name it. */
   readonly host: string;
+  /** Whether that name could also be a user's, because only its place in the line makes it a host. */
+  readonly hostMayBeUser?: boolean;
   readonly method: string;
   /** The path with its query, with one character for each byte. */
   readonly path: string;
@@ -29,10 +31,11 @@ export interface SourceName {
   readonly field: string;
   readonly name: string;
   /**
-   * A `writer` is a container or a machine, which may have replicas, and a `service` is where a request went. The field
-   * of a `name` has no known meaning. That of a `word` has none either, and it could be a user.
+   * A `writer` is a container or a machine, which may have replicas, and a `service` is where a request went. A `port`
+   * tells two servers of one host apart. The other kinds have no known meaning, and could be people: a `name` looks like
+   * a host, and a `word` does not. A `quoted` text may be a header, so it is only counted, and cannot be chosen.
    */
-  readonly kind: 'writer' | 'service' | 'name' | 'word';
+  readonly kind: 'writer' | 'service' | 'port' | 'name' | 'word' | 'quoted';
 }
 
 /** `unrelated` is a valid entry that is not about a request. A `wrapped` one has a server's line as its text. */

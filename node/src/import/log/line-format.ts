@@ -2,7 +2,8 @@ import { detach } from '../../lib/text/detach.ts';
 import { escapeRegex } from '../text/templates.ts';
 import type { SourceName } from './entry.ts';
 import type { Head } from './line-head.ts';
-import { address, hostName, kindOfKey } from './names.ts';
+import type { NamedFile } from './named-file.ts';
+import { address, hostName, ingressService, kindOfKey, looksLikeSite } from './names.ts';
 import { StatusCheck } from './status-check.ts';
 
 const quoted = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"[,;]?`;
@@ -19,9 +20,9 @@ function formOf(field: string): string {
   return field[0]! > '9' && field.includes('=') ? (keyed.exec(field)?.[0] ?? '') : '';
 }
 
-/** Matches only fields that `tailField` and `formOf` read in the same way. It skips the text of a header. */
-function patternOf(form: string): string {
-  if (form === '"') return `()${quoted}`;
+/** Matches only fields that `tailField` and `formOf` read in the same way. It skips a quoted text that nobody reads. */
+function patternOf(form: string, isRead: boolean): string {
+  if (form === '"') return isRead ? `(${quoted})` : `()${quoted}`;
   if (form === '[') return String.raw`(\[[^\s"]*\])`;
   if (form === '') return String.raw`([^\s"=[:][^\s"=]*)(?<!,)`;
   return String.raw`(${escapeRegex(form)}(?:${quoted}|[^\s"=][^\s"]*(?<!,)))`;
@@ -50,11 +51,14 @@ interface Column {
 export class LineFormat {
   lines = 0;
   readonly statuses = new StatusCheck();
+  readonly files: NamedFile[] = [];
   readonly head: string;
   readonly #columns: readonly Column[];
   readonly #byName: ReadonlyMap<string, Column>;
   /** The columns that may name a source. Without a kind, that depends on the value. */
   readonly #candidates: { column: Column; field: string; kind?: SourceName['kind'] }[] = [];
+  /** The quoted columns that may name a site. One that could also be the user agent takes no plain word. */
+  readonly #quoted: { column: Column; field: string; takesWords: boolean }[] = [];
 
   constructor(head: string, tail: readonly string[]) {
     const forms = tail.map(formOf);
@@ -63,11 +67,15 @@ export class LineFormat {
     this.head = head;
     this.#columns = forms.map((form, at) => ({ at, form, name: known[at] ?? (form.length > 1 ? detach(form) : '') }));
     this.#byName = new Map(this.#columns.map((column) => [column.name, column] as const).reverse());
+    // Of three quoted fields, the first is no referer if the second is one.
+    const isShifted = known.length === 3 && forms[3] === '"' && /^"(?:-"|https?:)/.test(tail[2]!);
     for (const column of this.#columns) {
       const { at, form, name } = column;
       if (name === '[service]') this.#candidates.push({ column, field: 'service', kind: 'service' });
-      else if (name === '' && form !== '"')
-        this.#candidates.push({ column, field: `field ${at + 1} after the status` });
+      else if (form === '"' && (name === '' || (isShifted && at === 1))) {
+        const takesWords = known.length > 1 && at > (isShifted ? 3 : 2);
+        this.#quoted.push({ column, field: `quoted field ${at + 1} after the status`, takesWords });
+      } else if (name === '') this.#candidates.push({ column, field: `field ${at + 1} after the status` });
       else if (form.length > 1 && name !== 'host=') {
         const kind = kindOfKey(name);
         if (kind !== null) this.#candidates.push({ column, field: name.slice(0, -1), kind });
@@ -83,7 +91,8 @@ export class LineFormat {
 
   /** Returns a pattern for what follows the status in most of these lines, with a group for each field. */
   compile(): RegExp {
-    return new RegExp(`${this.#columns.map(({ form }) => ` ${patternOf(form)}`).join('')}$`, 'y');
+    const read = this.#quoted.map(({ column }) => column);
+    return new RegExp(`${this.#columns.map((each) => ` ${patternOf(each.form, read.includes(each))}`).join('')}$`, 'y');
   }
 
   /** Returns the value of the field with this name, without its key, quotes or brackets. */
@@ -94,27 +103,36 @@ export class LineFormat {
 
   /** Returns the sources that a line names. */
   sourcesOf(tail: readonly string[], head: Head): readonly SourceName[] {
-    if (this.#candidates.length === 0) return head.sources;
+    if (this.#candidates.length + this.#quoted.length === 0) return head.sources;
     const sources = head.sources.slice();
     for (const { column, field, kind } of this.#candidates) {
       const name = valueIn(tail, column);
       if (name === '-' || name === '') continue;
       if (head.personal.includes(name)) column.name ||= 'user';
       else if (kind !== undefined) sources.push({ field, name, kind });
-      else if (bareName.test(name)) {
-        const isMarked = (column.form === '[' && name.includes('-')) || hostName.test(name);
-        sources.push({ field, name, kind: isMarked ? 'name' : 'word' });
-      }
+      else if (bareName.test(name)) sources.push({ field, name, kind: kindOfName(name, column.form) });
       column.name ||= column.form === '[' ? `[${kindOf(name)}]` : kindOf(name);
+    }
+    for (const { column, field, takesWords } of this.#quoted) {
+      const text = valueIn(tail, column);
+      const mayBeSite = bareName.test(text) && (takesWords || looksLikeSite(text)) && !head.personal.includes(text);
+      // The other lines count too, so that a few odd headers divide nothing.
+      sources.push({ field, name: mayBeSite ? text : '', kind: 'quoted' });
     }
     return sources;
   }
 }
 
+/** Without a key, shop.example.com cannot be told from the name of a client, or shop-web from that of a user. */
+function kindOfName(name: string, form: string): SourceName['kind'] {
+  if (form === '[' && ingressService.test(name)) return 'service';
+  return (form === '[' && name.includes('-')) || hostName.test(name) ? 'name' : 'word';
+}
+
 function valueIn(tail: readonly string[], { at, form }: Column): string {
   const field = tail[at]!;
   if (form === '') return field;
-  if (form.length === 1) return field.slice(1, -1);
+  if (form.length === 1) return field.slice(1, form === '[' ? -1 : field.lastIndexOf('"'));
   const isQuoted = field[form.length] === '"';
   return isQuoted
     ? field.slice(form.length + 1, field.lastIndexOf('"'))

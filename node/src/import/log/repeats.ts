@@ -67,12 +67,17 @@ export interface Repeats {
   readonly origins: ReadonlySet<number>;
   /** Whether most of the remaining requests are still there twice. */
   readonly isDoubled: boolean;
+  /** What seems to repeat the `others` but still counts: it looks like their replica, or differs only by its file or port. */
+  readonly suspects: readonly Party[];
+  readonly others: readonly Party[];
 }
 
-/** A source with its replicas. */
-interface Group {
+/** The lines that one server may have written. */
+export type Party = Pick<Origin, 'file' | 'sources'>;
+
+/** Origins that are compared as one, with the file and the sources of the first. */
+interface Group extends Party {
   readonly origins: readonly Origin[];
-  readonly sources: readonly Source[];
   /** By the place of each request in the sample. */
   readonly requests: Map<number, { count: number; firstMs: number }>;
 }
@@ -88,7 +93,16 @@ export function findRepeats(sample: ReturnType<RequestSample['of']>, sources: So
   const rareCount = 1 + seconds / rareSeconds;
   const kept: Group[] = [];
   const [found, origins] = [[] as Repeat[], new Set<number>()];
-  for (const group of sources.wanted.length > 0 ? [] : groupsOf(sample, sources)) {
+  const dividing = new Set(
+    sources.divisions.flatMap((each) => each.sources.filter(({ kind }) => kind !== 'word' && kind !== 'quoted')),
+  );
+  const families = groupsOf(
+    sample,
+    sources.wanted.length > 0 ? [] : sources.origins,
+    (source) => dividing.has(source),
+    (party) => String(party.sources.map(({ family }) => family)),
+  );
+  for (const group of families.filter((each) => each.sources.length > 0)) {
     const other = repeatedBy(group, kept, rareCount);
     const [repeating, followed] = other ? [ownSource(group, other), ownSource(other, group)] : [];
     if (repeating && followed) {
@@ -103,29 +117,48 @@ export function findRepeats(sample: ReturnType<RequestSample['of']>, sources: So
     return count > 0 && count <= 3 * rareCount ? second! - first! : [];
   });
   const doubled = gaps.filter((gap) => gap <= closeMs).length;
-  return { found, origins, isDoubled: doubled >= Math.max(leastEvidence, suspectShare * gaps.length) };
+  const parties = groupsOf(
+    sample,
+    sources.origins.filter(({ number }) => !origins.has(number)),
+    (source) => dividing.has(source) || source.kind === 'port',
+    (party) => String([party.file, party.sources.map(({ name }) => name)]),
+  );
+  const [suspects, others] = [[] as Group[], [] as Group[]];
+  for (const party of parties) (repeatedBy(party, others, rareCount) ? suspects : others).push(party);
+  return {
+    found,
+    origins,
+    suspects,
+    others,
+    isDoubled: doubled >= Math.max(leastEvidence, suspectShare * gaps.length),
+  };
 }
 
-/** Returns the groups that have a name, from the busiest on. */
-function groupsOf(sample: ReturnType<RequestSample['of']>, { origins, divisions }: Sources): readonly Group[] {
-  const dividing = new Set(divisions.flatMap(({ sources }) => sources.filter(({ kind }) => kind !== 'word')));
-  const namesOf = (origin: Origin): Source[] => origin.sources.filter((each) => dividing.has(each));
-  const families = groupBy(origins, (origin) => String(namesOf(origin).map(({ family }) => family)));
-  const groups = [...families.values()].map((members): Group => ({
+/** Groups origins by a key of the sources that count, from the busiest group on. */
+function groupsOf(
+  sample: ReturnType<RequestSample['of']>,
+  origins: readonly Origin[],
+  counts: (source: Source) => boolean,
+  keyOf: (party: Party) => string,
+): readonly Group[] {
+  const partyOf = ({ file, sources }: Origin): Party => ({ file, sources: sources.filter(counts) });
+  const groups = [...groupBy(origins, (origin) => keyOf(partyOf(origin))).values()].map((members): Group => ({
+    ...partyOf(members[0]!),
     origins: members,
-    sources: namesOf(members[0]!),
     requests: new Map(),
   }));
   const groupOf = new Map(groups.flatMap((group) => group.origins.map(({ number }) => [number, group])));
   for (const [at, sightings] of sample.entries())
     for (const { origin, count, firstMs } of sightings) {
-      const request = getOrAdd(groupOf.get(origin)!.requests, at, () => ({ count: 0, firstMs }));
+      const group = groupOf.get(origin);
+      if (group === undefined) continue;
+      const request = getOrAdd(group.requests, at, () => ({ count: 0, firstMs }));
       request.count += count;
       request.firstMs = Math.min(request.firstMs, firstMs);
     }
   return groups
     .map((group) => ({ group, total: sumBy(group.origins, ({ requests }) => requests) }))
-    .filter(({ group, total }) => total > 0 && group.sources.length > 0)
+    .filter(({ total }) => total > 0)
     .sort((a, b) => b.total - a.total)
     .slice(0, maxGroups)
     .map(({ group }) => group);

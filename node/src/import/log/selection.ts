@@ -48,7 +48,10 @@ export interface Selection extends Readonly<Counts> {
 
 /** Chooses the site and the window. The log must have a request. Throws if its statuses make no sense, or the options match nothing. */
 export function select(log: AccessLog, options: ImportOptions): Selection {
-  for (const { statuses } of log.formats.all) if (statuses.refusal !== null) throw refuse(statuses.refusal);
+  for (const { statuses, files } of log.formats.all) {
+    const refusal = statuses.refusal(files);
+    if (refusal !== null) throw refuse(refusal);
+  }
   log.sources.checkWanted();
   const given = givenWindow(log, options);
   const site = chooseSite(log, given ?? log.span);
@@ -76,9 +79,10 @@ function chooseSite(log: AccessLog, window: Window): number {
     const hosts = listHosts(sites.map(({ host }) => host));
     if (hosts === '')
       throw refuse('the log names no hosts; remove --host, because --base-url says where the load goes');
-    throw refuse(
-      `none of its ${formatCount(log.counts.lines)} lines has the host ${clip(wantedHost!)}; choose one of ${hosts}`,
-    );
+    const remedy = log.hidesHosts
+      ? 'the names before the client are not shown because they could be users'
+      : `choose one of ${hosts}`;
+    throw refuse(`none of its ${formatCount(log.counts.lines)} lines has the host ${clip(wantedHost!)}; ${remedy}`);
   }
   if (candidates.length > 1)
     for (const { site, fate } of log.requests('Comparing the hosts', window)) if (isTaken(fate)) sites[site]!.taken++;

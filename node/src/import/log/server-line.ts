@@ -33,13 +33,15 @@ export function readServerLine(line: string, formats: LineFormats, usesUrlHost: 
   // A WebSocket is left out anyway, and may have begun hours before the rest of the log.
   const { timeMs, mayBeEnd } = status === 101 ? { timeMs: loggedMs, mayBeEnd: false } : startOf(loggedMs, format, tail);
   const named = head.host ?? hostIn(format.valueOf(tail, 'host='));
-  const claimed = usesUrlHost ? (hostIn(head.sources.find(({ field }) => field === 'host')?.name) ?? host) : '';
+  const behindPrefix = usesUrlHost ? head.sources.find(({ field }) => field === 'host') : undefined;
+  const claimed = usesUrlHost ? (hostIn(behindPrefix?.name) ?? host) : '';
   return {
     timeMs,
     mayBeEnd,
     zoneMinutes: time.zoneMinutes,
     layer: webServer,
     host: named ?? claimed,
+    hostMayBeUser: named === undefined ? behindPrefix?.kind === 'name' : head.hostMayBeUser,
     method: fields[2] ?? unusual?.[1] ?? '',
     path,
     status,

@@ -4,7 +4,7 @@ import { clip } from '../../lib/text/clip.ts';
 import { detach } from '../../lib/text/detach.ts';
 import { refuse } from '../reader.ts';
 import type { SourceName } from './entry.ts';
-import { familyOf, isName } from './names.ts';
+import { familyOf, isName, isQuotedName } from './names.ts';
 
 /** One value of a field. */
 export interface Source extends SourceName {
@@ -14,9 +14,11 @@ export interface Source extends SourceName {
   lines: number;
 }
 
-/** The lines that name the same sources. */
+/** The lines of one file that name the same sources. */
 export interface Origin {
   readonly number: number;
+  /** Empty beyond the limits. */
+  readonly file: string;
   readonly sources: readonly Source[];
   /** False if `--source` names none of its sources. */
   readonly isWanted: boolean;
@@ -32,8 +34,8 @@ export interface Division {
 }
 
 /** A sorted request has two bytes for its origin. */
-const limits = { fields: 100, names: 2_000, nameLength: 300, origins: 60_000 };
-/** A field of unknown meaning is a source only if so many values have nearly all of its lines. */
+const limits = { fields: 100, names: 2_000, nameLength: 300, origins: 60_000, files: 10 };
+/** A field of unknown meaning is a source only if so many values have nearly all of its lines, or half if it is quoted. */
 const few = 20;
 const maxListed = 10;
 
@@ -45,19 +47,26 @@ export class Sources {
   readonly #found = new Set<string>();
   /** Null stands for a value that is no name. */
   readonly #fields = new Map<string, { lines: number; readonly values: Map<string, Source | null> }>();
-  readonly #root: Origin;
+  #root: Origin;
+  #files = 0;
   /** Takes the wanted lines that are beyond the limits. */
   readonly #otherWanted: Origin;
 
   constructor(wanted: readonly string[] = []) {
     this.wanted = wanted;
-    this.#root = this.#addOrigin([], wanted.length === 0);
-    this.#otherWanted = this.#addOrigin([], true);
+    this.#root = this.#addOrigin('', [], wanted.length === 0);
+    this.#otherWanted = this.#addOrigin('', [], true);
+  }
+
+  /** Keeps the lines that follow apart from those of earlier files, as another server may have written them. */
+  beginFile(name: string): void {
+    const hasRoom = ++this.#files <= limits.files && this.origins.length < limits.origins / limits.files;
+    this.#root = hasRoom ? this.#addOrigin(name, [], this.wanted.length === 0) : this.origins[0]!;
   }
 
   /** Returns whether `--source` has this name, or that of its family. */
   isWanted(source: SourceName): boolean {
-    if (this.wanted.length === 0 || !isName(source.name)) return false;
+    if (this.wanted.length === 0 || source.kind === 'quoted' || !isName(source.name)) return false;
     const names = [source.name, familyOf(source)].filter((name) => this.wanted.includes(name));
     for (const name of names) this.#found.add(detach(name));
     return names.length > 0;
@@ -80,10 +89,12 @@ export class Sources {
   get divisions(): readonly Division[] {
     return [...this.#fields].flatMap(([field, { lines, values }]) => {
       const sources = [...values.values()].filter((each) => each !== null).sort((a, b) => b.lines - a.lines);
-      const isKnown = sources.every(({ kind }) => kind === 'writer' || kind === 'service');
+      if (sources.length < 2 || sources[0]!.kind === 'port') return [];
+      const share = sources[0]!.kind === 'quoted' ? 0.5 : 0.9;
       const areFew =
-        sumBy(sources.slice(0, few), (each) => each.lines) >= 0.9 * lines && sources.length <= lines / 2 + 1;
-      return sources.length > 1 && (areFew || (isKnown && !field.startsWith('field '))) ? { field, sources } : [];
+        sumBy(sources.slice(0, few), (each) => each.lines) >= share * lines && sources.length <= lines / 2 + 1;
+      // A field of unknown meaning is called by its place, as in "field 2".
+      return areFew || !field.includes('field ') ? { field, sources } : [];
     });
   }
 
@@ -106,20 +117,28 @@ export class Sources {
     const known = field.values.get(given.name);
     if (known !== undefined || field.values.size >= limits.names) return known;
     const own = { field: detach(given.field), name: detach(given.name), kind: given.kind };
-    const source = isName(own.name) ? { ...own, family: familyOf(own), isWanted: this.isWanted(own), lines: 0 } : null;
+    const isValid = own.kind === 'quoted' ? isQuotedName(own.name) : isName(own.name);
+    const source = isValid ? { ...own, family: familyOf(own), isWanted: this.isWanted(own), lines: 0 } : null;
     field.values.set(own.name, source);
     return source;
   }
 
   #addBelow(origin: Origin, source: Source): Origin {
     if (this.origins.length >= limits.origins) return origin;
-    const next = this.#addOrigin([...origin.sources, source], origin.isWanted || source.isWanted);
+    const next = this.#addOrigin(origin.file, [...origin.sources, source], origin.isWanted || source.isWanted);
     origin.below.set(source, next);
     return next;
   }
 
-  #addOrigin(sources: readonly Source[], isWanted: boolean): Origin {
-    const origin = { number: this.origins.length, sources, isWanted, below: new Map<Source, Origin>(), requests: 0 };
+  #addOrigin(file: string, sources: readonly Source[], isWanted: boolean): Origin {
+    const origin = {
+      number: this.origins.length,
+      file,
+      sources,
+      isWanted,
+      below: new Map<Source, Origin>(),
+      requests: 0,
+    };
     this.origins.push(origin);
     return origin;
   }
@@ -128,5 +147,5 @@ export class Sources {
 /** Stands for the host of the lines that name none, so that `--source` can choose them. */
 export const noHost = 'unnamed';
 
-/** A bare word could be the name of a user. */
-export const isShown = ({ kind }: SourceName): boolean => kind !== 'word';
+/** A value of unknown meaning could be the name of a user or of a client. */
+export const isShown = ({ kind }: SourceName): boolean => kind === 'writer' || kind === 'service' || kind === 'port';

@@ -1,5 +1,6 @@
 import { nodeHttp } from '../../lib/net/node-http.ts';
 import { formatCount, formatCounted } from '../../lib/text/format-number.ts';
+import { filterCommand, type NamedFile } from './named-file.ts';
 
 /** The registered statuses, and those of nginx, Cloudflare and AWS. */
 const statuses: ReadonlySet<number> = new Set([
@@ -9,9 +10,9 @@ const statuses: ReadonlySet<number> = new Set([
 /** An application may invent a status or two, but a length has many values. */
 const maxInvented = 2;
 
-/** Returns a command that removes the first of so many numbers after the request. */
-export const withoutFirstNumber = (numbers: number): string =>
-  String.raw`sed -E 's/(HTTP\/[0-9.]+") [0-9]+(( [0-9-]+){${numbers - 1}})/\1\2/' access.log > mended.log`;
+/** Returns a command that removes the field after the request, where so many numbers follow it. */
+export const withoutFirstField = (numbers: number, files: readonly NamedFile[]): string =>
+  filterCommand(String.raw`sed -E 's/(HTTP\/[0-9.]+") [^ ]+(( [0-9-]+){${numbers}})/\1\2/'`, files);
 
 /** Finds out whether the number after the request is the status, in the lines of one format. */
 export class StatusCheck {
@@ -40,20 +41,20 @@ export class StatusCheck {
   }
 
   /** Says why the numbers cannot be statuses, and what to do. Null if they can. */
-  get refusal(): string | null {
+  refusal(files: readonly NamedFile[]): string | null {
     // A tenth, and hardly a success: a few odd statuses among the usual ones are an application's own.
     if (this.#unknown * 10 < this.#lines || this.#successes >= this.#unknown) return null;
     const cause = `the number after the request is no status in ${formatCount(this.#unknown)} of ${formatCounted(this.#lines, 'line')}, such as ${this.#example}`;
-    if (this.#isNextStatus) return `${cause}, but the next one is; remove the first: ${this.#remedy}`;
+    if (this.#isNextStatus) return `${cause}, but the next one is; remove the first: ${this.#remedy(files)}`;
     return this.#impossible.size > maxInvented
       ? `${cause}; put the status right after the request, or make a CSV file, as docs/guides/real-traffic.md shows`
       : null;
   }
 
   /** Says that the numbers could be statuses, but the next field looks more like one. */
-  get doubt(): string | null {
+  doubt(files: readonly NamedFile[]): string | null {
     return this.#isNextStatus && this.#successes === 0 && this.#nextSuccesses * 2 > this.#lines
-      ? `The number after the request is taken as the status, but it is never 200, and the next one mostly is. If that is the status, remove the first: ${this.#remedy}`
+      ? `The number after the request is taken as the status, but it is never 200, and the next one mostly is. If that is the status, remove the first: ${this.#remedy(files)}`
       : null;
   }
 
@@ -61,7 +62,7 @@ export class StatusCheck {
     return this.#nextStatuses >= 0.9 * this.#lines;
   }
 
-  get #remedy(): string {
-    return withoutFirstNumber(this.#numbers);
+  #remedy(files: readonly NamedFile[]): string {
+    return withoutFirstField(this.#numbers - 1, files);
   }
 }

@@ -27,7 +27,7 @@ interface Paths {
 /** Returns the lines that say what the import of a log did, and what to do next. */
 export function logSummary(log: AccessLog, selection: Selection, file: DataFile, paths: Paths): readonly string[] {
   const { taken, window, site } = selection;
-  const { host } = log.sites[site]!;
+  const host = log.hidesHosts && log.wantedHost === undefined ? '' : log.sites[site]!.host;
   const total = totalOf(selection);
   const routes = file.routes.map(({ name, requests }) => [formatCount(requests), formatShare(requests, taken), name]);
   return [
@@ -130,7 +130,7 @@ function cautions(log: AccessLog, selection: Selection, { data }: Paths): readon
     otherSites(log, selection).flatMap(({ host }) => (host === log.sites[site]!.host ? [] : host)),
   );
   return [
-    hosts !== '' && `The log also has requests to ${hosts}.`,
+    hosts !== '' && !log.hidesHosts && `The log also has requests to ${hosts}.`,
     log.mayHaveEnds &&
       'nginx logs when requests end, so a burst that queued is sent too gently. Add rt=$request_time msec=$msec to its log_format.',
     'A log has no bodies or logins. For that part of the load, add a recorded journey at its own rate.',

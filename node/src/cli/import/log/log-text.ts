@@ -3,6 +3,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { createGunzip } from 'node:zlib';
 import type { AccessLog } from '../../../import/log/access-log.ts';
 import { detectLayout, type Layout } from '../../../import/log/layout.ts';
+import type { NamedFile } from '../../../import/log/named-file.ts';
 import { otherLogRemedy } from '../../../import/log/other-logs.ts';
 import { refuse } from '../../../import/reader.ts';
 import { messageOf, TuttiError } from '../../../lib/errors.ts';
@@ -10,6 +11,7 @@ import { utf16Of } from '../../../lib/text/decode-unicode.ts';
 import { isTar, refusePacked } from './packed.ts';
 import { headBytes, type Input, peek } from '../input.ts';
 import type { Source } from '../source.ts';
+import { asArgument } from '../summary.ts';
 
 /** Each chunk is a trip to another thread, and zlib's default is a quarter of this. */
 const unzippedChunkBytes = 64 * 1024;
@@ -18,8 +20,7 @@ const isGzip = ({ head }: Input): boolean => head[0] === 0x1f && head[1] === 0x8
 const headText = ({ head }: Input): string => new TextDecoder(utf16Of(head) ?? 'utf-8').decode(head);
 
 /** An open file of a log. */
-export interface LogFile {
-  readonly name: string;
+export interface LogFile extends NamedFile {
   readonly input: Input;
   /** Null if it is empty, as a log is after its rotation, or the export of a quiet hour. */
   readonly layout: Layout | null;
@@ -37,16 +38,17 @@ export async function openLogFile(source: Source, isOneOfSeveral: boolean): Prom
     return null;
   }
   const input = isGzip(raw) ? await peek(unzipped(raw)) : raw;
-  if (!isTar(input.head)) refusePacked(input.head, name);
+  const file = { name, argument: name === 'standard input' ? 'FILE' : asArgument(name), isGzip: input !== raw };
+  if (!isTar(input.head)) refusePacked(input.head, file);
   const head = headText(input);
-  const mustBeLog = isOneOfSeveral || input !== raw;
+  const mustBeLog = isOneOfSeveral || file.isGzip;
   if (mustBeLog && input.head.length < headBytes && ['', '[]'].includes(head.trim()))
-    return { name, input, layout: null };
-  const layout = detectLayout(head);
-  if (layout === null) refusePacked(input.head, name);
+    return { ...file, input, layout: null };
+  const layout = detectLayout(head, file, input.head.length >= headBytes);
+  if (layout === null) refusePacked(input.head, file);
   if (layout === null && mustBeLog)
     throw refuse(`it is not a known access log, and only logs can be gzipped or imported together; ${otherLogRemedy}`);
-  return layout && { name, input, layout };
+  return layout && { ...file, input, layout };
 }
 
 /** Throws PLAN_INVALID if a file repeats an earlier one, and has no ids by which each request would count once. */
@@ -62,9 +64,9 @@ export function checkIsNoCopy({ input: { head }, layout }: LogFile, earlier: rea
 }
 
 /** Adds a file to the log. Rejects with PLAN_INVALID if it is damaged. */
-export async function readLogFile({ name, input, layout }: LogFile, log: AccessLog): Promise<void> {
+export async function readLogFile({ input, layout, ...file }: LogFile, log: AccessLog): Promise<void> {
   if (layout === null) return;
-  const splitter = log.addFile(name, layout);
+  const splitter = log.addFile(file, layout);
   const decoder = new StringDecoder(layout.encoding);
   for await (const chunk of withoutUtf16(input)) splitter.push(decoder.write(chunk));
   splitter.push(decoder.end());

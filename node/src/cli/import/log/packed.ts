@@ -1,5 +1,5 @@
+import type { NamedFile } from '../../../import/log/named-file.ts';
 import { refuse } from '../../../import/reader.ts';
-import { asArgument } from '../summary.ts';
 
 const tar = /^.{257}ustar/s;
 
@@ -18,9 +18,8 @@ const packers: readonly (readonly [name: string, start: RegExp, command: string]
 export const isTar = (head: Buffer): boolean => tar.test(head.toString('latin1', 0, 512));
 
 /** Throws PLAN_INVALID, with the command that unpacks it, if a file begins like an archive. */
-export function refusePacked(head: Buffer, name: string): void {
+export function refusePacked(head: Buffer, { argument }: NamedFile): void {
   const [packer, , command] = packers.find(([, start]) => start.test(head.toString('latin1', 0, 512))) ?? [];
   if (packer === undefined) return;
-  const file = name === 'standard input' ? 'FILE' : asArgument(name);
-  throw refuse(`it is packed with ${packer}; unpack it, and import what it holds: ${command!} ${file}`);
+  throw refuse(`it is packed with ${packer}; unpack it, and import what it holds: ${command!} ${argument}`);
 }
