@@ -58,8 +58,11 @@ export function request(dice: Dice, values: Values, route: string): Request {
 
 /** Returns a template that gives one of two methods, the second of which may be invalid. */
 export function variableMethod(dice: Dice, values: Values): string {
-  const other = dice.pick(['GET', 'post', 'Delete', 'PURGE', 'Refresh', 'CONNECT', 'GET /a', '', 'null', '12']);
-  return `\${${values.condition()} ? "${dice.pick(['GET', 'POST', 'put'])}" : "${other}"}`;
+  const invalid = ['CONNECT', 'GET /a', '', 'null', '12'];
+  const other = dice.pick(['GET', 'post', 'Delete', 'PURGE', 'Refresh', ...invalid]);
+  // A plan is refused if its method is known to be invalid, and an empty text that reads `user` keeps it unknown.
+  const ofRun = invalid.includes(other) ? '${user > 0 ? "" : ""}' : '';
+  return `\${${values.condition()} ? "${dice.pick(['GET', 'POST', 'put'])}" : "${other}"}${ofRun}`;
 }
 
 /** `values` must always be set. */
