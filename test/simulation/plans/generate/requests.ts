@@ -62,7 +62,9 @@ export function variableMethod(dice: Dice, values: Values): string {
   const other = dice.pick(['GET', 'post', 'Delete', 'PURGE', 'Refresh', ...invalid]);
   // A plan is refused if its method is known to be invalid, and an empty text that reads `user` keeps it unknown.
   const ofRun = invalid.includes(other) ? '${user > 0 ? "" : ""}' : '';
-  return `\${${values.condition()} ? "${dice.pick(['GET', 'POST', 'put'])}" : "${other}"}${ofRun}`;
+  // A variable may be a password of `auth`, and a secret gives only a standard method.
+  const condition = other === 'Refresh' ? 'user > 0' : values.condition();
+  return `\${${condition} ? "${dice.pick(['GET', 'POST', 'put'])}" : "${other}"}${ofRun}`;
 }
 
 /** `values` must always be set. */
