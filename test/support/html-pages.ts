@@ -1,6 +1,7 @@
 import { selectAll } from 'css-select';
 import { DomUtils, parseDocument } from 'htmlparser2';
 import { expect } from 'vitest';
+import type { Wanted } from '../../node/src/load/generator/scenario/response/html/html-document.ts';
 import { scanFor } from '../../node/src/load/generator/scenario/response/html/html-page.ts';
 import { PageScanner } from '../../node/src/load/generator/scenario/response/html/page-scanner.ts';
 import type { ScannedElement } from '../../node/src/load/generator/scenario/response/html/scanned-nodes.ts';
@@ -9,12 +10,13 @@ type Node = ReturnType<typeof parseDocument>['children'][number];
 type Element = Extract<Node, { readonly attribs: unknown }>;
 
 /** Returns what the bare libraries find in the whole tree of a page. */
-export function foundInTree(html: string, selector: string, attribute: string | null, takesAll: boolean): string[] {
-  return selectAll<Node, Element>(selector, parseDocument(html).children)
-    .slice(0, takesAll ? undefined : 1)
+export function foundInTree(html: string, selector: string, attribute: string | null, wanted: Wanted): string[] {
+  const values = selectAll<Node, Element>(selector, parseDocument(html).children)
+    .slice(0, wanted === 'first' ? 1 : undefined)
     .flatMap((each) =>
       attribute === null ? DomUtils.textContent(each).trim() : (DomUtils.getAttributeValue(each, attribute) ?? []),
     );
+  return typeof wanted === 'string' || values.length === 0 ? values : [values[wanted(values.length)]!];
 }
 
 /**
@@ -24,7 +26,7 @@ export function foundInTree(html: string, selector: string, attribute: string | 
 export function expectScannedLikeTree(html: string, selectors: readonly string[] = []): void {
   const scanner = new PageScanner(Buffer.from(html));
   for (const selector of selectors)
-    expect(scanFor(scanner, selector, null, true), selector).toEqual(foundInTree(html, selector, null, true));
+    expect(scanFor(scanner, selector, null, 'all'), selector).toEqual(foundInTree(html, selector, null, 'all'));
   const scanned: ScannedElement[] = [];
   for (let element = scanner.next(); element !== null; element = scanner.next(element)) scanned.push(element);
   const parsed = DomUtils.findAll(() => true, parseDocument(html).children);

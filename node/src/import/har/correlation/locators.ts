@@ -37,7 +37,7 @@ export function byJsonPath(path: JsonPath): Locator {
 
 export const byCss = (css: string, attribute: string, pick?: 'last'): Locator => ({
   extraction: { type: 'css', css: literal(css), attribute, ...(pick && { pick }) },
-  read: (response) => (bodyOf(response).html?.find(css, attribute, true) ?? []).slice(pick ? -1 : 0),
+  read: (response) => (bodyOf(response).html?.find(css, attribute, 'all') ?? []).slice(pick ? -1 : 0),
 });
 
 const onlyWord = /^"?([\w-]+)"?\s*$/;

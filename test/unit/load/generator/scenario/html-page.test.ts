@@ -1,7 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withWorkLimit } from '../../../../../node/src/lib/work-limit.ts';
-import { HtmlDocument } from '../../../../../node/src/load/generator/scenario/response/html/html-document.ts';
+import {
+  HtmlDocument,
+  type Wanted,
+} from '../../../../../node/src/load/generator/scenario/response/html/html-document.ts';
 import { HtmlPage } from '../../../../../node/src/load/generator/scenario/response/html/html-page.ts';
 import { IrregularMarkup } from '../../../../../node/src/load/generator/scenario/response/html/tag-reader.ts';
 import { expectScannedLikeTree, foundInTree } from '../../../../support/html-pages.ts';
@@ -51,7 +54,15 @@ const compound = joined(
   ),
 );
 const selector = joined(oneOf('|||||> |+ ', '|'), compound, many(joined(oneOf(' |>|+|~|,', '|'), compound), 2));
-const search = fc.tuple(selector, fc.constantFrom(null, null, 'id', 'href', 'CLASS', '__proto__'), fc.boolean());
+const picks = fc.constantFrom<Wanted>(
+  'first',
+  'first',
+  'all',
+  'all',
+  (count) => count - 1,
+  (count) => count >> 1,
+);
+const search = fc.tuple(selector, fc.constantFrom(null, null, 'id', 'href', 'CLASS', '__proto__'), picks);
 
 describe.each([
   { numRuns: 100, tags: [] },
@@ -74,7 +85,10 @@ describe.each([
   it('several selectors in a row find what they find in the tree', { tags }, () => {
     const property = fc.property(page, fc.array(search, { minLength: 4, maxLength: 4 }), (html, searches) => {
       const scanned = new HtmlPage(Buffer.from(html));
-      expect(searches.map((each) => scanned.find(...each))).toEqual(searches.map((each) => foundInTree(html, ...each)));
+      const tree = new HtmlDocument(html);
+      const expected = searches.map((each) => foundInTree(html, ...each));
+      expect(searches.map((each) => scanned.find(...each))).toEqual(expected);
+      expect(searches.map((each) => tree.find(...each))).toEqual(expected);
     });
     fc.assert(property, { seed: 82, numRuns });
   });
@@ -101,11 +115,21 @@ describe('a scanned page', () => {
   it('is read only up to the match, and only once for all selectors', () => {
     const view = aResponse({ body: `<h1>Shop</h1><input name=top value=1>${rows(500)}<input name=end value=2>` });
     const cheaply = (css: string, wanted: string | null): readonly string[] =>
-      withWorkLimit(() => view.select(css, wanted, false), 2_000);
+      withWorkLimit(() => view.select(css, wanted, 'first'), 2_000);
     expect([cheaply('input[name=top]', 'value'), cheaply('h1:contains(Shop)', null)]).toEqual([['1'], ['Shop']]);
     expect(() => cheaply('input[name=end]', 'value')).toThrow('takes too much work');
-    expect(view.select('input[name=end]', 'value', false)).toEqual(['2']);
+    expect(view.select('input[name=end]', 'value', 'first')).toEqual(['2']);
     expect(cheaply('input[value="2"]', 'name')).toEqual(['end']);
+  });
+
+  it('decodes only the match that is picked', () => {
+    const body =
+      `<a href="${'&lt;'.repeat(50)}">${'&lt;'.repeat(50)}</a>`.repeat(100) + '<a href=&gt;>&gt;</a><a>x</a>';
+    const cheaply = (attribute: string | null, wanted: Wanted): readonly string[] =>
+      withWorkLimit(() => aResponse({ body }).select('a', attribute, wanted), 30_000);
+    expect([cheaply('href', (count) => count - 1), cheaply(null, (count) => count - 2)]).toEqual([['>'], ['>']]);
+    expect(() => cheaply('href', 'all')).toThrow('takes too much work');
+    expect(() => cheaply(null, 'all')).toThrow('takes too much work');
   });
 
   it.for([
@@ -115,8 +139,8 @@ describe('a scanned page', () => {
     ['has <plaintext>', '<div><plaintext></plaintext><p>&amp;', false],
   ] as const)('has the results of the tree if it %s', { tags: 'long' }, ([, html, isCut]) => {
     const scanned = new HtmlPage(Buffer.from(html));
-    expect(scanned.find('div, script, p', null, true)).toEqual(
-      new HtmlDocument(html).find('div, script, p', null, true),
+    expect(scanned.find('div, script, p', null, 'all')).toEqual(
+      new HtmlDocument(html).find('div, script, p', null, 'all'),
     );
     expect(scanned.isCut).toBe(isCut);
   });

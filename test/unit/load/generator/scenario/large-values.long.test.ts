@@ -153,7 +153,7 @@ describe('a CSS selector', () => {
       fc.property(selector, fc.array(piece, { maxLength: 30, size: 'max' }), (css, pieces) => {
         const page = pieces.join('');
         const expected = selectAll(css, parseDocument(page).children).map((each) => DomUtils.textContent(each).trim());
-        expect(new HtmlDocument(page).find(css, null, true)).toEqual(expected);
+        expect(new HtmlDocument(page).find(css, null, 'all')).toEqual(expected);
       }),
       { ...seeded, numRuns: 500 },
     );

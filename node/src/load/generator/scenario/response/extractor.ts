@@ -117,6 +117,8 @@ function compileExtraction(extraction: Extraction): Find {
   const takesAll = pick !== undefined && pick !== 'first';
   // `pick: all` yields an empty list if nothing matches, unless the extraction has a default.
   const isEmptyMissing = pick !== 'all' || extraction.default !== undefined;
+  const indexAmong = (count: number, variables: Variables): number =>
+    pick === 'last' ? count - 1 : pick === 'random' ? Math.floor(variables.random() * count) : 0;
   const choose = <Match>(
     matches: readonly Match[],
     valueOf: (match: Match) => Value,
@@ -125,9 +127,7 @@ function compileExtraction(extraction: Extraction): Find {
     const { length } = matches;
     if (length === 0 && isEmptyMissing) return null;
     if (pick === 'all') return asList(matches, valueOf);
-    return valueOf(
-      matches[pick === 'last' ? length - 1 : pick === 'random' ? Math.floor(variables.random() * length) : 0]!,
-    );
+    return valueOf(matches[indexAmong(length, variables)]!);
   };
   switch (extraction.type) {
     case 'jsonPath': {
@@ -162,9 +162,12 @@ function compileExtraction(extraction: Extraction): Find {
         const rendered = variables.render(selector, cssEscape);
         if (needsCheck && rendered !== null && !isValidSelector(rendered))
           return 'that a variable in its selector is not a position such as 2';
-        return rendered === null
-          ? null
-          : choose(view.select(rendered, extraction.attribute, takesAll), asText, variables);
+        if (rendered === null) return null;
+        const { attribute } = extraction;
+        if (pick === 'all') return choose(view.select(rendered, attribute, 'all'), asText, variables);
+        // The search picks the match itself, so that it decodes no others.
+        const [text] = view.select(rendered, attribute, takesAll ? (count) => indexAmong(count, variables) : 'first');
+        return text === undefined ? null : asText(text);
       };
     }
     case 'xpath': {

@@ -3,7 +3,7 @@ import { readXml, readXmlDocument, type XmlDocument } from '../../../syntax/xml/
 import { keptBodyBytes, type Response } from '../../response.ts';
 import { CookieJar, type ReceivedCookies } from '../../http/cookie-jar.ts';
 import { trimValue } from '../../../syntax/values/headers.ts';
-import { HtmlDocument } from './html/html-document.ts';
+import { HtmlDocument, type Wanted } from './html/html-document.ts';
 import { HtmlPage } from './html/html-page.ts';
 import { JsonDocument } from './json-document.ts';
 import { ScannedJson } from './json-scanner.ts';
@@ -70,10 +70,10 @@ export class ResponseView {
    * Searches the body with a CSS selector (see `HtmlDocument.find`). If an XML body has no match, it is searched as HTML
    * too, because plans of version 0.4.0 may depend on how HTML nests its elements.
    */
-  select(selector: string, attribute: string | null, takesAll: boolean): readonly string[] {
+  select(selector: string, attribute: string | null, wanted: Wanted): readonly string[] {
     if (this.#selectableXml === undefined) this.#selectableXml = this.#xmlForSelectors();
-    const found = this.#selectableXml?.find(selector, attribute, takesAll) ?? [];
-    return found.length > 0 ? found : this.html.find(selector, attribute, takesAll);
+    const found = this.#selectableXml?.find(selector, attribute, wanted) ?? [];
+    return found.length > 0 ? found : this.html.find(selector, attribute, wanted);
   }
 
   /** The body as HTML, whatever its Content-Type. */

@@ -9,6 +9,12 @@ export const maxDepth = 512;
 /** Enough for a usual page of a megabyte. With many more, unclosed tags could reach the work limit. */
 export const maxElements = 40_000;
 
+/** Which matches a search returns. A function gets their number, which is at least 1, and returns the index of one. */
+export type Wanted = 'first' | 'all' | ((count: number) => number);
+
+export const onlyWanted = <Match>(matches: readonly Match[], wanted: Wanted): readonly Match[] =>
+  typeof wanted === 'string' || matches.length === 0 ? matches : [matches[wanted(matches.length)]!];
+
 /**
  * The whole tree of an HTML page or an XML document, which CSS selectors can search. Parsing and searching throw
  * LimitExceeded if they take too much work.
@@ -32,17 +38,22 @@ export class HtmlDocument {
   }
 
   /**
-   * Returns the attribute of the first matching element, or its text if `attribute` is null. With `takesAll`, returns a
-   * value for every match that has one.
+   * Returns the attribute of each wanted match, or its text if `attribute` is null. A match without the attribute has no
+   * value, and a function in `wanted` does not count it.
    */
-  find(selector: string, attribute: string | null, takesAll = false): readonly string[] {
+  find(selector: string, attribute: string | null, wanted: Wanted = 'first'): readonly string[] {
     const { select, parser } = libraries();
     return withWorkLimit(() => {
-      const elements = takesAll
-        ? this.elements(selector)
-        : [select.selectOne(this.#compile(selector), this.#topElements, this.#options) ?? []].flat();
-      if (attribute === null) return elements.map((element) => parser.DomUtils.textContent(counted(element)).trim());
-      return elements.flatMap((element) => parser.DomUtils.getAttributeValue(element, attribute) ?? []);
+      const elements =
+        wanted === 'first'
+          ? [select.selectOne(this.#compile(selector), this.#topElements, this.#options) ?? []].flat()
+          : this.elements(selector);
+      if (attribute === null)
+        return onlyWanted(elements, wanted).map((element) => parser.DomUtils.textContent(counted(element)).trim());
+      return onlyWanted(
+        elements.flatMap((element) => parser.DomUtils.getAttributeValue(element, attribute) ?? []),
+        wanted,
+      );
     });
   }
 

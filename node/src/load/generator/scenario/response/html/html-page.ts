@@ -1,6 +1,6 @@
 import type * as cssSelect from 'css-select';
 import { spendWork, withWorkLimit } from '../../../../../lib/work-limit.ts';
-import { HtmlDocument } from './html-document.ts';
+import { HtmlDocument, onlyWanted, type Wanted } from './html-document.ts';
 import { libraries } from './libraries.ts';
 import { PageScanner } from './page-scanner.ts';
 import type { ScannedElement } from './scanned-nodes.ts';
@@ -35,10 +35,10 @@ export class HtmlPage {
   }
 
   /** See `HtmlDocument.find`. */
-  find(selector: string, attribute: string | null, takesAll: boolean): readonly string[] {
+  find(selector: string, attribute: string | null, wanted: Wanted): readonly string[] {
     return this.#search(
-      (scanner) => scanFor(scanner, selector, attribute, takesAll),
-      (tree) => tree.find(selector, attribute, takesAll),
+      (scanner) => scanFor(scanner, selector, attribute, wanted),
+      (tree) => tree.find(selector, attribute, wanted),
     );
   }
 
@@ -89,17 +89,18 @@ export function scanFor(
   scanner: PageScanner,
   selector: string,
   attribute: string | null,
-  takesAll: boolean,
+  wanted: Wanted,
 ): readonly string[] {
   const matches = libraries().select.compile(selector, optionsFor(scanner));
-  const values: string[] = [];
+  const found: ScannedElement[] = [];
   for (let element = scanner.next(); element !== null; element = scanner.next(element)) {
     if (element.isInTemplate || !matches(element)) continue;
-    const value = attribute === null ? scanner.text(element).trim() : scanner.attribute(element, attribute);
-    if (value !== undefined) values.push(value);
-    if (!takesAll) break;
+    if (attribute === null || scanner.hasAttribute(element, attribute)) found.push(element);
+    if (wanted === 'first') break;
   }
-  return values;
+  return onlyWanted(found, wanted).map((element) =>
+    attribute === null ? scanner.text(element).trim() : scanner.attribute(element, attribute)!,
+  );
 }
 
 /** Lets the library match scanned elements, and counts its work. A selector such as `:has` makes the scanner read ahead. */

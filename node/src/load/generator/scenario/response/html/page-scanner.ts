@@ -54,9 +54,14 @@ export class PageScanner {
       if (known.name === name) return known.value;
       spendWork(1, 'a CSS selector');
     }
-    const value = this.#reader.attribute(element.attributesAt, name);
+    const value = this.hasAttribute(element, name) ? this.#reader.value() : undefined;
     element.attributes = new CachedAttribute(name, value, element.attributes);
     return value;
+  }
+
+  /** Unlike `attribute`, this decodes nothing, but reads the tag anew at each call. */
+  hasAttribute(element: ScannedElement, name: string): boolean {
+    return this.#reader.findAttribute(element.attributesAt, name);
   }
 
   children(element: ScannedElement): ScannedElement[] {

@@ -70,15 +70,15 @@ export class TagReader {
     return this.#end;
   }
 
-  /** Returns the decoded value of the first attribute whose name, in lower case, is `name`. */
-  attribute(start: number, name: string): string | undefined {
+  /** Reads up to the first attribute whose name, in lower case, is `name`. Returns false if the tag has none. */
+  findAttribute(start: number, name: string): boolean {
     // The tree keeps attributes in a plain object, which cannot have this key.
-    if (name === '__proto__') return undefined;
+    if (name === '__proto__') return false;
     this.#end = start;
     let isFound = false;
     while (!isFound && this.#readAttribute()) isFound = this.#hasName(name);
     spendWork((this.#end - start) >> 1, 'parsing HTML');
-    return isFound ? this.#value() : undefined;
+    return isFound;
   }
 
   #hasName(name: string): boolean {
@@ -87,7 +87,8 @@ export class TagReader {
     return this.slice(this.#nameStart, this.#nameEnd).toLowerCase() === name;
   }
 
-  #value(): string {
+  /** Returns the decoded value of the attribute that `findAttribute` has just found. */
+  value(): string {
     const start = this.#valueStart;
     if (start === this.#end) return '';
     const first = this.#codeAt(start);
