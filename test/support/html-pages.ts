@@ -3,8 +3,8 @@ import { DomUtils, parseDocument } from 'htmlparser2';
 import { expect } from 'vitest';
 import type { Wanted } from '../../node/src/load/generator/scenario/response/html/html-document.ts';
 import { scanFor } from '../../node/src/load/generator/scenario/response/html/html-page.ts';
+import { root } from '../../node/src/load/generator/scenario/response/html/page-index.ts';
 import { PageScanner } from '../../node/src/load/generator/scenario/response/html/page-scanner.ts';
-import type { ScannedElement } from '../../node/src/load/generator/scenario/response/html/scanned-nodes.ts';
 
 type Node = ReturnType<typeof parseDocument>['children'][number];
 type Element = Extract<Node, { readonly attribs: unknown }>;
@@ -27,14 +27,14 @@ export function expectScannedLikeTree(html: string, selectors: readonly string[]
   const scanner = new PageScanner(Buffer.from(html));
   for (const selector of selectors)
     expect(scanFor(scanner, selector, null, 'all'), selector).toEqual(foundInTree(html, selector, null, 'all'));
-  const scanned: ScannedElement[] = [];
-  for (let element = scanner.next(); element !== null; element = scanner.next(element)) scanned.push(element);
+  const scanned: number[] = [];
+  for (let element = root; (element = scanner.next(element)) !== root;) scanned.push(element);
   const parsed = DomUtils.findAll(() => true, parseDocument(html).children);
   const namesAt = (index: number): string[] => ['id', 'class', ...Object.keys(parsed[index]?.attribs ?? {})];
   expect(
     scanned.map((each, index) => [
-      each.tag.name,
-      scanned.lastIndexOf(each.parent!, index),
+      scanner.index.tag(each).name,
+      scanned.lastIndexOf(scanner.index.parent(each), index),
       scanner.text(each),
       ...namesAt(index).map((name) => scanner.attribute(each, name)),
     ]),

@@ -41,11 +41,33 @@ const rawText = fc
   .tuple(oneOf('script style title textarea iframe xmp'), oneOf('>|/>| id=x>', '|'), inner, oneOf('>| >|/>', '|'))
   .map(([tag, open, content, close]) => `<${tag}${open}${content}</${tag.toUpperCase()}${close}`);
 const rare = fc.oneof(debris, rawText, joined('<!--', inner, '-->'), joined('<![CDATA[', inner, ']]>'));
-const wholePage = many(fc.oneof(startTag, startTag, endTag, words, rare), 30);
+const brokenPage = many(fc.oneof(startTag, startTag, endTag, words, rare), 30);
+
+// The scanner has shortcuts for tidy markup, so these pages stay close to it. Some of the names begin with others.
+const usualAttribute = joined(
+  ' ',
+  oneOf('id class href data-id h hrefs hreF id1 é'),
+  '="',
+  words,
+  oneOf('"|"|x>"', '|'),
+);
+const nearlyUsual = oneOf(' ="|  id="x"| id="x"="| a=b="| id=\'"\'| id ="x"| a/="| a>="|"', '|');
+const usualAttributes = many(fc.oneof({ arbitrary: usualAttribute, weight: 5 }, nearlyUsual), 3);
+const usualName = oneOf('a A abbr p pre li link i input br div div td tr h1 h2 template svg x-é');
+const usualElement = (content: fc.Arbitrary<string>): fc.Arbitrary<string> =>
+  fc
+    .tuple(usualName, usualAttributes, oneOf('>|>|>|/>| />', '|'), content, oneOf('>|>|>|>| >|x>', '|'))
+    .map(([tag, attributes, open, inside, close]) => `<${tag}${attributes}${open}${inside}</${tag}${close}`);
+const usualContent = (depth: number): fc.Arbitrary<string> =>
+  depth === 0
+    ? words
+    : many(fc.oneof({ arbitrary: usualElement(usualContent(depth - 1)), weight: 4 }, words, inner), 3);
+
+const wholePage = fc.oneof(brokenPage, usualContent(3));
 const page = fc.tuple(wholePage, fc.nat(1_000)).map(([html, length]) => html.slice(0, length).toWellFormed());
 
 const compound = joined(
-  oneOf('* * * p a div input'),
+  oneOf('* * * * p a div input DIV \\70re x-é'),
   oneOf(
     '||||.x|#x|[href]|[href*="&"]|[type=X]|[id!=x]|:first-child|:last-child|:only-of-type|:nth-child(2n)|' +
       ':nth-last-of-type(2)|:empty|:not(:empty)|:root|:checked|:disabled|:contains(x)|:contains(\\a )|:icontains(Y)|' +
@@ -66,7 +88,7 @@ const search = fc.tuple(selector, fc.constantFrom(null, null, 'id', 'href', 'CLA
 
 describe.each([
   { numRuns: 100, tags: [] },
-  { numRuns: 5_000, tags: ['long'] },
+  { numRuns: 10_000, tags: ['long'] },
 ])('on $numRuns generated pages', ({ numRuns, tags }) => {
   it('the scanner finds the elements of the tree, and seldom gives up', { tags }, () => {
     let irregular = 0;
@@ -91,6 +113,17 @@ describe.each([
       expect(searches.map((each) => tree.find(...each))).toEqual(expected);
     });
     fc.assert(property, { seed: 82, numRuns });
+  });
+
+  it('pages that are searched in turn do not affect each other', { tags }, () => {
+    const turns = fc.array(fc.tuple(fc.nat(1), search), { minLength: 4, maxLength: 4 });
+    const property = fc.property(fc.tuple(page, page), turns, (pages, searches) => {
+      const scanned = pages.map((html) => new HtmlPage(Buffer.from(html)));
+      expect(searches.map(([which, each]) => scanned[which]!.find(...each))).toEqual(
+        searches.map(([which, each]) => foundInTree(pages[which]!, ...each)),
+      );
+    });
+    fc.assert(property, { seed: 82, numRuns: numRuns / 2 });
   });
 });
 
@@ -122,6 +155,19 @@ describe('a scanned page', () => {
     expect(cheaply('input[value="2"]', 'name')).toEqual(['end']);
   });
 
+  it('keeps the elements that it has listed when another page is searched', () => {
+    const [image] = new HtmlPage(Buffer.from('<p><img src=a.png>')).elements(new Set(['img']));
+    expect(new HtmlPage(Buffer.from('<main id=m><i src=b.png>')).find('i', 'src', 'first')).toEqual(['b.png']);
+    expect([image!.parentName, image!.attribute('src')]).toEqual(['p', 'a.png']);
+  });
+
+  it('may have more names than the scanner remembers', () => {
+    const names = Array.from({ length: 200 }, (_, index) => `x${index}-${'y'.repeat(60)}`);
+    expectScannedLikeTree(
+      `<div>${names.map((each) => `<${each}><b>1</b><${each}>2</${each}></${each}>`).join('')}</div>3`,
+    );
+  });
+
   it('decodes only the match that is picked', () => {
     const body =
       `<a href="${'&lt;'.repeat(50)}">${'&lt;'.repeat(50)}</a>`.repeat(100) + '<a href=&gt;>&gt;</a><a>x</a>';
@@ -136,6 +182,8 @@ describe('a scanned page', () => {
     ['ends in a script at the limit of elements', `<div>${rows(19_999)}<script>a</script><p>b`, true],
     ['is just below that limit', `<div>${rows(19_999)}a`, false],
     ['is nested too deeply', '<div>a'.repeat(515), false],
+    ['has a very long name', `<div><${'x'.repeat(6_000)}>a<p>b`, false],
+    ['has very many texts', `<div>${'a<!---->'.repeat(160_001)}<p>b`, false],
     ['has <plaintext>', '<div><plaintext></plaintext><p>&amp;', false],
   ] as const)('has the results of the tree if it %s', { tags: 'long' }, ([, html, isCut]) => {
     const scanned = new HtmlPage(Buffer.from(html));

@@ -1,17 +1,19 @@
 import type * as cssSelect from 'css-select';
+import { isTraversal, parse, SelectorType, type Selector } from 'css-what';
 import { spendWork, withWorkLimit } from '../../../../../lib/work-limit.ts';
 import { HtmlDocument, onlyWanted, type Wanted } from './html-document.ts';
 import { libraries } from './libraries.ts';
+import { type ElementId, root } from './page-index.ts';
 import { PageScanner } from './page-scanner.ts';
-import type { ScannedElement } from './scanned-nodes.ts';
 import { IrregularMarkup } from './tag-reader.ts';
+import { anyName, filterFor, type NameFilter, noName } from './tags.ts';
 
 const subject = 'a CSS selector';
 
 /** An element of a page, for code that needs several of its attributes. */
 export interface PageElement {
   readonly name: string;
-  /** The same object for all children of one element. */
+  /** The same value for all children of one element. */
   readonly parent: unknown;
   readonly parentName: string;
   readonly attribute: (name: string) => string | undefined;
@@ -58,6 +60,8 @@ export class HtmlPage {
 
   #search<Found>(inScan: (scanner: PageScanner) => Found, inTree: (tree: HtmlDocument) => Found): Found {
     return withWorkLimit(() => {
+      // If the thread has scanned another page since the last search, this one starts again.
+      if (this.#source instanceof PageScanner && !this.#source.index.isValid) this.#source = null;
       const source = (this.#source ??= new PageScanner(this.#utf8));
       if (source instanceof HtmlDocument) return inTree(source);
       try {
@@ -73,15 +77,16 @@ export class HtmlPage {
 }
 
 function scanElements(scanner: PageScanner, names: ReadonlySet<string>): readonly PageElement[] {
-  const found: ScannedElement[] = [];
-  for (let element = scanner.next(); element !== null; element = scanner.next(element))
-    if (names.has(element.tag.name) && !element.isInTemplate) found.push(element);
-  return found.map((element) => ({
-    name: element.tag.name,
-    parent: element.parent,
-    parentName: element.parent!.tag.name,
-    attribute: (name) => scanner.attribute(element, name),
-  }));
+  const { index } = scanner;
+  const filter = filterFor(names);
+  const found: PageElement[] = [];
+  for (let element = root; (element = scanner.next(element, filter)) !== root;) {
+    const { name } = index.tag(element);
+    if (!names.has(name) || index.isInTemplate(element)) continue;
+    const parent = index.parent(element);
+    found.push({ name, parent, parentName: index.tag(parent).name, attribute: scanner.attributesOf(element) });
+  }
+  return found;
 }
 
 /** Like `HtmlPage.find`, but throws IrregularMarkup instead of using the tree. */
@@ -91,10 +96,13 @@ export function scanFor(
   attribute: string | null,
   wanted: Wanted,
 ): readonly string[] {
-  const matches = libraries().select.compile(selector, optionsFor(scanner));
-  const found: ScannedElement[] = [];
-  for (let element = scanner.next(); element !== null; element = scanner.next(element)) {
-    if (element.isInTemplate || !matches(element)) continue;
+  const alternatives = parse(selector);
+  const filter = alternatives.reduce((names, tokens) => names | namesMatching(tokens), noName);
+  const matches = libraries().select.compile(alternatives, optionsFor(scanner));
+  const found: ElementId[] = [];
+  if (wanted !== 'first') scanner.readContent(root);
+  for (let element = root; (element = scanner.next(element, filter)) !== root;) {
+    if (scanner.index.isInTemplate(element) || !matches(nodeOf(element))) continue;
     if (attribute === null || scanner.hasAttribute(element, attribute)) found.push(element);
     if (wanted === 'first') break;
   }
@@ -103,33 +111,60 @@ export function scanFor(
   );
 }
 
+/** Returns the names that a match can have: `a` for `.card > a[href]`, and any name for `a > .card`. */
+function namesMatching(tokens: readonly Selector[]): NameFilter {
+  const last = tokens.findLast((token) => token.type === SelectorType.Tag || isTraversal(token));
+  return last?.type === SelectorType.Tag ? filterFor([last.name.toLowerCase()]) : anyName;
+}
+
+/** The library needs an object for each element, as a key of its caches. These end with a search, so pages share nodes. */
+interface SelectorNode {
+  readonly id: ElementId;
+}
+const nodes: SelectorNode[] = [];
+
+function nodeOf(id: ElementId): SelectorNode {
+  while (nodes.length <= id) nodes.push({ id: nodes.length });
+  return nodes[id]!;
+}
+
 /** Lets the library match scanned elements, and counts its work. A selector such as `:has` makes the scanner read ahead. */
-function optionsFor(scanner: PageScanner): cssSelect.Options<ScannedElement, ScannedElement> {
+function optionsFor(scanner: PageScanner): cssSelect.Options<SelectorNode, SelectorNode> {
+  const { index } = scanner;
+  const knownChildren = new Map<ElementId, SelectorNode[]>();
+  const childrenOf = (id: ElementId): SelectorNode[] => {
+    let children = knownChildren.get(id);
+    if (children === undefined) knownChildren.set(id, (children = scanner.children(id).map(nodeOf)));
+    return children;
+  };
   let isCountedCall = false;
   return {
     adapter: {
-      isTag(node): node is ScannedElement {
+      isTag(node): node is SelectorNode {
         // Every loop over nodes calls this, and a call costs less than one unit, so only every second call is counted.
         if ((isCountedCall = !isCountedCall)) spendWork(1, subject);
-        return node.parent !== null;
+        return node.id !== root;
       },
-      getAttributeValue(element, name) {
-        const value = scanner.attribute(element, name);
+      getAttributeValue({ id }, name) {
+        const value = scanner.attribute(id, name);
         spendWork(1 + ((value?.length ?? 0) >> 3), subject);
         return value;
       },
-      hasAttrib: (element, name) => scanner.attribute(element, name) !== undefined,
-      getName: ({ tag }) => tag.name,
-      getParent: ({ parent }) => parent,
-      getChildren: (element) => scanner.children(element),
-      getSiblings: ({ parent }) => scanner.children(parent!),
-      prevElementSibling: ({ previous }) => previous,
-      getText: (element) => scanner.text(element, '\n'),
-      removeSubsets: (nodes) => nodes,
+      hasAttrib: ({ id }, name) => scanner.attribute(id, name) !== undefined,
+      getName: ({ id }) => index.tag(id).name,
+      getParent: ({ id }) => (id === root ? null : nodeOf(index.parent(id))),
+      getChildren: ({ id }) => childrenOf(id),
+      getSiblings: ({ id }) => childrenOf(index.parent(id)),
+      prevElementSibling({ id }) {
+        const previous = index.previousSibling(id);
+        return previous === root ? null : nodeOf(previous);
+      },
+      getText: ({ id }) => scanner.text(id, '\n'),
+      removeSubsets: (all) => all,
     },
     pseudos: {
       // The library's version looks for text among the children, but the scanner lists only elements there.
-      empty: (element) => scanner.children(element).length === 0 && !/[^ \t\r\n]/.test(scanner.text(element)),
+      empty: ({ id }) => childrenOf(id).length === 0 && !/[^ \t\r\n]/.test(scanner.text(id)),
     },
   };
 }

@@ -1,13 +1,13 @@
 import { spendWork } from '../../../../../lib/work-limit.ts';
-import { maxDepth, maxElements } from './html-document.ts';
+import { maxElements } from './html-document.ts';
 import { parseFragment } from './libraries.ts';
-import { CachedAttribute, ScannedElement, ScannedText } from './scanned-nodes.ts';
+import { CachedAttribute, cdata, type ElementId, ordinaryText, PageIndex, root } from './page-index.ts';
 import { IrregularMarkup, TagReader } from './tag-reader.ts';
-import { Tag, tagAt } from './tags.ts';
+import { anyName, knownTagAt, type NameFilter, noName, Tag, tagAt } from './tags.ts';
 
-const documentTag = new Tag('');
 const imgTag = new Tag('img');
 const commentEnd = /--!?>/g;
+const space = 0x20;
 const exclamationMark = 0x21;
 const slash = 0x2f;
 const lessThan = 0x3c;
@@ -17,19 +17,16 @@ const isLetter = (code: number): boolean => (code | 0x20) >= 0x61 && (code | 0x2
 
 /**
  * Finds the same elements as `HtmlDocument`, but reads only as far as its callers ask, and decodes only the attributes
- * and texts that they use. All methods may throw LimitExceeded, or IrregularMarkup, after which the scanner is unusable.
+ * and texts that they use. All methods may throw LimitExceeded or IrregularMarkup. After that, and once its index is no
+ * longer valid, the scanner is unusable.
  */
 export class PageScanner {
+  readonly index = new PageIndex();
   readonly #utf8: Buffer;
   readonly #html: string;
   readonly #reader: TagReader;
-  // Texts and elements are linked lists, because growing arrays takes longer.
-  #lastText = new ScannedText(0, 0, null);
-  readonly #document = new ScannedElement(documentTag, null, 0, this.#lastText);
-  #lastElement = this.#document;
-  #elementCount = 0;
-  /** The innermost open element. */
-  #current = this.#document;
+  /** The texts with entities, by their position. */
+  readonly #decoded = new Map<number, string>();
   #at = 0;
 
   constructor(utf8: Buffer) {
@@ -40,83 +37,128 @@ export class PageScanner {
 
   /** Whether the scanner has reached `maxElements`, where it stops. */
   get isCut(): boolean {
-    return this.#elementCount >= maxElements;
+    return this.index.last >= maxElements;
   }
 
-  /** Returns the next element in the order of the page, or null after the last one. By default, returns the first. */
-  next(after = this.#document): ScannedElement | null {
-    while (after.following === null && this.#advance(this.#document));
-    return after.following;
+  /** Returns the next element in the order of the page that passes the filter, or `root` after the last one. */
+  next(after: ElementId, names = anyName): ElementId {
+    const { index } = this;
+    let element = after;
+    while (element < index.last) if ((index.tag(++element).bit & names) !== 0) return element;
+    return this.#advance(root, names);
   }
 
-  attribute(element: ScannedElement, name: string): string | undefined {
-    for (let known = element.attributes; known !== null; known = known.next) {
+  attribute(element: ElementId, name: string): string | undefined {
+    if (this.#utf8[this.index.attributesAt(element)] === greaterThan) return undefined;
+    const first = this.index.cachedAttributes(element);
+    for (let known = first; known !== null; known = known.next) {
       if (known.name === name) return known.value;
       spendWork(1, 'a CSS selector');
     }
     const value = this.hasAttribute(element, name) ? this.#reader.value() : undefined;
-    element.attributes = new CachedAttribute(name, value, element.attributes);
+    this.index.cacheAttributes(element, new CachedAttribute(name, value, first));
     return value;
   }
 
   /** Unlike `attribute`, this decodes nothing, but reads the tag anew at each call. */
-  hasAttribute(element: ScannedElement, name: string): boolean {
-    return this.#reader.findAttribute(element.attributesAt, name);
+  hasAttribute(element: ElementId, name: string): boolean {
+    return this.#reader.findAttribute(this.index.attributesAt(element), name);
   }
 
-  children(element: ScannedElement): ScannedElement[] {
-    if (element.children !== null) return element.children;
-    this.#readContent(element);
-    const children: ScannedElement[] = [];
-    for (let child = element.lastChild; child !== null; child = child.previous) children.push(child);
-    return (element.children = children.reverse());
+  /** Returns a function that reads the attributes of an element, even after the index has become invalid. */
+  attributesOf(element: ElementId): (name: string) => string | undefined {
+    const start = this.index.attributesAt(element);
+    return (name) => (this.#reader.findAttribute(start, name) ? this.#reader.value() : undefined);
+  }
+
+  /** Reads up to the end of an element, which takes less time than asking for each element within it. */
+  readContent(element: ElementId): void {
+    this.#advance(element, noName);
+  }
+
+  children(element: ElementId): ElementId[] {
+    this.readContent(element);
+    return this.index.children(element);
   }
 
   /** Returns all text within an element, with `br` in the place of each <br>. */
-  text(element: ScannedElement, br = ''): string {
-    this.#readContent(element);
-    const last = element.lastText ?? this.#lastText;
-    let whole = '';
-    for (let text = element.textBefore; text !== last;) {
-      text = text.next!;
-      spendWork(2 + ((text.end - text.start) >> 2), 'a CSS selector');
-      whole += text.within === 'br' ? br : (text.decoded ??= this.#decode(text));
-    }
-    return whole;
+  text(element: ElementId, br = ''): string {
+    this.readContent(element);
+    return this.index.joinTexts(element, (start, end, owner) => {
+      spendWork(2 + ((end - start) >> 2), 'a CSS selector');
+      const within = owner === cdata ? 'CDATA' : this.index.tag(owner).name;
+      return within === 'br' ? br : this.#decode(start, end, within);
+    });
   }
 
-  #decode({ start, end, within }: ScannedText): string {
+  /** `within` is empty for ordinary text. */
+  #decode(start: number, end: number, within: string): string {
     const text = this.#reader.slice(start, end);
-    if (!text.includes('&')) return text;
-    if (within === null) return parseFragment(text).text;
-    return within === 'title' || within === 'textarea' ? parseFragment(`<${within}>${text}</${within}>`).text : text;
+    if (!text.includes('&') || !['', 'title', 'textarea'].includes(within)) return text;
+    if (!this.#decoded.has(start))
+      this.#decoded.set(start, parseFragment(within === '' ? text : `<${within}>${text}</${within}>`).text);
+    return this.#decoded.get(start)!;
   }
 
-  #readContent(element: ScannedElement): void {
-    while (element.lastText === null && this.#advance(element));
+  /** Reads up to the next element that passes the filter, and returns it. Returns `root` if `within` ends first. */
+  #advance(within: ElementId, names: NameFilter): ElementId {
+    const { index } = this;
+    while (this.#at < this.#html.length && !this.isCut && index.isOpen(within)) {
+      const { last } = index;
+      if (!this.#readUsualTags(within, names)) this.#readAnyMarkup();
+      if (index.last > last && (index.tag(index.last).bit & names) !== 0) return index.last;
+    }
+    return root;
   }
 
-  /** Reads up to the next start tag, or the end of `within`. Returns false if nothing is left. */
-  #advance(within: ScannedElement): boolean {
+  /**
+   * Reads texts and tags for as long as no special rule applies, as for nearly all of a page. Returns true where
+   * `#advance` must stop, and false if it leaves what follows to `#readAnyMarkup`.
+   */
+  #readUsualTags(within: ElementId, names: NameFilter): boolean {
+    const { index } = this;
     const utf8 = this.#utf8;
-    const { length } = this.#html;
-    const count = this.#elementCount;
     let at = this.#at;
-    if (at >= length || this.isCut) return false;
-    do {
-      // For a tag, the scanner may look through all elements that are open.
-      spendWork(8 + (this.#current.depth >> 1), 'parsing HTML');
-      const start = at;
-      at = this.#findMarkup(start);
-      if (at > start) this.#addText(start, at, null);
-      if (at === length) break;
-      const next = utf8[at + 1]!;
-      if (isLetter(next)) at = this.#readStartTag(at + 1);
-      else if (next === slash && isLetter(utf8[at + 2] ?? 0)) at = this.#readEndTag(at + 2);
-      else at = this.#readComment(at);
-    } while (at < length && this.#elementCount === count && within.lastText === null);
+    let isDone = false;
+    let count = 0;
+    for (const { length } = this.#html; at < length && !isDone; count++) {
+      const start = utf8[at] === lessThan ? at : this.#html.indexOf('<', at);
+      if (start === -1) break;
+      const isEndTag = utf8[start + 1] === slash;
+      const nameStart = isEndTag ? start + 2 : start + 1;
+      const tag = knownTagAt(utf8, nameStart);
+      if (tag === null || !tag.isPlain) break;
+      const nameEnd = nameStart + tag.byteLength;
+      const code = utf8[nameEnd];
+      const { current } = index;
+      if (isEndTag ? code !== greaterThan || tag !== index.tag(current) : code !== greaterThan && code !== space) break;
+      if (start > at) index.addText(at, start, ordinaryText);
+      at = code === greaterThan ? nameEnd + 1 : this.#reader.skipAttributes(nameEnd);
+      if (isEndTag) {
+        index.close();
+        isDone = current === within;
+      } else {
+        index.open(tag, nameEnd, code === space && this.#reader.isSelfClosing);
+        isDone = (tag.bit & names) !== 0 || index.last >= maxElements || !index.isOpen(within);
+      }
+    }
     this.#at = at;
-    return true;
+    spendWork(8 * count, 'parsing HTML');
+    return isDone;
+  }
+
+  /** Reads the next text and the markup after it. */
+  #readAnyMarkup(): void {
+    const utf8 = this.#utf8;
+    // For a tag, the scanner may look through all elements that are open.
+    spendWork(8 + (this.index.depth >> 1), 'parsing HTML');
+    const at = this.#findMarkup(this.#at);
+    if (at > this.#at) this.index.addText(this.#at, at, ordinaryText);
+    const next = utf8[at + 1] ?? 0;
+    if (at === utf8.length) this.#at = at;
+    else if (isLetter(next)) this.#at = this.#readStartTag(at + 1);
+    else if (next === slash && isLetter(utf8[at + 2] ?? 0)) this.#at = this.#readEndTag(at + 2);
+    else this.#at = this.#readComment(at);
   }
 
   /** Returns the position of the next `<` that begins markup, or the end of the page. */
@@ -135,7 +177,7 @@ export class PageScanner {
     const html = this.#html;
     if (html.startsWith('<![CDATA[', at)) {
       const end = this.#reader.after(']]>', at);
-      if (this.#current.namespace !== 'html') this.#addText(at + '<![CDATA['.length, end - ']]>'.length, 'CDATA');
+      if (this.index.namespace !== 'html') this.index.addText(at + '<![CDATA['.length, end - ']]>'.length, cdata);
       return end;
     }
     const isComment = html.startsWith('<!--', at) && !html.startsWith('<!-->', at) && !html.startsWith('<!--->', at);
@@ -145,83 +187,48 @@ export class PageScanner {
   }
 
   #readStartTag(start: number): number {
-    const reader = this.#reader;
-    const nameEnd = reader.skipName(start);
-    const end = reader.skipAttributes(nameEnd);
+    const nameEnd = this.#reader.skipName(start);
+    const end = this.#reader.skipAttributes(nameEnd);
     const tag = this.#resolve(start, nameEnd);
     if (tag.name === 'plaintext') throw new IrregularMarkup();
-    if (tag.name === 'form' && this.#findOpen('form') !== null) return end;
-    const isRawText = tag.rawTextEnd !== null && this.#current.namespace === 'html';
-    while (tag.closes?.has(this.#current.tag.name) === true) this.#close();
-    this.#open(tag, nameEnd);
-    if (tag.isVoid || (reader.isSelfClosing && this.#current.namespace !== 'html')) this.#close();
-    return isRawText && !this.isCut ? this.#readRawText(tag.name, tag.rawTextEnd, end) : end;
+    if (tag.name === 'form' && this.index.findOpen('form') !== root) return end;
+    const isRawText = tag.rawTextEnd !== null && this.index.namespace === 'html';
+    this.index.open(tag, nameEnd, this.#reader.isSelfClosing);
+    return isRawText && !this.isCut ? this.#readRawText(tag.rawTextEnd, end) : end;
   }
 
   /** Reads the content of an element such as <script>, and returns the position of its end tag. */
-  #readRawText(name: string, endTag: RegExp, start: number): number {
+  #readRawText(endTag: RegExp, start: number): number {
     const html = this.#html;
     endTag.lastIndex = start;
     const end = endTag.exec(html)?.index;
     if (end === undefined || !html.startsWith('</', end)) throw new IrregularMarkup();
-    this.#addText(start, end, name);
+    this.index.addText(start, end, this.index.last);
     return end;
   }
 
-  #addText(start: number, end: number, within: string | null): void {
-    this.#lastText = this.#lastText.next = new ScannedText(start, end, within);
-  }
-
-  /** Nearly every end tag closes the current element, and then needs no lookup. */
   #readEndTag(start: number): number {
-    const end = this.#current.tag.skipEnding(this.#utf8, start);
-    if (end === -1) return this.#readOtherEndTag(start);
-    this.#close();
-    return end;
-  }
-
-  #readOtherEndTag(start: number): number {
+    const { index } = this;
     const nameEnd = this.#reader.skipName(start);
     const end = this.#utf8[nameEnd] === greaterThan ? nameEnd + 1 : this.#reader.after('>', nameEnd);
     const tag = this.#resolve(start, nameEnd);
-    const element = this.#findOpen(tag.name);
-    if (element !== null) {
-      while (element.lastText === null) this.#close();
+    const element = index.findOpen(tag.name);
+    if (element !== root) {
+      while (index.isOpen(element)) index.close();
     } else if (tag.name === 'p' || tag.name === 'br') {
       // Without a start tag, these two stand for an empty element without attributes.
-      this.#open(tag, end - 1);
-      this.#close();
+      index.add(tag, end - 1);
+      index.close();
     }
     return end;
   }
 
   /** Returns the tag that a name means within the current element. */
   #resolve(start: number, end: number): Tag {
+    const { index } = this;
     const tag = tagAt(this.#utf8, start, end);
     const { inSvg } = tag;
-    const { namespace } = this.#current;
-    if (inSvg !== tag && (namespace === 'svg' || this.#findOpen(inSvg.name) !== null)) return inSvg;
-    return tag.name === 'image' && namespace === 'html' ? imgTag : tag;
-  }
-
-  #findOpen(name: string): ScannedElement | null {
-    let element: ScannedElement | null = this.#current;
-    while (element !== null && element.tag.name !== name) element = element.parent;
-    return element;
-  }
-
-  #open(tag: Tag, attributesAt: number): void {
-    const parent = this.#current;
-    const element = new ScannedElement(tag, parent, attributesAt, this.#lastText);
-    if (element.depth >= maxDepth) throw new IrregularMarkup();
-    this.#elementCount++;
-    this.#lastElement = this.#lastElement.following = element;
-    this.#current = parent.lastChild = element;
-    if (tag.name === 'br') this.#addText(0, 0, 'br');
-  }
-
-  #close(): void {
-    this.#current.lastText = this.#lastText;
-    this.#current = this.#current.parent!;
+    if (inSvg !== tag && (index.namespace === 'svg' || index.findOpen(inSvg.name) !== root)) return inSvg;
+    return tag.name === 'image' && index.namespace === 'html' ? imgTag : tag;
   }
 }

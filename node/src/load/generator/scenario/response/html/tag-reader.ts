@@ -4,14 +4,13 @@ import { parseFragment } from './libraries.ts';
 /** The page has markup that only the tree handles, such as a tag that never ends. */
 export class IrregularMarkup extends Error {}
 
+const space = 0x20;
 const doubleQuote = 0x22;
 const singleQuote = 0x27;
+const hyphen = 0x2d;
 const slash = 0x2f;
 const equals = 0x3d;
 const greaterThan = 0x3e;
-
-/** The rest of most start tags. V8 matches this faster than a loop reads it, and the bound limits its stack. */
-const usualAttributes = /(?: [\w-]+="[^"]*"){1,20}>/y;
 
 const isSpace = (code: number): boolean =>
   code <= 0x20 && (code === 0x20 || code === 0x0a || code === 0x09 || code === 0x0d || code === 0x0c);
@@ -61,11 +60,21 @@ export class TagReader {
 
   /** Returns the position after a start tag. */
   skipAttributes(start: number): number {
+    const utf8 = this.#utf8;
+    const { length } = this.html;
+    let end = start;
+    // Most attributes are spelled ` name="value"`, and this loop reads them faster than `#readAttribute`.
+    while (utf8[end] === space) {
+      let at = end + 1;
+      while (at < length && (utf8[at]! > greaterThan || utf8[at] === hyphen)) at++;
+      if (at === end + 1 || utf8[at] !== equals || utf8[at + 1] !== doubleQuote) break;
+      at += 2;
+      while (at < length && utf8[at] !== doubleQuote) at++;
+      end = at + 1;
+    }
     this.isSelfClosing = false;
-    if (this.#utf8[start] === greaterThan) return start + 1;
-    usualAttributes.lastIndex = start;
-    if (usualAttributes.test(this.html)) return usualAttributes.lastIndex;
-    this.#end = start;
+    if (utf8[end] === greaterThan) return end + 1;
+    this.#end = end;
     while (this.#readAttribute());
     return this.#end;
   }
@@ -82,9 +91,15 @@ export class TagReader {
   }
 
   #hasName(name: string): boolean {
-    const first = this.#codeAt(this.#nameStart);
-    if (first < 0x80 && (first | 0x20) !== (name.charCodeAt(0) | 0x20)) return false;
-    return this.slice(this.#nameStart, this.#nameEnd).toLowerCase() === name;
+    const start = this.#nameStart;
+    const length = this.#nameEnd - start;
+    for (let at = 0; at < length; at++) {
+      const code = this.#codeAt(start + at);
+      if (code >= 0x80) return this.slice(start, this.#nameEnd).toLowerCase() === name;
+      if (at === name.length || (code >= 0x41 && code <= 0x5a ? code | 0x20 : code) !== name.charCodeAt(at))
+        return false;
+    }
+    return length === name.length;
   }
 
   /** Returns the decoded value of the attribute that `findAttribute` has just found. */

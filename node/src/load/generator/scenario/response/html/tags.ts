@@ -2,6 +2,7 @@
 
 import { spendWork } from '../../../../../lib/work-limit.ts';
 import { parseFragment } from './libraries.ts';
+import { IrregularMarkup } from './tag-reader.ts';
 
 export type Namespace = 'html' | 'svg' | 'math';
 
@@ -30,38 +31,63 @@ const impliedEnds: readonly (readonly [string, string])[] = [
   ['address article aside blockquote details div dl fieldset figcaption figure footer form header', 'p'],
   ['hr main nav ol p pre section table ul', 'p'],
 ];
+/** Each of these names has a bit, so there must be no more than 31. */
+const closable = [...new Set(impliedEnds.flatMap(([, ends]) => words(ends)))];
+const endBitOf = (name: string): number => (closable.includes(name) ? 1 << closable.indexOf(name) : 0);
 const closedBy = new Map(
-  impliedEnds.flatMap(([starts, ends]) => words(starts).map((name) => [name, new Set(words(ends))] as const)),
+  impliedEnds.flatMap(([starts, ends]) =>
+    words(starts).map((name) => [name, words(ends).reduce((bits, end) => bits | endBitOf(end), 0)] as const),
+  ),
 );
+
+/** A set of names in 30 bits. It contains its members, and other names that happen to share a bit with one of them. */
+export type NameFilter = number;
+export const anyName: NameFilter = -1;
+export const noName: NameFilter = 0;
+
+export function filterFor(names: Iterable<string>): NameFilter {
+  let filter = noName;
+  for (const name of names) {
+    let hash = 0;
+    for (let at = 0; at < name.length; at++) hash = (hash * 33 + name.charCodeAt(at)) % 65_521;
+    filter |= 1 << (hash % 30);
+  }
+  return filter;
+}
 
 /** The name of an element with all rules for it, so that the scanner needs one lookup for each tag. */
 export class Tag {
   readonly name: string;
+  /** The length of the name in the page, or 0 if the tag does not come from one. */
+  readonly byteLength: number;
+  readonly bit: NameFilter;
   readonly isVoid: boolean;
-  readonly closes: ReadonlySet<string> | null;
+  /** Whether the tag means the same in every place, and markup follows it. */
+  readonly isPlain: boolean;
+  /** The start tag closes the current element for as long as `closes` contains that element's `endBit`. */
+  readonly closes: number;
+  readonly endBit: number;
   /** The namespace of the content, or null if it is that of the parent. */
   readonly namespace: Namespace | null;
   /** Finds the end tag if the content is raw text. The library also takes two control characters for `<` and `/`. */
   readonly rawTextEnd: RegExp | null;
-  /** The bytes after `</` in the usual spelling of the end tag. Empty for a very long name. */
-  readonly #ending: readonly number[];
   #inSvg: Tag | null = null;
 
-  constructor(name: string) {
+  constructor(name: string, byteLength = 0) {
     // V8 interns the keys of objects, and compares interned strings by their address.
     this.name = Object.keys({ [name]: true })[0]!;
+    this.byteLength = byteLength;
+    this.bit = filterFor([name]);
     this.isVoid = voidNames.includes(name);
-    this.closes = closedBy.get(name) ?? null;
+    this.closes = closedBy.get(name) ?? 0;
+    this.endBit = endBitOf(name);
     this.namespace = name === 'svg' || name === 'math' ? name : integrationPoints.includes(name) ? 'html' : null;
     this.rawTextEnd = rawTextNames.includes(name) ? new RegExp(`[<\x1c][/\x0f]${name}[ \t\n\f\r/>]`, 'gi') : null;
-    this.#ending = name.length > maxCachedBytes ? [] : [...Buffer.from(`${name}>`)];
-  }
-
-  /** Returns the position after this name and a `>` if the page has exactly these at `start`, and otherwise -1. */
-  skipEnding(utf8: Buffer, start: number): number {
-    const ending = this.#ending;
-    for (let at = 0; at < ending.length; at++) if (utf8[start + at] !== ending[at]) return -1;
-    return ending.length > 0 ? start + ending.length : -1;
+    this.isPlain =
+      byteLength > 0 &&
+      this.rawTextEnd === null &&
+      !['plaintext', 'form', 'image'].includes(name) &&
+      this.inSvg === this;
   }
 
   /** The same tag as SVG spells it, such as `clipPath`. */
@@ -72,30 +98,41 @@ export class Tag {
   }
 }
 
-/** The spellings of names that pages have used, as a tree with a level for each byte. */
-interface Spellings {
-  tag: Tag | null;
-  readonly next: (Spellings | undefined)[];
-}
-let spellings: Spellings = { tag: null, next: [] };
-let spellingCount = 0;
 /** A page can invent any number of names, of any length. */
-const maxSpellings = 5_000;
-const maxCachedBytes = 100;
+const maxNodes = 5_000;
+const maxNameBytes = 100;
+/**
+ * The spellings of names that pages have used, as a tree with a level for each byte. A node is a row of 256 children, of
+ * which 0 means none.
+ */
+const children = new Uint16Array(maxNodes * 256);
+let tagOfNode: (Tag | null)[] = [null];
 
-/** Returns the tag whose name, in any letter case, is a range of UTF-8. For a known name, it creates no string. */
+/** Returns a known tag whose name the page has at `start`, or null. The name in the page may be longer. */
+export function knownTagAt(utf8: Buffer, start: number): Tag | null {
+  const { length } = utf8;
+  let node = 0;
+  for (let at = start; at < length; at++) {
+    const child = children[(node << 8) | utf8[at]!]!;
+    if (child === 0) break;
+    node = child;
+  }
+  return tagOfNode[node] ?? null;
+}
+
+/** Returns the tag whose name, in any letter case, is a range of UTF-8. Throws IrregularMarkup for a very long name. */
 export function tagAt(utf8: Buffer, start: number, end: number): Tag {
-  if (end - start > maxCachedBytes) return createTag(utf8, start, end);
-  let node = spellings;
-  for (let at = start; at < end; at++) node = node.next[utf8[at]!] ??= addSpelling();
-  return (node.tag ??= createTag(utf8, start, end));
+  if (end - start > maxNameBytes) throw new IrregularMarkup();
+  if (tagOfNode.length + maxNameBytes > maxNodes) {
+    children.fill(0);
+    tagOfNode = [null];
+  }
+  let node = 0;
+  for (let at = start; at < end; at++) node = children[(node << 8) | utf8[at]!] ||= addNode();
+  return (tagOfNode[node] ??= new Tag(utf8.toString('utf8', start, end).toLowerCase(), end - start));
 }
 
-function addSpelling(): Spellings {
+function addNode(): number {
   spendWork(50, 'parsing HTML');
-  if (++spellingCount % maxSpellings === 0) spellings = { tag: null, next: [] };
-  return { tag: null, next: [] };
+  return tagOfNode.push(null) - 1;
 }
-
-const createTag = (utf8: Buffer, start: number, end: number): Tag =>
-  new Tag(utf8.toString('utf8', start, end).toLowerCase());
