@@ -74,7 +74,7 @@ describe('the warm-up of readers', () => {
     expect(['//absent', '$..absent', '#item'].map(typesFor)).toEqual(
       ['application/xml', 'application/json', 'text/html; charset=utf-8'].map((type) => new Set([type])),
     );
-    expect(select).toHaveBeenCalledWith(expect.stringContaining('#item'), null, false);
+    expect(select).toHaveBeenCalledWith(expect.stringContaining('#item'), null, 'first');
   });
 
   it('starts no thread for cheap readers, or in a small container', async () => {

@@ -104,3 +104,17 @@ it('a variable can be the position in a selector', () => {
   );
   expect(found).toEqual(['/buy/7', '/buy/8', null, null, null, null]);
 });
+
+it('a selector picks among the matches that have the attribute, and uses one random number', () => {
+  const body = '<a href=0></a><a></a><a href=1></a><a href=2></a><a href=3></a><a></a>';
+  const links = { type: 'css', css: 'a', attribute: 'href' } as const;
+  expect(extract({ ...links, pick: 'last' }, body)).toEqual(['3', false]);
+  const variables = someVariables();
+  const numbers = [0.3, 0.99, 0];
+  variables.random = () => numbers.shift()!;
+  const picked = (text: string): string | null => {
+    const extractor = new Extractor([{ ...links, name: 'value', pick: 'random' }]);
+    return extractor.extract(aResponse({ body: text, variables }), variables) === 0 ? variables.get('value')! : null;
+  };
+  expect([body, '<a></a>', body, body].map(picked)).toEqual(['1', null, '3', '0']);
+});

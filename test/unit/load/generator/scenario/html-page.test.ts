@@ -180,6 +180,7 @@ describe('a scanned page', () => {
 
   it.for([
     ['ends in a script at the limit of elements', `<div>${rows(19_999)}<script>a</script><p>b`, true],
+    ['goes on with usual tags after that limit', `<div>${rows(20_010)}<p>b`, true],
     ['is just below that limit', `<div>${rows(19_999)}a`, false],
     ['is nested too deeply', '<div>a'.repeat(515), false],
     ['has a very long name', `<div><${'x'.repeat(6_000)}>a<p>b`, false],
