@@ -3,7 +3,7 @@ import { isTraversal, parse, SelectorType, type Selector } from 'css-what';
 import { spendWork, withWorkLimit } from '../../../../../lib/work-limit.ts';
 import { HtmlDocument, onlyWanted, type Wanted } from './html-document.ts';
 import { libraries } from './libraries.ts';
-import { type ElementId, root } from './page-index.ts';
+import { type ElementId, type PageIndex, root } from './page-index.ts';
 import { PageScanner } from './page-scanner.ts';
 import { IrregularMarkup } from './tag-reader.ts';
 import { anyName, filterFor, type NameFilter, noName } from './tags.ts';
@@ -98,7 +98,8 @@ export function scanFor(
 ): readonly string[] {
   const alternatives = parse(selector);
   const filter = alternatives.reduce((names, tokens) => names | namesMatching(tokens), noName);
-  const matches = libraries().select.compile(alternatives, optionsFor(scanner));
+  search = new Search(scanner);
+  const matches = libraries().select.compile(alternatives, options);
   const found: ElementId[] = [];
   if (wanted !== 'first') scanner.readContent(root);
   for (let element = root; (element = scanner.next(element, filter)) !== root;) {
@@ -128,43 +129,57 @@ function nodeOf(id: ElementId): SelectorNode {
   return nodes[id]!;
 }
 
-/** Lets the library match scanned elements, and counts its work. A selector such as `:has` makes the scanner read ahead. */
-function optionsFor(scanner: PageScanner): cssSelect.Options<SelectorNode, SelectorNode> {
-  const { index } = scanner;
-  const knownChildren = new Map<ElementId, SelectorNode[]>();
-  const childrenOf = (id: ElementId): SelectorNode[] => {
-    let children = knownChildren.get(id);
-    if (children === undefined) knownChildren.set(id, (children = scanner.children(id).map(nodeOf)));
+class Search {
+  readonly scanner: PageScanner;
+  readonly index: PageIndex;
+  isCountedCall = false;
+  readonly #children = new Map<ElementId, SelectorNode[]>();
+
+  constructor(scanner: PageScanner) {
+    this.scanner = scanner;
+    this.index = scanner.index;
+  }
+
+  children(id: ElementId): SelectorNode[] {
+    let children = this.#children.get(id);
+    if (children === undefined) this.#children.set(id, (children = this.scanner.children(id).map(nodeOf)));
     return children;
-  };
-  let isCountedCall = false;
-  return {
-    adapter: {
-      isTag(node): node is SelectorNode {
-        // Every loop over nodes calls this, and a call costs less than one unit, so only every second call is counted.
-        if ((isCountedCall = !isCountedCall)) spendWork(1, subject);
-        return node.id !== root;
-      },
-      getAttributeValue({ id }, name) {
-        const value = scanner.attribute(id, name);
-        spendWork(1 + ((value?.length ?? 0) >> 3), subject);
-        return value;
-      },
-      hasAttrib: ({ id }, name) => scanner.attribute(id, name) !== undefined,
-      getName: ({ id }) => index.tag(id).name,
-      getParent: ({ id }) => (id === root ? null : nodeOf(index.parent(id))),
-      getChildren: ({ id }) => childrenOf(id),
-      getSiblings: ({ id }) => childrenOf(index.parent(id)),
-      prevElementSibling({ id }) {
-        const previous = index.previousSibling(id);
-        return previous === root ? null : nodeOf(previous);
-      },
-      getText: ({ id }) => scanner.text(id, '\n'),
-      removeSubsets: (all) => all,
-    },
-    pseudos: {
-      // The library's version looks for text among the children, but the scanner lists only elements there.
-      empty: ({ id }) => childrenOf(id).length === 0 && !/[^ \t\r\n]/.test(scanner.text(id)),
-    },
-  };
+  }
 }
+
+/**
+ * The thread's latest search. V8 may move a literal to the old generation, so options for each search could keep all
+ * pages in memory until a full collection.
+ */
+let search: Search;
+
+/** Lets the library match scanned elements, and counts its work. A selector such as `:has` makes the scanner read ahead. */
+const options: cssSelect.Options<SelectorNode, SelectorNode> = {
+  adapter: {
+    isTag(node): node is SelectorNode {
+      // Every loop over nodes calls this, and a call costs less than one unit, so only every second call is counted.
+      if ((search.isCountedCall = !search.isCountedCall)) spendWork(1, subject);
+      return node.id !== root;
+    },
+    getAttributeValue({ id }, name) {
+      const value = search.scanner.attribute(id, name);
+      spendWork(1 + ((value?.length ?? 0) >> 3), subject);
+      return value;
+    },
+    hasAttrib: ({ id }, name) => search.scanner.attribute(id, name) !== undefined,
+    getName: ({ id }) => search.index.tag(id).name,
+    getParent: ({ id }) => (id === root ? null : nodeOf(search.index.parent(id))),
+    getChildren: ({ id }) => search.children(id),
+    getSiblings: ({ id }) => search.children(search.index.parent(id)),
+    prevElementSibling({ id }) {
+      const previous = search.index.previousSibling(id);
+      return previous === root ? null : nodeOf(previous);
+    },
+    getText: ({ id }) => search.scanner.text(id, '\n'),
+    removeSubsets: (all) => all,
+  },
+  pseudos: {
+    // The library's version looks for text among the children, but the scanner lists only elements there.
+    empty: ({ id }) => search.children(id).length === 0 && !/[^ \t\r\n]/.test(search.scanner.text(id)),
+  },
+};

@@ -54,7 +54,8 @@ export class PageIndex {
   current = root;
   depth = 0;
   #textCount = 0;
-  readonly #cache: (CachedAttribute | null)[] = [null];
+  /** Not a literal, for the same reason as `CachedAttribute`. */
+  readonly #cache: (CachedAttribute | null)[] = Array.of(null);
   readonly #page = ++pageCount;
 
   constructor() {
