@@ -1,16 +1,16 @@
-// Measures the whole command `tutti run` beside wrk, h2load, vegeta and Locust, for docs/performance.md:
+// Measures the whole command `tutti run` beside oha, vegeta, wrk, h2load and Locust, for docs/performance.md:
 //   scripts/with-node test/bench/site.ts [row...] [--seconds 5] [--rounds 3] [--node 20] [--tutti PATH] [--release] [--only CLIENT]... [--write]
 // Without rows, it prints that page's tables of costs and accuracy, and --write puts them there. It packs and installs this
 // clone, unless --tutti names a command. --release adds the last release to the other tools. Each client has one core.
-// The site has another, and counts what arrives. Standard error shows each run. Needs Linux, Go, and what
-// `.ci/prepare --bench` installs.
+// The site has another, and counts what arrives. Standard error shows each run. Needs Linux, Go, cargo, and
+// what `.ci/prepare --bench` installs.
 import { realpathSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { outputOf } from '../apps/support/install.ts';
 import { exitOnSignals } from '../support/end-with-us.ts';
 import { median } from '../support/quantile.ts';
-import { h2load, tutti, vegeta, wrk, type Client } from './site-runs/clients.ts';
+import { h2load, oha, tutti, vegeta, wrk, type Client } from './site-runs/clients.ts';
 import * as loads from './site-runs/loads.ts';
 import { locust } from './site-runs/locust.ts';
 import { measure, type Measurement } from './site-runs/measure.ts';
@@ -100,6 +100,28 @@ async function compare(figures: Figures, shape: loads.Shape, others: readonly Cl
 const cost = (name: string, shape: loads.Shape, ...others: readonly Client[]): Promise<Row[]> =>
   compare({ cpuUsPerRequest: name }, shape, others);
 
+/** Returns a row with one figure of tutti and its peers at a fixed rate. Rejects if one of them falls behind that rate. */
+async function besidePeers(name: string, key: keyof typeof units, shape: loads.Shape): Promise<Row[]> {
+  const runs = await successfulRuns([...released, oha, vegeta], shape, rounds);
+  const medianOf = (client: Client, of: typeof key | 'requestsPerSecond' = key): number =>
+    median(runs.get(client)!.map((seen) => seen[of]));
+  // A client that is behind has no idle time, and its requests then look cheaper.
+  const behind = [...runs.keys()].find(
+    (client) => Math.abs(medianOf(client, 'requestsPerSecond') / shape.rate! - 1) > 0.05,
+  );
+  if (key === 'cpuUsPerRequest' && behind !== undefined)
+    throw new Error(`${behind.name} did not keep the rate: ${name}`);
+  const cell = (client: Client): string =>
+    `${figure(medianOf(client))} ${units[key]}${client === ours ? '' : ` (${figure(medianOf(ours) / medianOf(client), 2)})`}`;
+  return [
+    { 'at a fixed rate': name, ...Object.fromEntries([...runs.keys()].map((client) => [client.name, cell(client)])) },
+  ];
+}
+
+/** The peers have opened their connections by the time that is measured. */
+const costAtRate = (name: string, rate: number, { users: _users, ...shape }: loads.Shape): Promise<Row[]> =>
+  besidePeers(`${name}, ${figure(rate)}/s`, 'cpuUsPerRequest', { ...shape, ...atRate(rate), seconds: 2 * seconds });
+
 /** Compares what clients report with what the site saw, in one run each. */
 async function accuracy(shape: loads.Shape, kind = 'HTTPS', others: readonly Client[] = []): Promise<Row[]> {
   const load = { seconds: Math.max(8, seconds), ...shape };
@@ -136,8 +158,11 @@ const mainCases: Cases = {
   pageTop: () => cost('a page, a selector near the top', loads.pageTop, vegeta, locust),
   pageEnd: () => cost('a page, a selector at the end', loads.pageEnd, vegeta, locust),
   pageRandom: () => cost('a page, `pick: random` of 250 links', loads.pageRandom, vegeta, locust),
-  start: () => compare({ startMs: 'to the first request at 20/s' }, small, [vegeta]),
-  start5000: () => compare({ startMs: 'the same at 5,000/s over HTTPS' }, { ...atRate(5_000), seconds: 2 }),
+  fixedSmall: () => costAtRate('a small response', 6_000, saturated),
+  fixedPage: () => costAtRate('a page that no step reads', 800, loads.unreadPage),
+  fixedPageTop: () => costAtRate('a page, a selector near the top', 800, loads.pageTop),
+  start: () => besidePeers('to the first request at 20/s', 'startMs', small),
+  start5000: () => besidePeers('the same at 5,000/s over HTTPS', 'startMs', { ...atRate(5_000), seconds: 2 }),
   lateness50: () => accuracy(atRate(3_000)),
   lateness300: () => accuracy(atRate(3_000, 300)),
   rate10000: () => accuracy(atRate(10_000)),
@@ -182,7 +207,7 @@ if (options.write && (options.release || options.only !== undefined))
 exitOnSignals();
 const command = resolve(options.tutti ?? (await installPackage()));
 const ours = tutti('tutti', command);
-const released = options.release ? [tutti('0.7.0', await installRelease('seventh'))] : [];
+const released = options.release ? [tutti('0.8.0', await installRelease('eighth'))] : [];
 process.env.PATH = [await nodeFolder(options.node), process.env.PATH].join(delimiter);
 // This process shares the core of the site, so that the clients have the other to themselves.
 await outputOf(['taskset', '--all-tasks', '--cpu-list', '--pid', '0', String(process.pid)]);

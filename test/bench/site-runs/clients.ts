@@ -2,9 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
-import { outputOf } from '../../apps/support/install.ts';
-import { findDebianProgram } from '../../support/find-program.ts';
+import { installOnce, outputOf } from '../../apps/support/install.ts';
+import { findDebianProgram, findProgram } from '../../support/find-program.ts';
 import { goModuleTool } from '../../support/go-module-tool.ts';
+import { Unavailable } from '../../support/unavailable.ts';
 import type { Load } from './loads.ts';
 import { directory } from './package.ts';
 import { authority } from './sites.ts';
@@ -115,5 +116,44 @@ export const vegeta: Client = {
     const file = join(directory, 'results.csv');
     await outputOf([await findVegeta(), 'encode', '-to=csv', `-output=${file}`, join(directory, 'results')]);
     return figuresOfVegeta(readFileSync(file, 'utf8'), load);
+  },
+};
+
+const ohaVersion = '1.10.0';
+
+async function findOha(): Promise<string> {
+  const installed = await installOnce('oha', ohaVersion, async (folder) => {
+    const cargo = await findProgram('cargo');
+    if (cargo === null) throw new Unavailable('oha is built from its source: put cargo on the PATH');
+    await outputOf([cargo, 'install', 'oha', '--version', ohaVersion, '--locked', '--root', folder]);
+  });
+  return join(installed, 'bin/oha');
+}
+
+interface OhaResult {
+  readonly latencyPercentiles: Readonly<Record<'p50' | 'p99', number>>;
+  readonly statusCodeDistribution: Readonly<Record<string, number>>;
+  readonly errorDistribution: Readonly<Record<string, number>>;
+}
+
+/** Runs only at a rate. It asks for compressed responses, but does not decompress them. */
+export const oha: Client = {
+  name: 'oha',
+  async command(url, { seconds, rate = 0, path = '/' }) {
+    const load = ['-q', `${rate}`, '-z', `${seconds}s`, '-c', `${workersFor(rate)}`, '--latency-correction'];
+    const output = ['--no-tui', '--output-format', 'json', '--wait-ongoing-requests-after-deadline'];
+    // oha refuses the site's self-signed certificate even as an authority.
+    return [await findOha(), ...load, ...output, '--insecure', `${url}${path}`];
+  },
+  reported(output) {
+    const { latencyPercentiles, statusCodeDistribution, errorDistribution } = JSON.parse(output) as OhaResult;
+    const failures = Object.entries({ ...statusCodeDistribution, ...errorDistribution }).filter(
+      ([kind]) => kind !== '200',
+    );
+    return Promise.resolve({
+      p50: latencyPercentiles.p50 * 1_000,
+      p99: latencyPercentiles.p99 * 1_000,
+      failed: failures.reduce((sum, [, count]) => sum + count, 0),
+    });
   },
 };

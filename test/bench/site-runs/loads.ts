@@ -30,7 +30,7 @@ export interface Load {
   readonly warmsUpSlowly?: boolean;
   /** The same steps for Locust, as the lines of its task. */
   readonly task?: readonly string[];
-  /** What vegeta requests. It extracts nothing. */
+  /** What oha and vegeta request. They extract nothing. */
   readonly path?: string;
 }
 
@@ -50,6 +50,8 @@ const extracting = (path: string, extraction: object): Shape => ({
   warmsUpSlowly: true,
   steps: [get(path, { extract: [{ name: 'value', ...extraction }] })],
 });
+
+export const unreadPage: Shape = { ...saturated, path: '/page', steps: [get('/page')] };
 
 const tokenRegex = 'name="csrf" value="([^"]+)"';
 const lexbor = 'LexborHTMLParser(self.client.get("/page").content)';
