@@ -6,7 +6,10 @@ import {
   type Wanted,
 } from '../../../../../node/src/load/generator/scenario/response/html/html-document.ts';
 import { HtmlPage } from '../../../../../node/src/load/generator/scenario/response/html/html-page.ts';
-import { IrregularMarkup } from '../../../../../node/src/load/generator/scenario/response/html/tag-reader.ts';
+import {
+  beginningBytes,
+  IrregularMarkup,
+} from '../../../../../node/src/load/generator/scenario/response/html/tag-reader.ts';
 import { expectScannedLikeTree, foundInTree } from '../../../../support/html-pages.ts';
 import { aResponse } from './a-response.ts';
 
@@ -115,6 +118,14 @@ describe.each([
     fc.assert(property, { seed: 82, numRuns });
   });
 
+  it('it does not matter where the beginning ends, which the scanner reads first', { tags }, () => {
+    const property = fc.property(page, fc.nat(), search, (markup, position, each) => {
+      const html = 'x'.repeat(beginningBytes - (position % (markup.length + 1))) + markup;
+      expect(new HtmlPage(Buffer.from(html)).find(...each)).toEqual(foundInTree(html, ...each));
+    });
+    fc.assert(property, { seed: 82, numRuns: numRuns / 2 });
+  });
+
   it('pages that are searched in turn do not affect each other', { tags }, () => {
     const turns = fc.array(fc.tuple(fc.nat(1), search), { minLength: 4, maxLength: 4 });
     const property = fc.property(fc.tuple(page, page), turns, (pages, searches) => {
@@ -128,6 +139,17 @@ describe.each([
 });
 
 describe('a scanned page', () => {
+  it.each([
+    '<a id="b" class=\'c\'>d</a>',
+    '<!-- > <a> --!><p>',
+    '<!--><a>--><p>',
+    '<svg><![CDATA[><a>]]></svg><p>',
+    '<script><a></script ><p>',
+  ])('is scanned like the tree wherever its beginning ends in %s', (markup) => {
+    for (let within = 0; within <= markup.length; within++)
+      expectScannedLikeTree('x'.repeat(beginningBytes - within) + markup);
+  });
+
   it('nests every pair of elements as the tree does', { tags: 'long' }, () => {
     const names =
       `a address annotation-xml area article aside b base basefont blockquote body br button caption clipPath col

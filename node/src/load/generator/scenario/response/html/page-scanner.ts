@@ -23,7 +23,6 @@ const isLetter = (code: number): boolean => (code | 0x20) >= 0x61 && (code | 0x2
 export class PageScanner {
   readonly index = new PageIndex();
   readonly #utf8: Buffer;
-  readonly #html: string;
   readonly #reader: TagReader;
   /** The texts with entities, by their position. */
   readonly #decoded = new Map<number, string>();
@@ -32,7 +31,6 @@ export class PageScanner {
   constructor(utf8: Buffer) {
     this.#utf8 = utf8;
     this.#reader = new TagReader(utf8);
-    this.#html = this.#reader.html;
   }
 
   /** Whether the scanner has reached `maxElements`, where it stops. */
@@ -103,7 +101,7 @@ export class PageScanner {
   /** Reads up to the next element that passes the filter, and returns it. Returns `root` if `within` ends first. */
   #advance(within: ElementId, names: NameFilter): ElementId {
     const { index } = this;
-    while (this.#at < this.#html.length && !this.isCut && index.isOpen(within)) {
+    while (this.#at < this.#utf8.length && !this.isCut && index.isOpen(within)) {
       const { last } = index;
       if (!this.#readUsualTags(within, names)) this.#readAnyMarkup();
       if (index.last > last && (index.tag(index.last).bit & names) !== 0) return index.last;
@@ -121,8 +119,8 @@ export class PageScanner {
     let at = this.#at;
     let isDone = false;
     let count = 0;
-    for (const { length } = this.#html; at < length && !isDone; count++) {
-      const start = utf8[at] === lessThan ? at : this.#html.indexOf('<', at);
+    for (const { length } = utf8; at < length && !isDone; count++) {
+      const start = utf8[at] === lessThan ? at : this.#reader.indexOf('<', at);
       if (start === -1) break;
       const isEndTag = utf8[start + 1] === slash;
       const nameStart = isEndTag ? start + 2 : start + 1;
@@ -165,7 +163,7 @@ export class PageScanner {
   #findMarkup(from: number): number {
     const utf8 = this.#utf8;
     for (let at = from; ; at++) {
-      if (utf8[at] !== lessThan) at = this.#html.indexOf('<', at);
+      if (utf8[at] !== lessThan) at = this.#reader.indexOf('<', at);
       if (at === -1) return utf8.length;
       const next = utf8[at + 1] ?? 0;
       if (next === slash || isLetter(next) || next === exclamationMark || next === questionMark) return at;
@@ -174,16 +172,16 @@ export class PageScanner {
 
   /** Reads a comment, or other markup that is no tag, such as a doctype. */
   #readComment(at: number): number {
-    const html = this.#html;
-    if (html.startsWith('<![CDATA[', at)) {
-      const end = this.#reader.after(']]>', at);
+    const reader = this.#reader;
+    if (reader.startsWith('<![CDATA[', at)) {
+      const end = reader.after(']]>', at);
       if (this.index.namespace !== 'html') this.index.addText(at + '<![CDATA['.length, end - ']]>'.length, cdata);
       return end;
     }
-    const isComment = html.startsWith('<!--', at) && !html.startsWith('<!-->', at) && !html.startsWith('<!--->', at);
-    if (!isComment) return this.#reader.after('>', at);
-    commentEnd.lastIndex = at + '<!--'.length;
-    return commentEnd.test(html) ? commentEnd.lastIndex : html.length;
+    const isComment =
+      reader.startsWith('<!--', at) && !reader.startsWith('<!-->', at) && !reader.startsWith('<!--->', at);
+    if (!isComment) return reader.after('>', at);
+    return reader.match(commentEnd, at + '<!--'.length) === null ? this.#utf8.length : commentEnd.lastIndex;
   }
 
   #readStartTag(start: number): number {
@@ -199,10 +197,8 @@ export class PageScanner {
 
   /** Reads the content of an element such as <script>, and returns the position of its end tag. */
   #readRawText(endTag: RegExp, start: number): number {
-    const html = this.#html;
-    endTag.lastIndex = start;
-    const end = endTag.exec(html)?.index;
-    if (end === undefined || !html.startsWith('</', end)) throw new IrregularMarkup();
+    const end = this.#reader.match(endTag, start)?.index;
+    if (end === undefined || !this.#reader.startsWith('</', end)) throw new IrregularMarkup();
     this.index.addText(start, end, this.index.last);
     return end;
   }

@@ -12,6 +12,9 @@ const slash = 0x2f;
 const equals = 0x3d;
 const greaterThan = 0x3e;
 
+/** Many searches end within the beginning of a page, and a copy of all the rest would only burden the garbage collector. */
+export const beginningBytes = 16 * 1024;
+
 const isSpace = (code: number): boolean =>
   code <= 0x20 && (code === 0x20 || code === 0x0a || code === 0x09 || code === 0x0d || code === 0x0c);
 const endsName = (code: number): boolean =>
@@ -21,8 +24,11 @@ const endsName = (code: number): boolean =>
 export class TagReader {
   /** Whether the tag that `skipAttributes` has just read ends in `/>`. */
   isSelfClosing = false;
-  /** The page with one character for each byte. Markup is ASCII, and decoding all the rest would take ten times longer. */
-  readonly html: string;
+  /**
+   * The page or its beginning, with one character for each byte. Markup is ASCII, and decoding all the rest would take
+   * ten times longer.
+   */
+  #html: string;
   readonly #utf8: Buffer;
   /** The parts of the attribute that was read last. The value includes its quotes. */
   #nameStart = 0;
@@ -32,7 +38,31 @@ export class TagReader {
 
   constructor(utf8: Buffer) {
     this.#utf8 = utf8;
-    this.html = utf8.toString('latin1');
+    this.#html = utf8.toString('latin1', 0, beginningBytes);
+  }
+
+  /** Returns whether there was more of the page to add to `#html`. */
+  #extend(): boolean {
+    if (this.#html.length === this.#utf8.length) return false;
+    this.#html = this.#utf8.toString('latin1');
+    return true;
+  }
+
+  /** Returns the position of the next occurrence of a text, or -1. */
+  indexOf(text: string, from: number): number {
+    const at = this.#html.indexOf(text, from);
+    return at === -1 && this.#extend() ? this.indexOf(text, from) : at;
+  }
+
+  /** Returns the next match of a global pattern, or null. One match of the pattern must never contain another. */
+  match(pattern: RegExp, from: number): RegExpExecArray | null {
+    pattern.lastIndex = from;
+    return pattern.exec(this.#html) ?? (this.#extend() ? this.match(pattern, from) : null);
+  }
+
+  startsWith(text: string, at: number): boolean {
+    if (at + text.length > this.#html.length) this.#extend();
+    return this.#html.startsWith(text, at);
   }
 
   /** Returns the characters of a range of bytes. */
@@ -41,12 +71,14 @@ export class TagReader {
     // A call of the decoder costs more than checking that a short text is ASCII.
     let at = start;
     if (end - start < 100) while (at < end && utf8[at]! < 0x80) at++;
-    return at === end ? this.html.slice(start, end) : utf8.toString('utf8', start, end);
+    if (at !== end) return utf8.toString('utf8', start, end);
+    if (end > this.#html.length) this.#extend();
+    return this.#html.slice(start, end);
   }
 
   /** Returns the position after the next occurrence of a text. */
   after(text: string, from: number): number {
-    const at = this.html.indexOf(text, from);
+    const at = this.indexOf(text, from);
     if (at === -1) throw new IrregularMarkup();
     return at + text.length;
   }
@@ -61,7 +93,7 @@ export class TagReader {
   /** Returns the position after a start tag. */
   skipAttributes(start: number): number {
     const utf8 = this.#utf8;
-    const { length } = this.html;
+    const { length } = utf8;
     let end = start;
     // Most attributes are spelled ` name="value"`, and this loop reads them faster than `#readAttribute`.
     while (utf8[end] === space) {
