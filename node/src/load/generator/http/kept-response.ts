@@ -115,7 +115,7 @@ export class KeptResponse implements Response {
     return head;
   }
 
-  /** Frees the memory of a large body. Call it once nobody needs the response any more. */
+  /** Frees the memory of the body, or leaves it to another response. Call it once nobody needs this one any more. */
   release(): void {
     this.clearBody();
   }
@@ -132,6 +132,7 @@ export class KeptResponse implements Response {
   protected clearBody(): void {
     this.#body.clear();
     this.bodyBytes = 0;
+    this.#decoded?.release();
     this.#decoded = null;
   }
 

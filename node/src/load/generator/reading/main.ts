@@ -20,7 +20,8 @@ function read(job: ReadingJob): ReadingResult {
   if (source !== null) steps.set(stepId, compileReaders(source));
   const variables = new CopiedVariables(job.variables, { unixMs: Date.now, uuid: randomUUID });
   const chain = { lastRequest, receivedCookies, cookie: (name: string) => cookies.get(name) ?? null };
-  const view = new ResponseView(KeptResponse.from(job.response), job.responseMs, variables, chain);
+  const response = KeptResponse.from(job.response);
+  const view = new ResponseView(response, job.responseMs, variables, chain);
   const recorded: ReadingResult['recorded'][number][] = [];
   const sink: RecordSink = {
     record(name, value) {
@@ -32,6 +33,7 @@ function read(job: ReadingJob): ReadingResult {
   };
   const watch = new Stopwatch(systemLoop);
   const findings = readResponse(steps.get(stepId)!, view, 'accepted', sink, watch);
+  response.release();
   return { findings, lapsUs: watch.lapsUs, changes: variables.toChanges(), recorded };
 }
 

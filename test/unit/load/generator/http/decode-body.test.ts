@@ -1,8 +1,10 @@
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { acceptedCodings } from '../../../../../node/src/load/generator/http/body/content-coding.ts';
 import { decodeBody, type EncodedBody } from '../../../../../node/src/load/generator/http/body/decode-body.ts';
 import { HeaderSelection } from '../../../../../node/src/load/generator/http/header-selection.ts';
+import { KeptResponse } from '../../../../../node/src/load/generator/http/kept-response.ts';
 import { keptBodyBytes } from '../../../../../node/src/load/generator/response.ts';
 import { ResponseParser } from '../../../../../node/src/load/generator/http/http1/parser.ts';
 import { decompressZstd } from '../../../../../node/src/load/generator/http/body/zstd.ts';
@@ -48,6 +50,36 @@ describe('a compressed body', () => {
     const broken = { text: '', isCut: false, problem: `broken ${coding.replace('x-', '')}` };
     expect(decode(bytes.subarray(0, -6), coding)).toEqual(broken);
     expect(decode(Buffer.from('<html>an error page</html>'), coding)).toEqual(broken);
+  });
+
+  it('keeps its bytes until it is released, whatever is decoded and released meanwhile', () => {
+    const twice = (data: Buffer) => gzipSync(gzipSync(data));
+    const codings = Object.entries({ gzip: gzipSync, br: brotliCompressSync, 'gzip, gzip': twice });
+    const turn = fc.tuple(fc.constantFrom(...codings), fc.nat(9_000), fc.subarray([3, 2, 1, 0]));
+    const property = fc.property(fc.array(turn), (turns) => {
+      const kept = [];
+      for (const [number, [[coding, encode], length, released]] of turns.entries()) {
+        const plain = `page ${number}`.repeat(length);
+        const body = { bytes: encode(Buffer.from(plain)), isCut: false, encodings: [coding], contentType: '' };
+        kept.push({ plain, decoded: decodeBody(body, keptBodyBytes) });
+        expect(kept.filter((each) => each.decoded.utf8!.toString() !== each.plain).length).toBe(0);
+        for (const at of released) kept.splice(at, 1)[0]?.decoded.release();
+      }
+    });
+    fc.assert(property, { numRuns: 30 });
+  });
+
+  it('leaves its memory to the next one when its response is released', () => {
+    const read = (plain: string) => {
+      const body = gzipSync(plain);
+      const fields = ['content-encoding', 'gzip'];
+      const response = KeptResponse.from({ status: 200, httpVersion: 1, fields, body, bodyBytes: 1, isCut: false });
+      const bytes = response.utf8Body()!;
+      expect(bytes.toString()).toBe(plain);
+      response.release();
+      return bytes.buffer;
+    };
+    expect(read('a'.repeat(100_000)) === read('b'.repeat(90_000))).toBe(true);
   });
 
   it('is empty without a problem, as for an empty page', () => {

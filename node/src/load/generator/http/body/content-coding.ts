@@ -5,24 +5,28 @@ import { decompressZstd, zstdInParts, type Decompressed } from './zstd.ts';
 /** The value of Accept-Encoding: everything that `decompress` reads. */
 export const acceptedCodings = 'gzip, deflate, br, zstd';
 
-/** Decompresses all of the data. Throws ERR_BUFFER_TOO_LARGE if that takes more than `maxOutputLength` bytes. */
-type DecompressAll = (
-  data: Buffer,
-  options: { readonly maxOutputLength: number; readonly chunkSize: number; readonly info: true },
-) => unknown;
+/** One of Node.js's streams, with the method that `gunzipSync` calls. minizlib, and thereby npm, relies on it too. */
+interface Engine {
+  /** Throws ERR_BUFFER_TOO_LARGE if the output exceeds `maxOutputLength`. */
+  _processChunk(data: Buffer, flush: number): Buffer;
+}
+type CreateEngine = (options: { readonly maxOutputLength: number; readonly chunkSize: number }) => object;
 type Stream = Gunzip | BrotliDecompress | ZstdDecompress;
 interface Coding {
   /** Undefined for zstd in Node.js before 22.15. */
-  readonly all: DecompressAll | undefined;
+  readonly create: CreateEngine | undefined;
+  /** Tells the engine that no more data follows, so that it fails if the end is missing. */
+  readonly finish: number;
   readonly InParts: new (options: ZlibOptions & { readonly maxOutputLength: number }) => Stream;
 }
 
+const { Z_FINISH, BROTLI_OPERATION_FINISH, ZSTD_e_end, Z_MIN_CHUNK } = zlib.constants;
 const codings: ReadonlyMap<string, Coding> = new Map<string, Coding>([
-  ['gzip', { all: zlib.gunzipSync, InParts: Gunzip }],
-  ['deflate', { all: zlib.inflateSync, InParts: Inflate }],
-  ['raw deflate', { all: zlib.inflateRawSync, InParts: InflateRaw }],
-  ['br', { all: zlib.brotliDecompressSync, InParts: BrotliDecompress }],
-  ['zstd', { all: zlib.zstdDecompressSync, InParts: ZstdDecompress }],
+  ['gzip', { create: zlib.createGunzip, finish: Z_FINISH, InParts: Gunzip }],
+  ['deflate', { create: zlib.createInflate, finish: Z_FINISH, InParts: Inflate }],
+  ['raw deflate', { create: zlib.createInflateRaw, finish: Z_FINISH, InParts: InflateRaw }],
+  ['br', { create: zlib.createBrotliDecompress, finish: BROTLI_OPERATION_FINISH, InParts: BrotliDecompress }],
+  ['zstd', { create: zlib.createZstdDecompress, finish: ZSTD_e_end, InParts: ZstdDecompress }],
 ]);
 
 /**
@@ -33,11 +37,12 @@ const codings: ReadonlyMap<string, Coding> = new Map<string, Coding>([
 export function decompress(name: string, data: Buffer, isIncomplete: boolean, limit: number): Decompressed | null {
   const coding = codingOf(name, data);
   if (coding === undefined) return null;
-  const { all, InParts } = coding;
-  if (all === undefined) return decompressZstd(data, isIncomplete, limit);
+  const { create, finish, InParts } = coding;
+  if (create === undefined) return decompressZstd(data, isIncomplete, limit);
   if (!isIncomplete) {
     try {
-      return { bytes: allAtOnce(all, data, limit, outputBytes(name, data, limit)), isCut: false };
+      const engine = create({ maxOutputLength: limit, chunkSize: Z_MIN_CHUNK }) as Engine;
+      return { bytes: allAtOnce(engine, finish, data, outputBytes(name, data, limit)), isCut: false };
     } catch (error) {
       if (!isTooLarge(error)) throw error;
     }
@@ -48,15 +53,28 @@ export function decompress(name: string, data: Buffer, isIncomplete: boolean, li
   };
 }
 
-function allAtOnce(all: DecompressAll, data: Buffer, maxOutputLength: number, chunkSize: number): Buffer {
-  const { buffer, engine } = all(data, { maxOutputLength, chunkSize, info: true }) as {
-    buffer: Buffer;
-    engine: object;
-  };
-  // Only a full garbage collection frees the finished engine. If it kept its output, every few hundred pages would cause
-  // one, which costs as much as decompressing them.
+/**
+ * The memory of the thread's latest output. New memory for each page takes page faults, most of all while responses
+ * queue up, so a generator that was slightly behind would fall behind further.
+ */
+let output = Buffer.allocUnsafeSlow(0);
+let isOutputFree = true;
+
+/** Lets `decompress` overwrite bytes that it has returned. Call it at most once for them. Other bytes are ignored. */
+export function releaseOutput(bytes: Buffer): void {
+  if (bytes.buffer === output.buffer) isOutputFree = true;
+}
+
+function allAtOnce(engine: Engine, finish: number, data: Buffer, expectedBytes: number): Buffer {
+  if (!isOutputFree || output.length < expectedBytes) output = Buffer.allocUnsafeSlow(expectedBytes);
+  isOutputFree = false;
+  // Node.js has no option for the output's memory. Without these fields, the engine is slower but still right.
+  if ('_outBuffer' in engine && '_chunkSize' in engine)
+    [engine._outBuffer, engine._chunkSize] = [output, output.length];
+  const bytes = engine._processChunk(data, finish);
+  // Only a full garbage collection frees the finished engine, which must not keep an output that has been replaced.
   Object.assign(engine, { _outBuffer: null });
-  return buffer;
+  return bytes;
 }
 
 /** Estimates the size of the output, because Node.js allocates and copies it twice unless it fits into one chunk. */
@@ -82,7 +100,7 @@ export function createDecompressor(
 ): Decompressor | null {
   const coding = codingOf(name, start);
   if (coding === undefined) return null;
-  if (coding.all === undefined) return { write: zstdInParts(limit, onData), close: () => undefined };
+  if (coding.create === undefined) return { write: zstdInParts(limit, onData), close: () => undefined };
   const stream = new coding.InParts({ maxOutputLength: limit });
   const failures: unknown[] = [];
   stream.on('data', onData).on('error', (error) => failures.push(error));

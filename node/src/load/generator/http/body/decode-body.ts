@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { decompress } from './content-coding.ts';
+import { decompress, releaseOutput } from './content-coding.ts';
 import { decodeText } from '../../../../lib/text/decode-text.ts';
 
 /** The body of a response as text. */
@@ -21,6 +21,11 @@ export class DecodedBody {
 
   get text(): string {
     return (this.#text ??= this.utf8!.toString());
+  }
+
+  /** Leaves the memory of `utf8` to the next body. Call it at most once. */
+  release(): void {
+    if (this.utf8 !== null) releaseOutput(this.utf8);
   }
 }
 
