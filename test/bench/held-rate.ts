@@ -38,19 +38,19 @@ const peerWarmUpSeconds = 12;
 type Kind = readonly [title: string, shape: loads.Shape, ...guesses: number[]];
 
 const kinds: Readonly<Record<string, Kind>> = {
-  small: ['a small response', loads.saturated, 8_000, 6_000],
-  ramp: ['the same after a ramp', { ...loads.saturated, rampSeconds }, 8_000],
-  pageTop: ['a page, a selector near the top', loads.pageTop, 800, 1_000],
-  pageEnd: ['a page, a selector at the end', loads.pageEnd, 200, 1_000],
-  xpath: ['20 kB of SOAP, an XPath', loads.soap, 200, 3_000],
-  jsonFilter: ['200 kB of JSON, a filter', loads.jsonFilter, 80, 1_000],
-  pageRegex: ['a page, a regular expression', loads.pageRegex, 600],
-  pageRandom: ['a page, `pick: random` of 250 links', loads.pageRandom, 100],
-  journey: ['a journey with JSON of 4 kB', { ...loads.journey, path: '/login' }, 4_000],
-  flow: ['the same with a condition and a loop', { ...loads.decidingJourney, path: '/login' }, 2_000],
-  grpc: ['a unary gRPC call', loads.grpcCalls, 4_000],
-  call: ['a small response after a function call', loads.functionCall, 3_000],
-  handshake: ['a new TLS connection', loads.reconnecting, 100],
+  small: ['a small response', loads.saturated, 15_000, 15_000],
+  ramp: ['the same after a ramp', { ...loads.saturated, rampSeconds }, 15_000],
+  pageTop: ['a page, a selector near the top', loads.pageTop, 4_000, 4_000],
+  pageEnd: ['a page, a selector at the end', loads.pageEnd, 1_000, 4_000],
+  xpath: ['20 kB of SOAP, an XPath', loads.soap, 800, 8_000],
+  jsonFilter: ['200 kB of JSON, a filter', loads.jsonFilter, 300, 3_000],
+  pageRegex: ['a page, a regular expression', loads.pageRegex, 3_000],
+  pageRandom: ['a page, `pick: random` of 250 links', loads.pageRandom, 1_000],
+  journey: ['a journey with JSON of 4 kB', { ...loads.journey, path: '/login' }, 6_000],
+  flow: ['the same with a condition and a loop', { ...loads.decidingJourney, path: '/login' }, 5_000],
+  grpc: ['a unary gRPC call', loads.grpcCalls, 10_000],
+  call: ['a small response after a function call', loads.functionCall, 6_000],
+  handshake: ['a new TLS connection', loads.reconnecting, 300],
 };
 
 /** Returns the measurement of one run if it held the rate. */
