@@ -31,6 +31,8 @@ const { values: options, positionals } = parseArgs({
 });
 const [seconds, rounds] = [Number(options.seconds), Number(options.rounds)];
 
+const ratio = (own: number, other: number): string => figure(own / other, own < 10 * other ? 2 : 0);
+
 function outcomeOf({ reported }: Measurement): string {
   const { verdict = '-', failed = 0 } = reported ?? {};
   return failed === 0 ? verdict : `${verdict}, ${figure(failed)} failed`;
@@ -84,7 +86,7 @@ async function compare(figures: Figures, shape: loads.Shape, others: readonly Cl
     const valueOf = (client: Client): number => median(runs.get(client)!.map((seen) => seen[key]));
     const amount = (client: Client): string => `${figure(valueOf(client))} ${units[key]}`;
     const cell = (client: Client): string =>
-      runs.has(client) ? `${amount(client)} (${figure(valueOf(ours) / valueOf(client), 2)})` : '';
+      runs.has(client) ? `${amount(client)} (${ratio(valueOf(ours), valueOf(client))})` : '';
     const bare = others.find((client) => client !== locust && runs.has(client));
     return {
       figure: figures[key]!,
@@ -112,7 +114,7 @@ async function besidePeers(name: string, key: keyof typeof units, shape: loads.S
   if (key === 'cpuUsPerRequest' && behind !== undefined)
     throw new Error(`${behind.name} did not keep the rate: ${name}`);
   const cell = (client: Client): string =>
-    `${figure(medianOf(client))} ${units[key]}${client === ours ? '' : ` (${figure(medianOf(ours) / medianOf(client), 2)})`}`;
+    `${figure(medianOf(client))} ${units[key]}${client === ours ? '' : ` (${ratio(medianOf(ours), medianOf(client))})`}`;
   return [
     { 'at a fixed rate': name, ...Object.fromEntries([...runs.keys()].map((client) => [client.name, cell(client)])) },
   ];
