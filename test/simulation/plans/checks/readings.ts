@@ -16,15 +16,20 @@ const edits: readonly ((text: string, random: Random) => string)[] = [
 const inPlaceholders = (text: string, random: Random, change: (name: string) => string): string =>
   text.replace(/\$\{([\w.]+)\}/g, (found, name: string) => (random.chance(0.3) ? change(name) : found));
 
+/** The changelog lists the warnings about times that may mislead, which 0.8.0 does not have. */
+const newWarnings = /^(?:times_\w+|fractions_ignored|pause_in_times)$/;
+
 /** Returns all that a build derives from the fields of a plan, or its problems. */
 async function readingOf(build: Build, written: WrittenPlan) {
   const accepted = await accept(build, written);
   if (typeof accepted === 'string') return { problems: accepted };
-  const { plan } = accepted;
+  const { warnings: all = [], ...rest } = accepted.plan;
+  const warnings = all.filter(({ code }) => !newWarnings.test(code));
+  const plan = warnings.length === 0 ? rest : { ...rest, warnings };
   const secrets = new build.RunSecrets(plan, machineValues);
   const names = [...new Set(written.text.match(/[\w.]+/g))];
   return {
-    warnings: plan.warnings,
+    warnings: warnings.length === 0 ? undefined : warnings,
     masks: { values: [...secrets.mask.known].sort(), variables: names.filter((name) => secrets.holdsSecret(name)) },
     shownPlan: build.maskPlan(written.text),
     stored: build.toStoredPlan(plan),
