@@ -69,10 +69,7 @@ export class PastTests {
     const loadThen = since[0]?.test?.load ?? loadDigest(plan);
     const withLoadThen = before.filter(({ test }) => test?.load === loadThen);
     // A stack that has gained the key starts from the baseline that it had then.
-    const found = await this.#find(
-      [...since.toReversed(), ...withLoadThen, ...before],
-      (pass) => isTrusted(pass) && hasAllRegions(pass),
-    );
+    const found = await this.#find([...since.toReversed(), ...withLoadThen, ...before], counts);
     if (found !== null) return found;
     // The stack's first pass may have had no threshold on the baseline. No test after a known baseline is the first.
     const knownAt = since.findIndex(({ test }) => test?.comparison?.kind === 'compared' || test?.comparison?.obstacle);
@@ -90,8 +87,7 @@ export class PastTests {
     for (let pass: Pass | null = newest; pass !== null;) {
       if (!isKept(pass) || isComparable(pass)) passes.push(pass);
       if (pass.isAccepted || passes.length === count) break;
-      const returnedTo = this.#rollbackOf(pass.version);
-      pass = await this.#newestBefore(returnedTo < 0 ? this.#tests.indexOf(pass.version) : returnedTo + 1);
+      pass = await this.#passBefore(pass.version);
     }
     return passes.filter(isKept);
   }
@@ -134,8 +130,17 @@ export class PastTests {
     return this.#tests.findIndex(({ submission }) => submission === test?.comparison?.rollsBackTo);
   }
 
+  /** Returns the newest pass that counts before a test. A rollback undoes the tests since the one to which it returns. */
+  async #passBefore(version: TestVersion): Promise<Pass | null> {
+    const returnedTo = this.#rollbackOf(version);
+    if (returnedTo < 0) return this.#newestBefore(this.#tests.indexOf(version));
+    // That test may be a rollback too, and what it has undone stays undone even if its own pass does not count.
+    const earlier = this.#tests[returnedTo]!;
+    return (await this.#find([earlier], counts)) ?? this.#passBefore(earlier);
+  }
+
   #newestBefore(end: number): Promise<Pass | null> {
-    return this.#find(this.#tests.slice(0, end).toReversed(), (pass) => isTrusted(pass) && hasAllRegions(pass));
+    return this.#find(this.#tests.slice(0, end).toReversed(), counts);
   }
 
   async #find(versions: readonly TestVersion[], fits: (pass: Pass) => boolean): Promise<Pass | null> {
@@ -212,6 +217,8 @@ const wasGated = ({ test }: TestVersion): boolean =>
 /** Without its most distant region, a run is too quick for later ones, and without its nearest, too slow. */
 const hasAllRegions = ({ isAccepted, report }: Pass): boolean =>
   isAccepted || report === null || absenceIn(report) === null;
+
+const counts = (pass: Pass): boolean => isTrusted(pass) && hasAllRegions(pass);
 
 function passIn(report: RunReport, version: TestVersion): Pass | null {
   const { exitCode, acceptedAt } = judgeTest(report, version);

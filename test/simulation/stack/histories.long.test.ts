@@ -15,6 +15,10 @@ it('generated histories send no load unasked, answer each request once, and pass
   );
 });
 
+it('what a rollback has undone stays undone, although its run lacked a region and the revision is tested again', async () => {
+  expect(await runRevisions(18)).toEqual(expect.arrayContaining(['rollback 0', 'lacks a region']));
+});
+
 it("under the README's settings, no slower revision passes unaccepted, and no sound one is stuck", async () => {
   const events = new Set<string>();
   for (let seed = 1; seed <= byDepth({ all: 4, soak: 60 }); seed++)

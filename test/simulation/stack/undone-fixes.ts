@@ -55,7 +55,7 @@ export const undoneInGate: Faults = {
     'reports.slice(0, 1).map(',
   ),
   'median-ignores-acceptance': fault(/needless failure|wrong baseline/, past, 'pass.isAccepted || passes', 'passes'),
-  'rollback-is-forgotten': fault(/false pass|wrong baseline/, past, 'returnedTo < 0 ?', 'true ?'),
+  'rollback-is-forgotten': fault(/false pass|wrong baseline/, past, 'if (returnedTo < 0)', 'if (true)'),
   'absent-region-sets-baseline': fault(/wrong baseline/, past, 'absenceIn(report) === null', 'true'),
   'failed-rollout-is-promoted': fault(
     /has not reached/,
