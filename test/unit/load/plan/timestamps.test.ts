@@ -117,10 +117,11 @@ describe('a load that follows timestamps', () => {
   it.each([
     ['row 3 is earlier than the row before it', textOf([1, 3, 2])],
     ['row 2 is 24 hours or more after the first', textOf([0, 86_400])],
-    ...['', 'soon', '2026-02-30 10:00:00', '2026-03-01 10:00', '20260301100000', '1.77236E+12'].map((time) => [
+    ...['', 'soon', '2026-02-30 10:00:00', '2026-03-01 10:00', '20260301100000'].map((time) => [
       'row 2 below any header has no valid time',
       textOf([1, time]),
     ]),
+    ['row 2 is a number with an exponent', textOf([1, '1.77236E+12'])],
     ['did you mean "time"', textOf().replace('log.time', 'log.tme')],
     ['there is no set "logs"', textOf().replace('log.time', 'logs.time')],
     ['such as log.time', textOf().replace('log.time', 'time')],
