@@ -16,7 +16,8 @@ const exclude = { quick: ['test/**/*.{long,soak}.test.ts'], all: ['test/**/*.soa
 const withProcesses = 'test/{integration,e2e}/**/*.test.ts';
 /** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
 const withBrowser = [
-  'test/e2e/{history,import,live-page,odd-responses,reports,standalone-page}.long.test.ts',
+  'test/e2e/{distant-regions,history,import,live-page,odd-responses,reports,standalone-page}.long.test.ts',
+  'test/e2e/database-pool.soak.test.ts',
   'test/integration/server/protected-reading.long.test.ts',
   'test/apps/*.test.ts',
 ];
