@@ -17,7 +17,6 @@ const withProcesses = 'test/{integration,e2e}/**/*.test.ts';
 /** Chromium cancels its requests when an address of the machine changes, so these run before the tests with containers. */
 const withBrowser = [
   'test/e2e/{distant-regions,history,import,live-page,odd-responses,reports,standalone-page}.long.test.ts',
-  'test/e2e/database-pool.soak.test.ts',
   'test/integration/server/protected-reading.long.test.ts',
   'test/apps/*.test.ts',
 ];
@@ -32,6 +31,7 @@ const alone = [
   'test/e2e/distant-bytes.soak.test.ts',
   // Beside other tests, their sites would be slow at random, which is an ailment too.
   'test/apps/{ailments,replayed-log,row-locks,small-servers,three-limits}.soak.test.ts',
+  'test/e2e/database-pool.soak.test.ts',
   // The rehearsal of Compose holds the machine's only Docker engine for ten minutes.
   'test/e2e/compose-{consul,doors,monitoring}.soak.test.ts',
   // A machine has one Kubernetes, whose pods take the processor from other tests, and a hundred nodes need 16 GB.
