@@ -37,19 +37,23 @@ export function applyOverrides(
   if (readable === null) return { text: original, locate: (problem) => problem };
   if (overrides.var !== undefined) checkVariables(new ResolvedDocument(readable.document, files), overrides.var);
   let { text } = readable;
-  const edits: (Edit & Pick<Change, 'option'>)[] = [];
+  const edits: (Edit & Pick<Change, 'option' | 'path'>)[] = [];
   for (const change of changesOf(readable.document, overrides)) {
     const edit = editFor(text, change);
     if (edit === null) continue;
     text = edited(text, edit);
-    edits.unshift({ ...edit, option: change.option });
+    edits.unshift({ ...edit, option: change.option, path: change.path });
   }
   const locate = (problem: PlanProblem): PlanProblem => {
     let offset = new LineIndex(text).starts[problem.line - 1]! + problem.column - 1;
-    for (const { start, end, text: written, option } of edits) {
+    for (const { start, end, text: written, option, path } of edits) {
+      const [own, { field }] = [fieldOf(path), problem];
       if (offset >= start + written.length) offset += end - start - written.length;
-      else if (offset >= start)
-        throw new TuttiError('SETTINGS_INVALID', `${option} sets ${problem.field}: ${problem.message}`);
+      else if (offset < start) continue;
+      else if (field.startsWith(own) || own.startsWith(field))
+        throw new TuttiError('SETTINGS_INVALID', `${option} sets ${field}: ${problem.message}`);
+      // A missing key is reported at the start of its mapping, where an option may have written another one.
+      else offset = start;
     }
     return { ...problem, ...new LineIndex(readable.text).positionOf(offset) };
   };

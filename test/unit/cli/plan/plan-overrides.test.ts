@@ -74,6 +74,13 @@ it('problems keep their line and column', async () => {
 });
 
 it.each([
+  ['--base-url http://b', 'load'],
+  ['--base-url http://b --rate 1', 'config.duration'],
+])('%s is not blamed for the missing %s', async (args, field) => {
+  await expect(load(scenarios, args)).rejects.toThrow(`plan.yaml:1:1 ${field}: is missing`);
+});
+
+it.each([
   ['--base-url shop.example', /^--base-url sets config.baseUrl: /],
   ['--duration 5s', /^--duration sets config.duration: is shorter than the stages/],
   ['--rate 1 --users 1', /cannot be used with/],
