@@ -14,7 +14,7 @@ import { plainValue, typedValue, type Value } from '../../syntax/expression/valu
 import { formOf, type Plan } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../syntax/local-names.ts';
 import { callsOf, clausesIn, encoders, type Term } from '../../syntax/expression-text.ts';
-import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../syntax/values/spelling.ts';
+import { isJsonScalar, jsonSpelling, spellsBoolean, spellsQuantity } from '../../syntax/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { isText, type ValueTypes, valueTypes } from './value-types.ts';
 import type { SequenceUses } from './variable-uses.ts';
@@ -26,7 +26,7 @@ export function valueWarnings(plan: Plan, uses: readonly SequenceUses[]): readon
     const types = valueTypes(plan, each, uses);
     return [
       ...listsAsText(plan, each, types),
-      ...neverEqual(each, types),
+      ...neverEqual(plan, each, types),
       ...columnsInJson(plan, each),
       ...capitalsInBodies(plan, each),
       ...lostSpellings(plan, each),
@@ -51,18 +51,21 @@ function listsAsText(plan: Plan, { sequence }: SequenceUses, types: ValueTypes):
 const typeNames = { boolean: 'true or false', number: 'a number', text: 'text' } as const;
 
 /** In CEL, values of different types are simply unequal, so `readOnly != true` holds for "yes", "true" and 1. */
-function neverEqual({ sequence, all }: SequenceUses, types: ValueTypes): readonly Warning[] {
+function neverEqual({ variables = [] }: Plan, { sequence, all }: SequenceUses, types: ValueTypes): readonly Warning[] {
   const typeOf = ({ kind, text }: Term): keyof typeof typeNames | null => {
     if (text === 'true' || text === 'false') return 'boolean';
     const type = kind === 'name' ? types.get(text) : kind === 'number' ? kind : null;
     if ((kind === 'string' && !/^b/i.test(text)) || isText(type)) return 'text';
     return type === 'boolean' || type === 'number' ? type : null;
   };
+  // For the sake of old plans, a variable written as `True` also equals that text.
+  const spellings = variables.flatMap(({ text, isJson }) => (isJson && jsonSpelling(text) !== text ? text : []));
   const sources = new Set(all.flatMap(({ placeholders }) => placeholders).filter((each) => /[=!]=/.test(each)));
   return [...sources].flatMap((source) => {
     const comparisons = clausesIn(source).flatMap(([left, sign, right, ...rest]) => {
       if (rest.length > 0 || (sign?.text !== '==' && sign?.text !== '!=')) return [];
       const [variable, other] = types.has(left!.text) ? [left!, right!] : [right!, left!];
+      if (other.kind === 'string' && spellings.includes(other.text.slice(1, -1))) return [];
       return { name: variable.text, has: typeOf(variable), wanted: typeOf(other) };
     });
     return comparisons.flatMap(({ name, has, wanted }) => {
