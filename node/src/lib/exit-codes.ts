@@ -24,8 +24,8 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
 /** For `--help` and docs/reference/errors.md. */
 export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
-  0: 'the run is valid: the load was sent as planned, and no threshold failed; requests may still have failed',
-  1: 'tutti could not do what you asked, or a step failed in `tutti try` or `tutti import --replay`; the message says why',
+  0: 'the load was sent as planned, or lacks no more than `allowLost` permits, and no threshold failed; requests may still have failed',
+  1: 'tutti could not do what you asked, or a step failed in the teardown, `tutti try` or `tutti import --replay`; the message says why',
   99: 'a threshold of the plan failed, or fewer than 1 % of the iterations succeeded',
   104: 'the plan or a setting is invalid, or a port or folder that it names cannot be used; no load was sent',
   105: 'the run was stopped by a user or a signal',
@@ -43,7 +43,7 @@ export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
 export const exitCodeAdvice: Readonly<Record<ExitCode, string>> = {
   0: 'If failed requests should fail the run, add a threshold on `failedRequests`.',
   1: 'Remove the cause that the message names, and repeat the command.',
-  99: 'Read the failed thresholds and the errors in the summary, and fix the server or the limit.',
+  99: 'Read the failed thresholds and the errors in the summary, and fix the server or the limit. A stack also gives 99 to a run that you must accept, and then says so.',
   104: 'Correct what the message names. `tutti validate` checks a plan without sending anything.',
   105: 'Run the test again if you need all of it; the result covers the time until the stop.',
   119: 'You need not do anything, because the next test starts the machine again.',
