@@ -31,7 +31,7 @@ export function followRedirect(
   const isTrusted = origin === request.origin || isSecureVersion(request.origin, origin);
 
   const method = methodAfter(status, request.method);
-  const keepsBody = method === request.method;
+  const keepsBody = method === request.method && status !== 303;
   const kept = request.headers.filter((header) => {
     const name = header.name.toLowerCase();
     return name !== 'host' && (keepsBody || !describesBody.test(name)) && (isTrusted || !credentialHeader.test(name));

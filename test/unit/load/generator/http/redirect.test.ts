@@ -58,6 +58,10 @@ describe('the request after a redirect', () => {
     expect(line).toBe(`${next} /next HTTP/1.1`);
   });
 
+  it('has no body after status 303, even if the first request was a GET', () => {
+    expect(follow({ ...post, method: 'GET' }, 303, '/next')).toEqual(follow(post, 303, '/next'));
+  });
+
   it('has no body if the method changes, and otherwise the same one', () => {
     expect(follow(post, 302, '/next')).toEqual([
       'http://shop.example',
