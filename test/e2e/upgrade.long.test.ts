@@ -258,7 +258,7 @@ it('a cluster of the third release keeps its result and its history, is upgraded
   if (depth !== 'soak') return;
   await cluster.processes.kill('b', 'SIGTERM');
   cluster.startNode('b', flags, {}, released);
-  expect(await cluster.endOfNode()).toContain('format 25; this one reads up to 22');
+  expect(await cluster.endOfNode()).toContain('format 28; this one reads up to 22');
 });
 
 /** Only one scenario takes rows, so each node must know which scenario every other iteration runs. */
