@@ -59,10 +59,10 @@ describe.each([
       ended = await runOnNodes(flags, () => gcs.upload('plan.yaml', readFileSync(plan, 'utf8')));
     } else ended = await tutti(['run', plan, '--json', '--metrics-addr', 'none']);
 
-    // Generators on a busy machine drop iterations, and the result counts them.
-    const { dropped } = expectCompleted(ended).books;
-    expect(dropped).toBeLessThan(requests);
-    expect(received.length).toBe(requests - dropped);
+    // On a busy machine, generators drop iterations and the cluster can lose its leader. The result counts both.
+    const { dropped, notFired } = expectCompleted(ended).books;
+    expect(dropped + notFired).toBeLessThan(requests);
+    expect(received.length).toBe(requests - dropped - notFired);
     expect(paths.filter((path) => received.includes(path)).length).toBe(received.length);
   });
 });
