@@ -14,8 +14,8 @@ export type Program = (typeof programs)[number];
 /** How each program spells a part of its format, in the order of `programs`. */
 const spellings = {
   client: ['$remote_addr - $remote_user', '%h %l %u', '%(h)s %(l)s %(u)s'],
-  /** As gunicorn logs it on a Unix socket. */
-  noClient: [' - $remote_user', ' %l %u', ' %(l)s %(u)s'],
+  /** As gunicorn logs it on a Unix socket. It strips its format, so there an empty field keeps the space. */
+  noClient: [' - $remote_user', ' %l %u', '%(h).0s %(l)s %(u)s'],
   namedClient: [
     '$http_x_account.example.com - $remote_user',
     '%{X-Account}i.example.com %l %u',
