@@ -59,13 +59,14 @@ function neverEqual({ variables = [] }: Plan, { sequence, all }: SequenceUses, t
     return type === 'boolean' || type === 'number' ? type : null;
   };
   // For the sake of old plans, a variable written as `True` also equals that text.
-  const spellings = variables.flatMap(({ text, isJson }) => (isJson && jsonSpelling(text) !== text ? text : []));
+  const respelled = variables.filter(({ text, isJson }) => isJson && jsonSpelling(text) !== text);
+  const spellings = new Map(respelled.map(({ name, text }) => [name, text]));
   const sources = new Set(all.flatMap(({ placeholders }) => placeholders).filter((each) => /[=!]=/.test(each)));
   return [...sources].flatMap((source) => {
     const comparisons = clausesIn(source).flatMap(([left, sign, right, ...rest]) => {
       if (rest.length > 0 || (sign?.text !== '==' && sign?.text !== '!=')) return [];
       const [variable, other] = types.has(left!.text) ? [left!, right!] : [right!, left!];
-      if (other.kind === 'string' && spellings.includes(other.text.slice(1, -1))) return [];
+      if (other.kind === 'string' && spellings.get(variable.text) === other.text.slice(1, -1)) return [];
       return { name: variable.text, has: typeOf(variable), wanted: typeOf(other) };
     });
     return comparisons.flatMap(({ name, has, wanted }) => {
