@@ -48,10 +48,10 @@ async function submitNewer(id: string, body = plan('1s', '${newUuid}')): Promise
 const accepted = { status: expect.toBeOneOf([200, 202]) as number };
 
 /** The leader words the refusal, and any node may lead on a busy machine. Each one names a node to upgrade. */
-const refusal = (ids: string): object => ({
-  status: 409,
-  error: { code: 'UPGRADE_NEEDED', message: expect.stringMatching(new RegExp(`nodes? [${ids}]\\b`)) as string },
-});
+function expectRefusal({ status, error }: Answer, ids: string): void {
+  expect([status, error?.code], error?.message).toEqual([409, 'UPGRADE_NEEDED']);
+  expect(error?.message, error?.message).toMatch(new RegExp(`nodes? [${ids}]\\b`));
+}
 
 const led = (id: string): Promise<boolean> =>
   cluster.until(`${id} to lead`, async () => (await cluster.leader()) === id);
@@ -68,17 +68,17 @@ it('a cluster of the first release can be upgraded node by node during a run, an
   await led('a');
 
   // A node of the first release starts the run, and an upgraded one goes on with it.
-  expect(await submitNewer('c')).toMatchObject(refusal('ab'));
+  expectRefusal(await submitNewer('c'), 'ab');
   await cluster.submit(plan('10m'), 'one');
   await cluster.runReaches('running', 1_000);
   await cluster.processes.kill('a', 'SIGTERM');
   cluster.startNode('a', first);
   await cluster.formed();
   await led('a');
-  expect(await submitNewer('a')).toMatchObject(refusal('b'));
+  expectRefusal(await submitNewer('a'), 'b');
   await cluster.processes.kill('b', 'SIGTERM');
   // The dead node is known to be too old.
-  expect(await submitNewer('a')).toMatchObject(refusal('b'));
+  expectRefusal(await submitNewer('a'), 'b');
   cluster.startNode('b', flags);
   await cluster.formed();
   await cluster.until('all to send load', async () => (await cluster.firing()) === 'abc');
@@ -225,7 +225,7 @@ it('a cluster of the third release keeps its result and its history, is upgraded
   cluster.startNode('c', flags);
   await cluster.formed();
   await cluster.makeLeader('a');
-  expect(await submitNewer('c', withCookies(plan('1s')))).toMatchObject(refusal('ab'));
+  expectRefusal(await submitNewer('c', withCookies(plan('1s'))), 'ab');
   const { run_id: runId } = await cluster.submit(planOfThird('2s'), 'one');
   await cluster.runReaches('finished');
   const stored = await storedBy(runId);
@@ -237,7 +237,7 @@ it('a cluster of the third release keeps its result and its history, is upgraded
   await cluster.makeLeader('a');
   expect(await storedBy(runId)).toMatchObject(stored);
   for (const text of [withCookies(plan('1s')), withPath(plan('1s')), withFunction])
-    expect(await submitNewer('a', text)).toMatchObject(refusal('b'));
+    expectRefusal(await submitNewer('a', text), 'b');
 
   await cluster.submit(planOfThird('10m'), 'two');
   await cluster.runReaches('running', 1_000);
@@ -319,7 +319,7 @@ it('nodes of the fourth release and upgraded ones use no unique row twice, and d
   await upgrade('a');
   await cluster.makeLeader('a');
   expect(await cluster.report()).toMatchObject({ run: { ...run, rules: 3 }, books });
-  expect(await submitNewer('a', plan('2s').replace('model:', 'after: 1s, model:'))).toMatchObject(refusal('b'));
+  expectRefusal(await submitNewer('a', plan('2s').replace('model:', 'after: 1s, model:')), 'b');
   expect((await runWith({ model: 'concurrent' }, 'b')).run.rules).toBe(3);
   expect((await runWith({ model: 'concurrent' })).run.rules).toBe(5);
 });

@@ -114,7 +114,6 @@ export function createNodeRuntime(options: NodeRuntimeOptions): NodeRuntime {
     checkPlan,
     newRunId,
     deliveryOf: (runId) => outputs.deliveryOf(runId),
-    leaderId: () => consensus.status().leaderId,
     // The page stops the run that it shows, so it must not show the run of an old snapshot.
     live: async () => {
       const known = await replica.state();

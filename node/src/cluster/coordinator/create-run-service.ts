@@ -29,7 +29,6 @@ interface Refusal {
 
 export interface RunServiceOptions {
   readonly calls: LeaderCalls;
-  readonly leaderId: () => string | null;
   readonly runMs: (runId: string) => number | null;
   readonly checkPlan: CheckSubmission;
   /** Returns a new run id that is never used again. */
@@ -40,7 +39,7 @@ export interface RunServiceOptions {
 
 /** Creates the run service of a node. Requests are idempotent: a submission has an id, and a stop names its run. */
 export function createRunService(options: RunServiceOptions): RunService {
-  const { calls, leaderId, runMs, checkPlan, newRunId, live } = options;
+  const { calls, runMs, checkPlan, newRunId, live } = options;
   // The node that receives the plan chooses the run id, not the leader. After a retry, a new leader then recognizes the
   // run of this request.
   const submit: LeaderCall<PlanSubmission & { readonly runId: string }, Submitted | Refusal> = {
@@ -55,6 +54,7 @@ export function createRunService(options: RunServiceOptions): RunService {
       const warnings = [earlierRulesWarning(run.rules, leader.readers()), submitted.warning];
       return { ...submitted, warning: warnings.filter((text) => text !== undefined).join('. Also, ') };
     },
+    reword: (error, leader) => asVersionMismatch(error, leader, false),
   };
   const submitWithValues: typeof submit = {
     method: submitWithValuesMethod,
@@ -67,6 +67,7 @@ export function createRunService(options: RunServiceOptions): RunService {
         throw thrown;
       }
     },
+    reword: (error, leader) => asVersionMismatch(error, leader, true),
   };
   const stop: LeaderCall<{ readonly tenant: string | null; readonly runId: string }, { readonly runId: string }> = {
     method: 'run.stop',
@@ -81,7 +82,16 @@ export function createRunService(options: RunServiceOptions): RunService {
     },
   };
   const report: LeaderCall<object, RunReport> = { method: 'run.report', local: reportOf };
-  const adjust = { method: 'run.changeLoad', local: adjustLoadAsLeader };
+  const adjust = {
+    method: 'run.changeLoad',
+    local: adjustLoadAsLeader,
+    reword: (error: TuttiError, leader: string): TuttiError => {
+      // With this code, the leader says that it does not know the method.
+      if (error.code !== 'NOT_SET_UP') return error;
+      const message = `the leader, node ${leader}, cannot change the load on request: upgrade it`;
+      return new TuttiError('UPGRADE_NEEDED', message, { cause: error });
+    },
+  };
   calls.register(adjust);
   calls.register(submit);
   calls.register(submitWithValues);
@@ -102,9 +112,7 @@ export function createRunService(options: RunServiceOptions): RunService {
     async submit(submission, signal) {
       await checkPlan(submission.planText, submission.fileName, submission.files, submission.passed);
       const call = submission.passed === undefined ? submit : submitWithValues;
-      const answer = await calls.call(call, { ...submission, runId: newRunId() }, signal).catch((thrown: unknown) => {
-        throw asVersionMismatch(TuttiError.from(thrown), leaderId(), call === submitWithValues);
-      });
+      const answer = await calls.call(call, { ...submission, runId: newRunId() }, signal);
       if ('unfit' in answer) throw new TuttiError(answer.code ?? 'PLAN_INVALID', answer.unfit);
       return answer;
     },
@@ -112,12 +120,7 @@ export function createRunService(options: RunServiceOptions): RunService {
       return (await checkPlan(planText, fileName, files, passed)).warnings?.map(({ text }) => text) ?? [];
     },
     async changeLoad(request, signal) {
-      await calls.call(adjust, { ...request, submissionId: `load:${newRunId()}` }, signal).catch((thrown: unknown) => {
-        // The leader does not know the method.
-        if (TuttiError.from(thrown).code !== 'NOT_SET_UP') throw thrown;
-        const message = `the leader, node ${leaderId() ?? 'unknown'}, cannot change the load on request: upgrade it`;
-        throw new TuttiError('UPGRADE_NEEDED', message, { cause: thrown });
-      });
+      await calls.call(adjust, { ...request, submissionId: `load:${newRunId()}` }, signal);
     },
     live,
     stop: async ({ tenant, runId }: StopRequest, signal) =>

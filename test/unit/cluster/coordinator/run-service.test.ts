@@ -40,7 +40,6 @@ function nodeWithoutLeader(): { readonly service: ReturnType<typeof createRunSer
       clock: systemClock,
       leading: () => (isLeading ? ({ state } as unknown as LeaderContext) : null),
     }),
-    leaderId: () => null,
     runMs: () => null,
     newRunId: () => 'run-1',
   });
@@ -106,7 +105,6 @@ describe('a change that is forwarded', () => {
       live: () => null,
       checkPlan: checkPlanHere,
       calls: createLeaderCalls({ consensus, clock, leading: () => null }),
-      leaderId: () => 'b',
       runMs: () => null,
       newRunId: () => `run-${++runs}`,
     });
@@ -139,24 +137,43 @@ describe('a change that is forwarded', () => {
   });
 });
 
-it('asks for an upgrade of the leader if only the leader rejects a plan', async () => {
-  const consensus = {
-    status: () => ({ nodeId: 'a', leaderId: 'b' }),
-    handle: () => undefined,
-    request: () => Promise.reject(new TuttiError('PLAN_INVALID', 'plan:9:40 ${newUuid} is set by no earlier step')),
-  } as unknown as Consensus<CommandResult>;
-  const service = createRunService({
-    live: () => null,
-    checkPlan: checkPlanHere,
-    calls: createLeaderCalls({ consensus, clock: systemClock, leading: () => null }),
-    leaderId: () => 'b',
-    runMs: () => null,
-    newRunId: () => 'run-1',
-  });
+describe.each(['b', 'c', null])('if node b refuses a request, and the leader is then %s', (nextLeader) => {
   const planText = readFileSync('examples/minimal.yaml', 'utf8');
-  await expect(service.submit({ planText, submissionId: 'one' })).rejects.toMatchObject({
+  const refusedWith = (error: TuttiError): ReturnType<typeof createRunService> => {
+    let leaderId: string | null = 'b';
+    const consensus = {
+      status: () => ({ nodeId: 'a', leaderId }),
+      handle: () => undefined,
+      request: () => {
+        leaderId = nextLeader;
+        return Promise.reject(error);
+      },
+    } as unknown as Consensus<CommandResult>;
+    return createRunService({
+      live: () => null,
+      checkPlan: checkPlanHere,
+      calls: createLeaderCalls({ consensus, clock: systemClock, leading: () => null }),
+      runMs: () => null,
+      newRunId: () => 'run-1',
+    });
+  };
+  const upgrade = (message: RegExp): object => ({
     code: 'UPGRADE_NEEDED',
-    message: expect.stringMatching(/node b,.* upgrade .*\$\{newUuid\}/) as string,
+    message: expect.stringMatching(message) as string,
+  });
+
+  it('b is the one to upgrade for a plan that only it rejects', async () => {
+    const service = refusedWith(new TuttiError('PLAN_INVALID', 'plan:9:40 ${newUuid} is set by no earlier step'));
+    await expect(service.submit({ planText, submissionId: 'one' })).rejects.toMatchObject(
+      upgrade(/node b,.* upgrade .*\$\{newUuid\}/),
+    );
+  });
+
+  it('b is the one to upgrade for a change of the load that it does not know', async () => {
+    const service = refusedWith(new TuttiError('NOT_SET_UP', '"b" has no handler for "run.changeLoad"'));
+    await expect(service.changeLoad({ runId: 'run-1', change: { ratePerSecond: 5 } })).rejects.toMatchObject(
+      upgrade(/node b, cannot change the load/),
+    );
   });
 });
 
@@ -177,7 +194,6 @@ describe('a stop that names no run', () => {
       live: () => null,
       checkPlan: checkPlanHere,
       calls: createLeaderCalls({ consensus, clock: systemClock, leading: () => null }),
-      leaderId: () => 'b',
       runMs: () => null,
       newRunId: never,
     });

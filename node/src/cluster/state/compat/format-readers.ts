@@ -82,17 +82,14 @@ function namesOf(readers: readonly FormatReader[]): string {
 }
 
 /** This node has already accepted the plan, so a leader that rejects it must run another version. */
-export function asVersionMismatch(error: TuttiError, leader: string | null, hasValues: boolean): TuttiError {
+export function asVersionMismatch(error: TuttiError, leader: string, hasValues: boolean): TuttiError {
   if (error.code === 'NOT_SET_UP' && hasValues)
-    return new TuttiError(
-      'UPGRADE_NEEDED',
-      `the leader, node ${leader ?? 'unknown'}, is too old for --pass-env: upgrade all nodes`,
-    );
+    return new TuttiError('UPGRADE_NEEDED', `the leader, node ${leader}, is too old for --pass-env: upgrade all nodes`);
   if (error.code !== 'PLAN_INVALID') return error;
   // A check that ran out of time or memory says nothing about the version. Only the message shows that to another node.
   if (error.message.startsWith('the plan could not be checked')) return error;
   return new TuttiError(
     'UPGRADE_NEEDED',
-    `the leader, node ${leader ?? 'unknown'}, runs a version of tutti that cannot read this plan: upgrade it. Its error: ${error.message}`,
+    `the leader, node ${leader}, runs a version of tutti that cannot read this plan: upgrade it. Its error: ${error.message}`,
   );
 }
