@@ -54,7 +54,7 @@ export function createRunService(options: RunServiceOptions): RunService {
       const warnings = [earlierRulesWarning(run.rules, leader.readers()), submitted.warning];
       return { ...submitted, warning: warnings.filter((text) => text !== undefined).join('. Also, ') };
     },
-    reword: (error, leader) => asVersionMismatch(error, leader, false),
+    mapError: (error, leader) => asVersionMismatch(error, leader, false),
   };
   const submitWithValues: typeof submit = {
     method: submitWithValuesMethod,
@@ -67,7 +67,7 @@ export function createRunService(options: RunServiceOptions): RunService {
         throw thrown;
       }
     },
-    reword: (error, leader) => asVersionMismatch(error, leader, true),
+    mapError: (error, leader) => asVersionMismatch(error, leader, true),
   };
   const stop: LeaderCall<{ readonly tenant: string | null; readonly runId: string }, { readonly runId: string }> = {
     method: 'run.stop',
@@ -85,7 +85,7 @@ export function createRunService(options: RunServiceOptions): RunService {
   const adjust = {
     method: 'run.changeLoad',
     local: adjustLoadAsLeader,
-    reword: (error: TuttiError, leader: string): TuttiError => {
+    mapError: (error: TuttiError, leader: string): TuttiError => {
       // With this code, the leader says that it does not know the method.
       if (error.code !== 'NOT_SET_UP') return error;
       const message = `the leader, node ${leader}, cannot change the load on request: upgrade it`;

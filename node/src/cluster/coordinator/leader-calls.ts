@@ -22,8 +22,8 @@ export interface LeaderCall<Request extends object, Answer> {
   /** How long to wait for the leader before the call is sent again. By default, enough for a commit. */
   readonly forwardTimeoutMs?: number;
   readonly local: (leader: LeaderContext, request: Request) => Promise<Answer> | Answer;
-  /** Rewords a failure of the forwarded call. `leader` is the node that was asked, which may have stepped down since. */
-  readonly reword?: (error: TuttiError, leader: string) => TuttiError;
+  /** Replaces the error of a forwarded call. `leader` is the node that was asked, which may have stepped down since. */
+  readonly mapError?: (error: TuttiError, leader: string) => TuttiError;
 }
 
 interface LeaderCallsOptions {
@@ -102,7 +102,7 @@ export class LeaderCalls {
     if (leaderId === null || leaderId === nodeId) return null;
     const timeoutMs = Math.min(call.forwardTimeoutMs ?? forwardTimeoutMs, deadlineMs - clock.nowMs());
     const body = await consensus.request(leaderId, call.method, toJson(request), timeoutMs).catch((thrown: unknown) => {
-      throw call.reword?.(TuttiError.from(thrown), leaderId) ?? thrown;
+      throw call.mapError?.(TuttiError.from(thrown), leaderId) ?? thrown;
     });
     return { value: fromJson(body) as Answer };
   }
