@@ -9,7 +9,7 @@ import { exists } from './find-program.ts';
 import { Unavailable } from './unavailable.ts';
 
 const run = promisify(execFile);
-/** Nodes of these releases (0.1.0 to 0.8.0) and of the current source must form one cluster. */
+/** The released commits, from 0.1.0 on. */
 export const releases = {
   first: 'd65307d4ae5ea5bea3a7316c4da9a8de7900062c',
   second: '862c2976a801ac962531dbdee2a110dc3a1dd72b',
@@ -19,8 +19,11 @@ export const releases = {
   sixth: '1c6d23d360292c04ee3ec81ac114f501b954deef',
   seventh: '36f64d77afef6389e21ee2962aafa17f306b4e32',
   eighth: '84900b2ff319be783dbdfc25c36b95c086d7c380',
+  ninth: '3560d069988c413e174fe5a0827e3f98628a38dc',
 } as const;
 export type Release = keyof typeof releases;
+/** The latest release, 0.9.0, which an upgrade to the current source starts from. */
+export const previousRelease: Release = 'ninth';
 export const releaseNames = Object.keys(releases) as readonly Release[];
 const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto', 'scripts'];
 const installTimeoutMs = 600_000;
