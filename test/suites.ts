@@ -28,6 +28,7 @@ const packers = ['bzip2', 'unzip', 'xz-utils', 'zip', 'zstd'];
 const declared = {
   simulation: {
     files: ['{unit,simulation}/**'],
+    packages: ['strace'],
     covers: ['node/src/**', 'infra/**', 'proto/**', 'docs/**', '*.md', '.github/**', 'test/simulation/**'],
   },
   cloud: {

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { packageFiles, tarOf } from '../../../node/src/for-infra/nodes.ts';
 import { TuttiError } from '../../../node/src/lib/errors.ts';
+import { replaceFile } from '../../../node/src/lib/files/replace-file.ts';
 import { StackConfigError } from '../config/parse.ts';
 
 /** An archive with everything that a node needs besides Node.js. */
@@ -31,8 +32,7 @@ export function makeBundle(repository: string, folder = join(homedir(), '.cache'
   // Overwrites the field for the operating system with "unknown", so that it does not affect the file (RFC 1952).
   compressed[9] = 255;
   mkdirSync(folder, { recursive: true });
-  writeFileSync(`${file}.${process.pid}`, compressed);
-  renameSync(`${file}.${process.pid}`, file);
+  replaceFile(file, compressed, 0o644, `${file}.${process.pid}`);
   return { name, file };
 }
 

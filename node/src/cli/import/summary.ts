@@ -1,4 +1,5 @@
 import { shortList } from '../../lib/collections.ts';
+import { asArgument } from '../../lib/text/shell-argument.ts';
 import type { Imported } from '../../import/import-plan.ts';
 import type { DraftNode } from '../../import/plan/draft-plan.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
@@ -32,12 +33,6 @@ export function summaryOf(imported: Imported, plan: string, works?: boolean): re
       ? ['', 'Add --replay to check the plan against the site and correct wrong guesses.']
       : []),
   ];
-}
-
-/** Quotes a path for the shell, if it needs that. */
-export function asArgument(path: string): string {
-  if (process.platform === 'win32') return /^[\p{L}\d_./:\\-]+$/u.test(path) ? path : `"${path}"`;
-  return /^[\p{L}\d_./:-]+$/u.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 }
 
 function hasPauses({ scenarios }: Imported): boolean {

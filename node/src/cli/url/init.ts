@@ -3,6 +3,7 @@ import { dirname, join, relative, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isCredentialName } from '../../import/values/secrets.ts';
 import { messageOf, TuttiError } from '../../lib/errors.ts';
+import { asArgument } from '../../lib/text/shell-argument.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
 import { isOutside } from '../../load/plan/plan-files.ts';
@@ -35,7 +36,7 @@ export async function init(url: string | undefined, { out, ...options }: InitOpt
     : await planForUrl(url ?? sampleUrl, { threshold: defaultThresholds, ...options }, saving);
   const { plan } = await checkUrlPlan(written, {});
   const variables = envNamesIn(plan);
-  const file = out === '-' ? 'PLAN' : shellWord(out);
+  const file = out === '-' ? 'PLAN' : asArgument(out);
   const passed = variables.length === 0 ? '' : ` --pass-env ${variables.join()}`;
   const commands = ['try', 'run'].map((command) => `tutti ${command} ${file}${passed}`);
   const text = commentedPlan(written.document, commands, schemaFrom(saving.folder));
@@ -65,8 +66,6 @@ const exportedCredentials = (): Exported =>
       .map(([name, value = '']) => [value, name] as const)
       .reverse(),
   );
-
-const shellWord = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 /** If tutti is installed in the project, a relative path also works on the machines of colleagues. */
 function schemaFrom(folder: string): string | null {

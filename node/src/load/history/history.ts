@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { mkdir, readdir, readFile, rename, rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { constants, gzip } from 'node:zlib';
 import * as z from 'zod';
 import { TuttiError } from '../../lib/errors.ts';
+import { replaceFileAsync } from '../../lib/files/replace-file.ts';
 import { type LivenessSocket, openLivenessSocket } from '../../lib/process/liveness-socket.ts';
 import { type Owner, systemProcesses } from '../../lib/process/owner.ts';
 import { readBinaryFile } from '../../lib/text/read-text.ts';
@@ -228,12 +229,7 @@ export class History {
 
   async #write(key: string, end: string, content: string | Buffer): Promise<void> {
     const draft = this.#path(key, `.${randomUUID()}.tmp`);
-    try {
-      await writeFile(draft, content, { mode: 0o600, flush: true });
-      await rename(draft, this.#path(key, end));
-    } finally {
-      await rm(draft, { force: true });
-    }
+    await replaceFileAsync(this.#path(key, end), content, { mode: 0o600, draft });
   }
 
   async #prune(): Promise<void> {

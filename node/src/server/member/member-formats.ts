@@ -1,4 +1,4 @@
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { firstFormat } from '../../cluster/state/compat/formats.ts';
@@ -6,6 +6,7 @@ import type { Consensus, Membership, PeerIdentity } from '../../consensus/index.
 import { boundIncarnation, wasRemoved, wasRemovedWhileAway } from '../../consensus/joining.ts';
 import type { Log } from '../../lib/log.ts';
 import { TuttiError } from '../../lib/errors.ts';
+import { replaceFileAsync } from '../../lib/files/replace-file.ts';
 
 const fileName = 'member-formats.json';
 const fileSchema = z.array(z.object({ id: z.string(), incarnation: z.string(), readableFormat: z.int() }));
@@ -89,16 +90,14 @@ export class MemberFormats {
   async #save(): Promise<void> {
     const text = `${JSON.stringify(this.#announcements, null, 2)}\n`;
     if (text === this.#savedText) return;
-    const draft = `${this.#path}.new`;
     try {
-      await writeFile(draft, text, { flush: true });
-      await rename(draft, this.#path);
+      await replaceFileAsync(this.#path, text);
       this.#savedText = text;
     } catch (error) {
       this.#savedText = null;
       // Delete the old file. If a member has been downgraded, that file would claim a newer format than the member can
       // read.
-      await Promise.allSettled([rm(this.#path), rm(draft)]);
+      await Promise.allSettled([rm(this.#path)]);
       const { code = String(error) } = error as NodeJS.ErrnoException;
       const effect = 'after a restart, the version of a member is unknown until it connects';
       if (!this.#hasWarned) this.#log.warn({}, `cannot write ${this.#path} (${code}); ${effect}`);

@@ -5,6 +5,7 @@ import { dirname, extname, join } from 'node:path';
 import type { Scratch } from '../../../import/log/sorter.ts';
 import { TuttiError } from '../../../lib/errors.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
+import { commitDraft } from '../../../lib/files/replace-file.ts';
 import { orNull } from '../../../lib/or-null.ts';
 import { checkReplaceable, writing } from '../out-file.ts';
 
@@ -73,8 +74,9 @@ export class StagedFile {
   /** A file that is replaced keeps its permissions. */
   commit(): void {
     writing(this.#path, () => {
+      fs.appendFileSync(this.#staged, '', { flush: true });
       if (fs.existsSync(this.#path)) fs.chmodSync(this.#staged, fs.statSync(this.#path).mode);
-      fs.renameSync(this.#staged, this.#path);
+      commitDraft(this.#staged, this.#path);
     });
   }
 

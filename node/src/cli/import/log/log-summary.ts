@@ -7,11 +7,12 @@ import { formatTime } from '../../../lib/text/times.ts';
 import { busiestSeconds } from '../../../import/log/traffic.ts';
 import { describeWindow } from '../../../import/log/window.ts';
 import { groupBy } from '../../../lib/collections.ts';
+import { asArgument } from '../../../lib/text/shell-argument.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import { formatBytes, formatCount, formatCounted, formatNumber, formatShare } from '../../../lib/text/format-number.ts';
 import { planLimits } from '../../../load/plan/limits.ts';
 import { wrappedRemedy } from '../../../import/log/other-logs.ts';
-import { asArgument, section } from '../summary.ts';
+import { section } from '../summary.ts';
 import { aligned } from './aligned.ts';
 import { doubts, formatLines, repeatLines, sourceLines } from './reading-summary.ts';
 

@@ -7,11 +7,11 @@ import type { NamedFile } from '../../../import/log/named-file.ts';
 import { otherLogRemedy } from '../../../import/log/other-logs.ts';
 import { refuse } from '../../../import/reader.ts';
 import { messageOf, TuttiError } from '../../../lib/errors.ts';
+import { asArgument } from '../../../lib/text/shell-argument.ts';
 import { utf16Of } from '../../../lib/text/decode-unicode.ts';
 import { isTar, refusePacked } from './packed.ts';
 import { headBytes, type Input, peek } from '../input.ts';
 import type { Source } from '../source.ts';
-import { asArgument } from '../summary.ts';
 
 /** Each chunk is a trip to another thread, and zlib's default is a quarter of this. */
 const unzippedChunkBytes = 64 * 1024;

@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { constants, type Stats } from 'node:fs';
-import { access, appendFile, lstat, open, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
+import { access, appendFile, lstat, open, readFile, readlink, realpath, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { formatOfName } from '../../../report/formats.ts';
 import { maxResultBytes } from '../../../load/saved-results.ts';
 import { isReport } from '../../../report/render.ts';
 import { isNullOnWindows, type Target, TargetProblem } from './target.ts';
+import { replaceFileAsync } from '../../../lib/files/replace-file.ts';
 
 const standardStreams: ReadonlyMap<string, NodeJS.WriteStream> = new Map<string, NodeJS.WriteStream>([
   ['/dev/stdout', process.stdout],
@@ -77,7 +78,8 @@ async function write(name: string, text: string): Promise<void> {
   if (found !== null && !found.isFile()) return appendFile(name, text);
   const file = await withoutLinks(name);
   try {
-    await replace(file, text, found);
+    const draft = join(await realpath(dirname(file)), `.tutti-${randomBytes(6).toString('hex')}.tmp`);
+    await replaceFileAsync(file, text, { draft, like: found });
   } catch (error) {
     if (found === null || !notReplaceable.has(codeOf(error))) throw error;
     await overwrite(file, Buffer.from(text), found.size);
@@ -89,24 +91,6 @@ async function withoutLinks(name: string): Promise<string> {
   // The error of readlink for an ordinary file differs between systems, so ask first.
   if ((await statOrNull(name, lstat))?.isSymbolicLink() !== true) return name;
   return withoutLinks(resolve(await realpath(dirname(name)), await readlink(name)));
-}
-
-/** Writes a temporary file, and renames it over the old file once it is complete. */
-async function replace(file: string, text: string, old: Stats | null): Promise<void> {
-  const temporary = join(await realpath(dirname(file)), `.tutti-${randomBytes(6).toString('hex')}.tmp`);
-  const handle = await open(temporary, 'wx');
-  try {
-    if (old !== null) {
-      await handle.chown(old.uid, old.gid);
-      await handle.chmod(old.mode & 0o777);
-    }
-    await handle.writeFile(text);
-    await handle.sync();
-    await rename(temporary, file);
-  } finally {
-    await handle.close();
-    await rm(temporary, { force: true });
-  }
 }
 
 /** Overwrites in place. Appends first, so that a full disk is noticed before any old content is lost. */

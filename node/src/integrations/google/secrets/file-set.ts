@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, readFile, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { syncFolder } from '../../../lib/files/replace-file.ts';
 
 /** The link to the current set. */
 export const currentLink = 'current';
@@ -43,16 +44,6 @@ export async function writeSet(folder: string, files: FileSet): Promise<void> {
   const isOld = (entry: string): boolean =>
     (setPrefix.test(entry) && entry !== name && entry !== before) || leftoverLink.test(entry);
   for (const entry of (await readdir(folder)).filter(isOld)) await rm(join(folder, entry), { recursive: true });
-}
-
-/** New names in a folder are durable only after the folder is synced. */
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
 }
 
 function nullIfMissing(error: NodeJS.ErrnoException): null {
