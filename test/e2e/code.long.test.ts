@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { selfSigned } from '../integration/load/generator/self-signed.ts';
-import { releaseOrSkip } from '../support/releases.ts';
 import { expectCompleted } from './support/completed-run.ts';
 import { clusterForTest } from './support/for-test.ts';
 import { planFile } from './support/plan-file.ts';
@@ -163,20 +162,4 @@ it('a plan source delivers the code, which runs only with the permission', async
   cluster.startNode('a', source, allowed);
   await cluster.runReaches('finished');
   expect(paths).toEqual(['/salt/0-2']);
-});
-
-it('a cluster with a node of 0.4.0 refuses code', { tags: 'soak' }, async (context) => {
-  const older = await releaseOrSkip(context, 'fourth');
-  const cluster = await clusterForTest(2);
-  cluster.startNode('a', {}, allowed);
-  cluster.startNode('b', {}, allowed, older);
-  await cluster.formed();
-  const node = ['--node', `http://${cluster.member('a').api}`];
-  const plan = planWith(
-    'load: { model: rps, target: 5 }\nscenarios: [{ name: s, steps: [{ call: next, measured: true }] }]',
-  );
-  // Either node may lead.
-  expect((await tutti(['submit', plan, ...node])).stderr).toMatch(/upgrade|code: .*unknown/i);
-  expect(notes()).toEqual([]);
-  await cluster.formed();
 });

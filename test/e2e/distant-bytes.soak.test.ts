@@ -5,7 +5,6 @@ import { expect, it } from 'vitest';
 import { planLimits } from '../../node/src/load/plan/limits.ts';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { threeContinents } from '../support/distance/network.ts';
-import { releaseOrSkip } from '../support/releases.ts';
 import { distantClusterForTest } from './support/distant-cluster.ts';
 import { planFile } from './support/plan-file.ts';
 
@@ -133,19 +132,4 @@ it('a distant node that has just connected gets a large plan compressed', async 
   cluster.startNode('asia', { timings: 'auto' });
   await cluster.until('asia to have the plan', async () => (await cluster.health('asia')).applied_index >= index);
   expect(await network.bytes(leader, 'asia')).toBeLessThan(500_000);
-});
-
-it('a distant node of 0.4.0 gets a large plan whole, and runs it', async (context) => {
-  const older = await releaseOrSkip(context, 'fourth');
-  const { cluster, network, target } = await distantClusterForTest(context);
-  for (const id of ['us', 'eu']) cluster.startNode(id, { timings: 'auto' });
-  await cluster.leader();
-  cluster.startNode('asia', { timings: 'auto' }, {}, older);
-  await cluster.formed();
-  await network.shape({ mbitPerSecond: 1 });
-  await cluster.submit(`${target.plan('5s')}# ${noise(1_000_000)}`, 'key');
-  await cluster.runReaches('finished');
-  const hits = await target.hits();
-  expect((await cluster.report()).books).toMatchObject({ fired: hits.length, lost: 0 });
-  expect(new Set(hits.map(({ region }) => region)).size).toBe(3);
 });

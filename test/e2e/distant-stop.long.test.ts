@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { threeContinents } from '../support/distance/network.ts';
 import type { Hit } from '../support/distance/target.ts';
-import { releaseOrSkip } from '../support/releases.ts';
 import { distantClusterForTest, type DistantCluster } from './support/distant-cluster.ts';
 import { monotonicNowMs } from './support/pause-recorder.ts';
 import { Started } from './support/started.ts';
@@ -73,37 +72,6 @@ it('a stop ends the load on three continents at once, with a leader and without'
   expect(sendersAfter(second.hits, stopMs)).toEqual([leader]);
   expect(second.report.lateStops!.map(({ node }) => node)).toContain(leader);
 });
-
-it.for(['eu', 'us'])(
-  'a node of 0.4.0 in us stops at the horizon and is named, while the others stop at once (%s leads)',
-  { tags: 'soak' },
-  async (leader, context) => {
-    const old = await releaseOrSkip(context, 'fourth');
-    const distant = await distantClusterForTest(context);
-    const { cluster, target } = distant;
-    for (const { id } of cluster.members) cluster.startNode(id, wan, {}, id === 'us' ? old : undefined);
-    await cluster.formed();
-    await cluster.until(`${leader} to lead`, async () => {
-      if ((await cluster.leader()) === leader) return true;
-      await cluster.client.post(
-        '/admin/leadership/transfer',
-        { 'content-type': 'application/json' },
-        JSON.stringify({ target_node_id: leader }),
-      );
-      return false;
-    });
-    await cluster.submit(target.plan('5m'), 'first');
-    await cluster.runReaches('running', 2_000);
-    const stopMs = monotonicNowMs();
-    expect(JSON.parse((await cluster.postTo('asia', '/stop', {})).text)).toMatchObject({ unconfirmed: ['us'] });
-    const { report, hits } = await outcomeOf(distant);
-    expect(sendersAfter(hits, stopMs)).toEqual(['us']);
-    expect(report.books).toMatchObject({ fired: hits.length, lost: 0 });
-    // The old leader counts the load between the brakes and the horizon as not fired.
-    expect(report.books.notFired > 200).toBe(leader === 'us');
-    if (leader !== 'us') expect(report.lateStops!.map(({ node }) => node)).toContain('us');
-  },
-);
 
 it('a stop without a majority logs the users out, and holds after all nodes were killed', async (context) => {
   const { cluster, start, target } = await distantClusterForTest(context, { nodes: { a: 'us', b: 'us' } });

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -6,12 +6,11 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { loadStackPlan } from '../../infra/src/plan-file.ts';
 import type * as Parsing from '../../node/src/load/parsing.ts';
 import { filesNamedIn } from '../../node/src/load/plan/files/named-files.ts';
-import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import type * as Hashes from '../../node/src/load/validate/plan-hash.ts';
 import { byDepth } from '../support/depth.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
-import { csvOf, hasLateRow, loggedTimes, timedPlan } from '../support/logged-times.ts';
-import { releaseOrSkip } from '../support/releases.ts';
+import { csvOf, loggedTimes, timedPlan } from '../support/logged-times.ts';
+import { previousRelease, releaseOrSkip } from '../support/releases.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 import { bucketStore, consulStore, statusReader } from './support/plan-stores.ts';
 import { tutti } from './support/tutti.ts';
@@ -50,26 +49,19 @@ async function readerOf(source: string) {
     });
 }
 
-it('a plan keeps the identity that 0.8.0 gave it, and its load too if that was right', { timeout }, async (context) => {
-  const old = await readerOf(join(await releaseOrSkip(context, 'eighth'), '../../src'));
+// A plan with another identity would run again from a bucket, and would lose its trend.
+it('a plan keeps the identity and the load that the previous release gave it', { timeout }, async (context) => {
+  const old = await readerOf(join(await releaseOrSkip(context, previousRelease), '../../src'));
   const current = await readerOf(join(process.cwd(), 'node/src'));
   const path = join(folderForTest(), 'log.csv');
-  const expectKept = (cells: readonly string[], wasRight: boolean): void => {
+  const expectKept = (cells: readonly string[]): void => {
     writeFileSync(path, csvOf(cells));
     const [before, now] = [old, current].map((read) => read(path, csvOf(cells)));
-    expect(now!.map(({ identity }) => identity)).toEqual(before!.map(({ identity }) => identity));
-    expect(JSON.stringify(now) === JSON.stringify(before), 'the load is the same').toBe(wasRight);
+    expect(now).toEqual(before);
     expect(now![1]!.sent).toEqual(now![0]!.sent);
   };
   fc.assert(
-    fc.property(loggedTimes, (log) => {
-      const { unixMs, spelling, cells } = log;
-      const isNewDay = new Date(unixMs[0]!).getUTCDate() !== new Date(unixMs.at(-1)!).getUTCDate();
-      fc.pre(spelling !== 'timeOfDay' || !isNewDay);
-      const sharesSecond = new Set(unixMs.map((ms) => Math.floor(ms / 1_000))).size < unixMs.length;
-      const isInFirstTenths = unixMs.every((ms) => ms % 1_000 < 100) && unixMs.some((ms) => ms % 1_000 > 0);
-      expectKept(cells, !hasLateRow(log) && !(isInFirstTenths && sharesSecond));
-    }),
+    fc.property(loggedTimes, ({ cells }) => expectKept(cells)),
     { numRuns: byDepth({ all: 300, soak: 2_000 }) },
   );
   for (const doubted of [
@@ -79,7 +71,7 @@ it('a plan keeps the identity that 0.8.0 gave it, and its load too if that was r
     ['09:30:00', '09:30:00', '09:31:00'],
     ['00:00:00', '00:00:02', '23:59:57'],
   ])
-    expectKept(doubted, true);
+    expectKept(doubted);
 });
 
 it.for(['bucket', 'Consul'])('the status in a %s has the warnings and refusals', { timeout }, async (kind, context) => {
@@ -107,34 +99,18 @@ it.for(['bucket', 'Consul'])('the status in a %s has the warnings and refusals',
   }
 });
 
-it(
-  'a node of 0.8.0 takes the bursts of a large file, and a newer one reports the warning too',
-  { timeout },
-  async (context) => {
-    const released = await releaseOrSkip(context, 'eighth');
-    const [cluster, recorder] = [await clusterForTest(1), await recorderForTest()];
-    const folder = join(cluster.directory, 'files');
-    mkdirSync(folder);
-    writeFileSync(join(folder, 'log.csv'), largeCsv());
-    writeFileSync(join(folder, 'plan.yaml'), timedPlan(ofFile, recorder.baseUrl));
-    const reports: RunReport[] = [];
-    for (const program of [released, undefined]) {
-      cluster.startNode('a', { 'files-dir': folder }, {}, program);
-      await cluster.formed();
-      const { stderr } = await tutti([
-        'submit',
-        join(folder, 'plan.yaml'),
-        '--node',
-        `http://${cluster.members[0]!.api}`,
-      ]);
-      expect(stderr).toMatch(/^warning: row 3 of log\.csv is earlier/);
-      reports.push(await cluster.reportAfter(reports.at(-1)?.run.id ?? ''));
-      await cluster.processes.kill('a', 'SIGTERM');
-    }
-    expect(reports[0]!.run.load).toBe(reports[1]!.run.load);
-    expect(reports[1]!.warnings).toContainEqual(expect.stringContaining('row 3 of log.csv is earlier'));
-  },
-);
+it('tutti submit and the result both warn of the rows of a large file', async () => {
+  const [cluster, recorder, folder] = [await clusterForTest(1), await recorderForTest(), folderForTest()];
+  writeFileSync(join(folder, 'log.csv'), largeCsv());
+  writeFileSync(join(folder, 'plan.yaml'), timedPlan(ofFile, recorder.baseUrl));
+  cluster.startNode('a', { 'files-dir': folder });
+  await cluster.formed();
+  const { stderr } = await tutti(['submit', join(folder, 'plan.yaml'), '--node', `http://${cluster.member('a').api}`]);
+  expect(stderr).toMatch(/^warning: row 3 of log\.csv is earlier/);
+  expect((await cluster.reportAfter('')).warnings).toContainEqual(
+    expect.stringContaining('row 3 of log.csv is earlier'),
+  );
+});
 
 it('the program of a stack follows the bursts, prints the warning, and fails with the refusal', async () => {
   const folder = folderForTest();

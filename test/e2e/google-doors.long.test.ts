@@ -1,13 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { openServer } from '../integration/load/generator/run-iterations.ts';
 import { startGoogle } from '../support/google-doors/credentials.ts';
 import { startIap } from '../support/google-doors/iap.ts';
-import { releaseOrSkip } from '../support/releases.ts';
-import { TestCluster } from './support/cluster.ts';
 import { expectCompleted } from './support/completed-run.ts';
+import { clusterForTest } from './support/for-test.ts';
 import { planFile } from './support/plan-file.ts';
 import { tutti } from './support/tutti.ts';
 
@@ -71,39 +69,18 @@ it('tutti run, its reports and tutti try name IAP and the remedy', async () => {
   expect(open.seen).toEqual([]);
 });
 
-it('a cluster with a node of 0.8.0 runs older plans, and gets through IAP once that node is upgraded', async (context) => {
-  const released = await releaseOrSkip(context, 'eighth');
+it('a cluster gets through IAP, and names it when it is refused', async () => {
   const { iap, open, environment, auth } = await prepare();
-  const cluster = await TestCluster.prepare(3);
-  onTestFinished(() => cluster.stop());
-  for (const id of ['a', 'b']) cluster.startNode(id, {}, environment);
-  cluster.startNode('c', {}, environment, released);
-  await cluster.formed();
-  const submit = (body: string, key: string): ReturnType<TestCluster['postTo']> =>
-    cluster.postTo('a', '/config', { headers: { 'content-type': 'application/yaml', 'idempotency-key': key }, body });
-  let lastRunId = '';
-  const run = async (text: string, key: string): Promise<RunReport> => {
-    // The leader learns of an upgrade a moment after the node has joined.
-    await cluster.until('the plan to be accepted', async () => (await submit(text, key)).status < 300);
-    const report = await cluster.reportAfter(lastRunId);
-    lastRunId = report.run.id;
-    return report;
-  };
-
-  const signed = planText(iap.url, `duration: 1s, ${auth}`);
-  expect((await submit(signed, 'early')).text).toContain('UPGRADE_NEEDED');
-  const older = await run(planText(open.url, `duration: 1s, auth: { type: google, audience: '${open.url}' }`), 'older');
-  expect(older.totals).toMatchObject({ requests: open.seen.length, failedRequests: 0 });
-  expect(new Set(open.seen.splice(0).map((value) => value?.slice(0, 9)))).toEqual(new Set(['Bearer ey']));
-
-  await cluster.processes.kill('c', 'SIGTERM');
-  cluster.startNode('c', {}, environment);
+  const cluster = await clusterForTest(3);
+  for (const { id } of cluster.members) cluster.startNode(id, {}, environment);
   await cluster.wellFormed();
-  const admitted = await run(signed, 'signed');
+  await cluster.submit(planText(iap.url, `duration: 1s, ${auth}`), 'signed');
+  const admitted = await cluster.reportAfter('');
   expect(admitted.totals).toMatchObject({ requests: iap.admitted.length, failedRequests: 0 });
   expect(iap.admitted).not.toEqual([]);
 
-  const refused = await run(planText(iap.url, 'duration: 1s'), 'refused');
+  await cluster.submit(planText(iap.url, 'duration: 1s'), 'refused');
+  const refused = await cluster.reportAfter(admitted.run.id);
   expect(refused.totals.errors).toEqual({ client_error: iap.refused.length });
   expect(refused.scenarios[0]!.steps[0]!.errorReasons?.client_error).toContain('Identity-Aware Proxy');
   expect(open.seen).toEqual([]);

@@ -1,13 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { afterAll, expect, it, type TestContext } from 'vitest';
 import { availableOrSkip } from '../support/available.ts';
-import { chartFolder, manifestFile } from '../support/kubernetes/chart.ts';
+import { chartFolder } from '../support/kubernetes/chart.ts';
 import { type Kubernetes, startKubernetes } from '../support/kubernetes/cluster.ts';
 import { loadTuttiImage } from '../support/kubernetes/images.ts';
 import { createNamespace } from '../support/kubernetes/namespace.ts';
 import { startTarget, type Target } from '../support/kubernetes/target.ts';
 import { lockTimeoutMs } from '../support/machine-lock.ts';
-import { releaseOrSkip, releases } from '../support/releases.ts';
 import { StandingCluster } from './support/standing-cluster.ts';
 
 const timeout = lockTimeoutMs + 1_200_000;
@@ -129,28 +128,4 @@ it('a node knows the limits of its container', { timeout }, async (context) => {
   await context.annotate(JSON.stringify(verdict));
   expect(nodes[0]!.usage).toMatchObject({ generators: 1, throttling: { limitCores: 0.2 } });
   expect(JSON.stringify(verdict)).toContain("throttled by its container's CPU limit of 0.2 cores");
-});
-
-it('the example manifest upgrades a cluster of 0.4.0 in place, which can then grow', { timeout }, async (context) => {
-  const released = await releaseOrSkip(context, 'fourth');
-  const { kubernetes, cluster, target } = await prepare(context);
-  await loadTuttiImage(kubernetes.images, 'localhost/tutti:released', released);
-  const apply = (manifest: string, name: string): Promise<string> =>
-    cluster.shell(
-      'kubectl apply -f -; kubectl rollout status statefulset/tutti --timeout=8m',
-      manifest
-        .replace(/image: .*/, `image: ${name}`)
-        .replace(/cpu: '?1'?/, 'cpu: 200m')
-        .replace(/^( *)env:\n/m, '$&$1  - { name: CLUSTER_TIMINGS, value: wan }\n'),
-    );
-  const manifest = await readFile(manifestFile, 'utf8');
-  await cluster.shell(/kubectl create secret .*/.exec(manifest)![0]);
-  await apply(await cluster.shell(`git show ${releases.fourth}:${manifestFile}`), 'localhost/tutti:released');
-  const before = await cluster.shell('kubectl exec tutti-0 -- tutti status --json');
-  await apply(manifest, image);
-  await cluster.shell('kubectl scale statefulset tutti --replicas=4');
-  expect(before).toContain((await cluster.hasMembers(4)).cluster_id);
-  await cluster.call('/config', target.plan('5s', 20));
-  const { books, nodes } = await cluster.result();
-  expect([books.answered, nodes.length]).toEqual([(await target.hits()).length, 4]);
 });

@@ -5,7 +5,6 @@ import { expect, it } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
 import { byDepth, depth } from '../support/depth.ts';
 import { buildTimeoutMs } from '../support/go-build.ts';
-import { releaseOrSkip } from '../support/releases.ts';
 import { everyoneReports } from './support/consul.ts';
 import { clusterForTest, recorderForTest } from './support/for-test.ts';
 import { bucketStore, consulStore, fileStore, recordsIn, statusReader } from './support/plan-stores.ts';
@@ -137,62 +136,31 @@ it(
   },
 );
 
-it(
-  'nodes of 0.5.0 are upgraded without a run, and then save one when all are shut down',
-  { timeout },
-  async (context) => {
-    const released = await releaseOrSkip(context, 'fifth');
-    const [cluster, recorder, store] = [await clusterForTest(3), await recorderForTest(), await bucketStore(context)];
-    const flags = { ...store.flags, timings: 'wan', 'snapshot-interval-secs': '1', 'snapshot-threshold': '5' };
-    const upgrade = async (id: string) => {
-      await cluster.processes.kill(id, 'SIGTERM');
-      cluster.startNode(id, flags, { GCS_STACK_OBJECTS: 'true', CLUSTER_SHUTDOWN_SECS: '120' });
-      await cluster.hasJoined(id);
-      await cluster.formed();
-    };
-    const profiles = (uploadProfile: string | null) =>
-      store.put('plan.yaml.profiles/', JSON.stringify({ profile: 'staging', uploadProfile }));
-    const next = statusReader(cluster, store);
-    for (const { id } of cluster.members) cluster.startNode(id, flags, {}, released);
-    // That release lists a node as missing if it connects after the upload, even in time for the start.
-    await cluster.formed();
-    await store.put('plan.yaml', recorder.plan('1s'));
-    const first = await cluster.reportAfter('');
-    await profiles(null);
+it('nodes apply the profile for uploads, and save a run when all are shut down', { timeout }, async (context) => {
+  const [cluster, recorder, store] = [await clusterForTest(3), await recorderForTest(), await bucketStore(context)];
+  const environment = { GCS_STACK_OBJECTS: 'true', CLUSTER_SHUTDOWN_SECS: '120' };
+  const profiles = (uploadProfile: string | null) =>
+    store.put('plan.yaml.profiles/', JSON.stringify({ profile: 'staging', uploadProfile }));
+  const next = statusReader(cluster, store);
+  for (const { id } of cluster.members) cluster.startNode(id, { ...store.flags, timings: 'wan' }, environment);
+  await cluster.formed();
+  await profiles(null);
+  await store.put('plan.yaml', recorder.plan('2s'));
+  expect((await next('started')).warnings?.[0]).toMatch(/profile staging does not apply/);
+  expect((await next('ended')).reports?.map((url) => url.split('.')[1])).toEqual(['json', 'html', 'csv', 'xml', 'md']);
+  await profiles('staging');
 
-    // Beside older members, a new leader answers without using the log.
-    await upgrade('a');
-    await cluster.makeLeader('a');
-    const run = { ...first.run, arrivals: 'even' };
-    expect(await cluster.report()).toEqual({ ...first, run, findings: expect.any(Array) as unknown });
-    await store.put('plan.yaml', recorder.plan('2s'));
-    expect((await next('started')).warnings?.[0]).toMatch(/profile staging does not apply/);
-    expect((await next('ended')).reports?.map((url) => url.split('.')[1])).toEqual([
-      'json',
-      'html',
-      'csv',
-      'xml',
-      'md',
-    ]);
-    await profiles('staging');
-    await upgrade('b');
-    await upgrade('c');
-
-    const variables = 'variables: { site: "http://127.0.0.1:9" }';
-    const staging = `profiles: { staging: { site: "${recorder.baseUrl}" } }`;
-    await store.put(
-      'plan.yaml',
-      `${recorder.plan('10m').replace(recorder.baseUrl, '${site}')}${variables}\n${staging}`,
-    );
-    expect((await next('started')).message).toBe(`3 nodes test ${recorder.baseUrl} for 10m, with the profile staging`);
-    await cluster.runReaches('running', 2_000);
-    await Promise.all(cluster.members.map(({ id }) => cluster.processes.kill(id, 'SIGTERM')));
-    expect((await recordsIn(store)).slice(3)).toMatchObject([{ state: 'ended', verdict: 'degraded', exitCode: 123 }]);
-    const results = (await store.gcs.results()).map((text) => JSON.parse(text) as RunReport);
-    expect(results.map(({ run }) => run.ended)).toEqual(['completed', 'completed', 'all nodes were shut down']);
-    expect((await recorder.hits()).numbers).toHaveLength(results.reduce((sum, { totals }) => sum + totals.requests, 0));
-  },
-);
+  const variables = 'variables: { site: "http://127.0.0.1:9" }';
+  const staging = `profiles: { staging: { site: "${recorder.baseUrl}" } }`;
+  await store.put('plan.yaml', `${recorder.plan('10m').replace(recorder.baseUrl, '${site}')}${variables}\n${staging}`);
+  expect((await next('started')).message).toBe(`3 nodes test ${recorder.baseUrl} for 10m, with the profile staging`);
+  await cluster.runReaches('running', 2_000);
+  await Promise.all(cluster.members.map(({ id }) => cluster.processes.kill(id, 'SIGTERM')));
+  expect((await recordsIn(store)).slice(3)).toMatchObject([{ state: 'ended', verdict: 'degraded', exitCode: 123 }]);
+  const results = (await store.gcs.results()).map((text) => JSON.parse(text) as RunReport);
+  expect(results.map(({ run }) => run.ended)).toEqual(['completed', 'all nodes were shut down']);
+  expect((await recorder.hits()).numbers).toHaveLength(results.reduce((sum, { totals }) => sum + totals.requests, 0));
+});
 
 it('the last node to shut down saves the run without a majority', { timeout, tags: 'soak' }, async (context) => {
   const [cluster, recorder, store] = [await clusterForTest(2), await recorderForTest(), await bucketStore(context)];

@@ -5,7 +5,6 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, type TestContext } from 'vitest';
 import { depth } from '../support/depth.ts';
-import { releaseOrSkip } from '../support/releases.ts';
 import { TestCluster } from './support/cluster.ts';
 import { prompt, Terminal } from './support/terminal.ts';
 
@@ -121,10 +120,10 @@ describe('tutti run in tmux', () => {
 });
 
 describe('tutti watch in tmux', () => {
-  async function startCluster(context: TestContext, program?: string): Promise<{ node: string; cluster: TestCluster }> {
+  async function startCluster(context: TestContext): Promise<{ node: string; cluster: TestCluster }> {
     const cluster = await TestCluster.prepare(1);
     context.onTestFinished(() => cluster.stop());
-    cluster.startNode('a', {}, {}, program);
+    cluster.startNode('a');
     await cluster.formed();
     return { node: cluster.member('a').api, cluster };
   }
@@ -146,16 +145,5 @@ describe('tutti watch in tmux', () => {
     await terminal.shows(new RegExp(`^run-\\w+ continues on the cluster[^]*^${prompt}$`, 'm'));
     expect(await terminal.everything()).not.toMatch(partsOfView);
     expect(await terminal.isNormal()).toBe(true);
-  });
-
-  it('follows a node of the first release to the end of its run', async (context) => {
-    const terminal = await Terminal.open(context, 80, 24);
-    const target = await startTarget(context);
-    const { node, cluster } = await startCluster(context, await releaseOrSkip(context, 'first'));
-    await cluster.submit(planFor(target.port), 'watched');
-    await terminal.press(`tutti watch --patience 100 --node ${node}; echo "exit $?"`, 'Enter');
-    await terminal.shows(barOf(80), /^whole run +\d+ +\d+ +0 % +[\d.]+m?s/m);
-    await cluster.client.post('/stop', { 'content-type': 'application/json' }, '{}');
-    await terminal.shows(/STOPPED at .*\n( .*\n)*exit 105/);
   });
 });

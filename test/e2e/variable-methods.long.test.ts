@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { RunReport } from '../../node/src/load/result/schema/report.ts';
-import { releaseOrSkip } from '../support/releases.ts';
 import { clusterForTest } from './support/for-test.ts';
 import { tutti } from './support/tutti.ts';
 
@@ -85,20 +84,10 @@ it('a run sends the method of each row, and nothing for an invalid one', async (
   expectRun(JSON.parse(readFileSync(resultFile, 'utf8')) as RunReport);
 });
 
-it('a cluster refuses such a plan until its last node of the eighth release is upgraded', async (context) => {
-  const released = await releaseOrSkip(context, 'eighth');
-  const [cluster, { plan, expectRun }] = [await clusterForTest(2), await startTarget()];
+it('a node sends the same methods from the plan in its log', async () => {
+  const [cluster, { plan, expectRun }] = [await clusterForTest(1), await startTarget()];
   cluster.startNode('a');
-  cluster.startNode('b', {}, {}, released);
   await cluster.formed();
-  for (const [leader, code] of Object.entries({ b: 'PLAN_INVALID', a: 'UPGRADE_NEEDED' })) {
-    await cluster.makeLeader(leader);
-    const headers = { 'content-type': 'application/yaml', 'idempotency-key': leader };
-    expect((await cluster.postTo(leader, '/config', { headers, body: plan })).text).toContain(code);
-  }
-  await cluster.processes.kill('b', 'SIGTERM');
-  cluster.startNode('b');
-  await cluster.wellFormed();
-  await cluster.submit(plan, 'upgraded');
+  await cluster.submit(plan, 'methods');
   expectRun(await cluster.reportAfter(''));
 });
