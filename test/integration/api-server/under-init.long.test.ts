@@ -1,12 +1,10 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { abortNodeCommand } from '../../../node/src/api-server/hosts/docker/docker-platform.ts';
 import { exitCodes } from '../../../node/src/lib/exit-codes.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { endWithUs } from '../../support/end-with-us.ts';
@@ -21,15 +19,7 @@ function findInit(): Promise<string> {
   return findDebianProgram('docker-init', 'docker.io');
 }
 
-it.for<[string, (init: number) => unknown]>([
-  ['docker kill --signal SIGUSR2', (init) => process.kill(init, 'SIGUSR2')],
-  [
-    'the command of the docker provider',
-    // The end of the namespace may take the command with it.
-    (init) =>
-      promisify(execFile)('nsenter', [`--target=${init}`, '--pid', '--mount', ...abortNodeCommand]).catch(String),
-  ],
-])("a node under Docker's init shuts down gracefully for a restart: %s", async ([, askToRestart], context) => {
+it("a node under Docker's init shuts down gracefully for a restart after SIGUSR2", async (context) => {
   const init = await availableOrSkip(context, findInit);
   const directory = mkdtempSync(join(tmpdir(), 'tutti-init-'));
   const [clusterPort, apiPort] = await freePorts(2);
@@ -54,7 +44,7 @@ it.for<[string, (init: number) => unknown]>([
   for await (const line of createInterface({ input: container.stderr })) {
     lines.push(line);
     if (!line.includes('node is up')) continue;
-    await askToRestart(Number(readFileSync(`/proc/${container.pid}/task/${container.pid}/children`, 'utf8')));
+    process.kill(Number(readFileSync(`/proc/${container.pid}/task/${container.pid}/children`, 'utf8')), 'SIGUSR2');
   }
   expect(lines.join('\n')).toMatch(/stopping for a restart.*node is down/s);
   expect(await ended).toEqual([exitCodes.restart, null]);

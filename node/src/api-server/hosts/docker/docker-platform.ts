@@ -20,15 +20,6 @@ import {
 const graceMs = 30_000;
 /** The status with which the engine responds to a signal for a container that has exited. */
 const isNotRunning = 409;
-/**
- * Sends SIGABRT to the children of the container's init, which does not pass that signal on. The init does pass on
- * SIGUSR2, but that signal kills nodes of earlier releases.
- */
-export const abortNodeCommand: readonly string[] = [
-  'sh',
-  '-c',
-  'for p in /proc/[0-9]*; do read -r stat <$p/stat || continue; set -- ${stat##*) }; [ "$2" != 1 ] || kill -ABRT ${p#/proc/}; done',
-];
 
 /** Runs each node in a container, with a volume of the same name as its disk. */
 export class DockerPlatform implements Platform {
@@ -100,13 +91,14 @@ export class DockerPlatform implements Platform {
   }
 
   async remove(id: string): Promise<void> {
-    await this.#end(id, (container) => container.kill({ signal: 'SIGTERM' }));
+    await this.#end(id, 'SIGTERM');
     await unlessGone(this.#docker.getVolume(id).remove());
   }
 
   /** Deletes the container too, so that `docker compose down` leaves only volumes. */
   async stop(id: string): Promise<void> {
-    await this.#end(id, askToRestart);
+    // After this signal, the node remains a member. The container's init does not pass on SIGABRT, which does the same.
+    await this.#end(id, 'SIGUSR2');
   }
 
   async #machine(id: string, isFounder: boolean): Promise<Machine> {
@@ -139,7 +131,7 @@ export class DockerPlatform implements Platform {
     return this.#docker.getContainer(Id);
   }
 
-  async #end(id: string, ask: (container: Container) => Promise<unknown>): Promise<void> {
+  async #end(id: string, signal: NodeJS.Signals): Promise<void> {
     const found = await this.#find(id);
     if (found === null) return;
     const container = this.#container(found);
@@ -147,23 +139,11 @@ export class DockerPlatform implements Platform {
     // Start waiting before the signal is sent, so that the exit is not missed. After the grace period, the container is
     // killed below.
     const ended = container.wait({ abortSignal }).catch(() => null);
-    if ((await unlessGone(ask(container), isNotRunning)) !== null) await ended;
+    if ((await unlessGone(container.kill({ signal }), isNotRunning)) !== null) await ended;
     await this.#delete(found);
   }
 
   async #delete(container: ContainerInfo): Promise<void> {
     await unlessGone(this.#container(container).remove({ force: true }));
-  }
-}
-
-/** Makes the node shut down gracefully and remain a member. */
-async function askToRestart(container: Container): Promise<unknown> {
-  try {
-    const exec = await container.exec({ Cmd: abortNodeCommand });
-    return (await exec.start({ Detach: true })).resume();
-  } catch {
-    // A proxy in front of the engine may allow signals but no commands. If the cause is something else, this call fails
-    // too and reports it.
-    return container.kill({ signal: 'SIGUSR2' });
   }
 }

@@ -73,15 +73,10 @@ declare module 'dockerode' {
     inspect(): Promise<ContainerInfo>;
     start(): Promise<unknown>;
     kill(options: { readonly signal: string }): Promise<unknown>;
-    exec(options: { readonly Cmd: readonly string[] }): Promise<Exec>;
     /** Resolves when the container has ended. */
     wait(options: { readonly abortSignal: AbortSignal }): Promise<unknown>;
     remove(options: { readonly force: boolean }): Promise<unknown>;
     logs(options: { readonly stdout: boolean; readonly stderr: boolean; readonly tail: number }): Promise<Buffer>;
-  }
-
-  export interface Exec {
-    start(options: { readonly Detach: true }): Promise<{ resume(): unknown }>;
   }
 
   export interface Volume {

@@ -111,22 +111,13 @@ describe('nodes in containers', () => {
     await platform.remove('shop-node-2');
     await platform.remove('shop-node-2');
     expect(engine.calls.slice(0, 5)).toEqual([
-      'sh in shop-node-1',
+      'SIGUSR2 shop-node-1',
       'delete shop-node-1',
       'SIGTERM shop-node-2',
       'delete shop-node-2',
       'delete the volume shop-node-2',
     ]);
     expect((await platform.list()).map(({ id }) => id)).toEqual(['shop-node-1']);
-  });
-
-  it('are stopped by a signal that their init passes on if the engine runs no commands', async () => {
-    addOwn();
-    const { platform } = await open();
-    await platform.start(await platform.create(1, true));
-    engine.allowsCommands = false;
-    await platform.stop('shop-node-1');
-    expect(engine.calls.slice(-2)).toEqual(['SIGUSR2 shop-node-1', 'delete shop-node-1']);
   });
 
   it('never touch what belongs to somebody else', async () => {

@@ -1,4 +1,3 @@
-import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import type { Container, ContainerInfo, ContainerOptions, Volume } from 'dockerode';
 
@@ -16,7 +15,6 @@ export class FakeEngine {
   /** What was done to containers, such as "start shop-node-1". */
   readonly calls: string[] = [];
   lastWords = '';
-  allowsCommands = true;
 
   readonly client = {
     getContainer: (name: string) => this.#container(name),
@@ -74,14 +72,6 @@ export class FakeEngine {
         if (!(await inspect()).State.Running) throw failure(409, `container ${name} is not running`);
         this.end(name, 0);
         return this.#did(`${signal} ${name}`);
-      },
-      exec: ({ Cmd }) => {
-        if (!this.allowsCommands) return Promise.reject(failure(403, 'forbidden'));
-        const start = async (): Promise<Readable> => {
-          this.end(name, 134);
-          return Readable.from(await this.#did(`${Cmd[0]} in ${name}`));
-        };
-        return Promise.resolve({ start });
       },
       wait: () => Promise.resolve(),
       remove: () => {
