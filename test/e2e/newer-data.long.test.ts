@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { newestFormat } from '../../node/src/cluster/state/compat/formats.ts';
+import { newestFormat } from '../../node/src/cluster/state/formats.ts';
 import { exitCodes } from '../../node/src/lib/exit-codes.ts';
 import { silentLog } from '../../node/src/lib/log.ts';
 import { openDataDirectory } from '../../node/src/consensus/storage/data-dir/data-dir.ts';

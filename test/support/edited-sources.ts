@@ -5,11 +5,16 @@ import { registerHooks } from 'node:module';
 /** Replaces a text in a source file. */
 export type Edit = readonly [file: string, text: string, replacement: string];
 
-/** Edits the source as it is loaded, so call this first. Throws if an edit no longer fits its file. */
+/** Brings back the fault that a fix has mended, with `editWhileLoading`. */
 export function undo(fixes: Readonly<Record<string, { readonly edits: readonly Edit[] }>>, name: string): void {
   const fix = fixes[name];
   assert.ok(fix !== undefined, `expected one of ${Object.keys(fixes).join(', ')}`);
-  const sources = editedSources(fix.edits);
+  editWhileLoading(fix.edits);
+}
+
+/** Edits the source as it is loaded, so call this first. Throws if an edit no longer fits its file. */
+export function editWhileLoading(edits: readonly Edit[]): void {
+  const sources = editedSources(edits);
   registerHooks({
     load: (url, context, next) => ({ ...next(url, context), ...(sources.has(url) && { source: sources.get(url)! }) }),
   });

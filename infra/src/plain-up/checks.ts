@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs';
 import { GoogleFailure, unlessMissing } from '../../../node/src/for-infra/google.ts';
-import { healthObject, labelsFormat, stopNameOf, variablesWarning } from '../../../node/src/for-infra/nodes.ts';
+import { baseFormat, healthObject, stopNameOf, variablesWarning } from '../../../node/src/for-infra/nodes.ts';
 import { readTextFile } from '../../../node/src/lib/text/read-text.ts';
 import { applyOverrides, withStackVariables } from '../../../node/src/load/editing.ts';
 import { planLimits } from '../../../node/src/load/plan/limits.ts';
@@ -106,7 +106,7 @@ export async function checkUpgraded(context: UpContext, config: StackConfig): Pr
   if (keys.length === 0 || (runtime.kind === 'cloudrun' && deploy.kind === 'bundle')) return;
   await unlessUnreadable(context, 'whether the nodes are upgraded', async () => {
     const { format = 0 } = (await readProgress(context.storage, liveBucketOf(configBucketOf(config)))) ?? {};
-    if (format >= labelsFormat) return;
+    if (format >= baseFormat) return;
     const remedy = deploy.kind === 'image' ? 'deploy a newer image' : 'restart them: tutti cloud roll --no-up';
     context.progress(
       `${keys.join(' and ')} ${keys.length === 1 ? 'has' : 'have'} no effect on nodes up to 0.6.0, and these nodes have not reported a newer version yet; unless they are just starting, ${remedy}`,

@@ -1,11 +1,10 @@
 import { taskQueue } from '../lib/async/task-queue.ts';
 import { TuttiError } from '../lib/errors.ts';
-import { type AgentContext, connectedNodes, readsFormat } from './agent/context.ts';
+import { type AgentContext, connectedNodes } from './agent/context.ts';
 import type { RunService, Stopped, StopRequest } from './coordinator/run-service.ts';
 import type { FullReplica } from './replica-result.ts';
 import { agentMethods, decodeBrake, encodeBrake, type BrakeMessage } from './state/agent-messages.ts';
 import { agentOfKey, byAgent } from './state/by-agent.ts';
-import { brakeFormat } from './state/compat/formats.ts';
 import { isOver, isStopped } from './state/reducer/transitions.ts';
 import { standbyOf } from './state/standby.ts';
 import { agentKey, type Run } from './state/state.ts';
@@ -240,12 +239,11 @@ export class Brake {
     this.#cancelTimer = clock.at(clock.nowMs() + retryEveryMs, () => this.#passOn());
     const { leaderId } = consensus.status();
     for (const { identity, state: link } of consensus.peers()) {
-      if (link !== 'connected' || identity === null || (identity.readableFormat ?? 0) < brakeFormat) continue;
+      if (link !== 'connected' || identity === null) continue;
       if (braking.tellsAll || identity.nodeId === leaderId) this.#tell(braking, identity.nodeId, identity.session);
     }
-    if (leaderId === null || isStopped(run.phase) || run.abortReason !== undefined) return;
     // A leader that takes the brake commits the stop itself.
-    if (leaderId === self.node || !readsFormat(consensus, leaderId, brakeFormat)) void this.#commit(braking);
+    if (leaderId === self.node && !isStopped(run.phase) && run.abortReason === undefined) void this.#commit(braking);
   }
 
   #tell(braking: Braking, node: string, session: string): void {

@@ -1,5 +1,5 @@
 import type { CommandResult } from './state/commands.ts';
-import { firstFormat, newestFormat } from './state/compat/formats.ts';
+import { newestFormat } from './state/formats.ts';
 import { apply, decodeCommand, initialState } from './state/reducer/reducer.ts';
 import { decodeSnapshot, snapshotPieces } from './state/snapshot.ts';
 import type { ClusterState } from './state/state.ts';
@@ -27,6 +27,6 @@ export function createReplicatedState(): ReplicatedState {
       },
     },
     state: () => state,
-    formats: () => ({ readable: newestFormat, needed: state.format > firstFormat ? state.format : null }),
+    formats: () => ({ readable: newestFormat, needed: state.format }),
   };
 }

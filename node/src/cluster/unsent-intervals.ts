@@ -1,3 +1,4 @@
+import { countedBy } from '../load/result/compat/later-measurements.ts';
 import type { UnsentIntervals } from './agent/unsent-interval-saver.ts';
 import { mergeBatch } from './coordinator/controllers/merge-batch.ts';
 import { byAgent } from './state/by-agent.ts';
@@ -17,7 +18,11 @@ export async function withUnsentIntervals(run: Run, text: string): Promise<Run> 
   const last = cuts.findLast(({ books }) => books.fired > 0)?.number ?? -1;
   const batch = cuts
     .filter(({ number }) => number > counted && number <= last)
-    .map((interval) => ({ agent, start: null, interval }));
+    .map((interval) => ({
+      agent,
+      start: null,
+      interval: { ...interval, measurements: countedBy(run, interval.measurements) },
+    }));
   const { commands, unreadable } = await mergeBatch(run, batch, { run: (work) => Promise.resolve(work()) });
   if (unreadable.length > 0) throw new Error(unreadable[0]!.why);
   return commands.reduce((before, command) => {

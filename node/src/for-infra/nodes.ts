@@ -14,7 +14,7 @@ export { packageFiles } from '../cli/temporary-cluster/package-files.ts';
 export { tarOf } from '../cli/temporary-cluster/tar.ts';
 export type { ClusterHealth } from '../server/api/health.ts';
 export { healthObject } from '../server/discovery/bucket/names.ts';
-export { labelsFormat } from '../cluster/state/compat/formats.ts';
+export { baseFormat } from '../cluster/state/formats.ts';
 export type { StatusRecord } from '../cluster/state/status-record.ts';
 export { filesDigestIn, stackMarkerOf, stackSettingsOf, stopNameOf, versionOf } from '../server/plan-source/names.ts';
 export {

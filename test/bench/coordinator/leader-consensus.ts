@@ -1,4 +1,4 @@
-import { newestFormat } from '../../../node/src/cluster/state/compat/formats.ts';
+import { newestFormat } from '../../../node/src/cluster/state/formats.ts';
 import type { CommandResult } from '../../../node/src/cluster/state/commands.ts';
 import type { ReplicatedState } from '../../../node/src/cluster/replicated-state.ts';
 import type {

@@ -87,7 +87,7 @@ export class Simulation {
     this.#loadEndMs = plan.durationMs;
     this.#random = new Random(run.seed, 'users');
     this.#recording = new Recording(run, plan, () => ({ nowMs: this.#nowMs, readDelayMs: this.#delayMs(true) }));
-    this.#dealer = 'random' in plan.load ? new ScenarioDealer(plan, schedulesOf(plan)[0]!, run.seed) : null;
+    this.#dealer = 'random' in plan.load ? new ScenarioDealer(plan, schedulesOf(plan)[0]!) : null;
     for (const { index, isClosed } of schedulesOf(this.#plan)) if (!isClosed) this.#arrive(index);
     for (let user = 0; user < (run.users ?? 0); user++) this.#visit(user);
   }

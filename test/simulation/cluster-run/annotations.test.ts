@@ -4,7 +4,6 @@ import { decodeSnapshot, encodeSnapshot } from '../../../node/src/cluster/state/
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
-import { regionsWithoutLoad } from '../../../node/src/load/figures/missing-regions.ts';
 import { closedPlanText, planText, SimulatedCluster } from './simulated-cluster.ts';
 
 const plan = planText(30, 4);
@@ -40,39 +39,8 @@ describe('the label, the expected regions and the skipped thresholds', () => {
       missingRegions: ['west'],
       skippedThresholds: [{ text: 'responseTime p95 < baseline + 10%' }],
     });
-    expect([stateOf(sim).format, exitCodeOf(report)]).toEqual([26, 0]);
+    expect(exitCodeOf(report)).toBe(0);
   });
-
-  it('are dropped while a member cannot read them', async () => {
-    const sim = await formed();
-    sim.kill('n2');
-    sim.cluster.formats.set('n2', 25);
-    sim.boot('n2');
-    await sim.untilFormed();
-    const report = await run(sim, all);
-    expect([stateOf(sim).format, report.run.rules, report.run.label]).toEqual([25, 5, 'nightly']);
-    expect(sim.lines.filter(({ message }) => message.includes('old rules'))).toEqual([]);
-    expect(regionsWithoutLoad(report, ['north', 'south', 'west'])).toEqual(['west']);
-  });
-});
-
-it.each([
-  [26, true],
-  [25, undefined],
-])('has room for pauses only if every member knows that: format %i', async (format, allows) => {
-  const sim = await formed();
-  sim.kill('n2');
-  sim.cluster.formats.set('n2', format);
-  sim.boot('n2');
-  await sim.untilFormed();
-  await run(sim, {
-    planText: plan.replace(
-      /^scenarios:[^]*/m,
-      'scenarios: [{ name: a, steps: [{ request: { path: / }, thinkTime: 1s }] }]',
-    ),
-  });
-  const state = decodeSnapshot(encodeSnapshot(stateOf(sim)));
-  expect([state.format, state.run!.allowsForPauses]).toEqual([format, allows]);
 });
 
 describe('a region', () => {
@@ -104,21 +72,20 @@ describe('a region', () => {
   });
 
   it.each([
-    ['its only node is down', 'n2', {}, ['south'], 26],
-    ['one of its two nodes is down', 'n1', {}, undefined, 25],
-    ['it is down, and the stack no longer has it', 'n2', { expectedRegions: ['north'] }, undefined, 26],
+    ['its only node is down', 'n2', {}, ['south']],
+    ['one of its two nodes is down', 'n1', {}, undefined],
+    ['it is down, and the stack no longer has it', 'n2', { expectedRegions: ['north'] }, undefined],
     [
       'it is down, and the plan does not use it',
       'n2',
       { planText: plan.replace('  target', '  regions: { north: 1 }\n  target') },
       undefined,
-      26,
     ],
-  ])('is judged correctly if %s', async (_, node, given, missing, format) => {
+  ])('is judged correctly if %s', async (_, node, given, missing) => {
     const sim = await formed();
     sim.kill(node);
     await sim.until(() => false, 3_000);
-    expect([(await run(sim, given)).missingRegions, stateOf(sim).format]).toEqual([missing, format]);
+    expect((await run(sim, given)).missingRegions).toEqual(missing);
   });
 
   it.each(['preparing', 'ready', 'scheduled'])('is missing if its node dies while the run is %s', async (phase) => {
@@ -127,7 +94,7 @@ describe('a region', () => {
       await sim.until(() => sim.run('n0')?.phase.name === phase);
       sim.kill('n2');
     });
-    expect([report.missingRegions, stateOf(sim).format]).toEqual([['south'], 25]);
+    expect(report.missingRegions).toEqual(['south']);
   });
 
   it.each([

@@ -152,15 +152,6 @@ describe('between regions, where the horizon lies further ahead than a node can 
     expect(run.firedPerSecond.slice(9, 19).reduce((sum, each) => sum + each) / 10).toBeGreaterThan(68);
   });
 
-  it('beside an older member the rest of the stripe is lost, and nothing that it cannot read is written', async () => {
-    const sim = await runningFarAt(5_000, 1, undefined, ({ cluster }) => cluster.formats.set('n2', 15));
-    await stop(sim, 'n0');
-    const { report } = await finished(sim);
-    expect(report.books.lost).toBeGreaterThan(70);
-    expect(sim.witness.firedBy.size).toBe(800 - report.books.lost);
-    expect(sim.leader()!.consensus.replicated.state().format).toBeLessThanOrEqual(15);
-  });
-
   it('nothing is handed over, and so nothing repeated, if the generators read their order too late', async () => {
     const sim = await runningFarAt(5_000, 1);
     sim.nodes.get(follower(sim))!.generators!.readsAfterMs = 3_500;

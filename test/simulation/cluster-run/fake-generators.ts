@@ -2,7 +2,7 @@ import type { IterationStart } from '../../../node/src/load/generator/scenario/r
 import type { SharedValues } from '../../../node/src/load/generator/run-context.ts';
 import type { HookResult } from '../../../node/src/load/generator/single-iteration.ts';
 import { intervalToJson } from '../../../node/src/load/measure/encoding/encoding.ts';
-import { metricOf, countExtra, type ExtraCounter } from '../../../node/src/load/measure/extras.ts';
+import { metricOf } from '../../../node/src/load/measure/extras.ts';
 import {
   zeroCounts,
   type EncodedInterval,
@@ -70,8 +70,6 @@ export interface SimulatedTarget {
   iterationMs(slot: string): number;
   onceMs: number;
   fails: Hook | null;
-  /** The extras that each request of a rate counts. */
-  counts?: readonly ExtraCounter[];
   /** Sees each request of a rate, and returns the response time that is recorded for it. */
   respond?: (job: GeneratorsJob) => number;
   /** Returns the response time of a later step of a rate. Without it, only the first step is recorded. */
@@ -201,7 +199,6 @@ class FakeGenerator {
     if (this.#target.respond) for (const ms of responsesMs) responseUs.record(ms * 1_000);
     else responseUs.record(1_000 + this.#second!, ended);
     this.#recordDetails(measurements.scenarios[0]!.steps, responsesMs);
-    for (const name of this.#target.counts ?? []) countExtra(measurements.scenarios[0]!.steps[0]!, name, ended);
     // Each response records the number of its second in every metric.
     for (const { name, type } of this.#job.plan.metrics ?? [])
       for (let n = 0; n < ended; n++)

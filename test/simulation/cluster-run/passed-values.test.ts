@@ -90,19 +90,6 @@ it('a leader that lacks a secret is not taken for an older one', async () => {
   await expect(sim.submit(plan, others(sim, leader)[0], passed)).rejects.toMatchObject({ code: 'NOT_SET_UP' });
 });
 
-it('an older member or leader is named, and no node keeps the values', async () => {
-  const { sim, leader } = await formed();
-  const [older, other] = others(sim, leader) as [string, string];
-  sim.kill(older);
-  sim.cluster.formats.set(older, 23);
-  sim.boot(older);
-  await sim.untilFormed();
-  await expect(sim.submit(plan, other, passed)).rejects.toThrow(new RegExp(`--pass-env.*upgrade node ${older}`));
-  expect(await holders(sim, sim.lastRunId)).toBe(0);
-  refuse(sim, [leader], 'run.submitWithValues');
-  await expect(sim.submit(plan, other, passed)).rejects.toThrow(`node ${leader}, is too old for --pass-env`);
-});
-
 it('all nodes get the key for digests without asking for it', async () => {
   const { sim, leader } = await formed();
   refuse(sim, [...sim.nodes.keys()], agentMethods.digestKey);

@@ -1,7 +1,6 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Submitted } from '../../../node/src/cluster/coordinator/run-service.ts';
 import type { TuttiError } from '../../../node/src/lib/errors.ts';
-import { decodeSnapshot, encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
 import { reportInput } from '../../../node/src/cluster/state/views.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { exitCodeOf } from '../../../node/src/load/judge/exit-code.ts';
@@ -149,41 +148,6 @@ describe('the service on any node', () => {
     expect(outcomes).toEqual([true, false, 'RUN_IN_PROGRESS']);
     expect(await sim.untilOver()).toBe(true);
     checkFinished(sim);
-  });
-
-  it('warns that a member of 0.3.0 keeps the earlier rates', async () => {
-    const sim = new SimulatedCluster(1, 3);
-    sim.cluster.formats.set('n2', 22);
-    await sim.untilFormed();
-    let warning: string | undefined;
-    const submission = { planText: planText(5, 3), submissionId: 'one' };
-    void sim
-      .leader()!
-      .runtime.runs.submit(submission)
-      .then((answer) => (warning = answer.warning ?? ''));
-    await sim.until(() => warning !== undefined);
-    expect(warning).toMatch(/its rates include .* upgrade node n2$/);
-  });
-
-  it.each([
-    [22, ['messagesSent']],
-    [23, ['messagesSent', 'endedEarly', 'failedByClose']],
-  ])('with a member of format %i, has only %j in messages, the log and snapshots', async (format, expected) => {
-    const counts = ['messagesSent', 'endedEarly', 'failedByClose'] as const;
-    const sim = new SimulatedCluster(1, 3);
-    sim.cluster.formats.set('n2', format);
-    sim.target.counts = counts;
-    await sim.untilFormed();
-    const requests = [...sim.nodes.values()].map(({ consensus }) => vi.spyOn(consensus, 'request'));
-    await sim.submit(planText(5, 3));
-    expect(await sim.untilOver()).toBe(true);
-    checkFinished(sim);
-
-    const messages = requests.flatMap(({ mock }) => mock.calls.map(([, , body]) => body));
-    const snapshot = encodeSnapshot(sim.leader()!.consensus.replicated.state());
-    const places = [messages, sim.cluster.log.map(({ data }) => data), [snapshot]].map((bytes) => Buffer.concat(bytes));
-    for (const bytes of places) expect(counts.filter((name) => bytes.includes(name))).toEqual(expected);
-    expect(decodeSnapshot(snapshot).format).toBe(format);
   });
 
   it('refuses an invalid plan before it reaches the log', async () => {

@@ -200,18 +200,6 @@ describe('setup and teardown', () => {
     ]);
   });
 
-  it('beside an older member, a run without generators is aborted at once, and loses no 24 days', async () => {
-    const sim = new SimulatedCluster(1, 3);
-    sim.cluster.formats.set('n2', 22);
-    await sim.untilFormed();
-    await sim.submit(fixed(closedPlanText(6, 1), 400) + once);
-    await runningAt(sim, 500);
-    for (const { generators } of sim.nodes.values()) for (const index of [0, 1]) generators!.killGenerator(index);
-    const { run, teardown, nodes } = await ended(sim);
-    expect([run.state, teardown!.state]).toEqual(['aborted', 'skipped']);
-    expect(nodes.map(({ lost }) => lost!.toMs < 5_000)).toEqual([true, true, true]);
-  });
-
   it('a failed setup aborts the run without load or teardown', async () => {
     const sim = await submitted(plan);
     sim.target.fails = 'setup';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeSnapshot, encodeSnapshot } from '../../../node/src/cluster/state/snapshot.ts';
 import { byDepth, variants } from '../../support/depth.ts';
 import { SourcedCluster, type Sourcing } from './shared-source.ts';
-import { others, planText } from './simulated-cluster.ts';
+import { planText } from './simulated-cluster.ts';
 
 const plan = (path: string, seconds = 2): string => planText(10, seconds).replace('path: /', `path: /${path}`);
 
@@ -79,19 +79,6 @@ describe('status records', () => {
     await cluster.sim.submit(plan('b'));
     cluster.sim.cluster.depose();
     expect(await story(cluster)).toBe('started 1, refused 2, ended 1, ended');
-  });
-
-  it('are written beside an older member, and stay out of its log', async () => {
-    const cluster = await idle();
-    const [older] = others(cluster.sim, cluster.sim.leader()!.id);
-    cluster.sim.cluster.formats.set(older!, 24);
-    cluster.restart(older!);
-    await pass(cluster, 1_000);
-    cluster.source.put(plan('a', 30));
-    await pass(cluster, 5_000);
-    cluster.source.stop();
-    expect(await story(cluster)).toBe('started 1, stopping, ended 1 (105)');
-    expect(cluster.state().format).toBe(24);
   });
 
   const seeds = Array.from({ length: byDepth({ all: 8, soak: 200 }) }, (_, at) => at + 1);

@@ -21,8 +21,12 @@ export const undoneFixes: Readonly<Record<string, { readonly edits: readonly Edi
     'const operands = this.#list(operator, operand);',
     "$& if (operands.length > 2) operands.push({ type: 'or', operands: operands.splice(1) });",
   ),
-  'users-share-accounts': undone('generator/engine/rows/row-needs.ts', 'plan.isBeforeRules5', 'true'),
-  'prepared-sessions-are-shared': undone('generator/scenario/users/logins.ts', 'plan.isBeforeRules5', 'true'),
+  'users-share-accounts': undone('generator/engine/rows/row-needs.ts', "isPerUser || strategy === 'unique'", 'true'),
+  'prepared-sessions-are-shared': undone(
+    'generator/scenario/users/logins.ts',
+    '(row) => preparesSession(own, row, all)',
+    '() => false',
+  ),
   'think-time-skips-logout': undone('generator/scenario/runner.ts', 'this.timeLeft = timeLeft;', ''),
   'pick-misses-matches': undone(
     'generator/scenario/response/extractor.ts',
@@ -31,8 +35,8 @@ export const undoneFixes: Readonly<Record<string, { readonly edits: readonly Edi
   ),
   'scenarios-are-drawn': undone(
     'schedule/choose-scenario.ts',
-    'plan.hasEarlierRules ?',
-    'plan.scenarios.every(({ load }) => !load) ?',
+    'const hand = this.#deck.handOf(iteration);',
+    'const hand = this.#deck.handOf(Math.imul(iteration + 1, 0x9e3779b1) ** 2 % 1_000_003);',
   ),
   'logins-share-a-session': undone(
     'generator/scenario/users/logins.ts',

@@ -196,25 +196,6 @@ it('without uploadVariables, an upload keeps its values, and its record says so'
   expect(stack.hits.at(-1)!.site).toBe('production');
 });
 
-it('with a member of 0.6.0, tests run without their label, and the update warns of that', long, async () => {
-  const stack = new Stack();
-  stack.sim.cluster.formats.set('n1', 25).set('n2', 25);
-  await stack.deploy();
-  const { exitCode, printed } = await stack.deploy({ revision: 2 });
-  expect([exitCode, printed]).toEqual([
-    0,
-    expect.stringContaining('tutti:label and tutti:uploadVariables have no effect'),
-  ]);
-  expect(stack.records().map(({ label }) => label)).toEqual(Array(4).fill(undefined));
-  stack.sim.cluster.formats.clear();
-  for (const id of ['n1', 'n2']) {
-    stack.kill(id);
-    stack.boot(id);
-    await stack.pass(8_000);
-  }
-  expect((await stack.deploy()).printed).not.toContain('no effect');
-});
-
 it('uploads a test once, even if the response to the upload is lost', async () => {
   const stack = new Stack();
   const { write } = stack.storage;

@@ -5,11 +5,6 @@ import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import { decodeMeasurements, encodeMeasurements } from '../../../node/src/load/measure/encoding/encoding.ts';
 import { renderAs } from '../../../node/src/report/render.ts';
 import { addMeasurements, clearMeasurements, createMeasurements } from '../../../node/src/load/measure/merge.ts';
-import {
-  formatOfMeasurements,
-  sendableUnder,
-  withoutNewerFields,
-} from '../../../node/src/load/measure/encoding/newer-fields.ts';
 import { renderMetrics } from '../../../node/src/report/metrics/prometheus.ts';
 import type { ThresholdReport } from '../../../node/src/load/result/schema/report.ts';
 import { renderReport } from '../../../node/src/report/text/render-report.ts';
@@ -31,12 +26,7 @@ describe('the measurements of groups, retries, streams and WebSockets', () => {
     expect(textOf(0, 1, 2)).toBe(textOf(2, 0, 1));
   });
 
-  it('need a newer format only where they are used', () => {
-    const encoded = encodeMeasurements(featureSecond(0));
-    expect(formatOfMeasurements(encoded)).toBe(23);
-    expect(formatOfMeasurements(sendableUnder(2, encoded))).toBe(22);
-    expect(formatOfMeasurements([{ ...encoded[0]!, steps: [] }])).toBe(20);
-    expect(formatOfMeasurements(withoutNewerFields(encoded, 6))).toBe(0);
+  it('take no room in a plan without them', () => {
     expect(JSON.stringify(encodeMeasurements(measured(1)))).not.toContain('extras');
   });
 

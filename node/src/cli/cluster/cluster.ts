@@ -8,6 +8,7 @@ import { describeProgress } from '../terminal/progress-line.ts';
 import { addBaselineOption } from '../results/baseline-option.ts';
 import { addPassEnvOption } from '../plan/pass-env.ts';
 import { describeLoadEnd, stopCurrentRun } from './stop-run.ts';
+import { outdatedNodesProblem } from './outdated-nodes.ts';
 import { reload } from './reload.ts';
 import { submit } from './submit.ts';
 import { afterSurvivorReport } from './report-run.ts';
@@ -78,7 +79,11 @@ function stateOf({ cluster_formed, cluster_id, leader_id }: ClusterHealth): stri
 
 async function status(options: ClusterOptions): Promise<void> {
   const client = clientOf(options);
-  const cluster = await client.get<ClusterHealth>('/health/cluster');
+  const [cluster, outdated] = await Promise.all([
+    client.get<ClusterHealth>('/health/cluster'),
+    outdatedNodesProblem(client),
+  ]);
+  if (outdated !== null) printNote(`warning: ${outdated}`);
   // Only a leader knows the state of the run.
   const hasLeader = cluster.leader_id !== null;
   if (!hasLeader) process.exitCode = exitCodes.noCluster;
@@ -116,5 +121,5 @@ async function stop(options: ClusterOptions & { readonly tenant?: string }): Pro
   const stopped = await stopCurrentRun(clientOf(options), options.tenant);
   if (options.json) return printJson(stopped);
   printLine(`stopping ${stopped.run_id}`);
-  if (stopped.unconfirmed?.length !== 0) printNote(describeLoadEnd(stopped));
+  if (stopped.unconfirmed.length > 0) printNote(describeLoadEnd(stopped));
 }

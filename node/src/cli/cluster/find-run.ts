@@ -5,7 +5,6 @@ import { TuttiError } from '../../lib/errors.ts';
 import { hasEnded } from '../terminal/progress-text.ts';
 import type { RunClient } from './client.ts';
 import { currentRun } from './follow-run.ts';
-import { apiCodeOf } from './node-request.ts';
 
 // Finds the id of a run that the response to its submission could not name, or that the command has lost.
 
@@ -14,15 +13,14 @@ const maxReadAttempts = 5;
 /** A leader waits up to five minutes for missing nodes before it starts a plan. */
 const maxIdleMs = 600_000;
 
-type Decisions = Partial<Pick<ClusterState, 'journal' | 'submissions'>>;
+type Decisions = Pick<ClusterState, 'journal' | 'submissions'>;
 
-/** Reads the replicated state, because repeating a submission could start a run. Older nodes have fewer fields. */
+/** Reads the replicated state, because repeating a submission could start a run. */
 async function readDecisions(client: RunClient, attempt = 1): Promise<Decisions> {
   try {
-    return (await client.post<{ readonly result?: Decisions }>('/admin/read', {}, null)).result ?? {};
+    return (await client.post<{ readonly result: Decisions }>('/admin/read', {}, null)).result;
   } catch (thrown) {
     const error = TuttiError.from(thrown);
-    if (apiCodeOf(error) === 'NOT_FOUND') return {};
     // Unlike the routes of runs, the node does not repeat a read whose leader was lost.
     if ((error.code === 'PEER_LOST' || error.code === 'BUSY') && attempt < maxReadAttempts)
       return sleep(client.clock, pollIntervalMs).then(() => readDecisions(client, attempt + 1));
@@ -33,14 +31,8 @@ async function readDecisions(client: RunClient, attempt = 1): Promise<Decisions>
 
 /** Returns the run that was submitted with this Idempotency-Key, or null if the cluster remembers none. */
 export async function runOfKey(client: RunClient, key: string): Promise<string | null> {
-  const { submissions = [] } = await readDecisions(client);
+  const { submissions } = await readDecisions(client);
   return submissions.find(({ submissionId }) => submissionId === `key:${key}`)?.runId ?? null;
-}
-
-/** Returns the version of the source's plan that was queued last, or null if the nodes are too old to record it. */
-export async function queuedVersion(client: RunClient): Promise<string | null> {
-  const { journal } = await readDecisions(client);
-  return journal?.records.findLast(({ state }) => state === 'queued')?.plan ?? null;
 }
 
 /**

@@ -36,7 +36,7 @@ const expectedField: Readonly<Record<string, string>> = {
 const largeRoutes = /^\/(config|reload|result|runs\/)/;
 /** A body is written in pieces, each of which shows progress. */
 export const pieceBytes = 64 * 1024;
-/** An older node or a proxy does not confirm an upload, so the bytes in the buffers get the time for 0.8 Mbit/s. */
+/** A proxy does not confirm an upload, so the bytes in the buffers get the time for 0.8 Mbit/s. */
 const slowestBytesPerMs = 100;
 /** Twice what a node sends at most. Another server's response may never end. */
 const maxResponseBytes = 128 * 1024 * 1024;

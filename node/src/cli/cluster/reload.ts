@@ -3,8 +3,9 @@ import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts'
 import { hasEnded } from '../terminal/progress-text.ts';
 import type { RunClient } from './client.ts';
 import { clientOf, type ClusterOptions } from './connect.ts';
-import { queuedVersion, runOfVersion } from './find-run.ts';
+import { runOfVersion } from './find-run.ts';
 import { currentRun } from './follow-run.ts';
+import { refuseOutdatedNodes } from './outdated-nodes.ts';
 import { reportRun } from './report-run.ts';
 import { type Accepted, checkSummaryOptions, notesOn } from './submit.ts';
 
@@ -12,7 +13,7 @@ interface ReloadAnswer extends Omit<Accepted, 'run_id'> {
   /** Null while the plan waits for another run to end, and empty if another upload has replaced it meanwhile. */
   readonly run_id: string | null;
   readonly waits_for?: string;
-  /** The version that waits. Nodes up to 0.6.0 omit it. */
+  /** The version that waits. */
   readonly plan?: string;
   readonly status: 'accepted' | 'changed' | 'waiting';
 }
@@ -25,25 +26,21 @@ export async function reload(options: ClusterOptions & { readonly wait?: true })
   checkSummaryOptions(options);
   await checkOutputFiles(options.out);
   const client = clientOf(options);
+  await refuseOutdatedNodes(client);
   if (options.wait) return reportRun(client, await reloadedRun(client, printNote), options);
   const answer = await client.post<ReloadAnswer>('/reload', {}, null);
   if (options.json) return printJson(answer);
   for (const line of describe(answer)) printLine(line);
 }
 
-/**
- * Reloads the plan, and returns the id of its run once it has one. Rejects as `runOfVersion` does, and with
- * RUN_IN_PROGRESS if the plan is queued on nodes that are too old to say what becomes of it.
- */
+/** Reloads the plan, and returns the id of its run once it has one. Rejects as `runOfVersion` does. */
 export async function reloadedRun(client: RunClient, say: (note: string) => void): Promise<string> {
   const answer = await client.post<ReloadAnswer>('/reload', {}, null);
   const { created, run_id: runId } = answer;
   if (runId === '') throw new TuttiError('RUN_NOT_FOUND', superseded);
   if (runId === null) {
     // A queued plan may still be replaced or dropped, so the next run need not be its run.
-    const version = answer.plan ?? (await queuedVersion(client));
-    if (version === null)
-      throw new TuttiError('RUN_IN_PROGRESS', `${describeQueued(answer)}; repeat this command then`);
+    const version = answer.plan!;
     say(`${describeQueued(answer)}, even if you end this command; waiting for the run of ${version}`);
     return runOfVersion(client, version);
   }

@@ -12,24 +12,19 @@ import type { Cancellation } from './stop-on-exit.ts';
 import { describeLoadEnd, type StopAnswer } from './stop-run.ts';
 import { NoLeaderError, printBeforeFailure, withSurvivorResult } from './survivors.ts';
 
-interface Waiting {
-  /** If present, a signal stops the run. Otherwise it ends only the command. */
-  readonly cancellation?: Cancellation | undefined;
-  readonly warningOn?: (report: RunReport) => string | null;
-}
-
-/** Ends every command that waits: follows the run, prints its result and sets the exit code. Rejects as `followRun` does. */
+/**
+ * Ends every command that waits: follows the run, prints its result and sets the exit code. With `cancellation`, a signal
+ * stops the run; otherwise it ends only the command. Rejects as `followRun` does.
+ */
 export async function reportRun(
   client: ClusterClient,
   runId: string,
   options: ClusterOptions & ReportOptions,
-  { cancellation, warningOn }: Waiting = {},
+  cancellation?: Cancellation,
 ): Promise<void> {
   const report = await followWithNotes(client, runId, options, cancellation).catch((thrown: unknown) =>
     reportAndThrow(client, thrown, options),
   );
-  const warning = warningOn?.(report) ?? null;
-  if (warning !== null) printNote(`warning: ${warning}`);
   await printReport(report, { plan: { client }, ...options });
   process.exitCode = report.run.ended === null ? exitCodes.stopped : exitCodeOf(report);
   for (const problem of await outputProblems(client, runId, cancellation?.signal)) printNote(`warning: ${problem}`);

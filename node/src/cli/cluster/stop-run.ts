@@ -10,8 +10,8 @@ const healthTimeoutMs = 2_000;
 /** The response to `POST /stop`. */
 export interface StopAnswer {
   readonly run_id: string;
-  /** Nodes before version 0.5 omit it, and stop at the horizon. */
-  readonly unconfirmed?: readonly string[];
+  /** The nodes that may send up to the horizon. */
+  readonly unconfirmed: readonly string[];
 }
 
 /** Stops the run with this id, so that a retry can never stop a later one. Rejects with the node's error. */
@@ -86,7 +86,7 @@ async function* candidates(client: RunClient, failures: ReadonlyMap<string, Tutt
 
 /**
  * Returns the run that would resume from the log of a restarted node, if there is one. `/health` names no run while the
- * node reads a long log, and in version 0.6.0 it names the run of the snapshot.
+ * node reads a long log.
  */
 async function interruptedRun(client: RunClient): Promise<readonly string[]> {
   const report = await survivorResult(client, null);
@@ -95,8 +95,6 @@ async function interruptedRun(client: RunClient): Promise<readonly string[]> {
 
 /** Says whether the target is still under load. */
 export function describeLoadEnd({ unconfirmed }: StopAnswer): string {
-  if (unconfirmed?.length === 0) return 'its load has ended';
-  const nodes =
-    unconfirmed === undefined ? 'nodes older than 0.5.0' : `${unconfirmed.join(', ')} did not confirm the stop, and`;
-  return `${nodes} may send load for some more seconds (up to 15 with wan timings)`;
+  if (unconfirmed.length === 0) return 'its load has ended';
+  return `${unconfirmed.join(', ')} did not confirm the stop, and may send load for some more seconds (up to 15 with wan timings)`;
 }

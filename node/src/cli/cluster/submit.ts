@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto';
 import { TuttiError } from '../../lib/errors.ts';
 import type { LoadedPlan, PlanOverrides } from '../../load/editing.ts';
 import type { PlanFiles } from '../../load/plan/plan-files.ts';
-import { clusterRatesProblem } from '../../load/result/compat/notes.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts';
@@ -11,7 +10,7 @@ import { type BaselineOptions, withBaseline } from '../results/baseline-option.t
 import { type PassedEnv, type PassEnvOptions, readPassedEnv, envNamesIn } from '../plan/pass-env.ts';
 import { awaitSubmission, listenForCancellation } from './stop-on-exit.ts';
 import { reportRun } from './report-run.ts';
-import { checkNodeKnows, filesForOlderNode } from '../compat/old-nodes.ts';
+import { refuseOutdatedNodes } from './outdated-nodes.ts';
 
 /**
  * Runs `tutti submit`. With --wait it shows the progress of the run, prints the report and exits with the run's exit
@@ -43,12 +42,7 @@ export async function submit(
     if (options.json) return printJson(accepted);
     return printLine(`${accepted.created ? 'accepted as' : 'already accepted as'} ${accepted.run_id}`);
   }
-  const comparesRates = rateLimitsIn(loaded) > rateLimitsIn(written);
-  const reportOptions = { ...options, plan: { text: loaded.text } };
-  await reportRun(client, accepted.run_id, reportOptions, {
-    cancellation,
-    warningOn: ({ run }) => (comparesRates ? clusterRatesProblem(run) : null),
-  });
+  await reportRun(client, accepted.run_id, { ...options, plan: { text: loaded.text } }, cancellation);
 }
 
 /** Throws SETTINGS_INVALID if an option asks for a result for which the command does not wait. */
@@ -60,9 +54,6 @@ export function checkSummaryOptions(options: ClusterOptions & { readonly wait?: 
       `--${flag} needs --wait, because there is no result before the run has ended`,
     );
 }
-
-const rateLimitsIn = ({ plan: { thresholds = [] } }: LoadedPlan): number =>
-  thresholds.filter(({ statistic }) => statistic === 'perSecond').length;
 
 /** Returns what the user should know about a run that the cluster has accepted. */
 export function notesOn({ missing, warning }: Pick<Accepted, 'missing' | 'warning'>): readonly string[] {
@@ -77,7 +68,7 @@ export interface Accepted {
   readonly warning?: string;
 }
 
-/** Submits the plan. Rejects with the node's error, or with UPGRADE_NEEDED if the node is too old for what is sent. */
+/** Submits the plan. Rejects with the node's error, or with UPGRADE_NEEDED if a node is outdated. */
 export async function sendPlan(
   client: ClusterClient,
   { displayName, files, text, plan }: Pick<LoadedPlan, 'displayName' | 'files' | 'text'> & Partial<LoadedPlan>,
@@ -92,14 +83,11 @@ export async function sendPlan(
       ? { body: text, type: 'application/yaml' }
       : await formOf(text, files ?? {}, passedEnv);
   const headers = { 'content-type': type, 'idempotency-key': key };
+  await refuseOutdatedNodes(client);
   try {
     return await client.post<Accepted>(path, headers, body);
   } catch (thrown) {
     const error = TuttiError.from(thrown);
-    const older = filesForOlderNode(error, files);
-    if (older !== null)
-      return sendPlan(client, { displayName, files: older, text, ...(plan && { plan }) }, key, passedEnv);
-    await checkNodeKnows(client, error, { passes, files });
     const unpassed = (plan ? envNamesIn(plan) : []).filter((name) => !Object.hasOwn(passedEnv, name));
     if (error.code === 'NOT_SET_UP' && unpassed.length > 0)
       throw new TuttiError(

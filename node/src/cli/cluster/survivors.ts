@@ -11,7 +11,7 @@ const remedy = 'If most voters are down, start them again. If their disks are lo
 
 /**
  * Returns the fullest result that any of the client's nodes has of this run or, without an id, of the newest run. Needs
- * no leader. Returns null if no node has one; nodes up to version 0.5.0 never do.
+ * no leader. Returns null if no node has one.
  */
 export async function survivorResult(
   client: RunClient,

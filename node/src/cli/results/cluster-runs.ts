@@ -1,7 +1,6 @@
 import { newestFirst, type RunList } from '../../load/comparisons.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { ClusterClient } from '../cluster/client.ts';
-import { explainMissingRuns } from '../compat/old-nodes.ts';
 
 const listTimeoutMs = 3_000;
 /** Results may have megabytes. */
@@ -9,12 +8,12 @@ const resultTimeoutMs = 30_000;
 
 /**
  * Returns the runs of all the client's nodes, because a node that was down or joined later lacks some. Rejects as the
- * client does, and with UPGRADE_NEEDED if the nodes are too old to keep runs.
+ * client does.
  */
 export async function clusterRuns(client: ClusterClient): Promise<RunList> {
   const answers = await client.everyNode<RunList>('/runs', listTimeoutMs);
   // If no node responded, `get` retries for the client's patience, and explains a failure.
-  const lists = answers.length > 0 ? answers : [await client.get<RunList>('/runs').catch(explainMissingRuns)];
+  const lists = answers.length > 0 ? answers : [await client.get<RunList>('/runs')];
   const byKey = new Map(lists.flatMap(({ runs }) => runs).map((run) => [run.key, run]));
   return { runs: newestFirst([...byKey.values()]), problems: [...new Set(lists.flatMap(({ problems }) => problems))] };
 }

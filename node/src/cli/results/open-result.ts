@@ -9,7 +9,6 @@ import { clientOf, type ConnectionOptions, namesCluster } from '../cluster/conne
 import { survivorResult } from '../cluster/survivors.ts';
 import { clusterResult, clusterRuns } from './cluster-runs.ts';
 import { ownHistory } from './own-history.ts';
-import { asEmptyRunList } from '../compat/old-nodes.ts';
 
 const noRuns: RunList = { runs: [], problems: [] };
 const looksLikeFile = /[/\\]|\.(?:json|gz)$/i;
@@ -42,8 +41,7 @@ async function openRun(name: string, client: ClusterClient | null): Promise<RunR
   const history = ownHistory();
   const own = await history.list();
   const isHere = own.runs.some(({ id, key }) => id === name || key === name);
-  const remote: RunList & { readonly whyNotFound?: string } =
-    client === null || isHere ? noRuns : await clusterRuns(client).catch(asEmptyRunList);
+  const remote = client === null || isHere ? noRuns : await clusterRuns(client);
   const run = findRun([...own.runs, ...remote.runs], name);
   if (run !== null) return own.runs.includes(run) ? history.open(run.key) : clusterResult(client!, run.key);
   // The cluster's replicated state has the current or last run, even before any history has it.
@@ -56,6 +54,6 @@ async function openRun(name: string, client: ClusterClient | null): Promise<RunR
   const where =
     client === null
       ? 'this machine keeps no such run; tutti runs lists its runs, and --node or TUTTI_NODES names a cluster'
-      : (remote.whyNotFound ?? 'neither this machine nor the cluster keeps such a run; tutti runs lists them');
+      : 'neither this machine nor the cluster keeps such a run; tutti runs lists them';
   throw unreadableResult(name, `there is no such file, and ${where}`);
 }

@@ -7,7 +7,7 @@ import {
 } from '../state/agent-messages.ts';
 import { agentKey, type Run } from '../state/state.ts';
 import { mayPrepareAgain } from '../state/reducer/horizon.ts';
-import { isOver } from '../state/reducer/transitions.ts';
+import { isOutdated, isOver } from '../state/reducer/transitions.ts';
 import { deferred } from '../../lib/async/deferred.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext } from './context.ts';
@@ -122,6 +122,7 @@ export class Agent {
    */
   #shouldTakePart(run: Run): boolean {
     const { consensus, resumeWithinMs, self, unixMs } = this.#context;
+    if (isOutdated(run)) return false;
     if (run.phase.name === 'preparing' || run.phase.name === 'ready') {
       const expected = new Set(run.expected.map(agentKey));
       if (expected.has(agentKey(self))) return true;

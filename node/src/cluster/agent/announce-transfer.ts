@@ -1,6 +1,6 @@
 import { keepAlive } from '../../lib/async/idle-timeout.ts';
 import { TuttiError } from '../../lib/errors.ts';
-import { noticeIntervalMs, readsNotices, transferNoticeMethod } from '../state/transfer-notices.ts';
+import { noticeIntervalMs, transferNoticeMethod } from '../state/transfer-notices.ts';
 import type { AgentContext } from './context.ts';
 
 /** Asks the leader to keep waiting for this node during a transfer. The transfer needs a timeout of its own. */
@@ -10,9 +10,8 @@ export function announceTransfer<Result>(
   isAdvancing: () => boolean = () => true,
 ): Promise<Result> {
   const notify = (): void => {
-    const { leaderId, nodeId } = consensus.status();
+    const { leaderId } = consensus.status();
     if (leaderId === null || !isAdvancing()) return;
-    if (leaderId !== nodeId && !readsNotices(consensus.peers(), leaderId)) return;
     consensus.request(leaderId, transferNoticeMethod, new Uint8Array(), noticeIntervalMs).catch((thrown: unknown) => {
       log.debug({ leader: leaderId, code: TuttiError.from(thrown).code }, 'the leader did not confirm a notice');
     });

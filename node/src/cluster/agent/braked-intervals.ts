@@ -1,13 +1,10 @@
 import type { EncodedInterval, LoadCounts } from '../../load/measure/measurements.ts';
 import { accountedIn, loadsAfter, loadsOf } from '../../load/measure/merge.ts';
 import { schedulesOf } from '../../load/plan/schedules.ts';
-import { rulesOf } from '../../load/result/compat/counting-rules.ts';
-import { brakeFormat } from '../state/compat/formats.ts';
 import { heldStripes } from '../state/reducer/held-stripes.ts';
 import { plannedEndMs } from '../state/reducer/settle.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
-import { agentKey, type Run } from '../state/state.ts';
-import { type AgentContext, readsFormat } from './context.ts';
+import { agentKey, type AgentRef, type Run } from '../state/state.ts';
 import { idleInterval } from '../../load/running.ts';
 
 type AgentInterval = EncodedInterval & { readonly brakedAtMs?: number };
@@ -19,14 +16,14 @@ type AgentInterval = EncodedInterval & { readonly brakedAtMs?: number };
 export class BrakedIntervals {
   /** The run time of the brake. Until it is set, intervals pass unchanged. */
   brakedAtMs: number | null = null;
-  readonly #context: AgentContext;
+  readonly #self: AgentRef;
   readonly #send: (interval: AgentInterval) => void;
   #totals: readonly LoadCounts[] | undefined;
   /** The number of the next interval, from the end of the generators until the final interval has been added. */
   #next: number | null = null;
 
-  constructor(context: AgentContext, send: (interval: AgentInterval) => void) {
-    this.#context = context;
+  constructor(self: AgentRef, send: (interval: AgentInterval) => void) {
+    this.#self = self;
     this.#send = send;
   }
 
@@ -42,15 +39,9 @@ export class BrakedIntervals {
   /** Adds the final interval when it is due. It counts the arrivals that no generator knew of as not fired. */
   reconcile(run: Run): void {
     if (this.#next === null || run.phase.name !== 'draining') return;
-    const { consensus, self } = this.#context;
-    const { leaderId } = consensus.status();
-    if (leaderId === null) return;
-    // An older leader ignores the brake, and would report this node as lost unless it accounts up to the horizon.
-    const endsAtBrake =
-      isStopped(run.phase) && (rulesOf(run).hasBrakes || readsFormat(consensus, leaderId, brakeFormat));
-    const endMs = Math.min(plannedEndMs(run), endsAtBrake ? this.brakedAtMs! : Infinity);
+    const endMs = Math.min(plannedEndMs(run), isStopped(run.phase) ? this.brakedAtMs! : Infinity);
     const notFired = schedulesOf(run.plan).map((schedule) => {
-      const owned = heldStripes(run, schedule, endMs).get(agentKey(self))?.arrivals ?? 0;
+      const owned = heldStripes(run, schedule, endMs).get(agentKey(this.#self))?.arrivals ?? 0;
       return Math.max(0, owned - accountedIn(this.#totals![schedule.index]!.books));
     });
     const last = Math.max(this.#next, isStopped(run.phase) ? Math.ceil(endMs / 1_000) - 1 : 0);

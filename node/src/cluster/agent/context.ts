@@ -1,4 +1,3 @@
-import { peerReadsFormat } from '../state/compat/formats.ts';
 import type { AgentRef, ClusterState } from '../state/state.ts';
 import type { Consensus } from '../../consensus/index.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -74,7 +73,3 @@ export const connectedNodes = (consensus: Pick<AgentConsensus, 'peers'>): string
   consensus
     .peers()
     .flatMap(({ identity, state }) => (state === 'connected' && identity !== null ? [identity.nodeId] : []));
-
-/** Returns whether a node is this one, or has announced that it reads the log format. */
-export const readsFormat = (consensus: AgentConsensus, node: string, format: number): boolean =>
-  node === consensus.status().nodeId || peerReadsFormat(consensus.peers(), node, format);

@@ -1,9 +1,8 @@
 import { agentMethods, encodeInterval } from '../state/agent-messages.ts';
-import { handOverFormat } from '../state/compat/formats.ts';
 import type { StartQuality } from '../state/state.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { EncodedInterval } from '../../load/measure/measurements.ts';
-import { type AgentContext, readsFormat } from './context.ts';
+import type { AgentContext } from './context.ts';
 import { announceTransfer } from './announce-transfer.ts';
 import { Outbox } from './outbox.ts';
 
@@ -68,8 +67,7 @@ export class IntervalSender {
     const last = head?.last ?? this.#acceptedUpTo;
     const isNews = last > this.#sentUpTo || addressee !== this.#sentTo || sendsNoMoreLoad !== this.#sentNoMoreLoad;
     if (!isNews && this.#context.clock.nowMs() < this.#nextSendMs) return;
-    const promise = this.#untilMs !== null &&
-      readsFormat(this.#context.consensus, leaderId, handOverFormat) && { untilMs: this.#untilMs };
+    const promise = this.#untilMs !== null && { untilMs: this.#untilMs };
     const message = { runId: this.#runId, agent: this.#context.self, start, generators, isEnding, ...promise };
     this.#sentNoMoreLoad = sendsNoMoreLoad;
     void this.#send(leaderId, addressee, encodeInterval(message, head?.texts ?? []), last);

@@ -1,9 +1,8 @@
-import { sendableUnder } from '../../load/measure/encoding/newer-fields.ts';
 import { brakeLeadMs, gracefulStopMsOf } from '../../load/plan/limits.ts';
 import type { Generators, GeneratorsListener, SharedValues } from '../../load/running.ts';
+import { awaitsVisits } from '../../load/schedule/visits.ts';
 import { byAgent } from '../state/by-agent.ts';
 import { isStopped } from '../state/reducer/transitions.ts';
-import { tracksVisits } from '../state/reducer/visits.ts';
 import { agentKey, type Run, type StartQuality } from '../state/state.ts';
 import { BlockRequester } from './block-requester.ts';
 import { BrakedIntervals } from './braked-intervals.ts';
@@ -46,7 +45,6 @@ export class LocalRun {
   readonly #hooks: HookRunner;
   /** They connect the relay of the generators to the log, from the start on. */
   #links: readonly (BlockRequester | VisitReporter)[] | null = null;
-  #rules: Run['rules'];
   #startedWithMs: number | null = null;
   #clockErrorMs = 0;
   /** How late the last generator started. */
@@ -67,7 +65,7 @@ export class LocalRun {
     this.#context = context;
     this.runTime = new RunTimeSync(context, runId);
     this.#sender = new IntervalSender(context, runId);
-    this.#intervals = new BrakedIntervals(context, (interval) => this.#sender.add(interval));
+    this.#intervals = new BrakedIntervals(context.self, (interval) => this.#sender.add(interval));
     this.#unsentSaver = new UnsentIntervalSaver(context, runId, this.#sender.outbox);
     this.#preparation = new RunPreparation(context, this.#listener());
     this.#hooks = new HookRunner(context);
@@ -79,7 +77,6 @@ export class LocalRun {
 
   reconcile(run: Run): void {
     if (this.#isClosed) return;
-    this.#rules = run.rules;
     const { phase } = run;
     const start = 'start' in phase ? phase.start : null;
     if (start !== null) this.runTime.reconcile(start);
@@ -125,7 +122,7 @@ export class LocalRun {
     const requesters = [...relay.dispensers].map(
       ([pool, dispenser]) => new BlockRequester(this.#context, pool, dispenser),
     );
-    return tracksVisits(run) ? [...requesters, new VisitReporter(this.#context, relay)] : requesters;
+    return awaitsVisits(run.plan) ? [...requesters, new VisitReporter(this.#context, relay)] : requesters;
   }
 
   #isFullyCounted(run: Run): boolean {
@@ -143,8 +140,7 @@ export class LocalRun {
       onStarted: (lateMs) => (this.#startedLateMs = Math.max(this.#startedLateMs ?? 0, lateMs)),
       onInterval: (interval) => {
         const final = interval.final && !this.#unsentSaver.hasStoppedGenerators;
-        const measurements = sendableUnder(this.#rules, interval.measurements);
-        this.#intervals.add({ ...interval, final, measurements });
+        this.#intervals.add({ ...interval, final });
         scheduleReconcile();
       },
       onRequest: scheduleReconcile,

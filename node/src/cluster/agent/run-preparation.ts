@@ -9,7 +9,6 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { AgentContext, ProvidedFiles } from './context.ts';
 import type { ValuesState } from './setup-teardown.ts';
 import type { LargeFile } from '../../load/plan/plan.ts';
-import { rulesOf } from '../../load/result/compat/counting-rules.ts';
 import {
   type Generators,
   type GeneratorsListener,
@@ -84,7 +83,7 @@ export class RunPreparation {
     this.#outcome = null;
     const lacking = [
       ...(this.#lacksPassedValues(run) ? [passedValues] : []),
-      ...(rulesOf(run).recordsSent && digestKeys.of(run.id) === undefined ? [digestKeys] : []),
+      ...(digestKeys.of(run.id) === undefined ? [digestKeys] : []),
     ];
     if (lacking.length > 0) void Promise.all(lacking.map((store) => store.fetch(run.id))).then(() => this.#begin(run));
     else this.#begin(run);
@@ -135,9 +134,6 @@ export class RunPreparation {
         // All generators must divide the rows alike, whenever their nodes join. The tables give them the real starts.
         ...withEstimatedStarts(run.plan),
         ...(this.#files && { largeFiles: this.#files.largeFiles }),
-        ...(!rulesOf(run).dealsIterations && { hasEarlierRules: true as const }),
-        ...(!rulesOf(run).spreadsRows && { isBeforeRules5: true as const }),
-        ...(!run.allowsForPauses && { ignoresPauses: true as const }),
       },
       passed: this.#context.passedValues.of(run.id),
       seed: seedOf(run.id),

@@ -10,7 +10,7 @@ import type { CommandBody, CommandResult } from '../state/commands.ts';
 import { currentTerms } from '../state/reducer/load-change.ts';
 import { agentKey, type AgentRef, type ClusterState, type Run } from '../state/state.ts';
 import type { Transfers } from './transfers.ts';
-import type { FormatReader } from '../state/compat/format-readers.ts';
+import type { FormatReader } from '../state/format-readers.ts';
 import type { Presence } from './presence.ts';
 
 /** The dependencies of a leader's controllers, valid for as long as its term lasts. */

@@ -17,7 +17,8 @@ import { isOver } from '../state/reducer/transitions.ts';
 import { agentKey, type AgentRef, type ClusterState } from '../state/state.ts';
 import { Transfers } from './transfers.ts';
 import type { LeaderContext } from './context.ts';
-import { checkAllCanRead, type FormatReader } from '../state/compat/format-readers.ts';
+import { checkAllCanRead, type FormatReader } from '../state/format-readers.ts';
+import { formatOf } from '../state/formats.ts';
 import { LeaderControllers } from './leader-controllers.ts';
 import { memberNames, whenAllConnected } from './missing-members.ts';
 import { Presence } from './presence.ts';
@@ -137,7 +138,7 @@ export class Coordinator {
       },
       readers: () => this.#readers(),
       propose: async (body: CommandBody) => {
-        checkAllCanRead(body, state(), () => this.#readers());
+        checkAllCanRead(formatOf(body), state(), () => this.#readers());
         const { result } = await consensus.propose(encodeCommand({ term, ...body }));
         // If this node was elected again meanwhile, the log refuses the command for its term alone, so a retry can succeed.
         if (!result.ok && result.code === 'STALE_COMMAND' && consensus.status().term !== term)

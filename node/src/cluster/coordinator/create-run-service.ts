@@ -1,9 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { newestRules } from '../../load/result/compat/counting-rules.ts';
 import { isStoppable } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import type { CheckSubmission } from '../../load/running.ts';
-import { asVersionMismatch, earlierRulesWarning } from '../state/compat/format-readers.ts';
+import { asVersionMismatch } from '../state/format-readers.ts';
 import { mayResume } from '../state/reducer/horizon.ts';
 import type { LeaderContext } from './context.ts';
 import type { LeaderCall, LeaderCalls } from './leader-calls.ts';
@@ -17,14 +16,9 @@ import {
 } from './leader-runs.ts';
 import type { PlanSubmission, RunProgress, RunService, StopRequest, Submitted } from './run-service.ts';
 
-/** An older leader would ignore passed values in `run.submit`, but refuses a method that it does not know. */
-const submitWithValuesMethod = 'run.submitWithValues';
-
-/** The leader returns a refusal, because the caller takes an error with these codes for a leader that is too old. */
+/** The leader returns a refusal, because the caller takes PLAN_INVALID for a leader that is too old. */
 interface Refusal {
   readonly unfit: string;
-  /** PLAN_INVALID if omitted. */
-  readonly code?: 'NOT_SET_UP';
 }
 
 export interface RunServiceOptions {
@@ -44,30 +38,12 @@ export function createRunService(options: RunServiceOptions): RunService {
   // run of this request.
   const submit: LeaderCall<PlanSubmission & { readonly runId: string }, Submitted | Refusal> = {
     method: 'run.submit',
-    local: async (leader, { runId, ...submission }) => {
-      const submitted = await submitAsLeader(leader, submission, runId).catch((thrown: unknown) => {
+    local: (leader, { runId, ...submission }) =>
+      submitAsLeader(leader, submission, runId).catch((thrown: unknown) => {
         if (thrown instanceof UnfitPlanError) return { unfit: thrown.message };
         throw thrown;
-      });
-      const { run } = leader.state();
-      if ('unfit' in submitted || run?.id !== runId || run.rules === newestRules) return submitted;
-      const warnings = [earlierRulesWarning(run.rules, leader.readers()), submitted.warning];
-      return { ...submitted, warning: warnings.filter((text) => text !== undefined).join('. Also, ') };
-    },
-    mapError: (error, leader) => asVersionMismatch(error, leader, false),
-  };
-  const submitWithValues: typeof submit = {
-    method: submitWithValuesMethod,
-    local: async (leader, request) => {
-      try {
-        return await submit.local(leader, request);
-      } catch (thrown) {
-        const { code, message } = TuttiError.from(thrown);
-        if (code === 'NOT_SET_UP') return { unfit: message, code };
-        throw thrown;
-      }
-    },
-    mapError: (error, leader) => asVersionMismatch(error, leader, true),
+      }),
+    mapError: asVersionMismatch,
   };
   const stop: LeaderCall<{ readonly tenant: string | null; readonly runId: string }, { readonly runId: string }> = {
     method: 'run.stop',
@@ -82,19 +58,9 @@ export function createRunService(options: RunServiceOptions): RunService {
     },
   };
   const report: LeaderCall<object, RunReport> = { method: 'run.report', local: reportOf };
-  const adjust = {
-    method: 'run.changeLoad',
-    local: adjustLoadAsLeader,
-    mapError: (error: TuttiError, leader: string): TuttiError => {
-      // With this code, the leader says that it does not know the method.
-      if (error.code !== 'NOT_SET_UP') return error;
-      const message = `the leader, node ${leader}, cannot change the load on request: upgrade it`;
-      return new TuttiError('UPGRADE_NEEDED', message, { cause: error });
-    },
-  };
+  const adjust = { method: 'run.changeLoad', local: adjustLoadAsLeader };
   calls.register(adjust);
   calls.register(submit);
-  calls.register(submitWithValues);
   calls.register(stop);
   calls.register(progress);
   calls.register(report);
@@ -111,9 +77,8 @@ export function createRunService(options: RunServiceOptions): RunService {
   return {
     async submit(submission, signal) {
       await checkPlan(submission.planText, submission.fileName, submission.files, submission.passed);
-      const call = submission.passed === undefined ? submit : submitWithValues;
-      const answer = await calls.call(call, { ...submission, runId: newRunId() }, signal);
-      if ('unfit' in answer) throw new TuttiError(answer.code ?? 'PLAN_INVALID', answer.unfit);
+      const answer = await calls.call(submit, { ...submission, runId: newRunId() }, signal);
+      if ('unfit' in answer) throw new TuttiError('PLAN_INVALID', answer.unfit);
       return answer;
     },
     async validate({ planText, fileName, files, passed }) {

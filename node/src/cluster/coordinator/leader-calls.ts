@@ -3,7 +3,7 @@ import type { Consensus } from '../../consensus/index.ts';
 import { keepAlive } from '../../lib/async/idle-timeout.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { TuttiError, type ErrorCode } from '../../lib/errors.ts';
-import { noticeIntervalMs, readsNotices } from '../state/transfer-notices.ts';
+import { noticeIntervalMs } from '../state/transfer-notices.ts';
 import type { LeaderContext } from './context.ts';
 
 /** Long enough for several elections and a retry, but not too long for a user at a terminal. */
@@ -49,14 +49,14 @@ export class LeaderCalls {
   /** Serves calls of this kind from other nodes. Every node must register each kind once. */
   register<Request extends object, Answer>(call: LeaderCall<Request, Answer>): void {
     const { clock, consensus } = this.#options;
-    consensus.handle(call.method, async (body, from, keepWaiting) => {
+    consensus.handle(call.method, async (body, _from, keepWaiting) => {
       const request = await Promise.resolve(body).then(fromJson);
       const leader = this.#options.leading();
       if (leader === null) throw new TuttiError('NOT_LEADER', 'this node is not the leader');
       // The request comes from the same code on an authenticated peer. Each call checks what it stores.
       const answer = Promise.resolve(call.local(leader, request as Request));
       const notify = (): void => {
-        if (this.#options.leading() !== null && readsNotices(consensus.peers(), from)) keepWaiting?.();
+        if (this.#options.leading() !== null) keepWaiting?.();
       };
       return toJson(await keepAlive(clock, noticeIntervalMs, notify, answer));
     });

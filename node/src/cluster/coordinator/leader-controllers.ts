@@ -9,6 +9,7 @@ import { HorizonController } from './controllers/horizon.ts';
 import { IntervalCollector, type WhyNotFiring } from './controllers/interval-collector.ts';
 import { IntervalController, StepController } from './controllers/intervals.ts';
 import { MonitoringController } from './controllers/monitoring.ts';
+import { OutdatedRunController } from './controllers/outdated-run.ts';
 import { PrepareController } from './controllers/prepare.ts';
 import { HookController } from './controllers/setup-teardown.ts';
 import { StartController } from './controllers/start.ts';
@@ -49,6 +50,7 @@ export class LeaderControllers {
         run.phase.name !== 'ready' || monitoring.allows(run) ? controller.reconcile(run) : undefined,
     });
     this.#controllers = Object.entries({
+      outdated: new OutdatedRunController(context),
       prepare: new PrepareController(context),
       monitoring,
       hooks: onceChecked(hooks),

@@ -2,11 +2,10 @@ import { sleepUntil } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { buildReportInSlices, prepareReport } from '../../load/aggregate/build-report.ts';
 import { unresolvedThresholds, withBaselineOf } from '../../load/live-thresholds.ts';
-import { travellingBytes } from '../../load/plan/plan-files.ts';
-import { pausesUnderRate } from '../../load/plan/estimates.ts';
+import { travellingBytes, withFileName } from '../../load/plan/plan-files.ts';
 import { schedulesOf } from '../../load/plan/schedules.ts';
-import type { SecretValues } from '../../load/plan/secrets.ts';
 import { warning } from '../../load/plan/warning.ts';
+import { newestRules } from '../../load/result/compat/counting-rules.ts';
 import type { LiveRun } from '../../load/result/progress.ts';
 import type { RunReport } from '../../load/result/schema/report.ts';
 import { planHash } from '../../load/running.ts';
@@ -14,7 +13,6 @@ import { termsOf } from '../../load/schedule/load-changes.ts';
 import { changedLoads, type LoadChange } from '../../load/schedule/requested-change.ts';
 import { termFields } from '../../load/schedule/schedule-tables.ts';
 import type { CommandBody, CommandResult } from '../state/commands.ts';
-import { passedValuesFormat } from '../state/compat/formats.ts';
 import { rememberRegions } from '../state/expected-regions.ts';
 import { mayChangeLoad } from '../state/reducer/horizon.ts';
 import { currentTerms, differInLoadAlone } from '../state/reducer/load-change.ts';
@@ -24,10 +22,8 @@ import type { ClusterState, Run } from '../state/state.ts';
 import { countedSeconds, liveRun, reportInput, runProgress } from '../state/views.ts';
 import { missingRegions, type LeaderContext } from './context.ts';
 import { hastenEnd, stopRun } from './controllers/finish.ts';
-import { checkAllKnow } from '../state/compat/format-readers.ts';
 import type { PlanSubmission, RunProgress, Submitted } from './run-service.ts';
 import { goneAfterMs } from './timings.ts';
-import { proposeRun } from '../state/compat/proposals.ts';
 
 /** A larger plan would delay the horizon of a run in progress, which travels in the same log. */
 const largePlanBytes = 32 * 1024;
@@ -64,12 +60,13 @@ export async function submitAsLeader(
   const missing = mayStart ? await context.waitForMembers(missingRegions(plan, context.members()) !== null) : [];
   const refusal = mayStart ? missingRegions(plan, context.members()) : null;
   if (refusal !== null) throw new UnfitPlanError('PLAN_INVALID', refusal);
-  if (passed !== undefined) await sharePassedValues(context, runId, passed);
+  // The members get the values before the run is proposed, so that an accepted run survives the death of this leader.
+  if (passed !== undefined) await context.shareValues(runId, passed, peersOf(context));
   const command = {
     kind: 'submitRun',
     runId,
     planText,
-    plan,
+    rules: newestRules,
     submissionId,
     source: source ?? null,
     planHash: planHash(planText, files),
@@ -85,17 +82,21 @@ export async function submitAsLeader(
   shareDigestKey(context, runId);
   const advice = context.timingsAdvice();
   const allWarnings = advice === null ? warnings : [warning('cluster_timings', 'run', advice), ...(warnings ?? [])];
-  const forReports = { ...(allWarnings && { warnings: allWarnings }), ...(shownTarget && { shownTarget }) };
   const absent = missing.flatMap((node) => context.lastAgentOf(node) ?? []);
-  const annotations = {
+  const whole = {
+    ...command,
+    plan: {
+      ...withFileName(plan, fileName),
+      ...(allWarnings && { warnings: allWarnings }),
+      ...(shownTarget && { shownTarget }),
+    },
     ...(label && { label }),
-    ...(pausesUnderRate(checked) && { allowsForPauses: true as const }),
     ...(checked.baselineThresholds && { skippedThresholds: unresolvedThresholds(checked) }),
     ...(expectedRegions ? { expectedRegions } : rememberRegions([...command.expected, ...absent], command.expected)),
   };
   const propose = (): Promise<CommandResult> => {
     checkTurn();
-    return proposeRun(context, command, { fileName, forReports, annotations, hasWarnings: warnings !== undefined });
+    return context.propose(whole);
   };
   // A submission during a run must not delay the horizon of that run.
   const result = await (mayStart ? context.exclusively(propose) : propose());
@@ -113,7 +114,7 @@ export async function submitAsLeader(
  */
 async function decideWithoutPlan(
   context: LeaderContext,
-  command: Extract<CommandBody, { kind: 'submitRun' }>,
+  command: Omit<Extract<CommandBody, { kind: 'submitRun' }>, 'plan'>,
 ): Promise<string | null> {
   const { warnings: _warnings, baselineThresholds: _, ...plan } = await context.checkPlan(placeholderPlan);
   const { runId } = context.state().submissions.at(-1)!;
@@ -121,13 +122,7 @@ async function decideWithoutPlan(
   return !result.ok && result.code === 'STALE_COMMAND' ? null : runIdOrThrow(result);
 }
 
-/** The members get the values before the run is proposed, so that an accepted run survives the death of this leader. */
-async function sharePassedValues(context: LeaderContext, runId: string, passed: SecretValues): Promise<void> {
-  checkAllKnow({ number: passedValuesFormat, feature: 'a run with --pass-env' }, context.state(), context.readers);
-  await context.shareValues(runId, passed, peersOf(context));
-}
-
-/** The key travels while the run is being committed, so nothing waits for it. Older nodes refuse it, and need none. */
+/** The key travels while the run is being committed, so nothing waits for it. */
 function shareDigestKey(context: LeaderContext, runId: string): void {
   context.shareDigestKey(runId, peersOf(context)).catch((thrown: unknown) => {
     context.log.debug({ run: runId, why: TuttiError.from(thrown).message }, 'nodes that need the key will ask for it');

@@ -1,4 +1,4 @@
-import { firstFormat, newestFormat } from '../state/compat/formats.ts';
+import { newestFormat } from '../state/formats.ts';
 import { agentKey, type AgentRef } from '../state/state.ts';
 import type { Consensus, ConsensusEvent } from '../../consensus/index.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -7,7 +7,7 @@ type Peer = Extract<ConsensusEvent, { kind: 'peerUp' }>['peer'];
 
 interface AgentLink {
   readonly agent: AgentRef;
-  readonly readableFormat: number;
+  readonly readableFormat: number | null;
   readonly isUp: boolean;
   readonly sinceMs: number;
 }
@@ -83,7 +83,7 @@ export class Presence {
 
   #keep({ nodeId: node, session, region, readableFormat }: Peer, isUp: boolean): void {
     const agent = { node, session, region };
-    const link = { agent, readableFormat: readableFormat ?? firstFormat, isUp, sinceMs: this.#clock.nowMs() };
+    const link = { agent, readableFormat: readableFormat ?? null, isUp, sinceMs: this.#clock.nowMs() };
     const earlier = this.#links.get(node);
     if (earlier !== undefined) this.#byKey.delete(agentKey(earlier.agent));
     this.#links.set(node, link);

@@ -20,7 +20,7 @@ export interface PlanSubmission {
   readonly source?: string;
   /** The name of the file in error messages. It is not replicated. */
   readonly fileName?: string;
-  /** Names the run beside its id. Like `expectedRegions`, it is dropped while a member is too old for it. */
+  /** Names the run beside its id. */
   readonly label?: string;
   /** The regions that should take part in the run. Default: the regions of the members. */
   readonly expectedRegions?: readonly string[];
@@ -32,7 +32,7 @@ export interface Submitted {
   readonly created: boolean;
   /** Members that were not connected when the run was created. The run starts without them; they may join later. */
   readonly missing: readonly string[];
-  /** A warning with its remedy, present if the new run is counted by the rules of an earlier release. */
+  /** A warning with its remedy, present if the cluster's timings are too short for its round trips. */
   readonly warning?: string;
 }
 
@@ -40,7 +40,7 @@ export interface Submitted {
 export interface Reloaded extends Submitted {
   /** The run that must end before the new plan runs (CLUSTER_ON_RELOAD=next), or null. */
   readonly waitsFor: string | null;
-  /** The version that waits, as status records name it. Leaders up to 0.6.0 omit it. */
+  /** The version that waits, as status records name it. */
   readonly version?: string;
   /** Whether the current run continues with this plan's load, because nothing else differs. */
   readonly changed: boolean;

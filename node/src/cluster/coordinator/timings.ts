@@ -90,11 +90,6 @@ export const maxCollectedBytes = 256 * 1024 * 1024;
  * of intervals, and are part of every snapshot.
  */
 export const maxSteps = 2 * 86_400;
-/**
- * How long to wait before a retry if a member cannot read `widenSteps` yet. An upgrade takes minutes, and the series
- * grow slowly.
- */
-export const widenAgainAfterMs = 600_000;
 
 /** Agents report every second, so after five seconds of silence, an agent's last interval is no longer expected. */
 export const silentAfterMs = 5_000;

@@ -1,10 +1,17 @@
 import { z } from 'zod';
 import { readingShape } from '../../load/measure/metrics/readings.ts';
 import { invariant } from '../../lib/invariant.ts';
-import { fromStoredPlan, loadCurve, planShape, type StoredPlan, toStoredPlan } from '../../load/plan/stored.ts';
+import {
+  fromLiteralFields,
+  fromStoredPlan,
+  loadCurve,
+  planShape,
+  type StoredPlan,
+  toStoredPlan,
+} from '../../load/plan/stored.ts';
 import type { Command } from './commands.ts';
-import { checkReadable, firstFormat, formatOf } from './compat/formats.ts';
-import { packUsage, unpackUsage } from './compat/usage-in-log.ts';
+import { baseFormat, checkReadable, firstFormat, formatOf } from './formats.ts';
+import { packUsage, unpackUsage } from './usage-in-log.ts';
 import { journalMarks } from './journal.ts';
 import { journalRecord } from './status-record.ts';
 
@@ -88,10 +95,11 @@ export const command = z.discriminatedUnion('kind', [
     source: z.string().min(1).nullable(),
     planText: z.string(),
     plan: planShape,
-    rules: z.literal([2, 3, 4, 5]).exactOptional(),
+    rules: z.literal([2, 3, 4, 5, 6]).exactOptional(),
     hasPassedValues: z.literal(true).exactOptional(),
     label: z.string().exactOptional(),
     expectedRegions: z.array(z.string()).readonly().exactOptional(),
+    // Only formats 26 to 28 have it, and it changed only what generators sent.
     allowsForPauses: z.literal(true).exactOptional(),
     skippedThresholds: z.array(z.string()).readonly().exactOptional(),
     planHash: z.string().min(1),
@@ -224,13 +232,13 @@ export function encodeCommand(given: Command): Buffer {
   const packed = given.kind === 'submitRun' ? { ...given, plan: toStoredPlan(given.plan) } : packUsage(given);
   const read = command.safeParse(packed);
   invariant(read.success, `invalid command: ${read.success ? '' : z.prettifyError(read.error)}`);
-  const format = formatOf(given);
-  return Buffer.from(JSON.stringify(format === null ? packed : { ...packed, format: format.number }));
+  return Buffer.from(JSON.stringify({ ...packed, format: formatOf(given)?.number ?? baseFormat }));
 }
 
 /**
- * Decodes the command of the log entry at `index`. A node that cannot read a committed command must stop: this throws
- * DATA_TOO_NEW if a newer version wrote it, and breaks an invariant if it is damaged.
+ * Decodes the command of the log entry at `index`, and converts it if an earlier release wrote it. A node that cannot
+ * read a committed command must stop: this throws DATA_TOO_NEW if a newer version wrote it, and breaks an invariant if
+ * it is damaged.
  */
 export function decodeCommand(data: Uint8Array, index: number): Command {
   let json: unknown;
@@ -239,15 +247,16 @@ export function decodeCommand(data: Uint8Array, index: number): Command {
   } catch (thrown) {
     invariant(false, `the command of entry ${index} is not JSON: ${String(thrown)}`);
   }
-  checkReadable(formatIn(json), `the command of entry ${index}`);
+  const format = formatIn(json);
+  checkReadable(format, `the command of entry ${index}`);
   const read = command.safeParse(json);
   invariant(
     read.success,
     `the command of entry ${index} is unknown: ${read.success ? '' : z.prettifyError(read.error)}`,
   );
-  return read.data.kind === 'submitRun'
-    ? { ...read.data, plan: fromStoredPlan(read.data.plan) }
-    : unpackUsage(read.data);
+  if (read.data.kind !== 'submitRun') return unpackUsage(read.data);
+  const { allowsForPauses: _, plan, ...submission } = read.data;
+  return { ...submission, plan: fromLiteralFields(fromStoredPlan(plan), format) };
 }
 
 /** Reads the format alone, because this version does not know the shape of a newer command. */

@@ -16,6 +16,7 @@ import type {
   HostsState,
   StartInstant,
   StartQuality,
+  Run,
 } from './state.ts';
 
 /**
@@ -24,7 +25,7 @@ import type {
  */
 export type Command = {
   readonly term: number;
-  /** The log format that a reader needs (formats.ts). Absent for the first format. */
+  /** The log format that a reader needs (formats.ts). `encodeCommand` sets it. */
   readonly format?: number;
 } & CommandBody;
 
@@ -41,13 +42,12 @@ export type CommandBody =
        * differently.
        */
       readonly plan: Plan;
-      /** The version of the counting rules. Omitted if a member knows only the first version. */
-      readonly rules?: 2 | 3 | 4 | 5;
+      /** The version of the counting rules. Omitted for the first version. */
+      readonly rules?: NonNullable<Run['rules']>;
       readonly hasPassedValues?: true;
       readonly label?: string;
       readonly expectedRegions?: readonly string[];
       readonly skippedThresholds?: readonly string[];
-      readonly allowsForPauses?: true;
       readonly planHash: string;
       readonly expected: readonly AgentRef[];
       readonly missing: readonly string[];

@@ -3,28 +3,30 @@ import { emptySeries } from '../../load/aggregate/counting.ts';
 import { decodeRegion, type EncodedRegion } from '../../load/aggregate/regions.ts';
 import { encodeSample } from '../../load/live-thresholds.ts';
 import { encodeScenario, encodeStep } from '../../load/measure/encoding/encoding.ts';
-import { checkReadable, firstFormat } from './compat/formats.ts';
+import { baseFormat, checkReadable, firstFormat } from './formats.ts';
 import { jsonPieces } from './json-pieces.ts';
-import { readPlan, writePlan } from './compat/literal-fields.ts';
 import type { ClusterState, Run } from './state.ts';
-import { fromStoredPlan, type StoredPlan, toStoredPlan } from '../../load/plan/stored.ts';
+import { fromLiteralFields, fromStoredPlan, type StoredPlan, toStoredPlan } from '../../load/plan/stored.ts';
 
 type EncodedRun = Omit<Run, 'plan' | 'regions' | 'secondsPerStep' | 'timeline' | 'elections'> &
   Partial<Pick<Run, 'timeline' | 'elections'>> & {
-    /** Omitted if it is 1, as in the first release, so that all members write the same bytes. */
+    /** Omitted if it is 1. */
     readonly secondsPerStep?: number;
+    /** Only earlier releases wrote these two. */
+    readonly hasLiteralFields?: true;
+    readonly allowsForPauses?: true;
     readonly plan: StoredPlan;
     readonly regions: readonly EncodedRegion[];
   };
 
 interface Snapshot {
-  /** The format of the state (formats.ts). Older versions can read the snapshot until a newer format has been used. */
+  /** The format of the state (formats.ts). */
   readonly version: number;
   readonly submissions: ClusterState['submissions'];
   readonly sources: ClusterState['sources'];
   readonly sourceProblem: ClusterState['sourceProblem'];
   readonly run: EncodedRun | null;
-  /** Omitted if there are none, as in the first release. */
+  /** Omitted if there are none. */
   readonly hosts?: ClusterState['hosts'];
   readonly journal?: ClusterState['journal'];
   readonly sleeping?: ClusterState['sleeping'];
@@ -46,7 +48,7 @@ export function snapshotPieces(state: ClusterState): Iterable<Uint8Array> {
     submissions,
     sources,
     sourceProblem,
-    run: run === null ? null : encodeRun(run, version),
+    run: run === null ? null : encodeRun(run),
     ...(hosts !== null && { hosts }),
     ...(journal && { journal }),
     ...(sleeping && { sleeping }),
@@ -54,10 +56,10 @@ export function snapshotPieces(state: ClusterState): Iterable<Uint8Array> {
 }
 
 /** The measurements are encoded one step at a time, since those of a large plan take tens of milliseconds. */
-function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run, format: number): object {
+function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run): object {
   return {
     ...run,
-    plan: toStoredPlan(writePlan(run, format)),
+    plan: toStoredPlan(run.plan),
     ...(timeline.run.length > 0 && { timeline }),
     ...(elections.length > 0 && { elections }),
     ...(secondsPerStep === 1 ? {} : { secondsPerStep }),
@@ -74,8 +76,8 @@ function encodeRun({ secondsPerStep, regions, timeline, elections, ...run }: Run
 
 /**
  * Decodes a snapshot. Throws DATA_TOO_NEW if a newer version wrote it. The storage has already verified the bytes, so
- * any other unreadable content is a bug. Older snapshots lack the fields of later formats: give those their values
- * here.
+ * any other unreadable content is a bug. The snapshot of an earlier release is converted here, and gets the values of
+ * the fields that it lacks.
  */
 export function decodeSnapshot(bytes: Uint8Array): ClusterState {
   const snapshot = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)) as Snapshot;
@@ -83,7 +85,7 @@ export function decodeSnapshot(bytes: Uint8Array): ClusterState {
   checkReadable(format, 'the snapshot');
   invariant(format >= firstFormat, `a snapshot of version ${format} is older than any release`);
   const common = {
-    format,
+    format: Math.max(format, baseFormat),
     submissions,
     sources,
     sourceProblem,
@@ -92,13 +94,14 @@ export function decodeSnapshot(bytes: Uint8Array): ClusterState {
     ...(sleeping && { sleeping }),
   };
   if (run === null) return { ...common, run };
+  const { hasLiteralFields: _converted, allowsForPauses: _pauses, ...kept } = run;
   return {
     ...common,
     run: {
       ...emptySeries,
       elections: [],
-      ...run,
-      ...readPlan(fromStoredPlan(run.plan), format),
+      ...kept,
+      plan: fromLiteralFields(fromStoredPlan(run.plan), format),
       regions: run.regions.map(decodeRegion),
     },
   };

@@ -1,3 +1,4 @@
+import { isOutdated } from './reducer/transitions.ts';
 import type { Run } from './state.ts';
 
 /** The load that agents send after a run, until the next plan or a stop. */
@@ -16,7 +17,7 @@ export function standbyOf(run: Run | null): StandbyOrder | null {
   if (run?.phase.name !== 'finished' || run.phase.stop.reason !== 'completed' || run.hasStandbyEnded === true)
     return null;
   const { standby } = run.plan;
-  if (standby === undefined) return null;
+  if (standby === undefined || isOutdated(run)) return null;
   // Use no more agents than `workers`, because each agent needs at least one request in flight.
   return { ...standby, slots: run.tables.at(-1)!.slots.slice(0, standby.workers) };
 }

@@ -3,10 +3,10 @@ import type { ConnectWaits } from '../../load/measure/connect-waits.ts';
 import type { NodeCounts, TimeSeries } from '../../load/aggregate/counting.ts';
 import type { MeasuredRegion } from '../../load/live-thresholds.ts';
 import type { Plan } from '../../load/plan/plan.ts';
+import type { RulesVersion } from '../../load/result/compat/counting-rules.ts';
 import type { Block } from '../../load/schedule/blocks.ts';
 import type { StripeTable } from '../../load/schedule/types.ts';
 import type { Visits } from '../../load/schedule/visits.ts';
-import type { RunAnnotations } from './annotations.ts';
 import type { Journal } from './journal.ts';
 
 /** One process of a node. A node that restarts becomes a new agent with a new session (ADR 2). */
@@ -68,7 +68,7 @@ export interface DesiredState {
 
 /** The state that all nodes replicate. Only `apply` (reducer/reducer.ts) changes it, with committed commands. */
 export interface ClusterState {
-  /** The newest log format of any command so far (formats.ts). A node that cannot read it can no longer take part. */
+  /** `baseFormat`, or the newest log format of any command so far. A node that cannot read it cannot take part. */
   readonly format: number;
   /** The current run, or the last one. */
   readonly run: Run | null;
@@ -83,13 +83,13 @@ export interface ClusterState {
   readonly sourceProblem: SourceProblem | null;
   /** Null until a leader has accepted a desired state. */
   readonly hosts: HostsState | null;
-  /** Present once a leader has answered a shared source or saved a result, with no older node among the members. */
+  /** Present once a leader has answered a shared source or saved a result. */
   readonly journal?: Journal;
   /** For each node, the last agent that was told to power off. Present once the cluster has slept. */
   readonly sleeping?: readonly AgentRef[];
 }
 
-export interface Run extends TimeSeries, RunAnnotations {
+export interface Run extends TimeSeries {
   readonly id: string;
   readonly submissionId: string;
   readonly planText: string;
@@ -98,7 +98,13 @@ export interface Run extends TimeSeries, RunAnnotations {
   /** The plan as the leader that accepted `planText` parsed it. */
   readonly plan: Plan;
   /** The rules by which the run is counted (`RunReport.run.rules`). Omitted for the first version of the rules. */
-  readonly rules?: 2 | 3 | 4 | 5;
+  readonly rules?: NonNullable<RulesVersion>;
+  /** The label that was submitted with the plan. Read it with `labelOf`. */
+  readonly label?: string;
+  /** The regions that should take part. Without this field, they are the regions of the expected agents. */
+  readonly expectedRegions?: readonly string[];
+  /** The texts of the thresholds that got no limit from a baseline. */
+  readonly skippedThresholds?: readonly string[];
   /** Present if the client has passed values for this run. They are only in the memory of the nodes (ADR 130). */
   readonly hasPassedValues?: true;
   /** Wall-clock times serve only as labels; nothing is computed from them. */
@@ -130,14 +136,11 @@ export interface Run extends TimeSeries, RunAnnotations {
   readonly agents: readonly AgentProgress[];
   /** The measurements of all nodes, merged by region. */
   readonly regions: readonly MeasuredRegion[];
-  /**
-   * The measurements over time. Like `elections`, each replica derives it from commands that every version can read, so
-   * it needs no format. A replica of version 0.1.0 does not keep it, and its snapshots leave a gap.
-   */
+  /** The measurements over time. Each replica derives them from the intervals. The snapshots of 0.1.0 leave a gap. */
   readonly timeline: TimeSeries['timeline'];
   /** The leaders after the one that started the run, with the run time at which each first acted. */
   readonly elections: readonly { readonly term: number; readonly atMs: number }[];
-  /** Present once an agent has reported its usage. Replicas of older versions keep neither the usage nor this field. */
+  /** Present once an agent has reported its usage. */
   readonly connections?: OpenConnections;
   /** Follows from the usage too. */
   readonly connectWaits?: ConnectWaits;
@@ -155,8 +158,6 @@ export interface Run extends TimeSeries, RunAnnotations {
   readonly visits?: readonly AgentVisits[];
   /** Present once the standby load after the run has been stopped. */
   readonly hasStandbyEnded?: true;
-  /** Present if `plan` was converted from the form of version 0.1.0 (literal-fields.ts). */
-  readonly hasLiteralFields?: true;
 }
 
 /** All that the log records of a setup or a teardown. The values of a setup are not part of it (ADR 130). */
@@ -273,7 +274,7 @@ export interface AgentProgress extends NodeCounts {
   readonly agent: AgentRef;
   /** The quality of the agent's start, which it reported with its first interval. */
   readonly start: StartQuality | null;
-  /** The run time at which a stop ended the load of this agent. Replicas of older versions do not keep it. */
+  /** The run time at which a stop ended the load of this agent. */
   readonly brakedAtMs?: number;
 }
 

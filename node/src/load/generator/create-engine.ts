@@ -80,9 +80,7 @@ export function createEngine(
       protocols['call']?.countInto?.(measurements.scenarios[0]!);
       const clocks = { nowMs, runMs, unixMs: sources.unixMs, cpuMs: () => loop.cpuMs() };
       if (parts.samples) samples = new SampleRecorder(plan, measurements, { ...parts.samples, ...clocks, node });
-      const recorders = plan.isBeforeRules5
-        ? []
-        : createRecorders(plan, rowSourcesOf(plan), data, measurements, parts.digestKey);
+      const recorders = createRecorders(plan, rowSourcesOf(plan), data, measurements, parts.digestKey);
       return new ScenarioRunner(
         {
           scenarios,

@@ -11,7 +11,7 @@ import type { LoadTerms } from '../schedule/types.ts';
  */
 export function inFlightLimit(plan: Plan, terms: LoadTerms = termsOf(plan)): number {
   const limit = concurrencyOf(terms);
-  if (terms.workers !== null || plan.ignoresPauses) return limit;
+  if (terms.workers !== null) return limit;
   const pauseMs = pauseMsOf(plan, schedulesOf(plan)[0]!, 'most');
   return Math.min(planLimits.workers, limit + Math.ceil((terms.ratePerSecond! * pauseMs) / 1_000));
 }

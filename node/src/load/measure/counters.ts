@@ -1,9 +1,7 @@
-// Each row here declares a counter. Its type, merging, encoding, log format and place in the result follow from the
+// Each row here declares a counter. Its type, merging, encoding and place in the result follow from the
 // row. A counter has the same name everywhere, and the order of the rows is the order in JSON.
 
 interface Declaration {
-  /** The log format that added the counter (cluster/state/compat/formats.ts), or 0 if it needs none. */
-  readonly format: number;
   /** Makes the encoded form include the counter even if it is zero. */
   readonly isAlwaysEncoded?: true;
   /**
@@ -15,17 +13,15 @@ interface Declaration {
 
 const ofStep = {
   extractionsFailed: {
-    format: 0,
     isAlwaysEncoded: true,
     loss: { what: 'not extracted', meaning: 'the response had no such value, or several for a JSONPath' },
   },
   /** Requests sent again because the target had not taken them. `requests` counts them once. */
-  resent: { format: 0 },
+  resent: {},
   /** Redirects that were followed. `requests` and `statuses` count only the last response of each request. */
-  redirects: { format: 13 },
+  redirects: {},
   /** Cookies that were not kept, because a browser would refuse them. */
   cookiesRefused: {
-    format: 13,
     loss: {
       what: 'cookies refused',
       meaning:
@@ -37,9 +33,9 @@ const ofStep = {
 
 const ofScenario = {
   /** Iterations that the end of the run cut short through no fault of the target. */
-  cutShort: { format: 23 },
-  /** Users whose `onStop` had not begun or not ended when the run ended. The plan's format already covers it. */
-  unfinishedStops: { format: 0 },
+  cutShort: {},
+  /** Users whose `onStop` had not begun or not ended when the run ended. */
+  unfinishedStops: {},
 } satisfies Record<string, Declaration>;
 
 export type StepCounts = { [Name in keyof typeof ofStep]: number };

@@ -1,24 +1,20 @@
 import { encodeHistogram } from './encoding/encode-histogram.ts';
 import { Histogram } from './histogram/histogram.ts';
 import { count, histogram, record, unreadable } from './encoding/unchecked.ts';
-import { gauges, type KindCounter, kindCounters, type KindTime, kindTimes } from './kinds/kinds.ts';
+import { gauges, kindCounters, kindTimes } from './kinds/kinds.ts';
 import { MetricValues, type EncodedMetric } from './metrics/metric-values.ts';
 
 // Extras are the measurements that only some plans have. Each kind of step declares its extras in kinds/, and a
 // plan declares its own under `metrics`.
 
 /** The times of groups belong to a scenario. Their key is the position of the group in `groups` of the scenario. */
-const times = { succeededGroups: { format: 20 }, failedGroups: { format: 20 }, ...kindTimes };
+const timeNames = ['succeededGroups', 'failedGroups', ...kindTimes] as const;
 
 /** `timingsLeftOut` counts the server's timings that were not kept (metrics/series.ts). */
-const counters = { ...kindCounters, timingsLeftOut: { format: 24 } };
+const counterNames = [...kindCounters, 'timingsLeftOut'] as const;
 
-export const declaredExtras = { ...counters, ...times, metrics: { format: 24 } };
-
-export type ExtraCounter = KindCounter | keyof typeof counters;
-export type ExtraTime = KindTime | keyof typeof times;
-const counterNames = Object.keys(counters) as ExtraCounter[];
-const timeNames = Object.keys(times) as ExtraTime[];
+export type ExtraCounter = (typeof counterNames)[number];
+export type ExtraTime = (typeof timeNames)[number];
 
 /** Counters and histograms of microseconds, by name and key. Most have only the key 0. */
 export interface Extras {

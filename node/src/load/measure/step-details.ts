@@ -16,43 +16,41 @@ import { sentValues } from './sent.ts';
 
 interface Declaration {
   readonly storedAs: string;
-  /** The log format that added the field (cluster/state/compat/formats.ts). */
-  readonly format: number;
   readonly type: FieldType<unknown>;
 }
 
 /** The measurements of a step that are stored only if they have values, in the order in which they are stored. */
 const details = {
   /** Wait times of the requests that timed out, or were still open at the end of the run. */
-  unanswered: { storedAs: 'unanswered', format: 18, type: optional(times) },
+  unanswered: { storedAs: 'unanswered', type: optional(times) },
   /** Wait times of the requests that have been open for more than a second. Only the timeline needs them. */
-  longWaitsUs: { storedAs: 'longWaits', format: 18, type: optional(sparseHistogram) },
+  longWaitsUs: { storedAs: 'longWaits', type: optional(sparseHistogram) },
   /** The timeouts that are no sign of a stall, because a feed was quiet or tutti had paused. They are still failures. */
-  excusedTimeouts: { storedAs: 'excusedTimeouts', format: 25, type: plainCount },
+  excusedTimeouts: { storedAs: 'excusedTimeouts', type: plainCount },
   /** Wait times of the requests that failed without a response, except timeouts and immediate failures. */
-  broken: { storedAs: 'broken', format: 18, type: optional(times) },
+  broken: { storedAs: 'broken', type: optional(times) },
   /**
    * For each request that was abandoned when the graceful stop ran out, how long its iteration had taken. `requests`,
    * `failed` and `errors` count these requests as timeouts, but their iterations have not ended.
    */
-  givenUpUs: { storedAs: 'givenUp', format: 18, type: optional(fineHistogram) },
+  givenUpUs: { storedAs: 'givenUp', type: optional(fineHistogram) },
   /** The durations of the iterations that failed at this step. They are part of the scenario's `durationUs`. */
-  failedIterationsUs: { storedAs: 'failedIterations', format: 18, type: optional(fineHistogram) },
+  failedIterationsUs: { storedAs: 'failedIterations', type: optional(fineHistogram) },
   /** How many requests were seen waiting longer than a threshold's limit. The key is that limit in microseconds. */
-  overdue: { storedAs: 'overdue', format: 18, type: optional(countsByNumber) },
+  overdue: { storedAs: 'overdue', type: optional(countsByNumber) },
   /** The phases of successful requests. */
-  phasesUs: { storedAs: 'phases', format: 18, type: timesByPhase },
+  phasesUs: { storedAs: 'phases', type: timesByPhase },
   /** The phases of the failed requests that have a time. */
-  failedPhasesUs: { storedAs: 'failedPhases', format: 18, type: timesByPhase },
+  failedPhasesUs: { storedAs: 'failedPhases', type: timesByPhase },
   /** The phase in which each request in `broken` broke off. Its completed phases are in `failedPhasesUs`. */
-  brokenPhasesUs: { storedAs: 'brokenPhases', format: 18, type: timesByPhase },
-  examples: { storedAs: 'examples', format: 18, type: exampleList(failuresOf, maxExamples * errorCategories.length) },
-  slowest: { storedAs: 'slowest', format: 18, type: exampleList(slowestOf, maxExamples) },
-  sent: { storedAs: 'sent', format: 25, type: optional(sentValues) },
+  brokenPhasesUs: { storedAs: 'brokenPhases', type: timesByPhase },
+  examples: { storedAs: 'examples', type: exampleList(failuresOf, maxExamples * errorCategories.length) },
+  slowest: { storedAs: 'slowest', type: exampleList(slowestOf, maxExamples) },
+  sent: { storedAs: 'sent', type: optional(sentValues) },
   /** The processor time of reading responses, by `readerKeys`. It leaves out the responses that were cheap to read. */
-  readingUs: { storedAs: 'reading', format: 25, type: optional(countsByNumber) },
+  readingUs: { storedAs: 'reading', type: optional(countsByNumber) },
   /** Where the successful responses ended, and how large they were. */
-  responseBins: { storedAs: 'bins', format: 28, type: optional(responseBins) },
+  responseBins: { storedAs: 'bins', type: optional(responseBins) },
 } satisfies Record<string, Declaration>;
 
 export type StepDetails = { [Name in keyof typeof details]: ReturnType<(typeof details)[Name]['type']['create']> };

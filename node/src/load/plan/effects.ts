@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { checkedText, jsonValue } from './schema/fields.ts';
-import { since } from './shape/log-format.ts';
 import { nameValues } from './shape/step-shape.ts';
 
 // An effect is a step that sends nothing and has no row in the report. Each has an entry here, and a case in
@@ -69,7 +68,7 @@ const effects = {
       () => null,
     ).optional(),
     // `set` is a position in `sets` of the plan.
-    shape: z.strictObject({ type: since(25, z.literal('nextRow')), set: z.number() }),
+    shape: z.strictObject({ type: z.literal('nextRow'), set: z.number() }),
     build: (input, { sets }) => ({ type: 'nextRow' as const, set: sets.findIndex(({ name }) => name === input) }),
   }),
   clearCookies: effect({
@@ -82,7 +81,7 @@ const effects = {
         mask: 'prose',
       })
       .optional(),
-    shape: z.strictObject({ type: since(25, z.literal('clearCookies')) }),
+    shape: z.strictObject({ type: z.literal('clearCookies') }),
     build: (input) => (input ? { type: 'clearCookies' as const } : null),
   }),
   // It comes last, because it may share a step with another effect, and then sees its result.

@@ -22,15 +22,6 @@ export interface Plan extends Omit<StoredPlan, 'scenarios' | 'setup' | 'teardown
   readonly warnings?: readonly Warning[];
   /** The thresholds that refer to an earlier run. The command turns them into `thresholds`, or they are skipped. */
   readonly baselineThresholds?: readonly BaselineThreshold[];
-  /**
-   * Present if a member of the cluster does not know version 4 of the rules. Scenarios are then drawn, rows are divided
-   * and sessions are shared as that member does it. Only plans that are handed to generators have it.
-   */
-  readonly hasEarlierRules?: true;
-  /** Likewise for version 5. Rows then follow the numbers of iterations, and equal logins always share a session. */
-  readonly isBeforeRules5?: true;
-  /** Likewise if the run lacks `allowsForPauses`. The default limit in flight then depends only on the rate. */
-  readonly ignoresPauses?: true;
 }
 
 export interface Scenario extends Omit<StoredPlan['scenarios'][number], 'steps' | 'load' | FlowKey> {

@@ -30,8 +30,6 @@ export interface Warning {
   /** The text is for people, so nothing may decide by it. */
   readonly text: string;
   readonly figures: Readonly<Record<string, number>>;
-  /** Present if the log holds only the text (compat/stored-warnings.ts). */
-  readonly isStoredAsText?: true;
 }
 
 /** The names of variables and files may be of any length, but a plan must fit into one entry of the log. */

@@ -3,31 +3,27 @@ import type { Load, Plan } from '../plan/plan.ts';
 import type { Schedule } from '../plan/schedules.ts';
 import { plannedTotal } from './arrivals.ts';
 import { Deck } from './deck.ts';
-import { hash } from './hash.ts';
 import { blockAround, Scatter } from './scatter.ts';
 import { UserMix } from './user-mix.ts';
 
 /** Chooses the scenario of each iteration of one load. All numbers of iterations and users count within that load. */
 export class ScenarioDealer {
   readonly #schedule: Schedule;
-  readonly #handOf: (iteration: number) => number;
   readonly #deck: ScenarioOrder;
   readonly #mix: UserMix | null;
 
-  constructor(plan: Plan, schedule: Schedule, seed: number) {
+  constructor(plan: Plan, schedule: Schedule) {
     const weights = schedule.scenarios.map((at) => plan.scenarios[at]!.weight);
     this.#schedule = schedule;
     this.#deck = orderOf(weights, schedule.load);
-    this.#handOf = (iteration) =>
-      plan.hasEarlierRules ? drawScenario(plan, seed, iteration) : this.#deck.handOf(iteration);
-    this.#mix = isOpenEnded(schedule) && !plan.hasEarlierRules ? new UserMix(weights) : null;
+    this.#mix = isOpenEnded(schedule) ? new UserMix(weights) : null;
   }
 
   /** Returns the position of the scenario in the plan. Call it once for each iteration. */
   deal(iteration: number, user: number): number {
     const { scenarios } = this.#schedule;
     if (scenarios.length === 1) return scenarios[0]!;
-    const hand = this.#handOf(iteration);
+    const hand = this.#deck.handOf(iteration);
     return scenarios[this.#mix?.deal(user, hand) ?? hand]!;
   }
 
@@ -95,22 +91,3 @@ function orderOf(weights: readonly number[], load: Load): ScenarioOrder {
 
 /** Whether virtual users iterate without a fixed total. Only then are iterations not numbered 0, 1, 2 and so on. */
 export const isOpenEnded = ({ isClosed, load }: Schedule): boolean => isClosed && load.iterations === undefined;
-
-/** Draws the scenario of an iteration by weight, as runs do before version 4 of the rules. All nodes draw the same. */
-export function drawScenario(
-  plan: { readonly scenarios: readonly { readonly weight: number }[] },
-  seed: number,
-  arrival: number,
-): number {
-  const { scenarios } = plan;
-  if (scenarios.length === 1) return 0;
-  let total = 0;
-  for (const { weight } of scenarios) total += weight;
-  let rest = (hash(seed, arrival) / 2 ** 32) * total;
-  for (let position = 0; position < scenarios.length; position++) {
-    rest -= scenarios[position]!.weight;
-    if (rest < 0) return position;
-  }
-  // Rounding errors can leave a small remainder. It goes to the last scenario with a weight.
-  return scenarios.findLastIndex(({ weight }) => weight > 0);
-}

@@ -48,7 +48,7 @@ export function rowSourcesOf(plan: Plan): RowSources {
       !hasFurtherRows &&
       schedules.length <= 1 &&
       schedules.every((each) => (isPerUser ? each.isClosed : !isOpenEnded(each)));
-    const pool = strategy === 'unique' && !isNumbered && !plan.hasEarlierRules ? all.length + id : null;
+    const pool = strategy === 'unique' && !isNumbered ? all.length + id : null;
     return {
       id,
       rowCount: plan.tables![table]!.rowCount,

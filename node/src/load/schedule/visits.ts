@@ -18,8 +18,7 @@ export const noVisits: Visits = { asOfMs: 0, users: [] };
 export const forGoodMs = Number.MAX_SAFE_INTEGER;
 
 /** Returns whether a run has virtual users that wait for each other's visits when they move. */
-export const awaitsVisits = (plan: Plan): boolean =>
-  !plan.hasEarlierRules && schedulesOf(plan).some(({ isClosed }) => isClosed);
+export const awaitsVisits = (plan: Plan): boolean => schedulesOf(plan).some(({ isClosed }) => isClosed);
 
 /** Adds a report to the visits of its sender, and forgets the users that are free by `runMs`. */
 export function withVisits(before: Visits, report: Visits, runMs: number): Visits {

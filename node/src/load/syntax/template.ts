@@ -10,7 +10,7 @@ export type Template = readonly (string | { readonly variable: string })[];
 
 /**
  * The variables that every iteration has. `timestamp` is Unix time in milliseconds; the generator supplies the others.
- * If you add a variable, add a format too (cluster/state/compat/formats.ts); otherwise older nodes would send requests without
+ * If you add a variable, add a format too (cluster/state/formats.ts); otherwise older nodes would send requests without
  * its value.
  */
 export const builtinVariables = ['timestamp', 'iteration', 'uuid', 'newUuid', 'user'] as const;

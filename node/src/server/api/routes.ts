@@ -6,7 +6,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import { visibleJson } from '../../lib/escape/json.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Reloaded, StopRequest } from '../../cluster/coordinator/run-service.ts';
-import { newestFormat } from '../../cluster/state/compat/formats.ts';
+import { newestFormat } from '../../cluster/state/formats.ts';
 import { clip } from '../../lib/text/clip.ts';
 import type { ApiBackend } from './backend.ts';
 import { PlanChecker } from '../../load/parsing.ts';

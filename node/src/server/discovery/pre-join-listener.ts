@@ -1,4 +1,4 @@
-import { newestFormat } from '../../cluster/state/compat/formats.ts';
+import { baseFormat, newestFormat } from '../../cluster/state/formats.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { ClientServices } from '../../consensus/hosting.ts';
 import { PreJoinListener } from '../../consensus/network.ts';
@@ -35,6 +35,7 @@ export function createPreJoinListener(
       isLearner,
       listedSize: founderCount(),
       readableFormat: newestFormat,
+      neededFormat: baseFormat,
     }),
     // Tells programs outside the cluster that the node is not ready to serve them yet.
     services: new ClientServices({ token, clock: systemClock }).addTo,

@@ -1,7 +1,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { firstFormat } from '../../cluster/state/compat/formats.ts';
+import { baseFormat } from '../../cluster/state/formats.ts';
 import type { Consensus, Membership, PeerIdentity } from '../../consensus/index.ts';
 import { boundIncarnation, wasRemoved, wasRemovedWhileAway } from '../../consensus/joining.ts';
 import type { Log } from '../../lib/log.ts';
@@ -14,9 +14,8 @@ type Announcement = z.infer<typeof fileSchema>[number];
 type Observed = Pick<Consensus<unknown>, 'peers' | 'status' | 'subscribe'>;
 
 /**
- * Remembers, across restarts, the log format that each member last announced. The file is separate from the log, so
- * earlier releases ignore it. A node works without the file: it then knows only the members that it has met since its
- * start.
+ * Remembers, across restarts, the log format that each member last announced. A node works without the
+ * file: it then knows only the members that it has met since its start.
  */
 export class MemberFormats {
   readonly #path: string;
@@ -76,7 +75,7 @@ export class MemberFormats {
     const others = this.#announcements.filter(
       (each) => each.id !== id && (membership === null || connected.includes(each.id) || isMember(each, membership)),
     );
-    const announced = { id, incarnation, readableFormat: readableFormat ?? firstFormat };
+    const announced = { id, incarnation, readableFormat: readableFormat ?? baseFormat };
     this.#announcements = [...others, announced].sort((one, other) => (one.id < other.id ? -1 : 1));
     void this.#queueSave();
   }

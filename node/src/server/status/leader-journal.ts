@@ -1,12 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { LeaderContext } from '../../cluster/coordinator/context.ts';
-import {
-  type Journal,
-  type JournalMarks,
-  latestAnswer,
-  unwrittenRecords,
-  withChange,
-} from '../../cluster/state/journal.ts';
+import { type Journal, type JournalMarks, latestAnswer, unwrittenRecords } from '../../cluster/state/journal.ts';
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import type { ClusterState, SourceDecision } from '../../cluster/state/state.ts';
 import type { StatusRecord } from '../../cluster/state/status-record.ts';
@@ -38,8 +32,8 @@ export class LeaderJournal {
   readonly #options: JournalOptions;
   readonly #closed = new AbortController();
   readonly #inTurn = taskQueue();
-  /** Stands in for the replicated journal until there is one, which takes as long as an older node is a member. */
-  #local: Journal;
+  /** Stands in for the replicated journal until its first change. */
+  readonly #first: Journal;
   #isWriting = false;
   /** The label of the version that this leader has read last. */
   #labelled: Pick<StatusRecord, 'plan' | 'label'> = {};
@@ -47,14 +41,14 @@ export class LeaderJournal {
   constructor(context: LeaderContext, options: JournalOptions) {
     this.#context = context;
     this.#options = options;
-    this.#local = firstJournal(context.state(), this.decision());
+    this.#first = firstJournal(context.state(), this.decision());
     // The last leader may have died between a decision and its record.
     this.recordDecision().catch(unlessDeposed);
     void this.#write();
   }
 
   get current(): Journal {
-    return this.#context.state().journal ?? this.#local;
+    return this.#context.state().journal ?? this.#first;
   }
 
   /** Returns the cluster's decision on the last plan that was submitted from the source. */
@@ -123,13 +117,8 @@ export class LeaderJournal {
   /** Call this before a submission, so that the next leader does not take its decision for one from before the journal. */
   replicate(): Promise<void> {
     return this.#inTurn(async () => {
-      if (this.#context.state().journal === undefined) await this.#commit({ records: [], marks: this.#local.marks });
+      if (this.#context.state().journal === undefined) await this.#commit({ records: [], marks: this.#first.marks });
     });
-  }
-
-  /** Moves unwritten records from this node's memory into the log as soon as every member is known to read them. */
-  poke(): void {
-    if (this.current === this.#local && unwrittenRecords(this.#local).length > 0) this.replicate().catch(unlessDeposed);
   }
 
   close(): void {
@@ -156,19 +145,14 @@ export class LeaderJournal {
   }
 
   async #commit(change: Journal): Promise<void> {
-    const { clock, log, propose, state } = this.#context;
+    const { clock, log, propose } = this.#context;
     const { signal } = this.#closed;
-    const journal = state().journal === undefined ? withChange(this.#local, change) : change;
     while (!signal.aborted) {
       try {
-        await propose({ kind: 'changeJournal', ...journal });
+        await propose({ kind: 'changeJournal', ...change });
         return;
       } catch (thrown) {
-        const { code, message } = TuttiError.from(thrown);
-        if (code === 'UPGRADE_NEEDED' && change.records.some(({ label }) => label !== undefined))
-          return this.#commit({ ...change, records: change.records.map(({ label: _label, ...record }) => record) });
-        if (code === 'UPGRADE_NEEDED') return void (this.#local = journal);
-        log.debug({ why: message }, 'could not commit a status record yet; retrying');
+        log.debug({ why: TuttiError.from(thrown).message }, 'could not commit a status record yet; retrying');
         await waitUntil(clock, clock.nowMs() + retryAfterMs, signal);
       }
     }

@@ -1,6 +1,6 @@
 import type { LeaderContext } from '../../cluster/coordinator/context.ts';
 import { progressOf } from '../../cluster/coordinator/leader-runs.ts';
-import { newestFormat } from '../../cluster/state/compat/formats.ts';
+import { newestFormat } from '../../cluster/state/formats.ts';
 import { isOver } from '../../cluster/state/reducer/transitions.ts';
 import type { Run } from '../../cluster/state/state.ts';
 import { sharedServiceBackoff } from '../../lib/async/backoff.ts';

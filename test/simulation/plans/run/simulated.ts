@@ -12,7 +12,7 @@ import type { GeneratorProcessEvents } from '../../../../node/src/load/run/gener
 import type * as Standalone from '../../../../node/src/load/run/standalone.ts';
 import type * as Check from '../../../../node/src/load/validate/check-plan.ts';
 import type * as Traffic from '../../../../node/src/load/generator/traffic/plan-traffic.ts';
-import type * as Stored from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import type * as Stored from '../../../../node/src/load/plan/shape/stored-plan.ts';
 import type * as MaskPlan from '../../../../node/src/load/secrets/mask-plan.ts';
 import type * as Secrets from '../../../../node/src/load/secrets/run-secrets.ts';
 import { SimulatedCluster } from '../../cluster-run/simulated-cluster.ts';
@@ -41,7 +41,7 @@ export async function loadBuild(program: string): Promise<Build> {
     'load/validate/check-plan',
     'load/edit/apply-overrides',
     'load/generator/traffic/plan-traffic',
-    'load/plan/compat/stored-plan',
+    'load/plan/shape/stored-plan',
     'load/secrets/mask-plan',
     'load/secrets/run-secrets',
     // Its place in 0.5.0.

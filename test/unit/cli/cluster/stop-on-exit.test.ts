@@ -46,7 +46,7 @@ it('a quiet command says which nodes may still send load, and that the reports a
 it.each([
   ['may still be running; to stop it: tutti stop --node', 7_000, () => cancel({})],
   ['may have started the run; to stop it', 7_000, () => awaitSubmission(hang(), options, cancelled())],
-  ['was stopped, but no reports were written', 9_000, () => cancel({ '/stop': {} })],
+  ['was stopped, but no reports were written', 9_000, () => cancel({ '/stop': { unconfirmed: [] } })],
 ])('a quiet command gives up on a silent cluster, and says: %s', async (note, limitMs, start) => {
   const error = start().catch((thrown: unknown) => thrown);
   await vi.advanceTimersByTimeAsync(limitMs);

@@ -18,18 +18,15 @@ async function clientOf(answers: Readonly<Record<string, object>>): Promise<Clus
   return new ClusterClient({ nodes, token: null, patienceMs: 60_000 });
 }
 
-const large = { 'users.csv': { bytes: 5_000_000, sha256: '0'.repeat(64), tables: [] } };
-
 it.each([
-  ['large files', 'an earlier release', 'UPGRADE_NEEDED', large, {}],
-  ['large files', 'this release', 'PEER_FAILED', large, { readable_format: 18 }],
-  ['small files', 'an earlier release', 'PEER_FAILED', { 'users.csv': 'YQ==' }, {}],
-])('a form with %s that %s refuses, in any words, fails with %s', async (_files, _node, code, files, health) => {
-  const client = await clientOf({
-    '/health': { node_id: 'a', ...health },
-    '/config': { error: { code: 'BAD_REQUEST', message: 'no' } },
+  ['0.1.0', {}],
+  ['0.9.0', { readable_format: 28 }],
+])('a node of %s gets no plan, and the error says what to do', async (_, health) => {
+  const client = await clientOf({ '/health': { node_id: 'a', ...health }, '/config': { run_id: 'run-1' } });
+  await expect(sendPlan(client, { displayName: 'plan', text: '', files: {} }, 'key')).rejects.toMatchObject({
+    code: 'UPGRADE_NEEDED',
+    message: expect.stringMatching(/^node a runs a release before 0.10.0: .*stop all nodes/) as string,
   });
-  await expect(sendPlan(client, { displayName: 'plan', text: '', files }, 'key')).rejects.toMatchObject({ code });
 });
 
 it.each([
@@ -37,7 +34,7 @@ it.each([
   [{ TOKEN: 'a' }, false],
 ])('with %o passed, a node that is not set up leads to the advice --pass-env: %s', async (passed, isAdvised) => {
   const client = await clientOf({
-    '/health': { node_id: 'a', readable_format: 24 },
+    '/health': { node_id: 'a', readable_format: 29 },
     '/config': { error: { code: 'NOT_SET_UP', message: 'no' } },
   });
   const text = `version: "1.0"

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { firstFormat, newestFormat } from '../../../../node/src/cluster/state/compat/formats.ts';
+import { newestFormat } from '../../../../node/src/cluster/state/formats.ts';
 import { agentKey } from '../../../../node/src/cluster/state/state.ts';
 import type { ConsensusEvent, ObservedEvent } from '../../../../node/src/consensus/member/consensus.ts';
 import { Presence } from '../../../../node/src/cluster/coordinator/presence.ts';
@@ -78,6 +78,6 @@ describe('Presence', () => {
     time.at(10, { kind: 'peerDown', peer: { ...peer('b', 's1'), readableFormat: 7 }, reason: 'reset' });
     expect(time.presence.readableFormat('b')).toBe(7);
     time.at(20, { kind: 'peerUp', peer: peer('b', 's2') });
-    expect(time.presence.readableFormat('b')).toBe(firstFormat);
+    expect(time.presence.readableFormat('b')).toBeNull();
   });
 });

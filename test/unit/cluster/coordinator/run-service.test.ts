@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import type { CommandBody, CommandResult } from '../../../../node/src/cluster/state/commands.ts';
 import type { Consensus, ObservedEvent } from '../../../../node/src/consensus/member/consensus.ts';
 import type { LeaderContext } from '../../../../node/src/cluster/coordinator/context.ts';
-import { formatOf } from '../../../../node/src/cluster/state/compat/formats.ts';
 import { differInLoadAlone } from '../../../../node/src/cluster/state/reducer/load-change.ts';
 import { minimal, planOf } from '../../load/plan/a-plan.ts';
 import { stopAsLeader, submitAsLeader } from '../../../../node/src/cluster/coordinator/leader-runs.ts';
@@ -168,13 +167,6 @@ describe.each(['b', 'c', null])('if node b refuses a request, and the leader is 
       upgrade(/node b,.* upgrade .*\$\{newUuid\}/),
     );
   });
-
-  it('b is the one to upgrade for a change of the load that it does not know', async () => {
-    const service = refusedWith(new TuttiError('NOT_SET_UP', '"b" has no handler for "run.changeLoad"'));
-    await expect(service.changeLoad({ runId: 'run-1', change: { ratePerSecond: 5 } })).rejects.toMatchObject(
-      upgrade(/node b, cannot change the load/),
-    );
-  });
 });
 
 describe('a stop that names no run', () => {
@@ -259,36 +251,28 @@ describe('stopRun', () => {
   });
 });
 
-it.each([
-  { readable: 24, fileName: 'journey.yaml' },
-  { readable: 23, fileName: 'journey.yaml' },
-  { readable: 22, fileName: undefined },
-])(
-  'members that read format $readable get $fileName as the file of an unnamed plan, and warnings only if they know them',
-  async ({ readable, fileName }) => {
-    const committed: CommandBody[] = [];
-    const context = {
-      checkPlan: checkPlanHere,
-      state: () => ({ run: null, submissions: [], sources: [] }),
-      timingsAdvice: () => null,
-      exclusively: (step: () => unknown) => step(),
-      waitForMembers: () => [],
-      shareDigestKey: () => Promise.resolve(),
-      members: () => [],
-      unixMs: () => 0,
-      log: { warn: () => undefined },
-      propose(command: CommandBody) {
-        if (formatOf(command)!.number > readable) return Promise.reject(new TuttiError('UPGRADE_NEEDED', 'too old'));
-        committed.push(command);
-        return Promise.resolve({ ok: true, runId: 'run-1' });
-      },
-    } as unknown as LeaderContext;
-    const planText = minimal.replace('path: /', 'path: /$user');
-    await submitAsLeader(context, { planText, submissionId: 'one', fileName: 'plans/journey.yaml' }, 'run-1');
-    const [{ plan }] = committed as [Extract<CommandBody, { kind: 'submitRun' }>];
-    expect(plan.fileName).toBe(fileName);
-    expect('warnings' in plan).toBe(readable >= 24);
-    // Otherwise a new load in the plan's source would start a new run.
-    expect(differInLoadAlone(plan, planOf(planText))).toBe(true);
-  },
-);
+it('a run has the file of an unnamed plan, and its warnings', async () => {
+  const committed: CommandBody[] = [];
+  const context = {
+    checkPlan: checkPlanHere,
+    state: () => ({ run: null, submissions: [], sources: [] }),
+    timingsAdvice: () => null,
+    exclusively: (step: () => unknown) => step(),
+    waitForMembers: () => [],
+    shareDigestKey: () => Promise.resolve(),
+    members: () => [],
+    unixMs: () => 0,
+    log: { warn: () => undefined },
+    propose(command: CommandBody) {
+      committed.push(command);
+      return Promise.resolve({ ok: true, runId: 'run-1' });
+    },
+  } as unknown as LeaderContext;
+  const planText = minimal.replace('path: /', 'path: /$user');
+  await submitAsLeader(context, { planText, submissionId: 'one', fileName: 'plans/journey.yaml' }, 'run-1');
+  const [{ plan }] = committed as [Extract<CommandBody, { kind: 'submitRun' }>];
+  expect(plan.fileName).toBe('journey.yaml');
+  expect(plan.warnings).toHaveLength(1);
+  // Otherwise a new load in the plan's source would start a new run.
+  expect(differInLoadAlone(plan, planOf(planText))).toBe(true);
+});

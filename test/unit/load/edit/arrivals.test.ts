@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { differInLoadAlone } from '../../../../node/src/cluster/state/reducer/load-change.ts';
 import { applyOverrides, planFor, type PlanOverrides, withRaisedLoad } from '../../../../node/src/load/editing.ts';
 import { describeLoad } from '../../../../node/src/load/parsing.ts';
@@ -42,8 +41,7 @@ test('two logs with the same rows, peak and length are different loads', () => {
   expect(patternIn(loadOf(1))).not.toBe(patternIn(loadOf(5)));
 });
 
-test('only random arrivals need newer nodes, and users have none', () => {
-  expect(formatOfPlan(planWith({}, random))).toBe(27);
+test('even arrivals are the default, and users have none', () => {
   expect(planWith({}, `${even}, arrivals: even`)).toEqual(planWith({}, even));
   expect(() => planWith({ arrivals: 'random' }, users)).toThrow('--arrivals is for a rate');
 });

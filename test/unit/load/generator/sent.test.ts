@@ -215,11 +215,6 @@ it('a warning about the plan is not repeated by one about the run', () => {
   expect(reportOf({ ...plan, warnings }).warnings).toEqual([expect.stringContaining('has a cache')]);
 });
 
-it('a generator records nothing that an older member would lose', () => {
-  const { encoded } = runAgainst({ responseMs: () => 1 }, { ...planWith(readItem, data(2), 2), isBeforeRules5: true });
-  expect(encoded[0]!.steps[0]).not.toHaveProperty('sent');
-});
-
 describe('the digests of requests', () => {
   function recorded(key: string | null, values: readonly number[], bytes = 200): SentValues {
     const step = createStep();

@@ -5,7 +5,7 @@ import { sumOfSteps } from '../../../../node/src/load/measure/merge.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { exitCodeOf } from '../../../../node/src/load/judge/exit-code.ts';
 import { runAgainst, type SimulatedRun, type Site } from './simulated-site.ts';
-import { countedUnder } from '../../../../node/src/load/measure/encoding/newer-fields.ts';
+import { countedBy } from '../../../../node/src/load/result/compat/later-measurements.ts';
 import { recentFigures } from '../../../../node/src/load/aggregate/periods.ts';
 
 const hang = 1e9;
@@ -74,7 +74,7 @@ describe('a request without an answer', () => {
     expect(report.totals).toMatchObject({ requests: 500, failedRequests: 100, errors: { timeout_error: 100 } });
     expect(report.timeline!.reduce((sum, { requests }) => sum + requests, 0)).toBe(500);
     expect(report.thresholds).toMatchObject([{ actual: 0.2 }, { actual: 0.2 }, { passed: false, atLeast: true }]);
-    const { requests, failed, errors } = sumOfSteps(decodeMeasurements(countedUnder(undefined, run.encoded)));
+    const { requests, failed, errors } = sumOfSteps(decodeMeasurements(countedBy({}, run.encoded)));
     expect([requests, failed, errors.size]).toEqual([400, 0, 0]);
   });
 

@@ -198,10 +198,8 @@ describe('the limit of iterations in flight', () => {
     expect(limits).toEqual([240, 1_200, 1_000_000]);
   });
 
-  it.each([
-    ['the plan sets it', planOf(textOf({ step, load: 'target: 20, maxInFlight: 100' }))],
-    ['a member is older', { ...thinking, ignoresPauses: true as const }],
-  ])('stays if %s, and the pauses get the blame', (_, plan) => {
+  it('stays if the plan sets it, and the pauses get the blame', () => {
+    const plan = planOf(textOf({ step, load: 'target: 20, maxInFlight: 100' }));
     const report = runAgainst(taking(4), plan).report();
     expect([report.books.dropped, codesOf(report)]).toEqual([41, ['dropped_by_pauses']]);
     expect(summaryOf(report)).not.toMatch(/slow/i);

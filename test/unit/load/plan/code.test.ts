@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { checkPlanHere } from '../../../../node/src/load/validate/check-plan.ts';
 import { collectPlanFiles } from '../../../../node/src/load/validate/collect-files.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
@@ -7,7 +6,7 @@ import { withoutData } from '../../../../node/src/load/plan/found-rows.ts';
 import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../../../node/src/load/plan/secrets.ts';
-import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/shape/stored-plan.ts';
 
 /** Collects the files as commands and plan sources do, and checks the plan. */
 async function check(step: string, disk: Readonly<Record<string, string>>, code = 'code: index.ts'): Promise<Plan> {
@@ -41,7 +40,6 @@ it('takes along the imported files, runs none of them, and survives the log', as
   expect(plan.scenarios[0]!.steps.map(({ kind }) => kind)).toEqual(['call', 'request']);
   expect(secretsIn(plan).toSorted()).toEqual(['secret.a', 'secret.b']);
   expect(fromStoredPlan(planShape.parse(toStoredPlan(plan)))).toEqual(plan);
-  expect(formatOfPlan(plan)).toBe(24);
   expect(withoutData(plan).code).toBeUndefined();
 });
 

@@ -1,8 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { ClusterClient } from '../../../../node/src/cli/cluster/client.ts';
-import { checkNodeKnows } from '../../../../node/src/cli/compat/old-nodes.ts';
-import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
-import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { changed, inStep, minimal, planOf, problemsOf } from './a-plan.ts';
 
@@ -13,16 +9,6 @@ it('a plan without version and method is the same plan, so older nodes can run i
 it('a body is not sent with GET unless the plan says so', () => {
   expect(problemsOf(changed('method: GET', 'json: {}'))).toEqual([expect.stringContaining('add "method: POST"')]);
   expect(problemsOf(changed('GET', 'GET, json: {}'))).toEqual([]);
-});
-
-it('the refusal of an older node says why the plan was valid here', async () => {
-  const refusal = new TuttiError('PLAN_INVALID', 'version: is missing');
-  const check = (format: number): Promise<void> => {
-    const client = { get: () => Promise.resolve({ readable_format: format }) } as unknown as ClusterClient;
-    return checkNodeKnows(client, refusal, { passes: false, files: undefined });
-  };
-  await expect(check(24)).rejects.toThrow(/version: is missing\n.* older version/);
-  await expect(check(99)).resolves.toBeUndefined();
 });
 
 describe.each([
@@ -39,10 +25,8 @@ describe.each([
     expect(problemsOf(asserting(own, `${type}: ${path}s, expected: a`))).toEqual([]);
   });
 
-  it('has its expected password masked, and is kept from older nodes, which would show it', () => {
+  it('has its expected password masked', () => {
     expect(maskPlan(asserting(own))).not.toContain('swordfish');
-    expect(formatOfPlan(planOf(asserting(own)))).toBe(25);
-    expect(formatOfPlan(planOf(asserting(`path: ${path}`)))).toBeLessThan(25);
   });
 
   it.each([

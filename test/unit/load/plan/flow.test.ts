@@ -1,12 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
-import { toLiteralFields } from '../../../../node/src/load/plan/compat/literal-fields.ts';
 import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
-import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { secretsIn } from '../../../../node/src/load/plan/secrets.ts';
 import { templateExpressions } from '../../../../node/src/load/plan/template/used-variables.ts';
-import { changed, minimal, planOf, problemsOf } from './a-plan.ts';
-import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import { minimal, planOf, problemsOf } from './a-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/shape/stored-plan.ts';
 
 const get = 'request: { method: GET, path: / }';
 const inStream = (step: string, keys = ''): string =>
@@ -96,21 +94,6 @@ describe('a plan with flow', () => {
     expect(masked).toContain('until: response.status == 200');
     expect(masked).toContain('name: both');
   });
-
-  it.each([
-    [minimal, 0],
-    [changed('duration: 10s', 'duration: 10s\n  httpVersion: 1.1'), 0],
-    [withSteps(`{ ${get}, assertions: [{ type: bodyContains, text: a, not: false }], onFailure: stop }`), 0],
-    [withSteps(`{ ${get}, assertions: [{ type: bodyContains, text: a, not: true }] }`), 20],
-    [withSteps(`{ if: user > 1, ${get} }`), 20],
-    [changed('concurrent', 'concurrent, iterations: 5'), 21],
-    [withSteps(`{ ${get}, stream: { format: sse } }`), 22],
-    [withSteps('{ websocket: { path: / }, steps: [receive: {}] }'), 22],
-    [withSteps('{ websocket: { path: / }, steps: [websocket: { path: / }] }'), 23],
-    [withSteps(inStream(get)), 23],
-  ])('needs a newer format only for what it uses: %#', (text, format) => {
-    expect(formatOfPlan(planOf(text))).toBe(format);
-  });
 });
 
 describe('a text that earlier versions took literally', () => {
@@ -123,11 +106,6 @@ describe('a text that earlier versions took literally', () => {
       expect(expressionsIn(text)).toEqual([]);
     },
   );
-
-  it('is no expression in the form that nodes of the first release get', () => {
-    const plan = planOf(changed('duration: 10s', "duration: 10s\n  customHeaders: { A: '${user.name}' }"));
-    expect(templateExpressions(toLiteralFields(plan))).toEqual([]);
-  });
 
   it('is an expression if it calls a function with what the plan has', () => {
     expect(expressionsIn('${hex(user)} ${toJson({"a": env.A})}')).toEqual(['hex(user)', 'toJson({"a": env.A})']);

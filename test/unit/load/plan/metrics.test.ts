@@ -3,7 +3,7 @@ import { selectScenarios } from '../../../../node/src/load/plan/select/select-sc
 import { planWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
-import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/shape/stored-plan.ts';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { metricsText } from '../result/metrics-sample.ts';
 import { planOf } from './a-plan.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/shape/stored-plan.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { secretsIn, withSecrets } from '../../../../node/src/load/plan/secrets.ts';
 import { selectScenarios } from '../../../../node/src/load/plan/select/select-scenarios.ts';

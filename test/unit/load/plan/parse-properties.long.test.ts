@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
 import { jsonSchema, type JsonSchema } from '../../../../node/src/load/plan/schema/json-schema.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/shape/stored-plan.ts';
 
 const checkout = readFileSync(new URL('../../../../examples/checkout.yaml', import.meta.url), 'utf8');
 

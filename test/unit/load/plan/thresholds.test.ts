@@ -1,8 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
-import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { describeThreshold, type Threshold } from '../../../../node/src/load/plan/thresholds.ts';
-import { aPlan } from '../generator/fixtures.ts';
 
 const planWith = (threshold: string): string => `version: "1.0"
 config: { baseUrl: http://127.0.0.1:8080, duration: 10m }
@@ -75,15 +73,6 @@ describe('a threshold', () => {
     ['{ metric: iterations, expect: perSecond >= 49.5, from: 1m }', 'iterations perSecond >= 49.5 (from 1m)'],
   ])('is described in the words of the plan: %s', (written, text) => {
     expect(describeThreshold(thresholdOf(written))).toBe(text);
-  });
-
-  it.each([
-    ['{ metric: requests, status: 2xx, expect: count > 1 }', 15],
-    ['{ metric: responseTime, status: 2xx, expect: p95 < 1s }', 18],
-    ['{ metric: requests, outcome: succeeded, expect: share > 99% }', 18],
-    ['{ metric: tls, expect: p95 < 1s }', 18],
-  ])('needs the format of the nodes that can judge it: %s', (written, format) => {
-    expect(formatOfPlan({ ...aPlan(), thresholds: [thresholdOf(written)] })).toBe(format);
   });
 
   it.each([

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { filesNamedIn } from '../../../../node/src/load/plan/files/named-files.ts';
 import { schedulesOf } from '../../../../node/src/load/plan/schedules.ts';
 import { arrivalsBefore, arrivalTimeMs } from '../../../../node/src/load/schedule/arrivals.ts';
@@ -73,8 +72,7 @@ describe('a load that follows timestamps', () => {
     expect(load).toHaveProperty('ratePerSecond', 2);
   });
 
-  it('needs log format 27, and no warning if the steps read no column', () => {
-    expect(formatOfPlan(planOf(textOf()))).toBe(27);
+  it('gets no warning if the steps read no column', () => {
     expect(planWarnings(planOf(textOf()), Infinity)).toEqual([]);
   });
 

@@ -1,11 +1,10 @@
 import { expect, it } from 'vitest';
-import { formatOfPlan } from '../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { compileMethod } from '../../../../node/src/load/generator/protocols/request/request-method.ts';
 import { compileAccount } from '../../../../node/src/load/generator/scenario/users/account.ts';
 import { findLogins } from '../../../../node/src/load/generator/scenario/users/logins.ts';
 import { Variables } from '../../../../node/src/load/generator/scenario/values/variables.ts';
 import { trafficOf } from '../../../../node/src/load/generator/traffic/plan-traffic.ts';
-import { toStoredPlan } from '../../../../node/src/load/plan/compat/stored-plan.ts';
+import { toStoredPlan } from '../../../../node/src/load/plan/shape/stored-plan.ts';
 import { parseAndWarn, planOrThrow } from '../../../../node/src/load/validate/check-plan.ts';
 
 const base = {
@@ -44,19 +43,6 @@ it.each(['PSOT', 'CONNECT', '', 'not one'])('a variable with the method "%s" get
 
 it.each([200, true, '[1]', '${user}'])('a variable with the value %j is refused as a method', (verb) => {
   expect(() => planWith('${verb}', { variables: { verb } })).toThrow(/method: expected GET, .* found/);
-});
-
-it('any other method needs log format 28', () => {
-  const variables = { verb: 'GET' };
-  const extract = [{ type: 'header', header: 'Allow', name: 'verb' }];
-  const plans = [
-    planWith('${call.method}', rowsWith('GET')),
-    planWith('${verb}', { variables }, { extract }),
-    planWith('${verb}', { variables: { verb: 'not one' } }, { extract }),
-    planWith('${env.VERB}'),
-  ];
-  expect(plans.map(formatOfPlan)).toEqual([28, 28, 28, 28]);
-  expect(formatOfPlan(planWith('${verb}', { variables }))).toBeLessThan(28);
 });
 
 it.each(['GET', 'PROPFIND'])('the estimate of traffic goes by the method %s of a row', (method) => {

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { formatOfMeasurements, withoutNewerFields } from '../../../../node/src/load/measure/encoding/newer-fields.ts';
 import { compareRuns } from '../../../../node/src/load/judge/compare/compare.ts';
 import { baselineValue, limitFrom } from '../../../../node/src/load/judge/thresholds/baseline.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
@@ -63,15 +62,6 @@ describe('the result', () => {
   ])('takes for a %s the value %s', (type, value, expected) => {
     const plan = oneIteration(`${get}, record: { m: '${value}' }`, `m: { type: ${type} }`);
     expect(runAgainst({ responseMs: () => 1 }, plan).report().metrics).toMatchObject([expected]);
-  });
-
-  it('has no server timings if an older member would refuse them', () => {
-    const site = { responseMs: () => 1, answer: () => ({ status: 200, headers: ['server-timing: db;dur=1'] }) };
-    const formatOf = (plan: Plan): number =>
-      // An older member ignores the fields of later formats, but not an unknown extra.
-      formatOfMeasurements(withoutNewerFields(runAgainst(site, { ...plan, isBeforeRules5: true }).encoded, 27));
-    expect(formatOf(oneIteration(get))).toBe(24);
-    expect(formatOf({ ...oneIteration(get), hasEarlierRules: true })).toBe(23);
   });
 });
 

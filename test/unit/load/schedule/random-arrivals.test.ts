@@ -115,9 +115,9 @@ describe('random arrivals', () => {
 });
 
 describe('the scenarios of random arrivals', () => {
-  function dealt(count: number, weights: number[], seedOfRun = 1) {
+  function dealt(count: number, weights: number[]) {
     const plan = planWith(`target: 1000, iterations: ${count}`, weights);
-    const dealer = new ScenarioDealer(plan, schedulesOf(plan)[0]!, seedOfRun);
+    const dealer = new ScenarioDealer(plan, schedulesOf(plan)[0]!);
     return {
       dealer,
       times: timesOf(plan.load, count),
@@ -140,14 +140,10 @@ describe('the scenarios of random arrivals', () => {
     expect(Math.abs(wait / (meanSquare / 2 / (1 - use)) - 1)).toBeLessThan(0.1);
   });
 
-  // Nodes of different releases share one schedule, and baselines have met these bursts. So never update the values.
+  // Baselines have met these bursts. So never update the values.
   it('and their times are the same in every run and release', () => {
-    const [one, other] = [1, 2].map((seed) => {
-      const { times, order } = dealt(70_000, [6, 3, 1], seed);
-      return [order.slice(0, 40).join(''), times[0], times[40_000], times[69_999]].join(' ');
-    });
-    expect(one).toBe(other);
-    expect(one).toMatchInlineSnapshot(
+    const { times, order } = dealt(70_000, [6, 3, 1]);
+    expect([order.slice(0, 40).join(''), times[0], times[40_000], times[69_999]].join(' ')).toMatchInlineSnapshot(
       `"0011000000110000001000012010020000000011 0.1261591911277417 39703.91736958454 69999.99871335599"`,
     );
   });

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { arrivalsBefore, arrivalTimeMs, defaultInFlightLimit } from '../../../../node/src/load/schedule/arrivals.ts';
-import { drawScenario } from '../../../../node/src/load/schedule/choose-scenario.ts';
 import { inFlightShare, OwnArrivals, tableAt } from '../../../../node/src/load/schedule/stripes.ts';
 import type { StripeTable } from '../../../../node/src/load/schedule/types.ts';
 import { countStripe, ownerOf, usersOf, usersOfNode } from '../../../support/stripes.ts';
@@ -153,31 +152,5 @@ describe('users and the maximum in flight', () => {
         },
       ),
     );
-  });
-});
-
-describe('drawScenario', () => {
-  const weights = [1, 0, 3, 6];
-  const plan = { scenarios: weights.map((weight) => ({ weight })) };
-
-  it('follows the weights within 5 sigma, never chooses a weight of zero, and is repeatable', () => {
-    const total = 20_000;
-    const counts = weights.map(() => 0);
-    for (let arrival = 0; arrival < total; arrival++) counts[drawScenario(plan, 42, arrival)]!++;
-    weights.forEach((weight, position) => {
-      const share = weight / 10;
-      const sigma = Math.sqrt(total * share * (1 - share));
-      expect(Math.abs(counts[position]! - total * share)).toBeLessThanOrEqual(5 * sigma);
-    });
-    expect(drawScenario(plan, 42, 17)).toBe(drawScenario(plan, 42, 17));
-  });
-
-  it('chooses independently for neighbouring arrivals and seeds', () => {
-    const two = { scenarios: [{ weight: 1 }, { weight: 1 }] };
-    const stripes = Array.from({ length: 3 }, () => 0);
-    for (let i = 0; i < 30_000; i++) stripes[i % 3]! += drawScenario(two, 7, i);
-    for (const ones of stripes) expect(Math.abs(ones - 5000)).toBeLessThan(5 * 50);
-    const same = Array.from({ length: 10_000 }, (_, i) => drawScenario(two, 1, i) === drawScenario(two, 2, i));
-    expect(Math.abs(same.filter(Boolean).length - 5000)).toBeLessThan(5 * 50);
   });
 });

@@ -1,9 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { formatOf } from '../../../../node/src/cluster/state/compat/formats.ts';
-import { proposeRun } from '../../../../node/src/cluster/state/compat/proposals.ts';
-import { TuttiError } from '../../../../node/src/lib/errors.ts';
-import type { Log } from '../../../../node/src/lib/log.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { warningCodes } from '../../../../node/src/load/plan/warning-codes.ts';
 import { findingsOf } from '../../../../node/src/load/result/findings.ts';
@@ -42,26 +38,16 @@ it('states each fact once, whatever its words', () => {
 });
 
 it.each([
-  [26, 5, facts.map(({ code }) => code)],
-  [25, 5, ['list_sent_as_text', 'unclassified', 'unclassified', 'unclassified']],
-  [24, 4, ['list_sent_as_text', 'unclassified', 'unclassified', 'unclassified']],
-])('a cluster of log format %i runs a plan with warnings by rules %i or later', async (format, rules, codes) => {
-  let accepted = { kind: 'submitRun', plan } as Parameters<typeof proposeRun>[1];
-  const propose: Parameters<typeof proposeRun>[0]['propose'] = (command) => {
-    if (formatOf(command)!.number > format) return Promise.reject(new TuttiError('UPGRADE_NEEDED', 'too new'));
-    accepted = command as typeof accepted;
-    return Promise.resolve({ ok: true, runId: 'a' });
-  };
-  await proposeRun({ log: {} as Log, propose }, accepted, {
-    fileName: undefined,
-    forReports: { warnings },
-    hasWarnings: true,
-  });
-  expect(accepted.rules).toBeGreaterThanOrEqual(rules);
-  const stored = planShape.parse(toStoredPlan(accepted.plan));
+  ['with their codes', {}, facts.map(({ code }) => code)],
+  [
+    'as text, as up to 0.6.0',
+    { warningCodes: undefined },
+    ['list_sent_as_text', 'unclassified', 'unclassified', 'unclassified'],
+  ],
+])('warnings that were stored %s reach the result, also after a snapshot', (_, lacking, codes) => {
+  const inLog = planShape.parse(JSON.parse(JSON.stringify({ ...toStoredPlan({ ...plan, warnings }), ...lacking })));
+  const stored = planShape.parse(toStoredPlan(fromStoredPlan(inLog)));
   expect(stored.warnings).toEqual(warnings.map(({ text }) => text));
-  // A snapshot stores the plan again, and older members must be able to read that too.
-  expect(toStoredPlan(fromStoredPlan(stored))).toEqual(stored);
   expect(findingsOf(reportOf(fromStoredPlan(stored)), 'warning').map(({ code }) => code)).toEqual(codes);
 });
 

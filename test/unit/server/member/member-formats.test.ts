@@ -59,8 +59,8 @@ it('remembers the last announcement of each member, even if it is lower', async 
   expect(await remembered()).toEqual([null, null]);
   await meet({ b: 23, c: 22 });
   expect(await remembered()).toEqual([23, 22]);
-  await meet({ b: null });
-  expect(await remembered()).toEqual([6, 22]);
+  await meet({ b: 21 });
+  expect(await remembered()).toEqual([21, 22]);
   expect(warnings).toEqual([]);
 });
 

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { reportInput } from '../../../../node/src/cluster/state/views.ts';
-import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { buildReportInSlices } from '../../../../node/src/load/aggregate/build-report.ts';
 import { History } from '../../../../node/src/load/history/history.ts';
 import { startSaving } from '../../../../node/src/server/status/start-saving.ts';
@@ -31,7 +30,7 @@ class Keeper {
   readonly #events = new Set<() => void>();
   readonly history = new History(mkdtempSync(join(tmpdir(), 'tutti-runs-')), { historyMaxRuns: 9, historyMaxMib: 9 });
 
-  constructor({ hasOlderMember = false } = {}) {
+  constructor({ commits = true } = {}) {
     const say = (fields: { readonly where?: unknown }, message: string): void => {
       if (typeof fields.where !== 'string' || fields.where.endsWith('.json')) this.logged.push(message);
       if (fields.where !== undefined) this.onWritten();
@@ -49,9 +48,7 @@ class Keeper {
       unixMs: () => 0,
       log: { debug: say, info: say, warn: say, error: say },
       propose: (command: never) =>
-        hasOlderMember
-          ? Promise.reject(new TuttiError('UPGRADE_NEEDED', 'old'))
-          : Promise.resolve(this.script.do(command)),
+        commits ? Promise.resolve(this.script.do(command)) : Promise.reject(new Error('no majority')),
     };
     this.saving = startSaving({
       ...context,
@@ -110,7 +107,7 @@ describe('the result of a run', () => {
     'is written in every format, under one name, and the next leader writes those that are missing',
     { tags: 'long' },
     async () => {
-      const keeper = new Keeper({ hasOlderMember: true });
+      const keeper = new Keeper({ commits: false });
       keeper.ended('run-1');
       await vi.waitFor(() => expect(keeper.bucket.size).toBe(5), patient);
       expect(new Set([...keeper.bucket.keys()].map((name) => name.split('.')[0])).size).toBe(1);

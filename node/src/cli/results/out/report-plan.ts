@@ -1,7 +1,6 @@
 import { TuttiError } from '../../../lib/errors.ts';
 import type { ShownPlan } from '../../../report/formats.ts';
 import type { ClusterClient } from '../../cluster/client.ts';
-import { explainMissingPlan } from '../../compat/old-nodes.ts';
 
 /** Where a report gets its plan: the unmasked text, the cluster that has it, or the reason why there is none. */
 export type PlanOrigin =
@@ -25,5 +24,5 @@ export async function shownPlan(origin: PlanOrigin, runId: string): Promise<Show
 
 function whyMissing(error: TuttiError): string {
   if (error.code === 'UNAUTHORIZED') return 'the cluster shows it only with its API token; set API_AUTH_TOKEN';
-  return explainMissingPlan(error) ?? `the cluster did not provide it (${error.code})`;
+  return `the cluster did not provide it (${error.code})`;
 }

@@ -1,4 +1,3 @@
-import { TuttiError } from '../../../lib/errors.ts';
 import { regionsNamedIn } from '../../../load/plan/schedules.ts';
 import { agentOfKey } from '../../state/by-agent.ts';
 import { shuttingDownText } from '../../state/events.ts';
@@ -11,8 +10,6 @@ import type { IntervalCollector } from './interval-collector.ts';
 export class HandOverController implements Controller {
   readonly #context: LeaderContext;
   readonly #collector: IntervalCollector;
-  /** The agents that get no hand-over, because an older member could not read the command. */
-  readonly #givenUp = new Set<string>();
 
   constructor(context: LeaderContext, collector: IntervalCollector) {
     this.#context = context;
@@ -24,7 +21,7 @@ export class HandOverController implements Controller {
       // Start the hand-over no earlier than now, so that past arrivals count as lost by the node that leaves, not by
       // its heir.
       const fromMs = Math.max(untilMs, Math.ceil(this.#context.runMs(run.id) ?? Infinity));
-      if (this.#givenUp.has(key) || !canHandOver(run, key, fromMs)) continue;
+      if (!canHandOver(run, key, fromMs)) continue;
       await this.#context.exclusively(() => this.#handOver(run.id, key, fromMs));
     }
   }
@@ -35,18 +32,8 @@ export class HandOverController implements Controller {
     const heir = run?.id === runId ? this.#heirOf(run, agent, fromMs) : undefined;
     if (run === null || heir === undefined) return;
     const { node } = agentOfKey(run, agent);
-    try {
-      await propose({ kind: 'handOver', runId, agent, heir, fromMs, reason: `${node} ${shuttingDownText}` });
-      log.info({ run: runId, from: node, to: agentOfKey(run, heir).node, fromMs }, 'handed over the load of a node');
-    } catch (thrown) {
-      const { code, message } = TuttiError.from(thrown);
-      if (code !== 'UPGRADE_NEEDED') throw thrown;
-      this.#givenUp.add(agent);
-      log.warn(
-        { run: runId, from: node },
-        `cannot hand over the load of a node that is shutting down; some seconds of its load are lost: ${message}`,
-      );
-    }
+    await propose({ kind: 'handOver', runId, agent, heir, fromMs, reason: `${node} ${shuttingDownText}` });
+    log.info({ run: runId, from: node, to: agentOfKey(run, heir).node, fromMs }, 'handed over the load of a node');
   }
 
   /** Prefers the agents that have inherited the fewest stripes, and among them an agent in the same region. */

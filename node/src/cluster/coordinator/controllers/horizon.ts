@@ -1,4 +1,3 @@
-import { TuttiError } from '../../../lib/errors.ts';
 import { byAgent, store } from '../../state/by-agent.ts';
 import { shuttingDownText } from '../../state/events.ts';
 import { mayChangeLoad, mayResume } from '../../state/reducer/horizon.ts';
@@ -89,22 +88,15 @@ export class HorizonController implements Controller {
    * nodes that are shutting down stay to have their last measurements counted.
    */
   async #abortWithoutAgents(run: Run): Promise<void> {
-    const { log, propose, savesAtShutdown = false } = this.#context;
+    const { propose, savesAtShutdown = false } = this.#context;
     const { horizonMs: atMs, id: runId } = run;
     const isShutdown = savesAtShutdown && assignedAgents(run).some((key) => this.#whyNotFiring(key) === 'shuttingDown');
     const reason = isShutdown ? shutDownReason : 'no node is left that can send load';
     if (isShutdown || (awaitsTeardown(run) && this.#hasNodeWithoutGenerators(run))) {
       const deadlineMs = atMs + (isShutdown ? lastResponsesMs : 0);
       const stop = { reason: 'stopped', atMs, deadlineMs, abortReason: reason } as const;
-      try {
-        await propose({ kind: 'beginDraining', runId, stop });
-        return;
-      } catch (thrown) {
-        if (TuttiError.from(thrown).code !== 'UPGRADE_NEEDED') throw thrown;
-        log.warn({ run: runId }, 'aborting at once and skipping any teardown, because not every member is upgraded');
-      }
-    }
-    await propose({ kind: 'abortRun', runId, reason });
+      await propose({ kind: 'beginDraining', runId, stop });
+    } else await propose({ kind: 'abortRun', runId, reason });
   }
 
   /**

@@ -6,8 +6,7 @@ import { assignedAgents, type Controller, type LeaderContext } from '../context.
 import type { WorkSlices } from '../work-slices.ts';
 import type { CollectedInterval, IntervalCollector } from './interval-collector.ts';
 import { mergeBatch, type MergedBatch } from './merge-batch.ts';
-import { batchIntervalMs, commandGapMs, maxIntervalsPerBatch, maxSteps, widenAgainAfterMs } from '../timings.ts';
-import { proposeIntervals } from '../../state/compat/proposals.ts';
+import { batchIntervalMs, commandGapMs, maxIntervalsPerBatch, maxSteps } from '../timings.ts';
 
 /**
  * Proposes the intervals of all agents in batches, one at a time, with the measurements merged by second and region.
@@ -69,14 +68,14 @@ export class IntervalController implements Controller {
    * long distances, and a queue of commands would delay the horizon, which travels in the same log.
    */
   async #proposeInOrder(run: Run, commands: MergedBatch['commands']): Promise<void> {
-    const { clock, log, transfers } = this.#context;
+    const { clock, log, propose, transfers } = this.#context;
     const nodes = assignedAgents(run).map((key) => agentOfKey(run, key).node);
     const proposals: Promise<unknown>[] = [];
     const failures: unknown[] = [];
     for (const command of commands) {
       while (nodes.some((node) => transfers.isBacklogged(node))) await sleep(clock, commandGapMs);
       if (failures.length > 0) break;
-      const proposal = proposeIntervals(this.#context, command).then(
+      const proposal = propose(command).then(
         (result) => {
           if (result.ok) return;
           log.warn({ run: run.id, why: result.message }, 'a batch of intervals was refused; retrying with a new one');
@@ -96,23 +95,13 @@ export class IntervalController implements Controller {
 /** Halves the resolution of the run's time series when they have too many points. */
 export class StepController implements Controller {
   readonly #context: LeaderContext;
-  #notBeforeMs = -Infinity;
 
   constructor(context: LeaderContext) {
     this.#context = context;
   }
 
   async reconcile(run: Run): Promise<void> {
-    const { clock, log, propose } = this.#context;
-    if (run.firedPerSecond.length < maxSteps || clock.nowMs() < this.#notBeforeMs) return;
-    try {
-      await propose({ kind: 'widenSteps', runId: run.id, secondsPerStep: 2 * run.secondsPerStep });
-    } catch (thrown) {
-      const { code, message } = TuttiError.from(thrown);
-      if (code !== 'UPGRADE_NEEDED') throw thrown;
-      // Try again later. It does no harm if the series keep growing for a while.
-      this.#notBeforeMs = clock.nowMs() + widenAgainAfterMs;
-      log.info({ run: run.id, why: message }, 'cannot widen the steps of the time series yet');
-    }
+    if (run.firedPerSecond.length < maxSteps) return;
+    await this.#context.propose({ kind: 'widenSteps', runId: run.id, secondsPerStep: 2 * run.secondsPerStep });
   }
 }

@@ -6,7 +6,6 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { addToRegion, createRegion, type EncodedRegion } from '../../../load/aggregate/regions.ts';
 import { encodeSample, type MeasuredRegion } from '../../../load/live-thresholds.ts';
 import { decodeMeasurements, encodeScenario } from '../../../load/measure/encoding/encoding.ts';
-import { countedUnder } from '../../../load/measure/encoding/newer-fields.ts';
 import type { Measurements } from '../../../load/measure/measurements.ts';
 import { sameShape } from '../../../load/measure/merge.ts';
 import type { WorkSlices } from '../work-slices.ts';
@@ -50,6 +49,7 @@ export async function mergeBatch(
       if (why === null) intervals.push(each);
       else unreadable.set(key, { of: each, why });
     }
+    // The saved intervals of an earlier release must not give its run parts that cover only the last seconds.
     if (!rulesOf(run).hasUndilutedWindows) for (const sample of merged.windows ?? []) sample.parts = undefined;
     if (intervals.length > 0) parts.push({ intervals, encoded: await encodeRegion(merged, slices) });
   }
@@ -67,10 +67,10 @@ interface Part {
 }
 
 /** Adds the measurements of one interval to those of its region, or returns why they are invalid. */
-function add(merged: MeasuredRegion, { plan, rules }: Run, { interval }: CollectedInterval): string | null {
+function add(merged: MeasuredRegion, { plan }: Run, { interval }: CollectedInterval): string | null {
   let measurements: Measurements;
   try {
-    measurements = decodeMeasurements(countedUnder(rules, interval.measurements));
+    measurements = decodeMeasurements(interval.measurements);
   } catch (thrown) {
     return TuttiError.from(thrown).message;
   }

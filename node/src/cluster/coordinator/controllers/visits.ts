@@ -1,7 +1,8 @@
+import { awaitsVisits } from '../../../load/schedule/visits.ts';
 import { tableAt } from '../../../load/schedule/stripes.ts';
 import { agentOfKey } from '../../state/by-agent.ts';
 import { plannedEndMs } from '../../state/reducer/settle.ts';
-import { tracksVisits, visitsOf } from '../../state/reducer/visits.ts';
+import { visitsOf } from '../../state/reducer/visits.ts';
 import type { Run } from '../../state/state.ts';
 import type { Controller, LeaderContext } from '../context.ts';
 import { reconcileIntervalMs, stuckAfterMs, unreachableAfterMs } from '../timings.ts';
@@ -19,7 +20,7 @@ export class VisitController implements Controller {
   async reconcile(run: Run): Promise<void> {
     const { clock, presence, propose, slowestRoundTripMs } = this.#context;
     const runMs = this.#context.runMs(run.id);
-    if (!tracksVisits(run) || run.tables.length < 2 || runMs === null || runMs >= plannedEndMs(run)) return;
+    if (!awaitsVisits(run.plan) || run.tables.length < 2 || runMs === null || runMs >= plannedEndMs(run)) return;
     // The node may still come back, so decide as late as possible: just in time for the table.
     const soonMs = runMs + 2 * (slowestRoundTripMs() + reconcileIntervalMs);
     const asOfMs = tableAt(run.tables, soonMs)?.fromMs ?? 0;

@@ -94,8 +94,7 @@ export function bySecondAndRegion<Each>(
 
 /**
  * Finds the intervals behind each element of `measured`. It has one element for each group of `bySecondAndRegion`, in
- * the same order, so each element's second is known without a field that older nodes could not read. A leader of
- * version 0.1.0 merges all seconds of a region instead.
+ * the same order. In the log of version 0.1.0, an element has all seconds of a region instead.
  */
 function partsOf(intervals: readonly CountedInterval[], measured: Run['regions']): readonly MergedIntervals[] {
   const groups = bySecondAndRegion(intervals, ({ number, agent }) => [number, agent.region]);

@@ -1,12 +1,11 @@
 import { hasChains, regionsNamedIn } from '../../../load/plan/schedules.ts';
-import { rulesOf } from '../../../load/result/compat/counting-rules.ts';
-import { sharesOutRows } from '../../../load/schedule/compat/earlier-rows.ts';
 import { planWithChanges } from '../../../load/schedule/schedule-tables.ts';
 import { agentOfKey } from '../by-agent.ts';
 import type { Run } from '../state.ts';
 import { changePhase, wrongPhase, type CommandOf, type RunOrRefusal } from './apply-result.ts';
 import { plannedEndMs } from './settle.ts';
 import { mayStart } from './setup-teardown.ts';
+import { isOutdated } from './transitions.ts';
 import type { StripeTable } from '../../../load/schedule/types.ts';
 
 /**
@@ -74,15 +73,17 @@ export function tableOf(run: Run, fromMs: number, slots: readonly string[]): Str
  * `--pass-env` are only in the memory of nodes, so they are lost with the last one.
  */
 export function mayResume(run: Run, runMs: number, withinMs = 0): boolean {
-  if (!mayChangeLoad(run) || run.plan.setup !== undefined || run.hasPassedValues === true) return false;
+  if (isOutdated(run) || !mayChangeLoad(run) || run.plan.setup !== undefined || run.hasPassedValues === true)
+    return false;
   const awayMs = runMs - run.horizonMovedAtMs;
   return awayMs >= 0 && awayMs < withinMs && runMs < run.plan.durationMs;
 }
 
 /** Like `mayResume`, for a run whose start is not scheduled yet. The time counts from its submission. */
 export function mayPrepareAgain(run: Run, unixMs: number, withinMs = 0): boolean {
+  if (isOutdated(run) || run.setup !== undefined || run.hasPassedValues === true) return false;
   const awayMs = unixMs - run.submittedAtUnixMs;
-  return run.setup === undefined && run.hasPassedValues !== true && awayMs >= 0 && awayMs < withinMs;
+  return awayMs >= 0 && awayMs < withinMs;
 }
 
 /** Returns whether the horizon and the stripes may still change. They are final once the run is draining. */
@@ -139,7 +140,7 @@ export function handOver(run: Run, { agent, heir, fromMs, reason }: CommandOf<'h
 /** Returns whether the agent has a stripe between `fromMs` and the horizon that an heir could send. */
 export function canHandOver(run: Run, agent: string, fromMs: number): boolean {
   const untilMs = Math.min(run.horizonMs, plannedEndMs(run));
-  if (fromMs >= untilMs || (!rulesOf(run).dealsIterations && sharesOutRows(run.plan))) return false;
+  if (fromMs >= untilMs) return false;
   const first = run.tables.findLastIndex((table) => table.fromMs <= fromMs);
   return run.tables.slice(first).some((table) => table.fromMs < untilMs && table.slots.includes(agent));
 }

@@ -1,6 +1,6 @@
 import { type Schedule, schedulesOf } from '../../../load/plan/schedules.ts';
 import type { Command } from '../commands.ts';
-import { firstFormat } from '../compat/formats.ts';
+import { baseFormat } from '../formats.ts';
 import { rememberRegions } from '../expected-regions.ts';
 import { withChange } from '../journal.ts';
 import { standbyOf } from '../standby.ts';
@@ -32,7 +32,7 @@ export { decodeCommand, encodeCommand } from '../codec.ts';
 const maxElections = 1_000;
 
 export const initialState: ClusterState = {
-  format: firstFormat,
+  format: baseFormat,
   run: null,
   submissions: [],
   sources: [],
@@ -51,7 +51,7 @@ export function apply(
   command: Command,
   at: { readonly index: number; readonly term: number },
 ): ApplyResult {
-  const { format = firstFormat } = command;
+  const { format = baseFormat } = command;
   const state = format > before.format ? { ...before, format } : before;
   if (command.term !== at.term) {
     return refuse(state, `the command is from term ${command.term}, but log entry ${at.index} is from term ${at.term}`);

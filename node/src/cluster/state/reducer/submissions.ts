@@ -1,8 +1,6 @@
 import { emptySeries } from '../../../load/aggregate/counting.ts';
 import { refuse, type ApplyResult, type CommandOf } from './apply-result.ts';
 import type { CommandResult } from '../commands.ts';
-import { firstFormat } from '../compat/formats.ts';
-import { readPlan } from '../compat/literal-fields.ts';
 import type { ClusterState, Run, SourceDecision, Submission } from '../state.ts';
 import { isFallingAsleep } from './sleep.ts';
 import { isOver } from './transitions.ts';
@@ -102,12 +100,11 @@ function createRun(state: ClusterState, command: CommandOf<'submitRun'>): ApplyR
     submissionId,
     planText,
     planHash,
-    ...readPlan(plan, command.format ?? firstFormat),
+    plan,
     ...(command.rules !== undefined && { rules: command.rules }),
     ...(command.hasPassedValues && { hasPassedValues: true }),
     ...(command.label !== undefined && { label: command.label }),
     ...(command.expectedRegions && { expectedRegions: command.expectedRegions }),
-    ...(command.allowsForPauses && { allowsForPauses: true }),
     ...(command.skippedThresholds && { skippedThresholds: command.skippedThresholds }),
     submittedAtUnixMs,
     startedAtUnixMs: null,

@@ -1,3 +1,4 @@
+import { rulesOf } from '../../../load/result/compat/counting-rules.ts';
 import type { DrainOrder, LostSpan, Run, RunPhase, StartInstant } from '../state.ts';
 
 /** An event that moves a run to its next phase. Only commands cause events, because the reducer has no clock. */
@@ -53,6 +54,9 @@ export function shortensDrain({ phase, plan }: Run, { deadlineMs }: DrainOrder):
 export function isStopped(phase: RunPhase): boolean {
   return 'stop' in phase && phase.stop.reason === 'stopped' && phase.stop.abortReason === undefined;
 }
+
+/** Returns whether a release before 0.10.0 began the run. Such a run keeps its result, but sends no more load. */
+export const isOutdated = (run: Pick<Run, 'rules'>): boolean => !rulesOf(run).canBeSent;
 
 /** Returns whether the run has ended. Such a run accepts no more commands. */
 export function isOver(phase: RunPhase): boolean {

@@ -1,13 +1,9 @@
-import { rulesOf } from '../../../load/result/compat/counting-rules.ts';
 import { byAgent, store } from '../by-agent.ts';
 import { agentKey, type AgentRef, type AgentVisits, type Run } from '../state.ts';
 import type { CommandOf } from './apply-result.ts';
-import { awaitsVisits, noVisits, type Visits, withVisits } from '../../../load/schedule/visits.ts';
+import { noVisits, type Visits, withVisits } from '../../../load/schedule/visits.ts';
 
 const none: readonly AgentVisits[] = [];
-
-/** Returns whether the virtual users of a run wait for their visits to end when they move (ADR 132). */
-export const tracksVisits = (run: Run): boolean => rulesOf(run).dealsIterations && awaitsVisits(run.plan);
 
 export const visitsOfAgent = (run: Run, agent: AgentRef): AgentVisits =>
   byAgent(run.visits ?? none).get(agentKey(agent)) ?? { agent, number: 0, ...noVisits };

@@ -21,6 +21,7 @@ export interface HandshakeFacts {
   readonly expectedSelfId: NodeId | null;
 }
 
+const upgradeRemedy = 'stop all nodes of the old version, and then start them with the new one';
 const listRemedy = 'give both the same list, and each node the id that it has there';
 
 /**
@@ -56,7 +57,7 @@ export function findMismatch(facts: HandshakeFacts): string | null {
     return `${us} lists ${self.listedSize} members, ${them} ${peer.listedSize}: ${listRemedy}`;
   }
   const tooOld = cannotRead(peer, self) ? them : cannotRead(self, peer) ? us : null;
-  return tooOld === null ? null : `this cluster's data needs a newer tutti: upgrade ${tooOld}`;
+  return tooOld === null ? null : `${tooOld} runs a version that is too old for this cluster: ${upgradeRemedy}`;
 }
 
 /** Returns whether the log of `other` may hold entries that `reader` cannot read. */

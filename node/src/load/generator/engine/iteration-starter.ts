@@ -69,12 +69,12 @@ export class IterationStarter {
 
   constructor(load: StarterHost, numberStocks: ReadonlyMap<number, NumberStock>) {
     const { context, schedule, recorder } = load;
-    const { plan, round, seed } = context;
+    const { plan, round } = context;
     this.#load = load;
     this.#context = context;
     this.#schedule = schedule;
     this.#recorder = recorder;
-    this.#dealer = new ScenarioDealer(plan, schedule, seed);
+    this.#dealer = new ScenarioDealer(plan, schedule);
     this.#rows = new RowPicker(context, schedule, this.#dealer, (waitedMs) => {
       if (schedule.isClosed && waitedMs >= minHeldMs) recorder.held(waitedMs);
     });
@@ -212,13 +212,13 @@ export class IterationStarter {
     if (awaited !== null) {
       if (!this.#waiting.has(awaited)) this.#waiting.set(awaited, new Queue());
       const trustedUntilMs = Math.min(round.runMs + minHeldMs, this.#load.limits.horizonMs);
-      const stocks = new Set([awaited, ...this.#rows.stocksOf(scenario, start, round.runMs)]);
+      const stocks = new Set([awaited, ...this.#rows.stocksOf(scenario, start)]);
       for (const stock of stocks) this.#demand.set(stock, this.waitingFor(stock) + 1);
       return this.#waiting.get(awaited)!.push({ trustedUntilMs, ...start, scenario, stocks });
     }
     if (this.#free.has(scenario)) this.#busy.set(start.user, scenario);
     const scenarioIteration = this.#counters[scenario]?.(start.iteration, start.user);
-    const picked = this.#rows.pick(scenario, start, round.runMs);
+    const picked = this.#rows.pick(scenario, start);
     runner.start({
       scenario,
       plannedMs: round.nowMs - (round.runMs - start.plannedMs),

@@ -60,9 +60,7 @@ export function compileScenarios(
     const { onStart = [], sets = [] } = scenario;
     const userSets = sets.filter((set) => plan.sets![set]!.per === 'user');
     const login = keepsUsers ? logins.get(scenario) : undefined;
-    const compiler = new FlowCompiler(plan, scenario, protocols, options, (row) =>
-      compileCache(plan, scenario, row, logins),
-    );
+    const compiler = new FlowCompiler(plan, scenario, protocols, options, (row) => compileCache(scenario, row, logins));
     return {
       onStart: compiler.compile(onStart),
       flow: compiler.compile(flowOf(scenario)),
@@ -85,12 +83,7 @@ export function compileScenarios(
   });
 }
 
-function compileCache(
-  plan: Plan,
-  scenario: Scenario,
-  row: number,
-  logins: ReadonlyMap<Scenario, Login>,
-): StepCache | null {
+function compileCache(scenario: Scenario, row: number, logins: ReadonlyMap<Scenario, Login>): StepCache | null {
   const { cacheMs, extract } = scenario.steps[row]!;
   if (cacheMs === undefined) return null;
   const login = logins.get(scenario);
@@ -100,7 +93,7 @@ function compileCache(
     ttlMs: cacheMs,
     values: extract.map(({ name }, at) => ({ name, key: shared?.[at]!.name ?? name })),
     forOthers: login && shared ? new Extractor(extractionsOfOthers(logins, login, row)) : null,
-    mayLogIn: login || plan.hasEarlierRules ? null : scenario,
+    mayLogIn: login ? null : scenario,
   };
 }
 
@@ -110,7 +103,7 @@ class FlowCompiler {
   readonly #protocols: Protocols;
   readonly #options: CompileOptions;
   readonly #cacheOf: (row: number) => StepCache | null;
-  readonly #timings: ServerTimings | null;
+  readonly #timings: ServerTimings;
   #nextRow = 0;
   #lastRow = 0;
 
@@ -123,7 +116,7 @@ class FlowCompiler {
   ) {
     this.#cacheOf = cacheOf;
     this.#plan = plan;
-    this.#timings = plan.hasEarlierRules ? null : new ServerTimings(plan);
+    this.#timings = new ServerTimings(plan);
     this.#scenario = scenario;
     this.#protocols = protocols;
     this.#options = options;

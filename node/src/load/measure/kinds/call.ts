@@ -7,12 +7,7 @@ import type { Features } from '../../result/schema/report.ts';
  * position in `functions` of the code, and the next key stands for the top level of its modules.
  */
 export const code = {
-  counters: {
-    calls: { format: 24 },
-    lateCalls: { format: 24 },
-    codeBusyUs: { format: 24 },
-    uncaughtErrors: { format: 24 },
-  },
+  counters: ['calls', 'lateCalls', 'codeBusyUs', 'uncaughtErrors'] as const,
   features: (): Features => ({}),
 };
 

@@ -5,16 +5,16 @@ import { requestWords } from './request.ts';
 /**
  * These counters belong to the step that opened a conversation: a socket, or a stream or a gRPC call with inner steps.
  */
-const counters = {
+const counters = [
   // The target ended the conversation while the user was still meant to stay, whether or not that is a failure.
-  endedEarly: { format: 23 },
+  'endedEarly',
   // The part of `notBuilt` in which such an early end failed the opening step after its inner steps.
-  failedByClose: { format: 23 },
+  'failedByClose',
   // The part of `failedByClose` that `onMessage` closed.
-  failedByMessage: { format: 24 },
-};
+  'failedByMessage',
+] as const;
 
-function features({ count }: ExtrasReader<keyof typeof counters>): Features {
+function features({ count }: ExtrasReader<(typeof counters)[number]>): Features {
   const failedByMessage = count('failedByMessage');
   const conversations = {
     endedEarly: count('endedEarly'),

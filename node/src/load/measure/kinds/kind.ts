@@ -10,13 +10,10 @@ export interface ExtrasReader<Counter, Time = never> {
   readonly percentiles: (answered: Time, unanswered?: Time) => Percentiles;
 }
 
-/** Declares extra measurements, each with the log format that added it. Older nodes refuse an extra that they lack. */
-type DeclaredExtras = Readonly<Record<string, { readonly format: number }>>;
-
 /** The measurements that a kind of step has in addition to its requests, and their part of the result. */
 export interface MeasuredKind<Counter extends string, Time extends string = never> {
-  readonly counters: DeclaredExtras;
-  readonly times?: DeclaredExtras;
+  readonly counters: readonly Counter[];
+  readonly times?: readonly Time[];
   /** The counters that the timeline also shows, under the same names. */
   readonly inTimeline?: readonly Counter[];
   /** The counters that go up and down, and keep their value between intervals. The timeline shows their averages. */

@@ -15,14 +15,13 @@ const kinds = [request, stream, webSocket, conversation, code, resources] as con
 
 /** What any kind has under this key. */
 type Under<Key extends string> = Extract<(typeof kinds)[number], Record<Key, object>>[Key];
-type KeyOfAny<Tables> = Tables extends object ? keyof Tables : never;
-export type KindCounter = KeyOfAny<Under<'counters'>>;
-export type KindTime = KeyOfAny<Under<'times'>>;
+export type KindCounter = Under<'counters'>[number];
+export type KindTime = Under<'times'>[number];
 export type TimelineCounter = (Under<'inTimeline'> | Under<'gauges'>)[number];
 
 const all: readonly MeasuredKind<KindCounter, KindTime>[] = kinds;
-export const kindCounters = Object.fromEntries(all.flatMap(({ counters }) => Object.entries(counters)));
-export const kindTimes = Object.fromEntries(all.flatMap(({ times = {} }) => Object.entries(times)));
+export const kindCounters = all.flatMap(({ counters }) => counters);
+export const kindTimes = all.flatMap(({ times = [] }) => times);
 export const gauges = kinds.flatMap((kind) => ('gauges' in kind ? kind.gauges : []));
 export const timelineCounters = kinds.flatMap((kind) => ('inTimeline' in kind ? kind.inTimeline : []));
 

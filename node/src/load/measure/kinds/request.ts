@@ -1,16 +1,16 @@
 import type { Features } from '../../result/schema/report.ts';
 import type { ExtrasReader, StepWords } from './kind.ts';
 
-const counters = {
+const counters = [
   // Requests that repeated a failed attempt.
-  retries: { format: 20 },
+  'retries',
   // How often the step needed at least one retry.
-  retriedSteps: { format: 20 },
+  'retriedSteps',
   // Responses, with the major version of HTTP as the key. Counted only for plans with `httpVersion`.
-  httpVersions: { format: 22 },
-};
+  'httpVersions',
+] as const;
 
-function features({ count, countsByKey }: ExtrasReader<keyof typeof counters>): Features {
+function features({ count, countsByKey }: ExtrasReader<(typeof counters)[number]>): Features {
   const retries = { requests: count('retries'), steps: count('retriedSteps') };
   const versions = countsByKey('httpVersions').map(([major, each]) => [major === 1 ? '1.1' : major, each] as const);
   return {

@@ -1,16 +1,16 @@
 import type { Features } from '../../result/schema/report.ts';
 import type { ExtrasReader } from './kind.ts';
 
-const counters = {
+const counters = [
   // The pages whose resources were loaded.
-  resourcePages: { format: 25 },
+  'resourcePages',
   // Resources that needed no request, because they were fresh in the user's cache.
-  cachedResources: { format: 25 },
+  'cachedResources',
   // Resources on hosts that the plan does not list.
-  skippedResources: { format: 25 },
-};
+  'skippedResources',
+] as const;
 
-function features({ count }: ExtrasReader<keyof typeof counters>): Features {
+function features({ count }: ExtrasReader<(typeof counters)[number]>): Features {
   const pages = count('resourcePages');
   if (pages === 0) return {};
   return { resources: { pages, cached: count('cachedResources'), skipped: count('skippedResources') } };

@@ -2,21 +2,21 @@ import type { Features } from '../../result/schema/report.ts';
 import type { ExtrasReader, StepWords } from './kind.ts';
 import { requestWords } from './request.ts';
 
-const counters = {
+const counters = [
   // The events, lines or messages of streamed responses.
-  events: { format: 22 },
+  'events',
   // The events that no inner step read before newer events replaced them.
-  eventsDropped: { format: 23 },
-};
-const times = {
+  'eventsDropped',
+] as const;
+const times = [
   // From the planned start of the request to the first event of its stream.
-  firstEvent: { format: 22 },
+  'firstEvent',
   // The wait times of streams that timed out, or were cut off by the end of the run, before their first event.
-  noFirstEvent: { format: 22 },
-  eventGap: { format: 22 },
-};
+  'noFirstEvent',
+  'eventGap',
+] as const;
 
-function features({ count, percentiles }: ExtrasReader<keyof typeof counters, keyof typeof times>): Features {
+function features({ count, percentiles }: ExtrasReader<(typeof counters)[number], (typeof times)[number]>): Features {
   const events = count('events');
   const firstEvent = percentiles('firstEvent', 'noFirstEvent');
   if (events + firstEvent.count === 0) return {};

@@ -3,15 +3,9 @@ import type { ExtrasReader, StepWords } from './kind.ts';
 import { requestWords } from './request.ts';
 
 /** `closeCodes` counts the closed WebSockets, with the close code as the key. */
-const counters = {
-  messagesSent: { format: 22 },
-  messagesReceived: { format: 22 },
-  messagesDropped: { format: 22 },
-  closeCodes: { format: 22 },
-  openWebSockets: { format: 22 },
-};
+const counters = ['messagesSent', 'messagesReceived', 'messagesDropped', 'closeCodes', 'openWebSockets'] as const;
 
-function features({ count, countsByKey }: ExtrasReader<keyof typeof counters>): Features {
+function features({ count, countsByKey }: ExtrasReader<(typeof counters)[number]>): Features {
   const messages = { messagesSent: count('messagesSent'), messagesReceived: count('messagesReceived') };
   const closed = countsByKey('closeCodes');
   if (messages.messagesSent + messages.messagesReceived + closed.length + count('openWebSockets') === 0) return {};

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { optionalSince, since } from './log-format.ts';
 
 /**
  * A rate or a number of users that changes with the run time. It follows straight lines from point to point, and keeps
@@ -14,9 +13,9 @@ const lineCurve = z.strictObject({
    */
   points: z.array(z.strictObject({ atMs: z.number(), value: z.number(), total: z.number() })).min(1),
   /** The curve starts again at the time of its last point. */
-  repeats: optionalSince(11, z.literal(true)),
+  repeats: z.literal(true).exactOptional(),
   /** The run time from which the times of the points count. */
-  afterMs: optionalSince(24, z.number()),
+  afterMs: z.number().exactOptional(),
 });
 
 /** A rate that is constant within each slot of a data set's time, and 0 after the last. Iteration n belongs to row n. */
@@ -30,7 +29,7 @@ const timestampCurve = z.strictObject({
   afterMs: lineCurve.shape.afterMs,
 });
 
-export const loadCurve = z.discriminatedUnion('model', [lineCurve, since(27, timestampCurve)]);
+export const loadCurve = z.discriminatedUnion('model', [lineCurve, timestampCurve]);
 
 /**
  * A time that is uniformly distributed in [minMs, maxMs]. If an `expression` in CEL computes it instead, the two
@@ -39,24 +38,24 @@ export const loadCurve = z.discriminatedUnion('model', [lineCurve, since(27, tim
 export const pause = z.strictObject({
   minMs: z.number(),
   maxMs: z.number(),
-  expression: optionalSince(24, z.string()),
+  expression: z.string().exactOptional(),
 });
 
 const anyLoad = {
-  curve: optionalSince(11, loadCurve),
+  curve: loadCurve.exactOptional(),
   /** The load ends after this many iterations, or after `durationMs` (the maximum, if the plan sets no duration). */
-  iterations: optionalSince(21, z.number()),
+  iterations: z.number().exactOptional(),
   /** For `iterations: rows`, the table whose rows the setup finds. Until then, `iterations` is only assumed. */
-  countedTable: optionalSince(25, z.number()),
+  countedTable: z.number().exactOptional(),
   /** The run times at which the load begins and ends. Each is absent if it is that of the run. */
-  afterMs: optionalSince(24, z.number()),
-  untilMs: optionalSince(24, z.number()),
+  afterMs: z.number().exactOptional(),
+  untilMs: z.number().exactOptional(),
   /**
    * The load begins `delayMs` after the load of `scenario` has ended, which cannot be before `earliestMs`. A run moves
    * `afterMs` and `untilMs` from that estimate to the real start (schedule/chains.ts).
    */
-  follows: optionalSince(25, z.strictObject({ scenario: z.string(), delayMs: z.number(), earliestMs: z.number() })),
-  regions: optionalSince(24, z.array(z.strictObject({ name: z.string(), weight: z.number() }))),
+  follows: z.strictObject({ scenario: z.string(), delayMs: z.number(), earliestMs: z.number() }).exactOptional(),
+  regions: z.array(z.strictObject({ name: z.string(), weight: z.number() })).exactOptional(),
 };
 
 /** Rates are in iterations per second, across the cluster. With a curve, `workers` or the rate is its highest value. */
@@ -65,9 +64,9 @@ export const load = z.discriminatedUnion('model', [
     model: z.literal('concurrent'),
     ...anyLoad,
     /** If present, `iterations` is the total of all users. */
-    iterationsPerUser: optionalSince(24, z.number()),
+    iterationsPerUser: z.number().exactOptional(),
     /** The time from the start of a user's iteration to the start of its next one. */
-    pacing: optionalSince(24, pause),
+    pacing: pause.exactOptional(),
   }),
   z.strictObject({
     model: z.literal('rps'),
@@ -77,6 +76,6 @@ export const load = z.discriminatedUnion('model', [
      * Absent for even arrivals. After `lengthMs`, as many have come as with even arrivals. It is the length in the
      * plan, and stays when the duration changes in mid-run, because the arrivals so far depend on it.
      */
-    random: optionalSince(27, z.strictObject({ seed: z.number(), lengthMs: z.number() })),
+    random: z.strictObject({ seed: z.number(), lengthMs: z.number() }).exactOptional(),
   }),
 ]);

@@ -12,13 +12,11 @@ import {
 import { load } from './load-shape.ts';
 import { auth, scenario, strategy } from './scenario-shape.ts';
 import { expectedStatus, nameValues, textOrNone } from './step-shape.ts';
-import { since, optionalSince } from './log-format.ts';
 
 /**
  * The stored form of a parsed plan, as the log, snapshots and `tutti validate --json` have it. The types in plan.ts
  * follow from it. It checks only types, not the rules for plans: the rules differ between versions, so only the leader
- * that accepts a plan applies them. A plan omits each optional key that it does not use, so that older nodes can read it.
- * The numbers are the log formats that introduced a key or a value.
+ * that accepts a plan applies them. A plan omits each optional key that it does not use.
  */
 
 type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
@@ -26,13 +24,8 @@ export type StoredPlan = DeepReadonly<z.output<typeof planShape>>;
 export type StoredStep = StoredPlan['scenarios'][number]['steps'][number];
 
 const threshold = z.strictObject({
-  metric: z.union([
-    z.enum([...timeMetrics, ...countMetrics]),
-    since(18, z.enum(phaseMetrics)),
-    since(22, z.enum(streamMetrics)),
-    z.string(),
-  ]),
-  type: optionalSince(24, z.enum(metricTypes)),
+  metric: z.union([z.enum([...timeMetrics, ...countMetrics]), z.enum(phaseMetrics), z.enum(streamMetrics), z.string()]),
+  type: z.enum(metricTypes).exactOptional(),
   statistic: z.union([
     z.enum(['min', 'mean', 'max', 'count', 'share', 'perSecond']),
     z.templateLiteral(['p', z.number()]),
@@ -40,24 +33,23 @@ const threshold = z.strictObject({
   ]),
   operator: z.enum(['<', '<=', '>', '>=']),
   limit: z.number(),
-  scenario: optionalSince(15, z.string()),
-  step: optionalSince(15, z.string()),
-  region: optionalSince(15, z.string()),
-  only: optionalSince(25, z.enum(['requests', 'sends', 'receives', 'calls', 'measured', 'resources'])),
-  each: optionalSince(24, z.enum(['step', 'scenario', 'region'])),
-  status: optionalSince(15, expectedStatus),
-  outcome: optionalSince(18, z.enum(outcomes)),
-  error: optionalSince(
-    15,
-    z.union([
+  scenario: z.string().exactOptional(),
+  step: z.string().exactOptional(),
+  region: z.string().exactOptional(),
+  only: z.enum(['requests', 'sends', 'receives', 'calls', 'measured', 'resources']).exactOptional(),
+  each: z.enum(['step', 'scenario', 'region']).exactOptional(),
+  status: expectedStatus.exactOptional(),
+  outcome: z.enum(outcomes).exactOptional(),
+  error: z
+    .union([
       z.enum(errorCategories).exclude(['auth_error', 'code_error']),
-      since(20, z.literal('auth_error')),
-      since(24, z.literal('code_error')),
-    ]),
-  ),
-  fromMs: optionalSince(15, z.number()),
-  toMs: optionalSince(15, z.number()),
-  abortOnFail: optionalSince(15, z.literal(true)),
+      z.literal('auth_error'),
+      z.literal('code_error'),
+    ])
+    .exactOptional(),
+  fromMs: z.number().exactOptional(),
+  toMs: z.number().exactOptional(),
+  abortOnFail: z.literal(true).exactOptional(),
 }) satisfies z.ZodType<Threshold>;
 
 /** Test data, as the leader read them from a file or from the plan. */
@@ -70,20 +62,19 @@ const table = z.strictObject({
   /** The rows, packed (files/table.ts). Empty if the file is large. */
   rows: z.string(),
   /** `file` is the position in `largeFiles`, and `encoding` is null for UTF-8 or UTF-16. */
-  large: optionalSince(
-    17,
-    z.strictObject({
+  large: z
+    .strictObject({
       file: z.number(),
-      format: z.union([z.enum(['csv', 'json']), since(27, z.literal('jsonl'))]),
+      format: z.union([z.enum(['csv', 'json']), z.literal('jsonl')]),
       encoding: textOrNone,
       /** The names for a CSV file without a header. */
-      columns: optionalSince(25, z.array(z.string())),
-    }),
-  ),
+      columns: z.array(z.string()).exactOptional(),
+    })
+    .exactOptional(),
   /** The variable of the setup that has the rows. `rows` is then empty, and `rowCount` 0 at first (found-rows.ts). */
-  from: optionalSince(25, z.string()),
+  from: z.string().exactOptional(),
   /** Present if the plan uses `${set}` without a column. Each row then ends with one more cell: its whole object. */
-  hasWholeRows: optionalSince(27, z.literal(true)),
+  hasWholeRows: z.literal(true).exactOptional(),
 });
 
 /** A file that requests send as it is. */
@@ -93,7 +84,7 @@ const bodyFile = z.strictObject({
   /** Compressed (lib/packed.ts). Empty if the file is large. */
   content: z.string(),
   /** Its position in `largeFiles`. */
-  large: optionalSince(17, z.number()),
+  large: z.number().exactOptional(),
 });
 
 /** A file that is too large to travel with the plan, so each node reads it itself. `path` is as the plan calls it. */
@@ -117,15 +108,15 @@ export const planShape = z.strictObject({
     runId: textOrNone,
   }),
   /** The name of the file, which stands for a plan without a name (file-name.ts). */
-  fileName: optionalSince(23, z.string()),
+  fileName: z.string().exactOptional(),
   baseUrl: z.string(),
   /** What reports show for a `baseUrl` that uses values of the machine (run/shown-target.ts). */
-  shownTarget: optionalSince(24, z.string()),
+  shownTarget: z.string().exactOptional(),
   /** The maximum time for one request, from connecting to the last byte of the response. */
   timeoutMs: z.number(),
   durationMs: z.number().positive(),
   /** Absent for the default (`defaultGracefulStopMs`). */
-  gracefulStopMs: optionalSince(23, z.number()),
+  gracefulStopMs: z.number().exactOptional(),
   /**
    * For `concurrent`, the virtual users of the whole cluster. For `rps`, the maximum number of iterations in flight in
    * the whole cluster; if null, the rate determines it.
@@ -139,87 +130,81 @@ export const planShape = z.strictObject({
   pool: z.strictObject({
     maxIdlePerHost: z.number(),
     idleTimeoutMs: z.number(),
-    maxLifetimeMs: optionalSince(24, z.number()),
+    maxLifetimeMs: z.number().exactOptional(),
   }),
   /** Absent if all users share the connections. */
-  connections: optionalSince(16, z.enum(['perUser', 'perIteration', 'perRequest'])),
+  connections: z.enum(['perUser', 'perIteration', 'perRequest']).exactOptional(),
   /** Examples of failed responses keep the start of their body, also where they are stored. */
-  showBodies: optionalSince(18, z.literal(true)),
+  showBodies: z.literal(true).exactOptional(),
   /** Each request carries a W3C trace id. */
-  traceparent: optionalSince(18, z.literal(true)),
+  traceparent: z.literal(true).exactOptional(),
   /** The address of a trace, with `${traceId}` in place of its id. */
-  traceUrl: optionalSince(24, z.string()),
+  traceUrl: z.string().exactOptional(),
   /** `config.allowLost`, as a fraction of 1. */
-  allowedLostShare: optionalSince(27, z.number()),
+  allowedLostShare: z.number().exactOptional(),
   /** At least one scenario runs under this load. If the text gives each scenario a load, this is the first of them. */
   load,
   /** Requests to baseUrl from the end of the run to the next plan, with at most `workers` in flight. */
-  standby: optionalSince(12, z.strictObject({ ratePerSecond: z.number().positive(), workers: z.number() })),
+  standby: z.strictObject({ ratePerSecond: z.number().positive(), workers: z.number() }).exactOptional(),
   scenarios: z.array(scenario).min(1),
-  tables: optionalSince(14, z.array(table)),
-  files: optionalSince(14, z.array(bodyFile)),
-  largeFiles: optionalSince(17, z.array(largeFile)),
-  thresholds: optionalSince(15, z.array(threshold)),
-  auth: optionalSince(20, auth),
+  tables: z.array(table).exactOptional(),
+  files: z.array(bodyFile).exactOptional(),
+  largeFiles: z.array(largeFile).exactOptional(),
+  thresholds: z.array(threshold).exactOptional(),
+  auth: auth.exactOptional(),
   /** Every iteration starts with these. `isJson` marks any value that is not text. */
-  variables: optionalSince(20, z.array(z.strictObject({ name: z.string(), text: z.string(), isJson: z.boolean() }))),
+  variables: z.array(z.strictObject({ name: z.string(), text: z.string(), isJson: z.boolean() })).exactOptional(),
   /** Run once for the whole cluster, before and after the load. They have no data. */
-  setup: optionalSince(21, scenario),
-  teardown: optionalSince(21, scenario),
+  setup: scenario.exactOptional(),
+  teardown: scenario.exactOptional(),
   /** Absent for HTTP/1.1. */
-  httpVersion: optionalSince(22, z.enum(['2', 'auto'])),
+  httpVersion: z.enum(['2', 'auto']).exactOptional(),
   /** A URL. Like `baseUrl`, it may contain secrets such as `${env.NAME}`. */
-  proxy: optionalSince(22, z.string()),
+  proxy: z.string().exactOptional(),
   /** The packed definitions of each .proto file with its imports (grpc/protobuf.ts). Reflection fills the empty ones. */
-  protos: optionalSince(22, z.array(z.string())),
+  protos: z.array(z.string()).exactOptional(),
   /** The named sets of test data. `table` is a position in `tables`. */
-  sets: optionalSince(
-    24,
-    z.array(
+  sets: z
+    .array(
       z.strictObject({
         name: z.string(),
         table: z.number(),
         strategy,
-        per: optionalSince(24, z.literal('user')),
+        per: z.literal('user').exactOptional(),
         /** Present if any step has `nextRow` for this set. */
-        hasFurtherRows: optionalSince(25, z.literal(true)),
+        hasFurtherRows: z.literal(true).exactOptional(),
       }),
-    ),
-  ),
-  metrics: optionalSince(24, z.array(z.strictObject({ name: z.string(), type: z.enum(metricTypes) }))),
+    )
+    .exactOptional(),
+  metrics: z.array(z.strictObject({ name: z.string(), type: z.enum(metricTypes) })).exactOptional(),
   /** Where some of the `metrics` come from. It has either `prometheus` or `googleProject`. */
-  monitoring: optionalSince(
-    28,
-    z.strictObject({
+  monitoring: z
+    .strictObject({
       /** Like `baseUrl`, this and `auth` may contain secrets such as `${env.NAME}`. */
-      prometheus: optionalSince(28, z.string()),
-      auth: optionalSince(
-        28,
-        z.discriminatedUnion('type', [
+      prometheus: z.string().exactOptional(),
+      auth: z
+        .discriminatedUnion('type', [
           z.strictObject({ type: z.literal('basic'), user: z.string(), password: z.string() }),
           z.strictObject({ type: z.literal('bearer'), token: z.string() }),
-        ]),
-      ),
-      googleProject: optionalSince(28, z.string()),
+        ])
+        .exactOptional(),
+      googleProject: z.string().exactOptional(),
       /** The longest wait after the load. */
       delayMs: z.number(),
       /** A metric with `zeroWith` is 0 wherever only that other metric has a sample. */
-      queries: z.array(
-        z.strictObject({ name: z.string(), query: z.string(), zeroWith: optionalSince(28, z.string()) }),
-      ),
-    }),
-  ),
+      queries: z.array(z.strictObject({ name: z.string(), query: z.string(), zeroWith: z.string().exactOptional() })),
+    })
+    .exactOptional(),
   /** The first module exports the `functions`, which the steps call. */
-  code: optionalSince(24, z.strictObject({ modules: z.array(codeModule).min(1), functions: z.array(z.string()) })),
+  code: z.strictObject({ modules: z.array(codeModule).min(1), functions: z.array(z.string()) }).exactOptional(),
   /** The name of the profile that chose the variables. */
-  profile: optionalSince(24, z.string()),
+  profile: z.string().exactOptional(),
   /** Present if a weight or a load of 0 has removed parts of the text: the names of the scenarios among them. */
-  turnedOff: optionalSince(25, z.array(z.string())),
+  turnedOff: z.array(z.string()).exactOptional(),
   /** What will probably not work as intended (validate/warnings). Reports show these texts, so they quote no values. */
-  warnings: optionalSince(24, z.array(z.string())),
+  warnings: z.array(z.string()).exactOptional(),
   /** One entry for each of the `warnings`. Any code is readable, so a new one needs no new log format. */
-  warningCodes: optionalSince(
-    26,
-    z.array(z.strictObject({ code: z.string(), subject: z.string(), figures: z.record(z.string(), z.number()) })),
-  ),
+  warningCodes: z
+    .array(z.strictObject({ code: z.string(), subject: z.string(), figures: z.record(z.string(), z.number()) }))
+    .exactOptional(),
 });

@@ -4,7 +4,6 @@ import { effectShapes } from '../effects.ts';
 import type { FlowNode } from '../flow-node.ts';
 import { load, pause } from './load-shape.ts';
 import { call, fields, step, textOrNone } from './step-shape.ts';
-import { optionalSince } from './log-format.ts';
 
 export type StoredFlowNode = FlowNode<'websocket' | 'request' | 'grpc'>;
 
@@ -12,7 +11,7 @@ const flow: z.ZodType<readonly StoredFlowNode[]> = z.lazy(() => z.array(flowNode
 const flowNode = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('step'), step: z.number() }),
   ...effectShapes,
-  z.strictObject({ type: z.literal('call'), call, timeoutMs: optionalSince(24, z.number()) }),
+  z.strictObject({ type: z.literal('call'), call, timeoutMs: z.number().exactOptional() }),
   z.strictObject({ type: z.literal('pause'), ...pause.shape }),
   z.strictObject({ type: z.literal('if'), condition: z.string(), steps: flow, else: flow }),
   z.strictObject({
@@ -20,7 +19,7 @@ const flowNode = z.discriminatedUnion('type', [
     in: z.string(),
     as: z.string(),
     max: z.number(),
-    parallel: optionalSince(24, z.number()),
+    parallel: z.number().exactOptional(),
     steps: flow,
   }),
   z.strictObject({
@@ -43,9 +42,9 @@ export const auth = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('google'),
     audience: z.string(),
-    selfSigned: optionalSince(28, z.literal(true)),
+    selfSigned: z.literal(true).exactOptional(),
     /** Absent for Authorization. */
-    header: optionalSince(28, z.enum(googleHeaders)),
+    header: z.enum(googleHeaders).exactOptional(),
   }),
   // The password grant if there is a user, and client credentials otherwise.
   z.strictObject({
@@ -57,7 +56,7 @@ export const auth = z.discriminatedUnion('type', [
     user: textOrNone,
     password: textOrNone,
     /** Further fields of the request for a token. Their names are not templates. */
-    form: optionalSince(23, fields),
+    form: fields.exactOptional(),
   }),
 ]);
 
@@ -69,29 +68,26 @@ export const scenario = z.strictObject({
   /** In the order of the document. A step in a loop is listed once. */
   steps: z.array(step),
   /** Gives each iteration a row of a table, by its position in `tables`. */
-  data: optionalSince(14, z.strictObject({ table: z.number(), strategy })),
+  data: z.strictObject({ table: z.number(), strategy }).exactOptional(),
   /** Absent if the steps simply follow each other. */
-  flow: optionalSince(20, flow),
+  flow: flow.exactOptional(),
   /** The parts of the flow that have a total time. */
-  groups: optionalSince(
-    20,
-    z.array(z.strictObject({ name: z.string(), kind: z.enum(['group', 'parallel', 'repeat']) })),
-  ),
-  retry: optionalSince(20, z.strictObject({ count: z.number(), delayMs: z.number() })),
+  groups: z.array(z.strictObject({ name: z.string(), kind: z.enum(['group', 'parallel', 'repeat']) })).exactOptional(),
+  retry: z.strictObject({ count: z.number(), delayMs: z.number() }).exactOptional(),
   /** Takes precedence over `auth` of the plan, if both set the same header. */
-  auth: optionalSince(20, auth),
+  auth: auth.exactOptional(),
   /** From the `config` of the scenario, or else of the plan. Absent if a virtual user keeps its cookies. */
-  cookies: optionalSince(23, z.literal('perIteration')),
+  cookies: z.literal('perIteration').exactOptional(),
   /** Absent if the scenario shares the load of the plan. `workers` means what it means for that load. */
-  load: optionalSince(24, load),
-  workers: optionalSince(24, z.number()),
+  load: load.exactOptional(),
+  workers: z.number().exactOptional(),
   /** The data sets that the scenario uses, by their position in `sets` of the plan. */
-  sets: optionalSince(24, z.array(z.number())),
+  sets: z.array(z.number()).exactOptional(),
   /** The steps of these flows are in `steps` too, so a scenario that has one of them also has a `flow`. */
-  onStart: optionalSince(24, flow),
-  finally: optionalSince(24, flow),
-  onStop: optionalSince(24, flow),
+  onStart: flow.exactOptional(),
+  finally: flow.exactOptional(),
+  onStop: flow.exactOptional(),
   /** Present if it reads `${scenarioIteration}`, and the plan has no variable of its own with that name. */
-  hasScenarioIteration: optionalSince(25, z.literal(true)),
-  measured: optionalSince(24, z.literal(false)),
+  hasScenarioIteration: z.literal(true).exactOptional(),
+  measured: z.literal(false).exactOptional(),
 });

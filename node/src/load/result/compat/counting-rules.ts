@@ -1,12 +1,12 @@
 /** The value of `run.rules`. The first version has no number. */
-export type RulesVersion = 2 | 3 | 4 | 5 | undefined;
+export type RulesVersion = 2 | 3 | 4 | 5 | 6 | undefined;
 
-/** The rules of every run, unless a member of its cluster does not know them. */
-export const newestRules = 5;
+/** The rules of every new run. */
+export const newestRules = 6;
 
 /**
- * The version of the rules that added each trait. A run keeps its rules, so that all members count it alike and its
- * verdict survives an upgrade. What it did not measure cannot be filled in, so other code asks for the trait.
+ * The version of the rules that added each trait. A run keeps its rules, so that its verdict survives an
+ * upgrade. What it did not measure cannot be filled in, so other code asks for the trait.
  */
 const addedIn = {
   /**
@@ -21,20 +21,16 @@ const addedIn = {
   countsCutShort: 3,
   /** The verdict weighs the cause and effect of delays. */
   weighsDelays: 3,
-  /** Scenarios and rows are dealt, and each login has its own session (`Plan.hasEarlierRules` otherwise). */
-  dealsIterations: 4,
   hasSubtotals: 4,
   findsOutages: 4,
   /** The plan may use the key `maxInFlight`. */
   hasMaxInFlight: 4,
-  /** Every member takes a brake from its peers. */
-  hasBrakes: 4,
-  /** Rows are spread over users, and differently prepared sessions stay apart (`Plan.isBeforeRules5` otherwise). */
-  spreadsRows: 5,
-  /** The sample of a threshold with a time window has `parts`, which older nodes cannot read. */
+  /** The sample of a threshold with a time window has `parts`. */
   hasUndilutedWindows: 5,
   /** Generators record what they really send (measure/sent.ts). */
   recordsSent: 5,
+  /** Today's generators send what the plan meant to the release that began the run. */
+  canBeSent: 6,
 };
 
 export type CountingRules = Readonly<Record<keyof typeof addedIn, boolean>>;

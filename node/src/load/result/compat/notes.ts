@@ -28,13 +28,6 @@ export const baselineRatesProblem = (run: Run): string | null =>
     ? null
     : 'the baseline has the rates of an earlier release, which include what began after the end of the load';
 
-/** Returns why the rates of a cluster's run cannot be compared with a baseline, or null if they can. */
-export const clusterRatesProblem = (run: Run): string | null =>
-  rulesOf(run).hasLoadRates
-    ? null
-    : 'the rates of this run cannot be compared with the baseline, because the cluster counted them by the rules ' +
-      'of an earlier release; upgrade and start all its nodes';
-
 export const areRatesComparable = ({ before, after }: Compared): boolean =>
   rulesOf(before.run).hasLoadRates === rulesOf(after.run).hasLoadRates;
 

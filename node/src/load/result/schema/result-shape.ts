@@ -56,13 +56,14 @@ const run = object({
   /**
    * The version of the counting rules. A later release may add versions.
    *
-   * - Omitted (version 1) if a node of an earlier release was a member when the run was submitted. The times leave out
+   * - Omitted (version 1) up to 0.2.0. The times leave out
    *   the requests that got no response, `requests` includes the steps that could not be built, and there are no
    *   outcomes, phases, examples or stalls.
    * - Before version 3, there is no `duringLoad`, and rates include the requests that began after the end of the load.
-   * - Version 4 counts like version 3. It changes how iterations get their scenario, their rows and their session.
+   * - Versions 4 and 5 change how iterations get their scenario, their rows and their session.
+   * - Version 6 marks the runs of 0.10.0 and later.
    */
-  rules: optional(z.custom<2 | 3 | 4 | 5>((value) => amount.safeParse(value).success)),
+  rules: optional(z.custom<2 | 3 | 4 | 5 | 6>((value) => amount.safeParse(value).success)),
   /**
    * Whether examples include the start of the response body. `shown` means that the plan has `config.showBodies`.
    * `terminal` marks the report that `tutti run` prints, which has bodies in any case. Omitted whenever `rules` is

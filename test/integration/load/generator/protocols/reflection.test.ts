@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { reflect } from '../../../../../node/src/load/generator/protocols/grpc/reflection/reflect.ts';
-import { formatOfKeys, fromStoredPlan, toStoredPlan } from '../../../../../node/src/load/plan/compat/stored-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../../node/src/load/plan/shape/stored-plan.ts';
 import { packFiles } from '../../../../../node/src/load/syntax/protobuf/descriptors.ts';
 import { encodeMessage, messageToJson } from '../../../../../node/src/load/syntax/protobuf/json-mapping.ts';
 import { unpackDefinitions } from '../../../../../node/src/load/syntax/protobuf/protobuf.ts';
@@ -62,7 +62,7 @@ it('reflectMetadata serves all steps of a service, survives the log, and stays o
   const { url, seen } = await serveReflection({ authorization: 'sesame' });
   const steps = `${put()}\n${put('reflectMetadata: { authorization: "${env.ADMIN}" }')}`;
   const plan = fromStoredPlan(toStoredPlan(planWith(url, steps, 'auth: { type: bearer, token: user }')));
-  expect([secretsIn(plan), formatOfKeys(planWith(url, put()))]).toEqual([['env.ADMIN'], 25]);
+  expect(secretsIn(plan)).toEqual(['env.ADMIN']);
   expect((await iterate(await reflected(plan))).failure).toBe('');
   expect(seen.metadata).toMatchObject({ authorization: 'Bearer user' });
 });

@@ -2,19 +2,12 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { LeaderContext } from '../../../../../node/src/cluster/coordinator/context.ts';
 import { IntervalCollector } from '../../../../../node/src/cluster/coordinator/controllers/interval-collector.ts';
 import { IntervalController } from '../../../../../node/src/cluster/coordinator/controllers/intervals.ts';
-import { checkAllCanRead } from '../../../../../node/src/cluster/state/compat/format-readers.ts';
 import { batchIntervalMs } from '../../../../../node/src/cluster/coordinator/timings.ts';
-import { firstFormat, newestFormat } from '../../../../../node/src/cluster/state/compat/formats.ts';
 import type { AgentRef } from '../../../../../node/src/cluster/state/state.ts';
-import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
-import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
-import { createTimes, kindOf } from '../../../../../node/src/load/measure/answer-times.ts';
-import { buildReport } from '../../../../../node/src/load/aggregate/build-report.ts';
 import { silentLog } from '../../../../../node/src/lib/log.ts';
-import { tally } from '../../../../../node/src/load/measure/during-load.ts';
 import { encodeMeasurements } from '../../../../../node/src/load/measure/encoding/encoding.ts';
 import { createMeasurements } from '../../../../../node/src/load/measure/merge.ts';
-import { a, agents, b, c, interval, measuredBy, planText, Script } from '../../state/reducer/script.ts';
+import { agents, b, c, interval, measuredBy, planText, Script } from '../../state/reducer/script.ts';
 
 const slices = { run: <Result>(work: () => Result) => Promise.resolve(work()) };
 
@@ -77,51 +70,6 @@ describe('the interval controller', () => {
       expect(script.log.length - before).toBe(commands);
       expect(lastIntervals().toSorted()).toEqual(['a0', 'b0', 'c0']);
     }
-  });
-
-  it('counts redirects and failed assertions only once every member can read them', async () => {
-    const measurements = createMeasurements(script.run.plan);
-    const [step] = measurements.scenarios[0]!.steps;
-    step!.requests = 5;
-    step!.redirects = 2;
-    step!.errorReasons.set('tls_error', 'reason');
-    const failed = { count: 3, example: 'status 500' };
-    step!.failedAssertions.set(1, failed);
-    let readableFormat = firstFormat;
-    const propose: LeaderContext['propose'] = (body) => {
-      checkAllCanRead(body, script.state, () => [{ node: 'b', readableFormat }]);
-      return Promise.resolve(script.do(body));
-    };
-    controller = new IntervalController({ ...context, propose } as LeaderContext, collector, slices);
-    const seen = (): unknown => script.run.regions[0]!.measurements.scenarios[0]!.steps[0];
-    send(a, 0, encodeMeasurements(measurements));
-    await controller.reconcile(script.run);
-    expect(seen()).toMatchObject({ requests: 5, redirects: 0, failedAssertions: new Map(), errorReasons: new Map() });
-    expect(script.state.format).toBe(firstFormat);
-    readableFormat = newestFormat;
-    nowMs += batchIntervalMs;
-    send(a, 1, encodeMeasurements(measurements));
-    await controller.reconcile(script.run);
-    expect(seen()).toMatchObject({ requests: 10, redirects: 2, failedAssertions: new Map([[1, failed]]) });
-  });
-
-  it.each([undefined, 2, 3] as const)('counts a run wholly by the rules of its submission: %s', async (rules) => {
-    script.state = { ...script.state, run: { ...script.run, ...(rules && { rules }) } };
-    const measurements = createMeasurements(script.run.plan);
-    const step = Object.assign(measurements.scenarios[0]!.steps[0]!, { requests: 2, notBuilt: 1, redirects: 2 });
-    step.answers.record(step, kindOf(500, true), 1_000, 1_000);
-    (step.unanswered = createTimes()).responseUs.record(2_000_000);
-    step.examples = [{ atMs: 0, ms: 1, node: 'a', status: 500, error: 'server_error' }];
-    tally(step, 0, 'begun');
-    send(a, 0, encodeMeasurements(measurements));
-    await controller.reconcile(script.run);
-    const report = buildReport(reportInput(script.run));
-    expect(buildReport(reportInput(decodeSnapshot(encodeSnapshot(script.state)).run!))).toEqual(report);
-    const { requests, redirects, response, examples } = report.scenarios[0]!.steps[0]!;
-    expect([script.state.format, requests, redirects, response.max, examples?.length]).toEqual(
-      rules === undefined ? [13, 3, 2, 1, undefined] : [rules === 2 ? 18 : 23, 2, 2, 2_000, 1],
-    );
-    expect(report.totals.requestsPerSecond).toBe(rules === 3 ? 1 : requests);
   });
 
   it('leaves out a node whose measurements are invalid, and counts those of the others', async () => {

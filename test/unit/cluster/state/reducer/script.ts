@@ -1,3 +1,4 @@
+import { newestRules } from '../../../../../node/src/load/result/compat/counting-rules.ts';
 import { readFileSync } from 'node:fs';
 import type {
   Command,
@@ -91,6 +92,7 @@ export class Script {
       source,
       planText: text,
       plan: planOf(text),
+      rules: newestRules,
       planHash: `hash of ${text}`,
       expected,
       missing: [],

@@ -149,7 +149,7 @@ describe('submitRun', () => {
 describe('an encoded command', () => {
   it('decodes to the same command', () => {
     const command = { kind: 'extendHorizon', runId: 'run-1', horizonMs: 1_500.25, runMs: 0.25, term: 3 } as const;
-    expect(decodeCommand(encodeCommand(command), 7)).toEqual(command);
+    expect(decodeCommand(encodeCommand(command), 7)).toEqual({ ...command, format: 29 });
   });
 
   it.each(['', 'no json', '{}', '{"kind":"selfDestruct","term":1}', '{"kind":"finishRun","term":1,"runId":"r","x":1}'])(

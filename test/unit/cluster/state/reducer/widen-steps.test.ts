@@ -52,12 +52,12 @@ describe('the time series of a run', () => {
     expect(runProgress(script.run, 5_000).iterationsPerSecond).toBe(5.5);
   });
 
-  it('are in snapshots with the width of their steps, which is omitted until they are wider than in the first release', () => {
+  it('are in snapshots with the width of their steps, which is omitted while they last a second', () => {
     const text = (): string => Buffer.from(encodeSnapshot(script.state)).toString();
     expect(text()).not.toContain('secondsPerStep');
     expect(decodeSnapshot(encodeSnapshot(script.state))).toEqual(script.state);
     widen(2);
-    expect(JSON.parse(text())).toMatchObject({ version: 8, run: { secondsPerStep: 2 } });
+    expect(JSON.parse(text())).toMatchObject({ run: { secondsPerStep: 2 } });
     expect(decodeSnapshot(encodeSnapshot(script.state))).toEqual(script.state);
   });
 });

@@ -246,7 +246,7 @@ describe('handshake', () => {
     ['dialler', 'a node that reads only older ones', { dialler: newer, acceptor: older }],
     ['dialler', 'a node that does not send its formats', { dialler: newer, acceptor: first }],
   ] as const)('a %s whose data has a newer format refuses %s, with the remedy', (_, __, sides) => {
-    const reason = expect.stringContaining('upgrade node "b" at host-b:7000') as string;
+    const reason = expect.stringContaining('node "b" at host-b:7000 runs a version that is too old') as string;
     expect(shakeHands(sides).dialler).toMatchObject({ kind: 'refused', reason });
   });
 
@@ -256,7 +256,7 @@ describe('handshake', () => {
     const end = shakeHands({ acceptor }, (frame) =>
       frame.kind === 'welcome' ? { ...frame, identity: { ...frame.identity, neededFormat: null } } : frame,
     );
-    const reason = expect.stringContaining('upgrade node "a" at host-a:7000') as string;
+    const reason = expect.stringContaining('node "a" at host-a:7000 runs a version that is too old') as string;
     expect(end.acceptor).toMatchObject({ kind: 'refused', reason, tell: true });
     expect(end.dialler).toMatchObject({ kind: 'refused', reason });
   });

@@ -3,8 +3,6 @@ import { Extractor, whyMissing } from '../../../../../node/src/load/generator/sc
 import type { Extraction } from '../../../../../node/src/load/plan/plan.ts';
 import { aResponse, someVariables } from './a-response.ts';
 import { cssSelectorProblem } from '../../../../../node/src/load/syntax/values/css-selector.ts';
-import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
-import { inStep, planOf } from '../../plan/a-plan.ts';
 
 const page = `<!doctype html><title> Shop &amp; more </title>
 <form action=/login><input type=hidden name="csrf" value="a&quot;1"><p>Total: <b>10.50</b></p></form>
@@ -97,7 +95,6 @@ it.each<[Extraction, number, string]>([
 
 it('a variable can be the position in a selector', () => {
   const css = 'li:nth-child(${at}) > a';
-  expect(formatOfPlan(planOf(inStep("extract: [{type: css, name: a, css: 'a:nth-child(${user})'}]")))).toBe(27);
   expect(cssSelectorProblem('li:nth-child(a)')).toContain('without a valid position');
   const found = ['1', '2', '10', 'x', '', '1), a:not(b'].map(
     (at) => extract({ type: 'css', css, attribute: 'href' }, page, { at })?.[0] ?? null,

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { changed, planOf } from '../../plan/a-plan.ts';
 import { runAgainst } from '../simulated-site.ts';
 import { get, runFlow } from './flow/run-flow.ts';
@@ -36,16 +35,16 @@ it('does not stand in for a variable of that name that a later step sets', () =>
 });
 
 it.each([
-  ['', 'scenarioIteration + 1', '/1', 25],
-  ['variables: { scenarioIteration: own }', "scenarioIteration + 's'", '/owns', 20],
-  ['data: { scenarioIteration: { rows: [{ id: own }] } }', 'scenarioIteration.id', '/own', 24],
-  ['    dataFile: { rows: [{ scenarioIteration: own }] }', 'scenarioIteration', '/own', 14],
-])('needs newer nodes only if the plan does not define it: %s', (own, expression, path, format) => {
+  ['', 'scenarioIteration + 1', '/1'],
+  ['variables: { scenarioIteration: own }', "scenarioIteration + 's'", '/owns'],
+  ['data: { scenarioIteration: { rows: [{ id: own }] } }', 'scenarioIteration.id', '/own'],
+  ['    dataFile: { rows: [{ scenarioIteration: own }] }', 'scenarioIteration', '/own'],
+])('is built in only if the plan does not define it: %s', (own, expression, path) => {
   const plan = planOf(`${changed('path: /', `path: "/\${${expression}}"`)}${own}\n`);
   const paths: string[] = [];
   runAgainst(
     { responseMs: (_, request) => paths.push(request.split(' ')[1]!) },
     { ...plan, durationMs: 1_000, load: { model: 'rps', ratePerSecond: 1 } },
   );
-  expect([paths, formatOfPlan(plan)]).toEqual([[path], format]);
+  expect(paths).toEqual([path]);
 });

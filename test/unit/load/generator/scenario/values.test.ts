@@ -1,13 +1,6 @@
 import { expect, it } from 'vitest';
-import type { CommandBody } from '../../../../../node/src/cluster/state/commands.ts';
-import { formatOf } from '../../../../../node/src/cluster/state/compat/formats.ts';
-import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
-import { proposeRun } from '../../../../../node/src/cluster/state/compat/proposals.ts';
-import { TuttiError } from '../../../../../node/src/lib/errors.ts';
-import type { Log } from '../../../../../node/src/lib/log.ts';
 import { compileList, compileSet } from '../../../../../node/src/load/generator/scenario/values/expressions.ts';
 import { FieldValues } from '../../../../../node/src/load/generator/scenario/values/field-values.ts';
-import { withJsonSpelling } from '../../../../../node/src/load/plan/compat/spelled-variables.ts';
 import { TrafficMask } from '../../../../../node/src/load/secrets/traffic-mask.ts';
 import { minimal, planOf, problemsOf } from '../../plan/a-plan.ts';
 import { someVariables } from './a-response.ts';
@@ -97,39 +90,6 @@ it.each([
   expect(runFlow({ steps }, answer).report().totals.failedRequests).toBe(failures);
 });
 
-it('only "each" needs a new log format', () => {
-  expect(formatOfPlan(planOf(posting("queryParams: {a: [1, '${on}']}")))).toBe(20);
-  expect(formatOfPlan(planOf(posting("queryParams: {a: {each: '${[1]}'}}")))).toBe(25);
-});
-
-it.each([
-  [25, 'True'],
-  [24, 'true'],
-  [22, 'true'],
-])('nodes of log format %i get a True for JSON as %s', async (format, text) => {
-  const plan = planOf(posting("json: {a: '${on}', b: 'is ${off}'}"));
-  const submission = { kind: 'submitRun', plan } as Parameters<typeof proposeRun>[1];
-  let accepted: CommandBody | undefined;
-  const propose: Parameters<typeof proposeRun>[0]['propose'] = (command) => {
-    if (formatOf(command)!.number > format) return Promise.reject(new TuttiError('UPGRADE_NEEDED', 'too new'));
-    accepted = command;
-    return Promise.resolve({ ok: true, runId: 'a' });
-  };
-  await proposeRun({ log: {} as Log, propose }, submission, {
-    fileName: undefined,
-    forReports: {},
-    hasWarnings: false,
-  });
-  expect(accepted).toMatchObject({
-    plan: {
-      variables: [
-        { text, isJson: true },
-        { text: 'False', isJson: true },
-      ],
-    },
-  });
-});
-
 it.each([
   ['on == "True"', false],
   ['"a" + vars.on == "aTrue" && bool(on)', false],
@@ -173,12 +133,4 @@ it('"set" and "forEach" keep the spelling of a variable that is passed on', () =
   const variables = spelledVariables();
   compileSet([{ name: 'copy', value: '"${on ? on : 0}"' }])(variables);
   expect(compileList('[copy]')(variables)).toEqual([{ text: 'True', isJson: true }]);
-});
-
-it.each([
-  [`body: '\${vars.on} \${user > 0 ? on : "x"}'`, false],
-  ["body: '${on ? 1 : 2} ${vars.on}'", true],
-  ["json: ['${vars.on}']", true],
-])('with %s, nodes of version 0.5 get True as a boolean: %s', (keys, isJson) => {
-  expect(withJsonSpelling(planOf(posting(keys))).variables![0]).toEqual({ name: 'on', text: 'True', isJson });
 });

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { differInLoadAlone } from '../../../../../node/src/cluster/state/reducer/load-change.ts';
 import { trafficOf } from '../../../../../node/src/load/generator/traffic/plan-traffic.ts';
-import { formatOfKeys } from '../../../../../node/src/load/plan/compat/stored-plan.ts';
 import { indexCsv } from '../../../../../node/src/load/plan/files/index-table.ts';
 import { readList } from '../../../../../node/src/load/plan/files/read-list.ts';
 import type { Cell } from '../../../../../node/src/load/plan/files/table.ts';
@@ -63,7 +62,6 @@ scenarios: [{ name: a, steps: [{ request: { method: GET, path: '/\${item.id}/\${
       ['setup', expect.any(String)],
     ]);
     expect(trafficOf(plan).hasAssumedValues).toBe(true);
-    expect(formatOfKeys(plan)).toBe(25);
   });
 
   test('let an upload change the rate of their run', () => {

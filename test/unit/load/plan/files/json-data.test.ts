@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
-import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { compileData } from '../../../../../node/src/load/generator/scenario/values/data-source.ts';
 import { JsonTemplate } from '../../../../../node/src/load/generator/scenario/values/json-template.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
@@ -34,8 +33,8 @@ it.each([
   ['JSON', () => withFile('a.json', list)],
   ['the plan', () => planOf(textOf(`rows: ${list}`))],
   ['the setup', () => planOf(`${textOf('from: found')}setup: [{request: {path: /}}, {set: {found: []}}]`)],
-])('a whole row of %s is a body, which older nodes must not get', (_, read) => {
-  expect([bodiesOf(read()), formatOfPlan(read())]).toEqual([rows, 27]);
+])('a whole row of %s is a body', (_, read) => {
+  expect(bodiesOf(read())).toEqual(rows);
 });
 
 it.each(['${order}', '${order.id}'])('columns mean the same beside %s', (json) => {
@@ -67,7 +66,7 @@ it('a gzipped file is refused with that cause', () => {
   expect(() => planOf(textOf('path: a.gz'), { 'a.gz': gzipSync(list).toString('base64') })).toThrow('gunzip');
 });
 
-it('a large file of JSON Lines works like a small one, but needs newer nodes', () => {
+it('a large file of JSON Lines works like a small one', () => {
   const folder = mkdtempSync(join(tmpdir(), 'tutti-lines-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const location = join(folder, 'a.jsonl');
@@ -80,8 +79,6 @@ it('a large file of JSON Lines works like a small one, but needs newer nodes', (
   };
   expect(bodiesOf(large('${order}'))).toEqual(rows);
   expect(planWarnings(large('${order.a_b}'))).toMatchObject([{ code: 'field_missing_in_row', figures: { row: 2 } }]);
-  expect(formatOfPlan(large('${order.id}'))).toBe(27);
-  expect(formatOfPlan(withFile('a.jsonl', rows.join('\n'), '${order.id}'))).toBeLessThan(27);
 });
 
 it.each([

@@ -1,18 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { formatOf } from '../../../../../node/src/cluster/state/compat/formats.ts';
-import { differInLoadAlone } from '../../../../../node/src/cluster/state/reducer/load-change.ts';
-import { apply, initialState } from '../../../../../node/src/cluster/state/reducer/reducer.ts';
+import { apply, decodeCommand, initialState } from '../../../../../node/src/cluster/state/reducer/reducer.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
 import type { ClusterState } from '../../../../../node/src/cluster/state/state.ts';
 import { compileAssertion } from '../../../../../node/src/load/generator/scenario/response/assertion.ts';
-import { toLiteralFields } from '../../../../../node/src/load/plan/compat/literal-fields.ts';
 import { shortName } from '../../../../../node/src/load/plan/limits.ts';
 import type { Assertion, Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../../../../node/src/load/plan/secrets.ts';
 import { agents } from '../../../cluster/state/reducer/script.ts';
 import { aResponse, someVariables } from '../../generator/scenario/a-response.ts';
-import { changed, inStep, minimal, planOf, problemsOf } from '../a-plan.ts';
-import { toStoredPlan } from '../../../../../node/src/load/plan/compat/stored-plan.ts';
+import { inStep, minimal, planOf, problemsOf } from '../a-plan.ts';
+import { toStoredPlan } from '../../../../../node/src/load/plan/shape/stored-plan.ts';
 import { textsOf } from '../../../../support/sent-warnings.ts';
 
 const afterLogin = (assertion: string): string => `${inStep('extract: [{type: jsonPath, name: token, jsonPath: $.a}]')}\
@@ -60,7 +57,6 @@ describe('in the fields that version 0.1.0 took literally', () => {
     const plan = planOf(afterLogin('{type: bodyContains, text: "${hex(base64Url(token))}"}'));
     expect(holds(lastAssertion(plan), '${hex(base64Url(token))}')).toBe(true);
     expect(textsOf(plan.warnings)).toEqual([expect.stringMatching(/calls base64Url, .*stays text.*"set"/)]);
-    expect(formatOf(submission(plan))?.number).toBe(10);
   });
 
   it.each(['duration', 'guid', 'users', 'en.title', 'tokenized'])('an ordinary word is no near miss: %s', (word) => {
@@ -85,13 +81,6 @@ describe('in the fields that version 0.1.0 took literally', () => {
   ])('a mistake is still refused: %#', (text, message) => {
     expect(problemsOf(text)).toEqual([expect.stringContaining(message)]);
   });
-
-  it('an escape needs a format that version 0.1.0 cannot read, and the plan as it was written does not', () => {
-    const plan = planOf(withHeaders('"X: ${layout}"'));
-    expect(formatOf(submission(plan))?.number).toBe(10);
-    expect(toLiteralFields(plan).headers).toEqual([{ name: 'X', value: '${layout}' }]);
-    expect(formatOf(submission(toLiteralFields(plan)))).toBeNull();
-  });
 });
 
 describe('a run that version 0.1.0 started', () => {
@@ -107,8 +96,10 @@ describe('a run that version 0.1.0 started', () => {
     headers: [{ name: 'X', value: text }],
     scenarios: [{ ...scenario!, steps: [{ ...scenario!.steps[0]!, assertions }] }],
   };
-  const stateAfter = (plan: Plan, format?: number): ClusterState =>
-    apply(initialState, { ...submission(plan), ...(format !== undefined && { format }) }, { index: 1, term: 1 }).state;
+  const stateAfter = (plan: Plan, format?: number): ClusterState => {
+    const entry = Buffer.from(JSON.stringify({ ...submission(plan), plan: toStoredPlan(plan), format }));
+    return apply(initialState, decodeCommand(entry, 1), { index: 1, term: 1 }).state;
+  };
   const state = stateAfter(written);
 
   it('has no variables in these fields', () => {
@@ -119,19 +110,12 @@ describe('a run that version 0.1.0 started', () => {
     expect(stateAfter(written, 10).run!.plan).toEqual(written);
   });
 
-  it('is stored in snapshots as that version expects it, and keeps its meaning in later formats', () => {
+  it('is converted once, whether it comes from the log or from a snapshot', () => {
     const snapshot = encodeSnapshot(state);
-    expect(JSON.parse(Buffer.from(snapshot).toString())).toMatchObject({
-      version: 6,
-      run: { plan: toStoredPlan(written) },
-    });
     expect(decodeSnapshot(snapshot)).toEqual(state);
-    expect(decodeSnapshot(encodeSnapshot({ ...state, format: 13 })).run).toEqual(state.run);
-  });
-
-  it('can take a new load from its own plan', () => {
-    const { warnings: _, ...plan } = planOf(changed('10s', '10s\n  customHeaders: "X: ${layout}"'));
-    expect(differInLoadAlone(stateAfter(toLiteralFields(plan)).run!.plan, plan)).toBe(true);
+    const { run, ...rest } = JSON.parse(Buffer.from(snapshot).toString()) as { run: object };
+    const asItWrote = { ...rest, version: 6, run: { ...run, plan: toStoredPlan(written) } };
+    expect(decodeSnapshot(Buffer.from(JSON.stringify(asItWrote)))).toEqual(state);
   });
 });
 

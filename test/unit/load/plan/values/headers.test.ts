@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { requestWarnings } from '../../../../../node/src/load/validate/warnings/request-warnings.ts';
 import { compileHeaders } from '../../../../../node/src/load/generator/protocols/request/request-headers.ts';
 import { maskPlan } from '../../../../../node/src/load/secrets/mask-plan.ts';
-import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { changed, planOf, problemsOf } from '../a-plan.ts';
 import { textsOf } from '../../../../support/sent-warnings.ts';
 
@@ -17,10 +16,9 @@ function namesSent(text: string): readonly string[] {
 }
 
 describe('customHeaders as a mapping', () => {
-  it('give the same plan as the text, which every version reads', () => {
+  it('give the same plan as the text', () => {
     const plan = planOf(planWith('{Accept: "a, b", X-Version: 1.50}'));
     expect(plan).toEqual(planOf(planWith(String.raw`'Accept: a\, b, X-Version: 1.50'`)));
-    expect(formatOfPlan(plan)).toBe(0);
   });
 
   it.each([
@@ -44,10 +42,9 @@ describe('customHeaders as a mapping', () => {
 });
 
 describe('a step', () => {
-  it('leaves out general and default headers, which older nodes would send', () => {
+  it('leaves out general and default headers', () => {
     const text = planWith('{Authorization: a, X: b}', 'path: /, headers: {authorization: null, Accept: null, Y: c}');
     expect(namesSent(text)).toEqual(['User-Agent', 'Accept-Encoding', 'X', 'Y']);
-    expect(formatOfPlan(planOf(text))).toBe(18);
   });
 
   it.each(['Authorisation', 'Host'])('cannot leave out %s, because that would have no effect', (name) => {

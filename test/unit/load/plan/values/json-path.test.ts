@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { formatOfPlan } from '../../../../../node/src/cluster/state/compat/plan-formats.ts';
 import { checkPlanHere } from '../../../../../node/src/load/validate/check-plan.ts';
 import { parseJsonPath } from '../../../../../node/src/load/syntax/values/json-path.ts';
 import { textsOf } from '../../../../support/sent-warnings.ts';
@@ -75,10 +74,9 @@ test.each([
   expect(textsOf((await planWith(path)).warnings)).toEqual([expect.stringContaining(mistake)]);
 });
 
-test.each([
-  ["$[?match(@.a, 'b')]", 25],
-  ["$[?@.a == 'match(' && count(@.*) > length(value(@..b))]", 0],
-])('%s has no warning, and needs log format %i', async (path, format) => {
-  const plan = await planWith(path);
-  expect([plan.warnings, formatOfPlan(plan)]).toEqual([undefined, format]);
-});
+test.each(["$[?match(@.a, 'b')]", "$[?@.a == 'match(' && count(@.*) > length(value(@..b))]"])(
+  '%s has no warning',
+  async (path) => {
+    expect((await planWith(path)).warnings).toBeUndefined();
+  },
+);

@@ -22,7 +22,7 @@ export function rowNeedsOf(plan: Plan, source: RowSource, schedule: Schedule): R
   const { isPerUser, rowCount, schedules, strategy } = source;
   const position = schedules.indexOf(schedule);
   // Loads that began with the same row would keep asking for what the target has just cached.
-  if (plan.isBeforeRules5 || isPerUser || strategy === 'unique') {
+  if (isPerUser || strategy === 'unique') {
     const first = Math.max(reservedRows(source), Math.floor((rowCount * position) / schedules.length));
     return { first, mayRepeat: false, onStart: [] };
   }
@@ -44,7 +44,7 @@ function rowsWanted(plan: Plan, source: RowSource, schedule: Schedule): number {
   const planned = plannedIterations(schedule, schedule.endMs, 0);
   const each = fixedRowsPerIteration(plan, source, schedule);
   if (planned === null || each === null) return Infinity;
-  return each * new ScenarioDealer(plan, schedule, 0).counterOf(source.scenarios)(planned);
+  return each * new ScenarioDealer(plan, schedule).counterOf(source.scenarios)(planned);
 }
 
 /** Returns how many rows of a source every iteration of a load takes, or null if that varies. */

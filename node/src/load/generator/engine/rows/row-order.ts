@@ -2,7 +2,6 @@ import { hasLastingUsers } from '../../../plan/flow.ts';
 import type { Schedule } from '../../../plan/schedules.ts';
 import { isOpenEnded, type ScenarioDealer } from '../../../schedule/choose-scenario.ts';
 import { hash } from '../../../schedule/hash.ts';
-import type { IterationOfUser } from '../../../schedule/compat/earlier-rows.ts';
 import { concurrencyOf, termsAt } from '../../../schedule/load-changes.ts';
 import { RowCursor, type UserShare } from '../../../schedule/row-cursor.ts';
 import type { RowSource } from '../../../schedule/row-sources.ts';
@@ -11,6 +10,12 @@ import type { ScheduleTable } from '../../../schedule/types.ts';
 import type { EngineContext } from '../load-model.ts';
 import { ExclusiveCursor } from './exclusive-cursor.ts';
 import { fixedRowsPerIteration, rowNeedsOf, type RowNeeds } from './row-needs.ts';
+
+/** An iteration and its user, by their numbers within their load. */
+export interface IterationOfUser {
+  readonly iteration: number;
+  readonly user: number;
+}
 
 /** Returns the position of an iteration's row, which may be beyond the last row. Call it once for each iteration. */
 type Positions = (start: IterationOfUser, scenario: number) => number;
@@ -151,7 +156,7 @@ export class RowOrder {
     const { plan } = this.#context;
     const ownerOfFile = plan.scenarios[id];
     const isKept = ownerOfFile?.steps.some(({ cacheMs }) => cacheMs !== undefined) ?? isPerUser;
-    if (!isKept || strategy === 'unique' || plan.isBeforeRules5) return null;
+    if (!isKept || strategy === 'unique') return null;
     // Only the runner knows such users, so it keeps their rows itself.
     if (ownerOfFile !== undefined && !hasLastingUsers(plan, ownerOfFile)) return this.#ofStarts();
     const next = this.#cursor();

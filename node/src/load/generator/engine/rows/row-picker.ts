@@ -2,13 +2,12 @@ import type { Plan } from '../../../plan/plan.ts';
 import type { Schedule } from '../../../plan/schedules.ts';
 import { type ScenarioDealer } from '../../../schedule/choose-scenario.ts';
 import { hash } from '../../../schedule/hash.ts';
-import { type IterationOfUser, type RowChooser, rowChoosers } from '../../../schedule/compat/earlier-rows.ts';
 import { reservedRows, type RowSource } from '../../../schedule/row-sources.ts';
 import type { ScheduleTable } from '../../../schedule/types.ts';
 import type { EngineContext } from '../load-model.ts';
 import { type IterationStart, type NextRow, noRowYet } from '../../scenario/runner-interface.ts';
 import type { RowStock } from '../stock/row-stock.ts';
-import { RowOrder } from './row-order.ts';
+import { type IterationOfUser, RowOrder } from './row-order.ts';
 import { startsWithRow } from '../../../plan/steps.ts';
 
 /** Returns the row for an iteration that has already had `taken` rows of the set. */
@@ -20,7 +19,7 @@ interface Feed {
    * Returns the row, null if none is left, or undefined if it must come from `stock`. Without a stock, each call may
    * move on to the next row.
    */
-  readonly rowOf: (start: IterationOfUser, scenario: number, runMs: number) => number | null | undefined;
+  readonly rowOf: (start: IterationOfUser, scenario: number) => number | null | undefined;
   /** Present for a set with `nextRow` and without a stock. */
   readonly nthRow?: NthRow | undefined;
   readonly stock?: RowStock | undefined;
@@ -32,7 +31,6 @@ interface Feed {
 export class RowPicker {
   /** For each scenario of the load that has data: its `dataFile` if any, and then its sets. */
   readonly #feeds = new Map<number, readonly Feed[]>();
-  readonly #earlier: readonly (RowChooser | null)[];
   readonly #withNextRow = new Set<number>();
   readonly #round: EngineContext['round'];
   readonly #onWaited: (ms: number) => void;
@@ -41,11 +39,10 @@ export class RowPicker {
 
   /** `onWaited` hears how long a `nextRow` has waited for the leader to deal rows. */
   constructor(context: EngineContext, schedule: Schedule, dealer: ScenarioDealer, onWaited: (ms: number) => void) {
-    const { plan, seed, rowSources, rowStocks } = context;
+    const { plan, rowSources, rowStocks } = context;
     this.#plan = plan;
     this.#round = context.round;
     this.#onWaited = onWaited;
-    this.#earlier = plan.hasEarlierRules ? rowChoosers(plan, seed) : [];
     const ordered = [...rowSources.files, ...rowSources.sets]
       .filter((source) => source !== null)
       .filter(
@@ -72,7 +69,6 @@ export class RowPicker {
       return feed;
     };
     for (const at of schedule.scenarios) {
-      const earlier = this.#earlier[at];
       const sources = [
         rowSources.files[at] ?? [],
         (plan.scenarios[at]!.sets ?? []).map((set) => rowSources.sets[set]!),
@@ -82,42 +78,35 @@ export class RowPicker {
           ? { ...feedOf(source), rowOf: () => noRowYet }
           : feedOf(source);
       if (sources.some(({ hasFurtherRows }) => hasFurtherRows)) this.#withNextRow.add(at);
-      if (earlier) this.#feeds.set(at, [{ rowOf: (start, _, runMs) => earlier.choose(start, runMs) }]);
-      else if (sources.length > 0) this.#feeds.set(at, sources.map(feedFor));
+      if (sources.length > 0) this.#feeds.set(at, sources.map(feedFor));
     }
   }
 
   setTables(tables: readonly ScheduleTable[]): void {
-    for (const rows of this.#earlier) rows?.setTables(tables);
     this.#order.setTables(tables);
   }
 
   /** Returns the stock for which an iteration has to wait, or null if `pick` can be called. */
   awaited(scenario: number, start: IterationOfUser, runMs: number): RowStock | null {
     for (const { rowOf, stock } of this.#feeds.get(scenario) ?? noFeeds)
-      if (stock?.size === 0 && rowOf(start, scenario, runMs) === undefined && stock.mustWait(scenario, runMs))
-        return stock;
+      if (stock?.size === 0 && rowOf(start, scenario) === undefined && stock.mustWait(scenario, runMs)) return stock;
     return null;
   }
 
   /** Lists the stocks from which `pick` would take a row. */
-  stocksOf(scenario: number, start: IterationOfUser, runMs: number): readonly RowStock[] {
+  stocksOf(scenario: number, start: IterationOfUser): readonly RowStock[] {
     return (this.#feeds.get(scenario) ?? noFeeds).flatMap(({ rowOf, stock }) =>
-      stock !== undefined && rowOf(start, scenario, runMs) === undefined ? [stock] : [],
+      stock !== undefined && rowOf(start, scenario) === undefined ? [stock] : [],
     );
   }
 
   /** Returns the rows of an iteration, or null if its scenario has no data. */
-  pick(
-    scenario: number,
-    start: IterationOfUser,
-    runMs: number,
-  ): Pick<IterationStart, 'row' | 'rows' | 'nextRow'> | null {
+  pick(scenario: number, start: IterationOfUser): Pick<IterationStart, 'row' | 'rows' | 'nextRow'> | null {
     const feeds = this.#feeds.get(scenario);
     if (feeds === undefined) return null;
     const { data, sets } = this.#plan.scenarios[scenario]!;
-    if (sets === undefined) return { row: takeRow(feeds[0]!, start, scenario, runMs) };
-    const rows = feeds.map((feed) => takeRow(feed, start, scenario, runMs));
+    if (sets === undefined) return { row: takeRow(feeds[0]!, start, scenario) };
+    const rows = feeds.map((feed) => takeRow(feed, start, scenario));
     const picked = data === undefined ? { rows } : { row: rows[0] ?? null, rows: rows.slice(1) };
     if (!this.#withNextRow.has(scenario)) return picked;
     return { ...picked, nextRow: this.#furtherRows(scenario, start, picked.rows) };
@@ -170,8 +159,8 @@ export class RowPicker {
 
 const noFeeds: readonly Feed[] = [];
 
-function takeRow({ rowOf, stock, held }: Feed, start: IterationOfUser, scenario: number, runMs: number): number | null {
-  const numbered = rowOf(start, scenario, runMs);
+function takeRow({ rowOf, stock, held }: Feed, start: IterationOfUser, scenario: number): number | null {
+  const numbered = rowOf(start, scenario);
   if (numbered !== undefined) return numbered;
   const row = stock!.take();
   if (row !== null) held?.set(start.user, row);

@@ -40,7 +40,6 @@ export interface Login {
 /** Finds the scenarios that need a session of their own, because they log in and share their users with others. */
 export function findLogins(plan: Plan): ReadonlyMap<Scenario, Login> {
   const logins = new Map<Scenario, Login>();
-  if (plan.hasEarlierRules) return logins;
   for (const schedule of schedulesOf(plan)) {
     const scenarios = schedule.scenarios.map((at) => plan.scenarios[at]!);
     if (scenarios.length === 1 || !scenarios.some((each) => sendsOnStart(each) || cachedRows(each).length > 0))
@@ -51,7 +50,7 @@ export function findLogins(plan: Plan): ReadonlyMap<Scenario, Login> {
     }));
     const found = all.map((own) => ({
       ...own,
-      login: loginOf(own, (row) => !plan.isBeforeRules5 && preparesSession(own, row, all)),
+      login: loginOf(own, (row) => preparesSession(own, row, all)),
     }));
     const mayUseSharedCookies = !found.some(
       ({ scenario, requests, login }) =>

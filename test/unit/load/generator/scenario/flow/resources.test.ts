@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formatOfKeys, fromStoredPlan, toStoredPlan } from '../../../../../../node/src/load/plan/compat/stored-plan.ts';
+import { fromStoredPlan, toStoredPlan } from '../../../../../../node/src/load/plan/shape/stored-plan.ts';
 import { parsePlan } from '../../../../../../node/src/load/plan/parse.ts';
 import { planOf } from '../../../plan/a-plan.ts';
 import { get, runFlow } from './run-flow.ts';
@@ -83,11 +83,9 @@ describe('a plan with resources', () => {
       scenarios: [{ name: 's', steps }],
     });
 
-  it('is stored in a log format that older nodes refuse', () => {
+  it('survives the log', () => {
     const plan = planOf(textOf(page({}, { hosts: ['*.example.com', '[::1]:81'] })));
     expect(fromStoredPlan(toStoredPlan(plan))).toEqual(plan);
-    expect(formatOfKeys(plan)).toBe(25);
-    expect(formatOfKeys(planOf(textOf(page({}, false))))).toBeLessThan(25);
   });
 
   it.each([

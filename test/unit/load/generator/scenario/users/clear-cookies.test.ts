@@ -1,6 +1,4 @@
 import { expect, it } from 'vitest';
-import { formatOfKeys } from '../../../../../../node/src/load/plan/compat/stored-plan.ts';
-import { planOf } from '../../../plan/a-plan.ts';
 import { get, runFlow } from '../flow/run-flow.ts';
 
 const clear = { clearCookies: true };
@@ -27,14 +25,4 @@ it('begins each iteration of a new visitor with the cookies that onStart has lef
   const scenario = { onStart: [get('/a'), clear, get('/b')], steps: [get('/'), clear, get('/')] };
   expect(sent({ ...scenario, config: { cookies: 'perIteration' } })).toBe('/a, /b, / b=1, /, / b=1, /');
   expect(sent(scenario)).toBe('/a, /b, / b=1, /, /, /');
-});
-
-it('needs a log format that older nodes refuse', () => {
-  const plan = {
-    version: '1.0',
-    config: { baseUrl: 'http://127.0.0.1', duration: '1s' },
-    load: { model: 'rps', target: 1 },
-    scenarios: [{ name: 's', steps: [clear, get('/')] }],
-  };
-  expect(formatOfKeys(planOf(JSON.stringify(plan)))).toBe(25);
 });

@@ -76,10 +76,6 @@ it.each<[string, number, ...Steps[]]>([
   expect(visit(scenarios)).toEqual({ logins, isRight: true });
 });
 
-it('shares the session beside a node that does not know preparations', () => {
-  expect(visit(['north', 'south'].map(withToken), { isBeforeRules5: true })).toEqual({ logins: 1, isRight: false });
-});
-
 it('refuses a second name and a template, and warns of a name without effect', () => {
   const steps = [named('a'), get('/')];
   expect(problemsOf(textOf([[named('b'), ...steps]])).join()).toContain('only one session');

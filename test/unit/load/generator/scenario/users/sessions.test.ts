@@ -115,11 +115,6 @@ it('gives each onStart a session of its own, until its onStop', () => {
   expect(visit([as('ann'), as('ben'), plain('cy')])).toEqual({ logins: 'ann ben cy', wrong: 0 });
 });
 
-it('keeps one set of cookies under the earlier rules', () => {
-  const { logins, wrong } = visit([plain('ann'), plain('ben'), plain('ann')], { hasEarlierRules: true });
-  expect([logins, wrong > 0]).toEqual(['ann ann ben', true]);
-});
-
 it('keeps a login that it does not recognize from taking the session of one that it does', () => {
   expect(visit([plain('ann'), [post('/anmelden', { user: 'ben' }), page('ben')]])).toEqual({
     logins: 'ann ben',

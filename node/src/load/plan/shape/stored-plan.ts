@@ -3,33 +3,37 @@ import { flowKeys, mapSequences } from '../flow.ts';
 import type { KeyOfAny } from '../kinds/declare.ts';
 import { noBody } from '../kinds/kind.ts';
 import { kindOf, requestOf } from '../kinds/kinds.ts';
-import { type StoredPlan, type StoredStep, planShape } from '../shape/plan-shape.ts';
+import type { StoredPlan, StoredStep } from './plan-shape.ts';
 import type { FlowKey, Plan, Scenario, Step } from '../plan.ts';
-import type { StoredFlowNode } from '../shape/scenario-shape.ts';
-import { step as stepShape } from '../shape/step-shape.ts';
-import { logFormatOf } from '../shape/log-format.ts';
-import { restoreWarnings, storeWarnings } from './stored-warnings.ts';
+import type { StoredFlowNode } from './scenario-shape.ts';
+import { step as stepShape } from './step-shape.ts';
+import { withGuessedCode } from '../compat/warning-texts.ts';
+import type { WarningCode } from '../warning.ts';
 
 type StoredScenario = StoredPlan['scenarios'][number];
 
-/** Returns a plan in the form that every release reads from the log, and that `tutti validate --json` prints. */
+/** Returns a plan in the form that the log stores, and that `tutti validate --json` prints. */
 export const toStoredPlan = (plan: Plan): StoredPlan => ({
   ...(mapSequences(plan, storeScenario) as Omit<StoredPlan, 'warnings'>),
-  ...(plan.warnings && storeWarnings(plan.warnings)),
+  ...(plan.warnings && {
+    warnings: plan.warnings.map(({ text }) => text),
+    warningCodes: plan.warnings.map(({ code, subject, figures }) => ({ code, subject, figures })),
+  }),
 });
 
-/** Returns the newest log format that the shape declares for a key or a value of a plan, or 0 if it declares none. */
-export const formatOfKeys = (plan: Plan): number => logFormatOf(planShape, toStoredPlan(plan));
-
-/** The inverse of `toStoredPlan`. */
+/** The inverse of `toStoredPlan`. The code of a warning passes through, also if this release does not have it. */
 export const fromStoredPlan = ({ warningCodes, ...plan }: StoredPlan): Plan => ({
   ...(mapSequences(plan, restoreScenario) as Omit<Plan, 'warnings'>),
-  ...(plan.warnings && { warnings: restoreWarnings(plan.warnings, warningCodes) }),
+  ...(plan.warnings && {
+    warnings: plan.warnings.map((text, at) => {
+      const stored = warningCodes?.[at];
+      return stored ? { ...stored, code: stored.code as WarningCode, text } : withGuessedCode(text, at);
+    }),
+  }),
 });
 
 function storeScenario(scenario: Scenario): StoredScenario {
   let scopePath = '';
-  // Version 0.3.0 has no nested scopes, so there a message belongs to the latest socket.
   const steps = scenario.steps.map((step) => {
     if (kindOf(step).opensScope === 'always') scopePath = requestOf(step)!.path;
     return storeStep(step, scopePath);

@@ -1,21 +1,20 @@
 import { expect, it } from 'vitest';
-import { decodeInterval, encodeInterval } from '../../../../../node/src/cluster/state/agent-messages.ts';
-import type { CountedInterval } from '../../../../../node/src/cluster/state/commands.ts';
-import { firstFormat } from '../../../../../node/src/cluster/state/compat/formats.ts';
-import { decodeSnapshot, encodeSnapshot } from '../../../../../node/src/cluster/state/snapshot.ts';
-import type { AgentRef } from '../../../../../node/src/cluster/state/state.ts';
-import { reportInput } from '../../../../../node/src/cluster/state/views.ts';
-import { buildReport } from '../../../../../node/src/load/aggregate/build-report.ts';
-import { asNodeUsage, usageFields } from '../../../../../node/src/load/measure/node-usage.ts';
-import { noUsage } from '../../../../../node/src/load/measure/usage.ts';
-import { a, b, c, interval, Script } from '../reducer/script.ts';
+import { decodeInterval, encodeInterval } from '../../../../node/src/cluster/state/agent-messages.ts';
+import type { CountedInterval } from '../../../../node/src/cluster/state/commands.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../../../node/src/cluster/state/snapshot.ts';
+import type { AgentRef } from '../../../../node/src/cluster/state/state.ts';
+import { reportInput } from '../../../../node/src/cluster/state/views.ts';
+import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
+import { asNodeUsage, usageFields } from '../../../../node/src/load/measure/node-usage.ts';
+import { noUsage } from '../../../../node/src/load/measure/usage.ts';
+import { a, b, c, interval, Script } from './reducer/script.ts';
 
 const withOpen = (agent: AgentRef, number: number, mostConnections: number): CountedInterval => ({
   ...interval(agent, number),
   usage: asNodeUsage({ ...noUsage, elapsedMs: 1_000, connectionsOpened: 10, mostConnections }),
 });
 
-it('keeps the usage of each node through the log and a snapshot, in the format that every version reads', () => {
+it('keeps the usage of each node through the log and a snapshot', () => {
   const script = Script.running();
   script.count(withOpen(a, 0, 9), interval(b, 0), withOpen(a, 1, 7), withOpen(a, 2, 1));
   script.state = decodeSnapshot(encodeSnapshot(script.state));
@@ -23,7 +22,6 @@ it('keeps the usage of each node through the log and a snapshot, in the format t
   const { nodes, totals } = buildReport(reportInput(script.run));
   expect(nodes.map(({ usage }) => usage?.connections.mostOpen)).toEqual([9, undefined, 8]);
   expect(totals.connections).toEqual({ opened: 60, mostOpen: 7 + 5 });
-  expect(script.state.format).toBe(firstFormat);
 });
 
 it('keeps the counts of stalls and shortages, which only some intervals have', () => {

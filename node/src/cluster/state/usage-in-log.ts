@@ -1,20 +1,18 @@
 import { z } from 'zod';
-import { invariant } from '../../../lib/invariant.ts';
+import { invariant } from '../../lib/invariant.ts';
 import {
   byUsageField,
   type NodeUsage,
   optionalFields,
   optionalUsage,
   usageFields,
-} from '../../../load/measure/node-usage.ts';
-import type { Command } from '../commands.ts';
+} from '../../load/measure/node-usage.ts';
+import type { Command } from './commands.ts';
 
 /**
- * Every run reports usage. If usage needed a new log format, you could not downgrade after the first run. So the log
- * stores usage in the only place where older versions ignore unknown fields: inside the measurements. The first
- * scenario of a command gets a field `usage`, with one element per interval. An element is null, or lists the values of
- * `usageFields`, followed by the values of `optionalFields` if it has any. The times of brakes are stored beside it, so
- * that a cluster with older members can record them.
+ * The log stores the usage of intervals compactly, inside the measurements. The first scenario of a command gets a field
+ * `usage`, with one element per interval. An element is null, or lists the values of `usageFields`, followed by the
+ * values of `optionalFields` if it has any. The times of brakes are stored beside it.
  */
 const packed = z.object({
   usage: z.array(z.array(z.int().nonnegative()).min(usageFields.length).nullable()),
