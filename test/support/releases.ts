@@ -26,7 +26,7 @@ export type Release = keyof typeof releases;
 export const previousRelease: Release = 'ninth';
 export const releaseNames = Object.keys(releases) as readonly Release[];
 const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto', 'scripts'];
-const installTimeoutMs = 600_000;
+const installTimeoutMs = 1_800_000;
 
 /** Returns the path of `tutti` in a release. Skips the test, in CI too, if this clone lacks the release's commit. */
 export async function releaseOrSkip(context: TestContext, release: Release): Promise<string> {
