@@ -123,7 +123,7 @@ export const errorCodes = {
   },
   UPGRADE_NEEDED: {
     meaning:
-      'some members run a version that is too old for this request, or an unknown version; the message names them; nothing happened',
+      'some nodes run a version that is too old for this request, or an unknown version; the message names them; nothing happened',
     retryable: true,
     fatal: false,
   },

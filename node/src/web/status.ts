@@ -30,7 +30,7 @@ export function isOutOfDate({ view, lost }: Connection): boolean {
 export function loadText({ load, report }: LiveRun): string | undefined {
   const { loads = [] } = report;
   if (loads.length > 1) return `${loads.length} loads`;
-  if (report.loadChanges.length === 0 || (load.isAsPlanned ?? load.hasCurve)) return report.run.load;
+  if (report.loadChanges.length === 0 || load.isAsPlanned) return report.run.load;
   const rate = `${Number(load.ratePerSecond?.toPrecision(6))} iterations/s`;
   return `changed to ${load.users === null ? rate : formatCounted(load.users, 'user')}`;
 }

@@ -124,10 +124,9 @@ describe('a fixed number of iterations', () => {
 });
 
 describe('config.gracefulStop', () => {
-  async function withIterationsOf(iterationMs: number, gracefulStop: string): Promise<SimulatedCluster> {
-    const sim = await submitted(
-      closedPlanText(6, 2).replace('config:\n', `config:\n  gracefulStop: ${gracefulStop}\n`),
-    );
+  async function withIterationsOf(iterationMs: number, gracefulStop?: string): Promise<SimulatedCluster> {
+    const key = gracefulStop === undefined ? '' : `  gracefulStop: ${gracefulStop}\n`;
+    const sim = await submitted(closedPlanText(6, 2).replace('config:\n', `config:\n${key}`));
     sim.target.iterationMs = () => iterationMs;
     await runningAt(sim, 4_000);
     return sim;
@@ -140,8 +139,8 @@ describe('config.gracefulStop', () => {
     expect((await ended(await withIterationsOf(iterationMs, gracefulStop))).books).toMatchObject(books);
   });
 
-  it('is shortened by a stop', async () => {
-    const sim = await withIterationsOf(50_000, '1h');
+  it.each(['1h', undefined])('is shortened by a stop if it is %s', async (gracefulStop) => {
+    const sim = await withIterationsOf(20_000, gracefulStop);
     stop(sim);
     const { books, run, nodes } = await ended(sim);
     expect([books.unanswered, run.ended]).toEqual([6, 'completed']);

@@ -12,9 +12,7 @@ import type { Acknowledgement, AgentRef, StartQuality } from './state.ts';
  * The JSON messages between agents and the coordinator. They come from authenticated peers, but the receiver checks
  * them all the same, because the leader copies their content into the log, which must never contain invalid data.
  *
- * A receiver ignores fields that it does not know, so a newer peer may send more. The exception is the first release,
- * which refuses unknown fields everywhere but inside an interval. So outside an interval, send a new field only to a
- * peer whose `readableFormat` shows that it knows it.
+ * A receiver ignores fields that it does not know, so a newer peer may send more.
  */
 export const agentMethods = {
   acknowledge: 'agent.acknowledge',

@@ -28,7 +28,7 @@ export interface PeerIdentity {
   readonly isLearner: boolean;
   /** Null if the timings adapt to the network, or if the peer does not send them. */
   readonly timings?: Pick<Timings, 'heartbeatMs' | 'electionTimeoutMinMs'> | null;
-  /** The newest format of the replicated state that the node can read. Null means only the first released format. */
+  /** The newest format of the replicated state that the node can read. Null if the state machine has no formats. */
   readonly readableFormat?: number | null;
   /** The format that a peer must be able to read. Null means that every peer can read the state. */
   readonly neededFormat?: number | null;

@@ -26,7 +26,7 @@ const mib = 1024 * 1024;
 /** The history leaves this much disk space free, because a node's log is on the same disk and is more important. */
 const reservedMib = 256;
 const [resultEnd, summaryEnd, markerEnd] = ['.json.gz', '.summary', '.running'];
-/** Ends the key of a partial result. Earlier releases, which know no markers, ignore files with such a key. */
+/** Ends the key of a partial result. */
 const partialEnd = '.partial';
 /** Only files with such names are ever listed or deleted. */
 const ownName =

@@ -72,7 +72,7 @@ function lateStopNotes({ lateStops = [] }: VerdictInput): readonly Finding[] {
   return [
     found(
       'stop_late',
-      `the stop did not reach ${nodes} in time (cut off, or older than 0.5.0), so load may have been sent until ${clockTime(untilMs)}`,
+      `the stop did not reach ${nodes} in time, so load may have been sent until ${clockTime(untilMs)}`,
       { nodes: lateStops.length, untilMs },
     ),
   ];

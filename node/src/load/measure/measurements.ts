@@ -134,7 +134,7 @@ export interface Interval {
   /** Divides `books` and `inFlight` among the loads. Present if the plan `countsByLoad`. */
   readonly loads?: readonly LoadCounts[];
   readonly measurements: Measurements;
-  /** Older nodes omit it. In the interval of a node, this is a `NodeUsage`. */
+  /** The saved intervals of early releases lack it. In the interval of a node, this is a `NodeUsage`. */
   readonly usage?: Usage;
 }
 
@@ -150,10 +150,10 @@ export interface EncodedScenario extends Readonly<Partial<ScenarioCounts>>, Enco
 }
 /** It also has the fields of `stepDetails`. An optional field is omitted if it is empty. */
 export interface EncodedStep extends Readonly<Partial<StepCounts>>, EncodedTallies {
-  /** Includes `notBuilt`, as older versions expect. Like `failed` and `errors`, it leaves out `givenUp`. */
+  /** Includes `notBuilt`. Like `failed` and `errors`, it leaves out `givenUp`. */
   readonly n: number;
   readonly failed: number;
-  /** Omitted if zero. Version 0.1.0 ignores it, and loses nothing that it would report. */
+  /** Omitted if zero. */
   readonly waiting?: number;
   readonly statuses: Readonly<Record<string, number>>;
   readonly errors: Readonly<Partial<Record<ErrorCategory, number>>>;

@@ -48,9 +48,9 @@ export interface RunProgress {
   }[];
   /** Whether the leader's outputs, such as OTLP, have delivered the end of the run. Absent before the end, and without outputs. */
   readonly outputs?: { readonly done: boolean; readonly problems: readonly string[] };
-  /** The live figures. Absent before the first second is counted, after the run, and from older nodes. */
+  /** The live figures. Absent before the first second is counted, and after the run. */
   readonly recent?: RecentFigures;
-  /** The work that a draining run waits for, besides `iterations.inFlight`. Absent from older nodes. */
+  /** The work that a draining run waits for, besides `iterations.inFlight`. */
   readonly draining?: {
     /** The time until iterations in flight are abandoned. */
     readonly remainingMs: number;
@@ -91,8 +91,8 @@ export interface LiveRun {
     readonly hasCurve: boolean;
     /** Present if any load of the run follows timestamps, so that none can change. */
     readonly isFixed?: true;
-    /** Whether the rate or the number of users is still as in the plan. Earlier releases omit this field. */
-    readonly isAsPlanned?: boolean;
+    /** Whether the rate or the number of users is still as in the plan. */
+    readonly isAsPlanned: boolean;
   };
 }
 

@@ -11,7 +11,7 @@ interface Range {
   readonly size: number;
 }
 
-/** Older nodes know only this range for added users, so it must stay as it is. */
+/** The first users that are added get the most numbers each. */
 const fewAdded: Range = { first: 2 ** 52, stride: 2 ** 14, size: 2 ** 52 };
 const manyAdded: Range = { first: 2 ** 51, stride: 2 ** 20, size: 2 ** 51 };
 

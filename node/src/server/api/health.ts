@@ -22,7 +22,7 @@ export interface ClusterHealth {
   readonly state: NodeState;
   readonly node_id: string;
   readonly region: string;
-  /** When the process of this node started (ISO 8601). Earlier releases omit it. */
+  /** When the process of this node started (ISO 8601). */
   readonly running_since?: string;
   readonly leader_id: string | null;
   readonly term: number;
@@ -53,7 +53,7 @@ export interface ClusterHealth {
   readonly problems: readonly {
     readonly address: string;
     readonly reason: string;
-    /** Present if no leader can be elected: the reason, without the remedies. Earlier releases omit it. */
+    /** Present if no leader can be elected: the reason, without the remedies. */
     readonly no_quorum?: string;
   }[];
   /** Present if the timings are too short for the round trips that this node measures. Says which would fit. */

@@ -37,7 +37,6 @@ export function consulRegistry(node: NodeContext, consul: ConsulAddress, apiAddr
     discovery: consulDiscovery({ consul, dns: settings.consulDns, serviceName, cluster, healthUrl, log: hooks.log }),
     foundingKey: `${serviceName}/${cluster}/founders`,
     nameKey: `${serviceName}/${cluster}/nodes/${directory.nodeId}`,
-    // Nodes of earlier releases could not read a founding that names disks.
     replacesNodes: false,
   };
 }

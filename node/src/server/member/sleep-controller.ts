@@ -120,7 +120,7 @@ export class SleepController {
     );
     const unable = peers.filter((_, at) => answers[at]!.status === 'rejected').sort();
     if (unable.length === 0) return;
-    const remedy = 'after an upgrade, restart the machines: tutti cloud roll --no-up';
+    const remedy = 'restart the machines with the stack’s current settings: tutti cloud roll --no-up';
     throw new TuttiError('UPGRADE_NEEDED', `${unable.join(', ')} cannot power off; ${remedy}`);
   }
 

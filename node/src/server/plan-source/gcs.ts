@@ -117,7 +117,7 @@ export async function readStack(
   return { ...settings, ...notesIn(stored.metadata) };
 }
 
-/** Returns a function that writes to the stack's live bucket with this client. A stack of 0.6.0 has no such bucket. */
+/** Returns a function that writes to the stack's live bucket with this client. It writes nothing without such a bucket. */
 export function progressWriter(address: ObjectAddress, client: StorageClient, timing: RetryTiming): WriteProgress {
   let bucket: string | undefined;
   return async (content, signal) => {

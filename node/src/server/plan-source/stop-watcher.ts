@@ -100,7 +100,7 @@ export class StopWatcher {
         await journal.record(await this.#endWithStack(), { isDeployed: false });
       const isNew = request !== null && request.version !== marks.stopRequest;
       const answers = isNew ? (await this.#answer(request)).map((each) => ({ ...each, request: request.version })) : [];
-      // An idle cluster commits nothing here, so that it can still be downgraded.
+      // An idle cluster commits nothing here.
       const isDeployed = hasMarker === true && (marks.isDeployed || stoppableRun !== null);
       await journal.record(answers, { stopRequest: request?.version ?? null, stoppableRun, isDeployed });
       if (request !== null && subjectOf(request) !== null) await requests.remove?.(request);

@@ -129,7 +129,7 @@ export function stopRun(context: LeaderContext, runId: string): Promise<boolean>
   });
 }
 
-/** Shortens a plan's own `gracefulStop` during draining, so that iterations get no more time than after a stop. */
+/** Shortens the graceful stop of a draining run, so that iterations get no more time than after a stop. */
 export async function hastenEnd(context: LeaderContext, runId: string): Promise<void> {
   const { run } = context.state();
   if (run?.id !== runId || run.phase.name !== 'draining') return;

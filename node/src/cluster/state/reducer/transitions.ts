@@ -42,12 +42,9 @@ export function transition(phase: RunPhase, event: PhaseEvent): RunPhase | null 
   }
 }
 
-/**
- * Returns whether the order gives a draining run an earlier deadline. Older nodes refuse a second drain order, so it is
- * allowed only if the plan sets `gracefulStop`, which no such node can read.
- */
-export function shortensDrain({ phase, plan }: Run, { deadlineMs }: DrainOrder): boolean {
-  return phase.name === 'draining' && plan.gracefulStopMs !== undefined && deadlineMs < phase.stop.deadlineMs;
+/** Returns whether the order gives a draining run an earlier deadline. */
+export function shortensDrain({ phase }: Run, { deadlineMs }: DrainOrder): boolean {
+  return phase.name === 'draining' && deadlineMs < phase.stop.deadlineMs;
 }
 
 /** Returns whether the log shows that a user or a threshold has stopped the load. */

@@ -26,7 +26,7 @@ export interface LogState {
   readonly writes: number;
 }
 
-/** Earlier releases do not count their writes, and leave an existing count unchanged. */
+/** The records of earlier releases lack the count of writes. */
 type StoredState = Omit<LogState, 'writes'> & Partial<LogState> & { readonly formatVersion: number };
 
 /** The keys sort in the order of the entries, and before `entriesEnd`. */

@@ -58,9 +58,8 @@ export interface Pong {
   /** Milliseconds of the answering node's monotonic clock. */
   readonly receivedMs: number;
   readonly repliedMs: number;
-  /** The pause that the answering node agrees to. Earlier releases agree to none. */
+  /** The pause that the answering node agrees to. */
   readonly pauseMs?: number | null;
-  readonly readsParts?: boolean;
 }
 
 /** A compressed piece of a large frame (stream/parts.ts). */

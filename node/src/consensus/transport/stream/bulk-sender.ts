@@ -65,9 +65,8 @@ export class BulkSender {
   }
 
   /** `roundTripMs` is the best recent measurement, or null while there are too few. */
-  onPong({ readsParts, sentMs }: Pong, roundTripMs: number | null): void {
-    if (roundTripMs !== null && this.parts.queuedBytes(lanes.log) === 0)
-      this.#usesParts = readsParts === true && roundTripMs >= distantMs;
+  onPong({ sentMs }: Pong, roundTripMs: number | null): void {
+    if (roundTripMs !== null && this.parts.queuedBytes(lanes.log) === 0) this.#usesParts = roundTripMs >= distantMs;
     // A peer repeats its last pong while it reads, and answers a later ping only when it has the frame.
     this.#whole = this.#whole.filter((frame) => frame.sentMs >= sentMs);
     for (const { onProgress } of [...this.#whole, ...this.#held]) onProgress?.();

@@ -141,7 +141,7 @@ export class InboundLink implements PeerLink {
   #sendPong(): void {
     this.#lastPongMs = this.#clock.nowMs();
     if (this.#lastPing === null) return;
-    this.#stream.send({ kind: 'pong', ...this.#lastPing, repliedMs: this.#clock.nowMs(), readsParts: true });
+    this.#stream.send({ kind: 'pong', ...this.#lastPing, repliedMs: this.#clock.nowMs() });
   }
 
   #ended(reason: string): void {

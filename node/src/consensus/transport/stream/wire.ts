@@ -44,7 +44,7 @@ export interface ConnectionHandlers {
   /** Called with the bytes of one frame, which are valid only during the call. */
   onFrame(bytes: Uint8Array): void;
   /**
-   * Called when part of a frame, or a keepalive, has arrived, so the peer is alive. Called after `onFrame` if the part
+   * Called when part of a frame has arrived, so the peer is alive. Called after `onFrame` if the part
    * completed a frame.
    */
   onProgress(): void;

@@ -26,12 +26,6 @@ export const lengthBytes = 4;
  */
 export const closeMarker = 0;
 
-/**
- * Sent instead of a length by the first release while it reads bulk data. It only shows that the sender is alive; this
- * version repeats a pong instead.
- */
-export const keepalive = 0xffff_ffff;
-
 export function lengthOf(value: number): Buffer {
   const bytes = Buffer.allocUnsafe(lengthBytes);
   bytes.writeUInt32BE(value);
@@ -102,7 +96,6 @@ export class FrameReader {
   }
 
   #takeLength(length: number): void {
-    if (length === keepalive) return;
     if (length === closeMarker) {
       this.#handlers.onClose();
       return;

@@ -7,7 +7,7 @@ import { isKeyedByScenario, stepsByKey } from '../../figures/step-keys.ts';
 import { responsesTag, valueOfTag } from '../thresholds/applied-baseline.ts';
 import type { Bins } from './bins.ts';
 
-// The nodes never see a baseline, so a tag of the plan brings them its responses. Nodes of every release accept tags.
+// The nodes never see a baseline, so a tag of the plan brings them its responses.
 
 const tagShape = z.object({ isByScenario: z.boolean(), steps: z.record(z.string(), z.array(responseBin)) });
 

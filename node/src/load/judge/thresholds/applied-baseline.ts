@@ -7,8 +7,7 @@ import { baselineValue } from './baseline.ts';
 import { splitByPlan, splitByRegion } from './each.ts';
 import type { JudgedPlan } from './sample.ts';
 
-// Applying a baseline replaces thresholds in the text of a plan. Tags keep what the nodes must know of it,
-// because nodes of every release accept tags.
+// Applying a baseline replaces thresholds in the text of a plan. Tags keep what the nodes must know of it.
 
 /** Names the run of the baseline. */
 export const baselineTag = 'tutti.baseline=';

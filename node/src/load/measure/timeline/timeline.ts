@@ -50,7 +50,7 @@ interface SpanIterations {
   readonly started: number;
   readonly dropped: number;
   readonly inFlight: number;
-  /** The iterations that ended, by their outcome. Each is omitted if it is 0, and by nodes up to 0.8.0. */
+  /** The iterations that ended, by their outcome. Each is omitted if it is 0, and in the spans of 0.8.0 and earlier. */
   readonly answered?: number;
   readonly failed?: number;
 }

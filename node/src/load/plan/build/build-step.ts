@@ -96,7 +96,6 @@ function buildAssertion(
   const text = isAny ? null : textOf(expected, [...path, 'expected'], document);
   if (input.type === 'headerExists')
     return { type: 'headerExists', header: input.header, ...(text === null ? {} : { expected: text }) };
-  if (input.path !== undefined) return { type: input.type, path: input.path, expected: text };
-  const written = input.type === 'xpath' ? input.xpath : input.jsonPath;
-  return { type: input.type, path: written!, expected: text, hasKeyOfType: true };
+  const written = input.path ?? (input.type === 'xpath' ? input.xpath : input.jsonPath);
+  return { type: input.type, path: written!, expected: text };
 }

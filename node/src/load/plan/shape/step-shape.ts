@@ -16,10 +16,7 @@ const negatable = { not: z.literal(true).exactOptional() };
 const onPath = {
   path: z.string(),
   expected: textOrNone,
-  /**
-   * The plan's text has `jsonPath` or `xpath` in place of `path`. Older nodes must not get such a text, because they
-   * would not mask an expected password in it.
-   */
+  /** Only the plans that 0.6.0 to 0.9.0 stored have it, and it has no effect. */
   hasKeyOfType: z.literal(true).exactOptional(),
 };
 

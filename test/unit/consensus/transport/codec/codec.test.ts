@@ -62,7 +62,6 @@ const kinds = {
     receivedMs: instant,
     repliedMs: instant,
     pauseMs,
-    readsParts: fc.boolean(),
   }),
   part: fc.record({ lane: fc.nat(), data: bytes, isLast: fc.boolean() }),
   partAck: fc.constant({}),

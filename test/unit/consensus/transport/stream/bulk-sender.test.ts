@@ -10,7 +10,7 @@ import { ManualClock } from '../../../../support/manual-clock.ts';
 import { FakeConnection } from './fake-connection.ts';
 
 const ends = { from: 'a', to: 'b' };
-const pong: Pong = { kind: 'pong', sequence: 1, sentMs: -1, receivedMs: 0, repliedMs: 0, readsParts: true };
+const pong: Pong = { kind: 'pong', sequence: 1, sentMs: -1, receivedMs: 0, repliedMs: 0 };
 const oneWayMs = 125;
 const request = (bytes: number): WireFrame => ({
   kind: 'request',
@@ -81,18 +81,15 @@ it('keeps appends in order, and does not let them wait for the end of a request'
   expect(sender.logTransfer, 'a repeat is no progress').toEqual({ movedAtMs, isBacklogged: false });
 });
 
-it.each([
-  ['an older peer', false, 250],
-  ['a near peer', true, 1],
-])('sends %s whole frames, and takes repeated pongs for progress', (_, readsParts, roundTripMs) => {
+it('sends a near peer whole frames, and takes repeated pongs for progress', () => {
   const { clock, sender, arrived } = openPath();
   const onProgress = vi.fn();
-  sender.onPong({ ...pong, readsParts }, roundTripMs);
+  sender.onPong(pong, 1);
   sender.send(request(200_000), onProgress);
   sender.send(append(1, 10));
   clock.advance(1_000);
   expect(arrived.map(({ frame }) => frame.kind)).toEqual(['request', 'raft']);
-  for (const sentMs of [-1, -1, clock.nowMs()]) sender.onPong({ ...pong, readsParts, sentMs }, roundTripMs);
+  for (const sentMs of [-1, -1, clock.nowMs()]) sender.onPong({ ...pong, sentMs }, 1);
   expect(onProgress).toHaveBeenCalledTimes(2);
 });
 

@@ -22,7 +22,7 @@ let ended: string[];
 let got: WireFrame[];
 
 const bulk = (bytes: number): WireFrame => ({ kind: 'response', requestId: 1, body: new Uint8Array(bytes) });
-const pong: WireFrame = { kind: 'pong', sequence: 1, sentMs: 0, receivedMs: 0, repliedMs: 0, readsParts: true };
+const pong: WireFrame = { kind: 'pong', sequence: 1, sentMs: 0, receivedMs: 0, repliedMs: 0 };
 const arrive = (frame: WireFrame): void => connection.handlers.onFrame(encodeFrame(frame));
 
 beforeEach(() => {

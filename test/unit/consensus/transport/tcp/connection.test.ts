@@ -6,12 +6,7 @@ import type { WireFrame } from '../../../../../node/src/consensus/transport/code
 import { silentAfterMs, watchLiveness } from '../../../../../node/src/consensus/transport/stream/liveness.ts';
 import { queueLimitBytes, PeerStream } from '../../../../../node/src/consensus/transport/stream/peer-stream.ts';
 import { TcpConnection } from '../../../../../node/src/consensus/transport/tcp/wire.ts';
-import {
-  closeMarker,
-  keepalive,
-  lengthOf,
-  preambleBytes,
-} from '../../../../../node/src/consensus/transport/tcp/framing.ts';
+import { closeMarker, lengthOf, preambleBytes } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
 import { ManualClock } from '../../../../support/manual-clock.ts';
 
 /** A socket without a network. The test provides the incoming bytes, and decides when written bytes have left. */
@@ -46,7 +41,6 @@ const pong: WireFrame = {
   receivedMs: 0,
   repliedMs: 0,
   pauseMs: null,
-  readsParts: true,
 };
 const bulk = (bytes: number): WireFrame => ({ kind: 'response', requestId: 1, body: new Uint8Array(bytes) });
 const framed = (frame: WireFrame): Buffer => {
@@ -127,7 +121,7 @@ describe('TCP connection', () => {
   });
 });
 
-describe('TCP keepalives of the first release', () => {
+describe('the bytes of an incomplete frame', () => {
   it('count as signs of life, whereas sent bytes do not', async () => {
     const silences: number[] = [];
     watchLiveness(
@@ -136,10 +130,10 @@ describe('TCP keepalives of the first release', () => {
       () => stream.send(bulk(500_000)),
       () => void silences.push(clock.nowMs()),
     );
-    await arrive(preambleBytes);
+    await arrive(Buffer.concat([preambleBytes, lengthOf(100)]));
     for (let index = 0; index < 10; index += 1) {
       clock.advance(silentAfterMs / 2);
-      await arrive(lengthOf(keepalive));
+      await arrive(Buffer.from('x'));
     }
     expect(silences).toEqual([]);
     clock.advance(2 * silentAfterMs);

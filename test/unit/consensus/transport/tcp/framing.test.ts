@@ -4,7 +4,6 @@ import { maxFrameBytes } from '../../../../../node/src/consensus/transport/strea
 import {
   closeMarker,
   FrameReader,
-  keepalive,
   lengthOf,
   preambleBytes,
 } from '../../../../../node/src/consensus/transport/tcp/framing.ts';
@@ -82,12 +81,6 @@ describe('TCP framing', () => {
     reader.push(Buffer.concat([preambleBytes, framed(Buffer.alloc(maxFrameBytes))]));
     expect(seen).toHaveLength(1);
     expect(() => reader.push(lengthOf(maxFrameBytes + 1))).toThrow(`${maxFrameBytes + 1} bytes`);
-  });
-
-  it('skips keepalives between frames', () => {
-    reader.push(Buffer.concat([preambleBytes, lengthOf(keepalive), framed(Buffer.from('x')), lengthOf(keepalive)]));
-    reader.push(framed(Buffer.from('y')));
-    expect(seen).toEqual(hex([Buffer.from('x'), Buffer.from('y')]));
   });
 
   it('delivers nothing more after a handler has stopped it', () => {

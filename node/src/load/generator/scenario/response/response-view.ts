@@ -66,14 +66,10 @@ export class ResponseView {
     return this.response.message?.id ?? '';
   }
 
-  /**
-   * Searches the body with a CSS selector (see `HtmlDocument.find`). If an XML body has no match, it is searched as HTML
-   * too, because plans of version 0.4.0 may depend on how HTML nests its elements.
-   */
+  /** Searches the body with a CSS selector (see `HtmlDocument.find`). */
   select(selector: string, attribute: string | null, wanted: Wanted): readonly string[] {
     if (this.#selectableXml === undefined) this.#selectableXml = this.#xmlForSelectors();
-    const found = this.#selectableXml?.find(selector, attribute, wanted) ?? [];
-    return found.length > 0 ? found : this.html.find(selector, attribute, wanted);
+    return (this.#selectableXml ?? this.html).find(selector, attribute, wanted);
   }
 
   /** The body as HTML, whatever its Content-Type. */

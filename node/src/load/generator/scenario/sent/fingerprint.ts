@@ -30,7 +30,7 @@ export class Fingerprinter {
   readonly #bodies = new WeakMap<Buffer, number>();
   readonly #comparesMethods: boolean;
 
-  /** A method without variables is left out, so that older nodes get the same fingerprints. */
+  /** A method without variables is left out, because it never differs. */
   constructor(comparesMethods = false) {
     this.#comparesMethods = comparesMethods;
   }
