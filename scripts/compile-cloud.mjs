@@ -31,6 +31,7 @@ async function compile() {
   }
   const { status } = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.build.json'], { stdio: 'inherit' });
   if (status !== 0) process.exit(status ?? 1);
+  await (await import('./bundle/build.mjs')).bundleRequiredModules(resolve('dist/node/src'));
   for (const path of ['LICENSE', 'proto']) cpSync(`../${path}`, `dist/${path}`, { recursive: true });
   /** @type {typeof import('../infra/src/bundle/bundle.ts')} */
   const { makeBundle } = await import(pathToFileURL('dist/infra/src/bundle/bundle.js').href);

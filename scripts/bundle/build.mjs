@@ -1,10 +1,10 @@
 // Bundles node/src with the packages that it uses. This is JavaScript, because an install from a git URL runs it on the user's Node.js.
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join, posix, relative, resolve } from 'node:path';
 import { build } from 'rolldown';
-import { licences, packagesOf } from './packages.mjs';
-import { distVariable, findingFiles } from './finding-files.mjs';
+import { isEsModule, licences, packagesOf } from './packages.mjs';
+import { distVariable, findingFiles, requiringEntries } from './finding-files.mjs';
 import { repository, slashed, source } from './paths.mjs';
 import { startGroups } from './start-groups.mjs';
 
@@ -133,18 +133,40 @@ export async function bundle(dist) {
       { ...server, input: { 'examples/shop': join(repository, 'examples/shop/server.ts') } },
       'examples/[name].js',
     )),
-    // Before 22.12, Node.js 22 can `require` only CommonJS.
-    ...(await write(
-      dist,
-      { ...server, input: Object.fromEntries([...needs.required].map(([path, name]) => [path, required + name])) },
-      'packages/[name]-[hash].cjs',
-    )),
+    ...(await writeRequired(dist, server, needs.required)),
   ];
   for (const [path, from] of needs.copied) cpSync(from, join(dist, path), { recursive: true });
   for (const path of ['web/page.css', 'web/icon.svg']) cpSync(join(source, path), join(dist, path));
   // tutti/code has only types, but `import { type Context }` may remain as an import without names.
   writeFileSync(join(dist, 'load/generator/code/context.js'), 'export {};\n');
   writeFileSync(join(dist, 'LICENSES.txt'), licences(packagesOf([...modules, ...needs.copied.values()])));
+}
+
+/**
+ * Gives source that was compiled into `folder` without bundling, as for tutti-cloud, a CommonJS copy of each ES module that it
+ * loads with `requirePackage`.
+ * @param {string} folder
+ */
+export async function bundleRequiredModules(folder) {
+  /** @type {Map<string, string>} */
+  const entries = new Map();
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    const file = join(folder, name);
+    if (name.endsWith('.js')) writeFileSync(file, requiringEntries(readFileSync(file, 'utf8'), entries, isEsModule));
+  }
+  const modules = await writeRequired(folder, { platform: 'node', plugins: [requiring] }, entries);
+  writeFileSync(join(folder, 'packages/LICENSES.txt'), licences(packagesOf(modules)));
+}
+
+/**
+ * Writes packages as CommonJS, because before 22.12, Node.js 22 can `require` nothing else.
+ * @param {string} dist
+ * @param {import('rolldown').InputOptions} options
+ * @param {Map<string, string>} entries the name of each package, by its path in `dist`
+ */
+function writeRequired(dist, options, entries) {
+  const input = Object.fromEntries([...entries].map(([path, name]) => [path, required + name]));
+  return write(dist, { ...options, input }, 'packages/[name]-[hash].cjs');
 }
 
 /**

@@ -75,12 +75,7 @@ export const findingFiles = (needs) => ({
  * @param {Needs} needs
  */
 function inSource(code, path, { required, copied }) {
-  const rewritten = code
-    .replaceAll(/\brequirePackage\('([^']+)'\)/g, (_call, /** @type {string} */ name) => {
-      const entry = `packages/${name.replace(/\.js(on)?$/, '').replaceAll('/', '-')}`;
-      required.set(entry, name);
-      return `requirePackage("../../${entry}.cjs")`;
-    })
+  const rewritten = requiringEntries(code, required)
     .replaceAll(/import\.meta\.resolve\('([^']+)'\)/g, (_call, /** @type {string} */ name) => {
       const resolved = fileURLToPath(import.meta.resolve(name));
       const file = join(repository, resolved.slice(resolved.lastIndexOf('node_modules')));
@@ -93,6 +88,20 @@ function inSource(code, path, { required, copied }) {
     throw new Error(`${path}: the bundle cannot follow ${unknown}; use import.meta.url, or requirePackage('NAME')`);
   return rewritten;
 }
+
+/**
+ * Points the calls of `requirePackage` to entry points in the folder packages, and adds these to `required`.
+ * @param {string} code
+ * @param {Needs['required']} required
+ * @param {(name: string) => boolean} isBundled
+ */
+export const requiringEntries = (code, required, isBundled = () => true) =>
+  code.replaceAll(/\brequirePackage\('([^']+)'\)/g, (call, /** @type {string} */ name) => {
+    if (!isBundled(name)) return call;
+    const entry = `packages/${name.replace(/\.js(on)?$/, '').replaceAll('/', '-')}`;
+    required.set(entry, name);
+    return `requirePackage("../../${entry}.cjs")`;
+  });
 
 /**
  * Points the `__dirname` of a package's module to where the package's folders are copied.

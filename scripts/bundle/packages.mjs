@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { repository, slashed } from './paths.mjs';
 
 /** @typedef {{ name: string, folder: string }} Package */
-/** @typedef {{ version: string, license?: string, licenses?: { type: string }[], author?: string | { name: string } }} Manifest */
+/** @typedef {{ version: string, type?: string, license?: string, licenses?: { type: string }[], author?: string | { name: string } }} Manifest */
 
 /**
  * Returns the package that a file in node_modules belongs to.
@@ -42,6 +42,13 @@ const isInPackage = (file) => slashed(relative(repository, file)).includes('node
  * @returns {Manifest}
  */
 const manifestIn = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+
+/**
+ * Returns whether the package of an import, such as "a/b.js", consists of ES modules.
+ * @param {string} name
+ */
+export const isEsModule = (name) =>
+  manifestIn(packageAt(join(repository, 'node_modules', name)).folder).type === 'module';
 
 /**
  * Returns the licences and notices of packages as one text. Throws if a package states no licence.

@@ -96,6 +96,17 @@ it.each([
   );
 });
 
+it.each(['', '\xef\xbb\xbf'])(
+  'a stray byte in a log that begins with %j refuses nothing, and stays in its path',
+  async (mark) => {
+    const { tutti, contents } = folderWith({
+      'a.log': Buffer.from(mark + line(0, '/caf\xe9') + line(1, '/b'), 'latin1'),
+    });
+    const { stderr } = await tutti(`import a.log ${options}`);
+    expect(contents()['plan.csv'], stderr).toMatch(/,\/caf\\xE9\n.*,\/b\n$/);
+  },
+);
+
 it.each([
   ['a.log --out new.yaml', 'needs --base-url'],
   ['a.log --base-url http://127.0.0.1:1', 'needs --out'],

@@ -1,4 +1,7 @@
+import { once } from 'node:events';
 import { cpSync, existsSync, globSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { delimiter, dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { byDepth } from '../support/depth.ts';
@@ -215,6 +218,48 @@ scenarios:
     }
     expect((await ended(tutti, ['try', file, '--allow-code'], { nodeVersion: oldest })).stdout).toContain(reason);
   });
+
+  it.each(versions)(
+    'files and responses in code pages arrive as their characters on Node.js %s',
+    async (nodeVersion) => {
+      const euro = '\x80 5 \x92';
+      const japan = '\x93\xfa\x96\x7b';
+      const received: unknown[] = [];
+      const target = createServer((request, response) => {
+        received.push(Object.fromEntries(new URL(request.url!, baseUrl).searchParams));
+        response.setHeader('content-type', 'text/plain; charset=shift_jis').end(`<${japan}>`, 'latin1');
+      }).listen(0, '127.0.0.1');
+      onTestFinished(() => void target.close());
+      await once(target, 'listening');
+      writeFileSync(join(project, 'small.csv'), `text\r\n${euro}\r\n`, 'latin1');
+      writeFileSync(join(project, 'asian.csv'), `text\r\n${japan}\r\n`, 'latin1');
+      // A file of more than 4 MiB does not travel with the plan, so the generator decodes it.
+      writeFileSync(
+        join(project, 'large.csv'),
+        `text,rest\r\n${`${euro},${'x'.repeat(999)}\r\n`.repeat(5000)}`,
+        'latin1',
+      );
+      const file = planFile(
+        project,
+        `version: "1.0"
+config: { baseUrl: "http://127.0.0.1:${(target.address() as AddressInfo).port}", duration: 5m }
+load: { model: concurrent, users: 1, iterations: 1 }
+data:
+  small: { path: small.csv, encoding: windows-1252 }
+  large: { path: large.csv, encoding: windows-1252 }
+  asian: { path: asian.csv, encoding: shift_jis }
+scenarios:
+  - name: s
+    steps:
+      - request: { method: GET, path: /, queryParams: { small: "\${small.text}", large: "\${large.text}", asian: "\${asian.text}" } }
+        extract: [{ type: regex, name: answer, regex: "<(.*)>" }]
+      - request: { method: GET, path: /, queryParams: { answer: "\${answer}" } }`,
+      );
+      const args = ['run', file, '--metrics-addr', 'none', '--generators', '1', '--json'];
+      expectCompleted(await ended(tutti, args, { nodeVersion }));
+      expect(received).toEqual([{ small: '€ 5 ’', large: '€ 5 ’', asian: '日本' }, { answer: '日本' }]);
+    },
+  );
 
   it('a run on the oldest Node.js exits as stopped when its terminal closes', async () => {
     const script = `import os, pty, sys

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatAddress, isWildcard } from '../lib/net/address.ts';
 import { isLoopback } from '../lib/net/loopback.ts';
+import { decodeLoosely } from '../lib/text/decode-text.ts';
 import { nearest } from '../lib/text/nearest.ts';
 import { unsupportedConsulVariables } from './consul.ts';
 import { credentialsSettings } from './credentials.ts';
@@ -68,7 +69,7 @@ export function readSettingsFolder(environment: Environment): Environment {
     // Other entries, such as the hidden folders in a volume of Kubernetes, are no variables.
     const files = readdirSync(folder).filter((name) => /^[A-Z]\w*$/.test(name) && (environment[name] ?? '') === '');
     return Object.fromEntries(
-      files.map((name) => [name, readFileSync(join(folder, name), 'utf8').replace(/\r?\n$/, '')]),
+      files.map((name) => [name, decodeLoosely(readFileSync(join(folder, name))).replace(/\r?\n$/, '')]),
     );
   } catch (error) {
     const { code, path = folder } = error as NodeJS.ErrnoException;
@@ -177,7 +178,7 @@ function fromFile(env: string, value: string | null, file: string | null, proble
   if (file === null) return value;
   if (value !== null) problems.push(`${env}, ${env}_FILE: set only one of the two`);
   try {
-    const text = readFileSync(file, 'utf8').trim();
+    const text = decodeLoosely(readFileSync(file)).trim();
     if (text.length < 16) problems.push(`${env}_FILE: ${file} must contain at least 16 characters`);
     return text;
   } catch (error) {

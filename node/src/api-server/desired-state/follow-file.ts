@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Clock } from '../../lib/clock.ts';
-import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
+import { decodeText } from '../../lib/text/decode-text.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Close } from '../../server/close-all.ts';
@@ -46,7 +46,7 @@ export async function followFile({ path, store, most, clock, unixMs, log }: Foll
 
 function changeOf(path: string, content: Buffer, nowMs: number, most: number): ReturnType<typeof parseChange> {
   try {
-    return parseChange(decodeUnicode(content), nowMs, most);
+    return parseChange(decodeText(content), nowMs, most);
   } catch (error) {
     throw new TuttiError('SETTINGS_INVALID', `${path}: ${(error as Error).message}`, { cause: error });
   }

@@ -124,7 +124,7 @@ const readEnvironment = (source: Source, maxBytes: number): Promise<unknown> =>
 async function parseEnvironment(text: string): Promise<unknown> {
   const { parseLenientJson } = await import('../../import/pasted/documents.ts');
   try {
-    return parseLenientJson(text.replace(/^\ufeff/, ''));
+    return parseLenientJson(text);
   } catch {
     throw refuse('it is not valid JSON; export the environment from Postman again');
   }

@@ -3,7 +3,7 @@ import { isCurl } from '../../import/pasted/wrapping.ts';
 import { refuse } from '../../import/reader.ts';
 import { messageOf, TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
-import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
+import { decodeLoosely, decodeText } from '../../lib/text/decode-text.ts';
 import { readUpTo } from '../../lib/read-up-to.ts';
 import { download, shownUrl } from './download.ts';
 import { type Input, openInput } from './input.ts';
@@ -72,10 +72,10 @@ function checkSize(bytes: number, maxBytes: number): void {
 function textOf(bytes: Buffer, maxBytes: number): string {
   checkSize(bytes.length, maxBytes);
   try {
-    return decodeUnicode(bytes);
+    return decodeText(bytes);
   } catch (error) {
     // Some recorders copy binary bodies into a HAR file unencoded. That damages only those entries.
-    if (/^\s*\{\s*"log"/.test(bytes.toString('utf8', 0, 100))) return bytes.toString();
+    if (/^\s*\{\s*"log"/.test(decodeLoosely(bytes.subarray(0, 100)))) return decodeLoosely(bytes);
     throw refuse(messageOf(error));
   }
 }

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import type { PlanPayload } from '../../integrations/google/secrets/plan-payload.ts';
 import { visibleLines } from '../../lib/escape/terminal.ts';
-import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
+import { decodeText } from '../../lib/text/decode-text.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import type { SecretValues } from '../../load/plan/secrets.ts';
 import { RunSecrets } from '../../load/secrets/run-secrets.ts';
@@ -47,7 +47,7 @@ function readSecret(name: string, path: string): string {
     const advice = found.size > 0 && isAuthority(name) ? '; give a file with only your private authority' : '';
     throw new Error(`it has ${found.size} bytes; a secret must have 1 to ${maxSecretBytes}${advice}`);
   }
-  return decodeUnicode(readFileSync(path));
+  return decodeText(readFileSync(path));
 }
 
 /** Returns why a node could not use these keys and certificates, which are given by the names of their settings. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
+import { decodePlan } from '../../lib/text/decode-text.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { askConsul, type ConsulAddress, parseResponse } from './http.ts';
 import type { Blocking } from './watch.ts';
@@ -47,7 +47,7 @@ export async function readKey(
 /** Throws CONSUL_FAILED if the value is not text. */
 export function textOfKey(key: string, { bytes }: KvBytes): string {
   try {
-    return decodeUnicode(bytes);
+    return decodePlan(bytes);
   } catch (error) {
     const why = TuttiError.from(error).message;
     throw new TuttiError('CONSUL_FAILED', `the value of ${key} in Consul: ${why}`, { cause: error });

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { decodeUnicode } from './decode-unicode.ts';
+import { decodePlan } from './decode-text.ts';
 import { readUpTo } from '../read-up-to.ts';
 import { TuttiError } from '../errors.ts';
 
@@ -45,13 +45,13 @@ export async function openFile(path: string): Promise<Readable> {
 }
 
 /**
- * Reads UTF-8 or UTF-16 text up to the end, or a little more than `maxBytes`, so that the caller can tell that there is
- * more. Rejects with the first line that is in another encoding.
+ * Reads the text of a plan up to the end, or a little more than `maxBytes`, so that the caller can tell that there is
+ * more. Rejects as `decodePlan` does.
  */
 export async function readText(stream: Readable, maxBytes: number, signal: AbortSignal | null = null): Promise<string> {
   const content = await readBytes(stream, maxBytes, signal);
   // The caller only checks the length of a truncated text, and the cut may have split a character.
-  return content.length > maxBytes ? content.toString('latin1') : decodeUnicode(content);
+  return content.length > maxBytes ? content.toString('latin1') : decodePlan(content);
 }
 
 /** Reads a stream as `readUpTo` does, until the signal aborts. */

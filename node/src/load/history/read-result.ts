@@ -1,7 +1,7 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { clip } from '../../lib/text/clip.ts';
-import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
+import { decodeText } from '../../lib/text/decode-text.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { maxResultBytes } from './result-json.ts';
@@ -51,8 +51,7 @@ function decode(bytes: Uint8Array, name: string): string {
   if (bytes[0] === 0x50 && bytes[1] === 0x4b && bytes[2] === 3)
     throw unreadableResult(name, 'this is a ZIP archive; unpack it, and name the JSON result in it');
   try {
-    // This also removes a byte-order mark.
-    return decodeUnicode(bytes).trim();
+    return decodeText(bytes).trim();
   } catch (error) {
     throw unreadableResult(name, (error as Error).message, error);
   }

@@ -1,6 +1,7 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { TuttiError } from '../../lib/errors.ts';
+import { decodeLoosely } from '../../lib/text/decode-text.ts';
 import type { CheckPlan } from '../validate/check-plan.ts';
 import type { PlanFiles } from '../plan/plan-files.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -100,7 +101,7 @@ async function file(name: string, directory: string, setting: string, settings: 
     if (own.includes(await realpath(path)))
       return { problem: `the file ${name} in ${setting} is a secret of tutti itself, which plans must not read` };
     // Editors and `echo` end a file with a line break.
-    const value = (await readFile(path, 'utf8')).replace(/\r?\n$/, '');
+    const value = decodeLoosely(await readFile(path)).replace(/\r?\n$/, '');
     return value === '' ? { problem: `the file ${name} in ${setting} is empty` } : { value };
   } catch (error) {
     const { code = String(error) } = error as NodeJS.ErrnoException;

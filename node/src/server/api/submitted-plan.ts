@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import type { PlanSubmission } from '../../cluster/coordinator/run-service.ts';
 import { clip } from '../../lib/text/clip.ts';
-import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
+import { decodePlan } from '../../lib/text/decode-text.ts';
 import { messageOf, TuttiError } from '../../lib/errors.ts';
 import {
   dataFormats,
@@ -127,7 +127,7 @@ function summariesOf(json: string): PlanFiles {
 
 function textOf(plan: Buffer, fileName: string): string {
   try {
-    return decodeUnicode(plan);
+    return decodePlan(plan);
   } catch (error) {
     throw new TuttiError('PLAN_INVALID', `${fileName}: cannot be read: ${messageOf(error)}`, { cause: error });
   }

@@ -155,7 +155,7 @@ function answeredPlans({ consul, key }: ConsulKvOptions): StartedPlans {
   return { isTaken, take: async (version) => !(await isTaken(version)) };
 }
 
-/** Older nodes hash the decoded text, and must get the same id. */
+/** Logs and status records hold these ids, so a plan would run again if its digest changed between releases. */
 function digestOf(key: string, entry: KvBytes): string {
   const hash = createHash('sha256');
   try {

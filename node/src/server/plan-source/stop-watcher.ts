@@ -5,7 +5,7 @@ import { backoffMs } from '../../lib/async/backoff.ts';
 import { taskQueue } from '../../lib/async/task-queue.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { orNull } from '../../lib/or-null.ts';
-import { decodeUnicode } from '../../lib/text/decode-unicode.ts';
+import { decodeText } from '../../lib/text/decode-text.ts';
 import type { LeaderJournal } from '../status/leader-journal.ts';
 import type { NewRecord } from '../status/records.ts';
 import type { StopRequests, StoredRequest } from './source.ts';
@@ -170,7 +170,7 @@ export class StopWatcher {
  * be a file of a plan. Quotes are allowed, because `echo` writes them on Windows.
  */
 function subjectOf({ content }: StoredRequest): string | null {
-  const text = orNull(() => decodeUnicode(content)) ?? '';
+  const text = orNull(() => decodeText(content)) ?? '';
   const match = /^["']?stop(?:\s+(all|run-[\w.]{1,40}))?["']?$/.exec(text.trim().toLowerCase());
   return match === null ? null : (match[1] ?? '');
 }

@@ -76,7 +76,7 @@ describe('a file that people edit', () => {
     expect(store.current.numberReplicas).toBe(4);
     writeFileSync(edited(), '# f\u00fcnf\nnumberReplicas: 5', 'latin1');
     await expect(follow(new DesiredStateStore(join(directory, 'new.json')))).rejects.toMatchObject({
-      message: expect.stringContaining('line 1, column 4: this is not UTF-8 text') as string,
+      message: expect.stringContaining('this is not UTF-8 text') as string,
     });
   });
 

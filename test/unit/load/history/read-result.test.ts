@@ -63,7 +63,7 @@ describe('a saved result', () => {
     [gzipSync(json).subarray(0, 500), 'the gzip data is damaged'],
     [renderAs('html', report), 'this is not a JSON result of tutti; save one with --out result.json'],
     ['PK\u0003\u0004', 'this is a ZIP archive'],
-    [Buffer.from([0x89, 0x50, 0x4e, 0x47]), 'line 1, column 1: this is not UTF-8'],
+    [Buffer.from([0x89, 0x50, 0x4e, 0x47]), 'this is not UTF-8'],
     ['{"metrics":{}}', 'this is JSON, but not a result of tutti'],
     ['null', 'this is JSON, but not a result of tutti'],
     ['{"schema":"tutti.report/2"}', 'a newer version of tutti wrote this result'],

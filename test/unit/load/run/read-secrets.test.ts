@@ -44,6 +44,13 @@ describe('the values that a plan reads from a machine', () => {
     expect(await read('/${secret.password}', {})).toContain('PLAN_SECRETS_DIR is not set');
   });
 
+  it.each(['utf8', 'utf16le'] as const)('lose the byte-order mark that PowerShell writes in %s', async (encoding) => {
+    writeFileSync(join(secrets, encoding), '\ufeffp4sswört\r\n', encoding);
+    expect(await read(`/\${secret.${encoding}}`, { PLAN_SECRETS_DIR: secrets })).toEqual({
+      [`secret.${encoding}`]: 'p4sswört',
+    });
+  });
+
   it('include the files in PLAN_ENV_DIR, but no further variables', async () => {
     const settings = { PLAN_ENV: 'API_TOKEN', PLAN_ENV_DIR: secrets };
     expect(await read('/${env.API_TOKEN}/${env.password}', settings)).toEqual({

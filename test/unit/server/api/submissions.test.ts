@@ -56,11 +56,11 @@ describe('a plan that is submitted through the API', () => {
     };
     const server = await start(fakeBackend({ runs: { submit } }));
     const plan = 'name: "café"\n';
-    expect((await call(server, 'POST', '/config', yaml, Buffer.from(plan, 'utf16le'))).status).toBe(202);
+    expect((await call(server, 'POST', '/config', yaml, Buffer.from(`\ufeff${plan}`, 'utf16le'))).status).toBe(202);
     const refused = await call(server, 'POST', '/config?file=shop.yaml', yaml, Buffer.from(plan, 'latin1'));
     expect(refused.status).toBe(400);
-    expect(refused.body).toContain('shop.yaml: cannot be read: line 1, column 11: this is not UTF-8');
-    expect(texts).toEqual([plan]);
+    expect(refused.body).toContain('shop.yaml: cannot be read: this is not UTF-8');
+    expect(texts).toEqual([`\ufeff${plan}`]);
   });
 
   it('is answered with the members that the run starts without', async () => {

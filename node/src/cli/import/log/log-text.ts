@@ -8,7 +8,7 @@ import { otherLogRemedy } from '../../../import/log/other-logs.ts';
 import { refuse } from '../../../import/reader.ts';
 import { messageOf, TuttiError } from '../../../lib/errors.ts';
 import { asArgument } from '../../../lib/text/shell-argument.ts';
-import { utf16Of } from '../../../lib/text/decode-unicode.ts';
+import { decodeLoosely, decoderFor, utf8MarkBytes } from '../../../lib/text/decode-text.ts';
 import { isTar, refusePacked } from './packed.ts';
 import { headBytes, type Input, peek } from '../input.ts';
 import type { Source } from '../source.ts';
@@ -17,7 +17,6 @@ import type { Source } from '../source.ts';
 const unzippedChunkBytes = 64 * 1024;
 
 const isGzip = ({ head }: Input): boolean => head[0] === 0x1f && head[1] === 0x8b;
-const headText = ({ head }: Input): string => new TextDecoder(utf16Of(head) ?? 'utf-8').decode(head);
 
 /** An open file of a log. */
 export interface LogFile extends NamedFile {
@@ -40,7 +39,7 @@ export async function openLogFile(source: Source, isOneOfSeveral: boolean): Prom
   const input = isGzip(raw) ? await peek(unzipped(raw)) : raw;
   const file = { name, argument: name === 'standard input' ? 'FILE' : asArgument(name), isGzip: input !== raw };
   if (!isTar(input.head)) refusePacked(input.head, file);
-  const head = headText(input);
+  const head = decodeLoosely(input.head);
   const mustBeLog = isOneOfSeveral || file.isGzip;
   if (mustBeLog && input.head.length < headBytes && ['', '[]'].includes(head.trim()))
     return { ...file, input, layout: null };
@@ -68,7 +67,7 @@ export async function readLogFile({ input, layout, ...file }: LogFile, log: Acce
   if (layout === null) return;
   const splitter = log.addFile(file, layout);
   const decoder = new StringDecoder(layout.encoding);
-  for await (const chunk of withoutUtf16(input)) splitter.push(decoder.write(chunk));
+  for await (const chunk of inUtf8(input)) splitter.push(decoder.write(chunk));
   splitter.push(decoder.end());
   splitter.end();
 }
@@ -85,13 +84,13 @@ async function* unzipped({ chunks }: Input): AsyncGenerator<Buffer> {
   }
 }
 
-/** Converts UTF-16 to UTF-8, and drops a byte-order mark. */
-async function* withoutUtf16({ head, chunks }: Input): AsyncGenerator<Buffer> {
-  const utf16 = utf16Of(head);
-  const decoder = utf16 === null ? null : new TextDecoder(utf16);
-  let markBytes = head.toString('utf8', 0, 3) === '\ufeff' ? 3 : 0;
+/** Converts UTF-16 to UTF-8, and drops a byte-order mark. Other bytes stay as they are, because a path may have any. */
+async function* inUtf8({ head, chunks }: Input): AsyncGenerator<Buffer> {
+  const decoder = decoderFor(head);
+  const isUtf8 = decoder.encoding === 'utf-8';
+  let markBytes = utf8MarkBytes(head);
   for await (const chunk of chunks) {
-    yield decoder === null ? chunk.subarray(markBytes) : Buffer.from(decoder.decode(chunk, { stream: true }));
+    yield isUtf8 ? chunk.subarray(markBytes) : Buffer.from(decoder.decode(chunk, { stream: true }));
     markBytes = Math.max(0, markBytes - chunk.length);
   }
 }

@@ -1,4 +1,5 @@
 import { orNull } from '../../../lib/or-null.ts';
+import { decodeText } from '../../../lib/text/decode-text.ts';
 import { GoogleFailure } from '../failure.ts';
 import { fetchBody, type GoogleAccess } from '../request.ts';
 
@@ -60,7 +61,7 @@ function parseVersion(bytes: Buffer): SecretText | null {
       readonly payload?: { readonly data?: unknown };
     };
     if (typeof name !== 'string' || typeof payload?.data !== 'string') return null;
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(Buffer.from(payload.data, 'base64'));
+    const text = decodeText(Buffer.from(payload.data, 'base64'));
     return { version: name, text };
   });
 }

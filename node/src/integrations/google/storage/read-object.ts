@@ -1,5 +1,5 @@
 import { messageOf } from '../../../lib/errors.ts';
-import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
+import { decodePlan } from '../../../lib/text/decode-text.ts';
 import { GoogleFailure } from '../failure.ts';
 import { readUpTo } from '../../../lib/read-up-to.ts';
 import { allowOn, type StorageClient, type StorageRequest } from './client.ts';
@@ -36,7 +36,7 @@ export async function readObject(
   const stored = await readObjectBytes(address, known, signal, timeoutMs);
   if (stored === null) return null;
   try {
-    return { generation: stored.generation, text: decodeUnicode(stored.bytes) };
+    return { generation: stored.generation, text: decodePlan(stored.bytes) };
   } catch (error) {
     throw new UnusableObject(`gs://${address.bucket}/${address.object}: ${messageOf(error)}`, stored.generation, error);
   }

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deferred } from '../../../lib/async/deferred.ts';
 import { orNull } from '../../../lib/or-null.ts';
+import { loadDecoder } from '../../../lib/text/decode-text.ts';
 import { checkWork, withWorkLimit } from '../../../lib/work-limit.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { systemLoop, type EventLoop } from '../event-loop.ts';
@@ -52,6 +53,8 @@ export async function warmUpReaders(
   let onThread = Promise.resolve();
   for (const reading of readingsOf(plan, needs)) {
     if (!hasTime()) return;
+    // Pages and XML may come in any charset, and loading the decoder for the first one would delay other requests.
+    if (readerKinds[reading.exercise.kind].format !== 'json') loadDecoder();
     if (readHere(reading) && reading.isForThread && thread !== null)
       // The thread gets one document at a time, so that no queue is left when the time is up.
       onThread = onThread.then(() => (hasTime() ? readOn(thread, reading, variables) : undefined));

@@ -1,6 +1,6 @@
 import { isNodeModule } from '../../../lib/process/require-package.ts';
 import { clip } from '../../../lib/text/clip.ts';
-import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
+import { decodeText } from '../../../lib/text/decode-text.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { fileAt, missingFileAt, normalized, type PlanFiles } from '../plan-files.ts';
 import { planLimits } from '../limits.ts';
@@ -80,7 +80,7 @@ export class ModuleGraph {
       return this.#refuse(path, start, `the code has more than ${planLimits.filesBytes / 1024 ** 2} MiB; minify it`);
     let text: string;
     try {
-      text = decodeUnicode(Buffer.from(content, 'base64')).replace(/^\ufeff/, '');
+      text = decodeText(Buffer.from(content, 'base64'));
     } catch (error) {
       return this.#refuse(path, start, `the file cannot be read: ${(error as Error).message}`);
     }

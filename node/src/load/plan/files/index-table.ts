@@ -1,6 +1,6 @@
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
 import type { DataFormat } from '../plan.ts';
-import { decodeText, toUtf8 } from './decode-text.ts';
+import { textOfData, utf8OfData } from './file-text.ts';
 import { readJson } from './read-json.ts';
 import {
   cellsProblem,
@@ -24,10 +24,10 @@ export function indexTable(
   hasWholeRows = false,
 ): ParseResult<IndexedTable> {
   if (format === 'csv') {
-    const utf8 = toUtf8(bytes, encoding);
+    const utf8 = utf8OfData(bytes, encoding);
     return utf8.ok ? indexCsv(utf8.value, isChecked, columns) : utf8;
   }
-  const text = decodeText(bytes, encoding);
+  const text = textOfData(bytes, encoding);
   const read = text.ok ? readJson(text.value, format) : text;
   if (!read.ok) return read;
   const table = hasWholeRows ? withWholeRows(read.value) : read.value;

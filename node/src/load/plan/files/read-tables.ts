@@ -6,7 +6,7 @@ import { type Violation, type Path, atKey } from '../problems.ts';
 import { at } from '../raw-values.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { columnsOf, columnsOfKeys, gapsIn, packTable, withWholeRows, type Cell, type ReadTable } from './table.ts';
-import { decodeText, encodingProblem } from './decode-text.ts';
+import { encodingProblem, textOfData } from './file-text.ts';
 import { type FileSummary, type GivenFiles, isSameFormat, missingFileAt, normalized } from '../plan-files.ts';
 import { readCsv } from './index-table.ts';
 import { readJson } from './read-json.ts';
@@ -184,7 +184,7 @@ export function withUsedRows(data: PlanTables, used: ReadonlySet<string>): PlanT
 }
 
 function packedTable(name: string, bytes: Buffer, { format, encoding, columns }: DataFormat): ParseResult<Loaded> {
-  const text = decodeText(bytes, encoding);
+  const text = textOfData(bytes, encoding);
   if (!text.ok) return text;
   const read = format === 'csv' ? readCsv(text.value, columns) : readJson(text.value, format);
   return read.ok ? { ok: true, value: { table: packTable(name, read.value), content: read.value } } : read;

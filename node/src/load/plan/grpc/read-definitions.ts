@@ -3,7 +3,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import type { ParseResult } from '../../../lib/text/units.ts';
 import { planLimits } from '../limits.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
-import { decodeText } from '../files/decode-text.ts';
+import { textOfFile } from '../files/file-text.ts';
 import { fileAt, normalized, type PlanFiles } from '../plan-files.ts';
 import { importsOf, isWellKnown, pathsOfImport } from './imports.ts';
 import { protobuf, addCommonTypes, addWellKnown } from '../../syntax/protobuf/protobuf.ts';
@@ -27,7 +27,7 @@ export function readDefinitions(entry: string, importPaths: readonly string[], f
     // Two paths may lead to the same file.
     if (parsed.has(content)) continue;
     parsed.add(content);
-    const source = decodeText(Buffer.from(content, 'base64'), 'utf-8');
+    const source = textOfFile(Buffer.from(content, 'base64'));
     if (!source.ok) return failed(`${path} ${source.message}`);
     try {
       protobuf().parse(source.value, root, { keepCase: true });

@@ -1,6 +1,6 @@
-import { decodeUnicode } from '../../../lib/text/decode-unicode.ts';
+import { isEncoding } from '../../../lib/text/decode-text.ts';
 import { type ParseResult, refused } from '../../../lib/text/units.ts';
-import { decodeText, encodingProblem } from '../files/decode-text.ts';
+import { textOfFile } from '../files/file-text.ts';
 import { fileAt, missingFileAt, normalized, type PlanFiles } from '../plan-files.ts';
 import { planLimits } from '../limits.ts';
 import type { Violation } from '../problems.ts';
@@ -84,16 +84,12 @@ const xmlEncoding = /(?<=^<\?xml\s[^>]{0,100}encoding ?= ?["'])(?!utf-8)[\w-]+/i
 
 /** An XML file may name its encoding. That name becomes UTF-8, because every body is sent in UTF-8. */
 function decode(bytes: Buffer): ParseResult<string> {
-  let text: string;
-  try {
-    text = decodeUnicode(bytes).replace(/^\ufeff/, '');
-  } catch (error) {
-    const [declared = ''] = xmlEncoding.exec(bytes.toString('latin1', 0, 200)) ?? [];
-    if (encodingProblem(declared) !== null) return refused(`cannot be read: ${(error as Error).message}`);
-    const decoded = decodeText(bytes, declared);
-    if (!decoded.ok) return decoded;
-    text = decoded.value;
-  }
+  const [declared] = xmlEncoding.exec(bytes.toString('latin1', 0, 200)) ?? [];
+  // A declaration that is legible as ASCII is not in UTF-16, although .NET often says so.
+  const isUsable = declared !== undefined && !/^(?:utf|ucs|unicode)/i.test(declared) && isEncoding(declared);
+  const decoded = textOfFile(bytes, isUsable ? declared : null);
+  if (!decoded.ok) return decoded;
+  const text = decoded.value;
   return { ok: true, value: text.slice(0, 200).replace(xmlEncoding, 'UTF-8') + text.slice(200) };
 }
 

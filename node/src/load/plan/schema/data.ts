@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { encodingProblem } from '../files/decode-text.ts';
+import { encodingProblem } from '../files/file-text.ts';
 import { planLimits } from '../limits.ts';
 import { checkedText, plainText, scalarText } from './fields.ts';
 import { dataFormats } from '../plan-files.ts';
@@ -51,7 +51,7 @@ export const dataFileSchema = z
     encoding: checkedText(
       {
         title: 'an encoding such as "windows-1251"',
-        description: 'Only for text that is neither UTF-8 nor UTF-16.',
+        description: 'Only for text that is not UTF-8 and has no byte-order mark.',
         mask: 'prose',
       },
       encodingProblem,

@@ -1,5 +1,6 @@
+import { orNull } from '../../../lib/or-null.ts';
 import { unpack } from '../../../lib/packed.ts';
-import { asUtf8 } from '../../../lib/text/decode-unicode.ts';
+import { decodeText } from '../../../lib/text/decode-text.ts';
 import { generalHeaders, headerNamesOf } from '../../generator/protocols/request/request-headers.ts';
 import { jsonFields } from '../../generator/scenario/users/request-fields.ts';
 import { sequencesOf, variablesKnownIn } from '../../plan/flow.ts';
@@ -193,7 +194,7 @@ function bodyFileCheck(plan: Plan): (sequence: Scenario, step: Step) => Warning[
 
 /** Lists the names with which the `${...}` of a text file begin. */
 function namesInFile(bytes: Buffer): readonly string[] {
-  const text = asUtf8(bytes, null)?.toString() ?? '';
+  const text = orNull(() => decodeText(bytes)) ?? '';
   return [...new Set(text.match(/(?<=\$\{)[A-Za-z_][\w.-]{0,100}/g))].slice(0, planLimits.expressions);
 }
 

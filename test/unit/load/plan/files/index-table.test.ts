@@ -1,7 +1,7 @@
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decodeText } from '../../../../../node/src/load/plan/files/decode-text.ts';
+import { textOfData } from '../../../../../node/src/load/plan/files/file-text.ts';
 import { indexTable, readCsv } from '../../../../../node/src/load/plan/files/index-table.ts';
 import { variants } from '../../../../support/depth.ts';
 
@@ -15,7 +15,7 @@ function asLarge(bytes: Buffer, encoding: string | null = null, format: 'csv' | 
 }
 
 function asSmall(bytes: Buffer, encoding: string | null = null): unknown {
-  const text = decodeText(bytes, encoding);
+  const text = textOfData(bytes, encoding);
   const read = text.ok ? readCsv(text.value) : text;
   return read.ok ? read.value : read.message;
 }
@@ -69,7 +69,7 @@ const text = `name\n${'😀'.repeat(300_000)}\nZoë`;
 it.each(
   variants([
     ['UTF-8 with a mark', Buffer.from(`\ufeff"${text.replace('\n', '"\n')}`), 'windows-1252'],
-    ['UTF-16', Buffer.from(text, 'utf16le'), null],
+    ['UTF-16', Buffer.from(text, 'utf16le'), 'utf-16le'],
     ['UTF-16, big-endian', Buffer.from(`\ufeffab${text}`, 'utf16le').swap16(), null],
     ['a code page', Buffer.from('name\nZo\xeb \x80', 'latin1'), 'windows-1252'],
     ['Shift JIS', Buffer.from(`name\n${'\x93\xfa'.repeat(600_000)}`, 'latin1'), 'shift_jis'],

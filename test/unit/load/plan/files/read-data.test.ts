@@ -31,7 +31,6 @@ it.each([
   ['UTF-8', Buffer.from(text)],
   ['UTF-8 with a byte-order mark', Buffer.from(`\ufeff${text}`)],
   ['UTF-16', Buffer.from(`\ufeff${text}`, 'utf16le')],
-  ['UTF-16 without a mark', Buffer.from(text, 'utf16le')],
   ['UTF-16, big-endian', Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
   ['old Mac line ends', text.replaceAll('\r\n', '\r')],
   ['tabs', text.replaceAll(/;(?! b)/g, '\t')],
@@ -46,7 +45,7 @@ it.each([
 it('does not guess a code page', () => {
   const content = Buffer.from(text, 'latin1');
   expect(csv(content)).toEqual([
-    expect.stringMatching(/the file cannot be read: line 2, column 3: .*"encoding: windows-1252"$/) as string,
+    expect.stringMatching(/the file cannot be read: this is not UTF-8 text; .*"encoding: windows-1252"$/) as string,
   ]);
   expect(read('{path: users.csv, encoding: windows-1252}', content)).toEqual(users);
   expect(read('{path: users.csv, encoding: windows-1252}', Buffer.from(`\ufeff${text}`))).toEqual(users);

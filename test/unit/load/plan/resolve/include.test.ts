@@ -109,7 +109,7 @@ test.each<[string, Folder, string | RegExp]>([
   ['include: a.yaml', { 'a.yaml': '- a: [' }, /^a.yaml:1:.*\(from plan.yaml:10\)/],
   ['include: a.yaml', { 'a.yaml': '---' }, 'a.yaml:1:1: the file is empty'],
   ['include: a.yaml', { 'a.yaml': 'steps: []' }, 'a.yaml:1:1: expected a list of steps'],
-  ['include: a.yaml', { 'a.yaml': Buffer.from('- name: é', 'latin1') }, 'line 1, column 9: this is not UTF-8'],
+  ['include: a.yaml', { 'a.yaml': Buffer.from('- name: é', 'latin1') }, 'this is not UTF-8'],
   ['include: a.yaml', { 'a.yaml': '- include: b.yaml', 'b.yaml': '- include: a.yaml' }, '(a.yaml > b.yaml > a.yaml)'],
   ['include: 0.yaml', levels(9, 1), 'more than 8 levels deep'],
   ['parallel: [include: a.yaml, include: a.yaml]', { 'a.yaml': `- ${get('/${x}')}` }, '1 problem in'],
@@ -162,10 +162,18 @@ test.each([
   ['a byte-order mark and CRLF', `\ufeff${steps.replaceAll('\n', '\r\n')}`, `\ufeff${xml('UTF-8')}`],
   ['UTF-16', Buffer.from(`\ufeff${steps}`, 'utf16le'), Buffer.from(`\ufeff${xml('UTF-16')}`, 'utf16le').swap16()],
   ['a declared code page', steps, Buffer.from(xml('ISO-8859-1'), 'latin1')],
+  ['a byte-order mark and another declaration', steps, `\ufeff${xml('ISO-8859-1')}`],
+  ['UTF-8 that declares UTF-16, as .NET writes it', steps, xml('utf-16')],
+  ['UTF-8 with an unknown declaration', steps, xml('ISO8859_1')],
   ['pasted quotes and spaces', steps.replaceAll(' ', '\u00a0').replaceAll(/"(.*?)"/g, '“$1”'), xml('UTF-8')],
 ])('files may have %s', async (_kind, included, template) => {
   const plan = await load(['include: a.yaml'], { 'a.yaml': included, 't.xml': template });
   expect(plan.scenarios[0]!.steps[1]).toMatchObject({ name: 'é', body: xml('UTF-8') });
+});
+
+test('a declared code page also counts for bytes that are valid UTF-8', async () => {
+  const plan = await load(['include: a.yaml'], { 'a.yaml': steps, 't.xml': xml('windows-1252') });
+  expect(plan.scenarios[0]!.steps[1]).toMatchObject({ body: xml('UTF-8').replace('é', 'Ã©') });
 });
 
 test.each([

@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { decompress, releaseOutput } from './content-coding.ts';
-import { decodeText } from '../../../../lib/text/decode-text.ts';
+import { orNull } from '../../../../lib/or-null.ts';
+import { decodeLoosely, isPlainUtf8 } from '../../../../lib/text/decode-text.ts';
 
 /** The body of a response as text. */
 export class DecodedBody {
@@ -77,25 +78,16 @@ export const codingsOf = (encodings: readonly string[]): string[] =>
  * `charset` counts there only if the bytes are not UTF-8.
  */
 function textOf({ bytes, isCut }: { bytes: Buffer; isCut: boolean }, contentType: string): DecodedBody {
-  const mark = markedCharset(bytes);
-  if (mark !== null) return new DecodedBody(decodeText(bytes, mark)!, isCut);
   const named = /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(contentType)?.[1] ?? null;
   const prefersUtf8 =
     named === null || /^utf-8$/i.test(named) || (isJson.test(contentType) && !/^utf-?16/i.test(named));
-  if (prefersUtf8 && isUtf8(bytes)) return new DecodedBody(bytes, isCut);
-  const charset = named ?? declaredCharset(bytes) ?? 'utf-8';
-  const text = decodeText(bytes, charset);
+  if (prefersUtf8 && isPlainUtf8(bytes)) return new DecodedBody(bytes, isCut);
+  const text = orNull(() => decodeLoosely(bytes, named ?? declaredCharset(bytes)));
   const isUnknown = text === null && !isUtf8(bytes);
   return new DecodedBody(text ?? bytes.toString('utf8'), isCut, isUnknown ? 'unknown charset' : null);
 }
 
 const isJson = /^\s*[^;]*[/+]json\s*(;|$)/i;
-
-function markedCharset(bytes: Buffer): string | null {
-  if (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf) return 'utf-8';
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
-  return bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : null;
-}
 
 /** Browsers also look for the declaration in the first 1024 bytes only. */
 function declaredCharset(bytes: Buffer): string | null {

@@ -1,4 +1,3 @@
-import { StringDecoder } from 'node:string_decoder';
 import { LimitExceeded, spendWork } from '../../../../lib/work-limit.ts';
 import { createDecompressor, type Decompressor } from '../../http/body/content-coding.ts';
 import { codingsOf, maxCodings, tooManyCodings } from '../../http/body/decode-body.ts';
@@ -9,9 +8,8 @@ export class TextStream {
   /** In the order in which they are undone. */
   readonly #codings: readonly string[];
   readonly #decompressors: (Decompressor | null)[] = [];
-  readonly #decoder = new StringDecoder('utf8');
+  readonly #decoder = new TextDecoder();
   readonly #onText: (text: string) => void;
-  #isAtStart = true;
 
   /** `encodings` are the values of Content-Encoding. `onText` never gets an empty text. */
   constructor(encodings: readonly string[], onText: (text: string) => void) {
@@ -52,10 +50,7 @@ export class TextStream {
   }
 
   #decode(bytes: Buffer): void {
-    let text = this.#decoder.write(bytes);
-    if (text === '') return;
-    if (this.#isAtStart && text.startsWith('\ufeff')) text = text.slice(1);
-    this.#isAtStart = false;
+    const text = this.#decoder.decode(bytes, { stream: true });
     if (text !== '') this.#onText(text);
   }
 }
