@@ -4,8 +4,8 @@ import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { type CloudCommand, type CommandOptions, textOf } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
-import { type AuthorityStep, authoritySteps, openAuthorities } from '../keys/authorities.ts';
-import { type NodeSecret, uploadKeys } from '../keys/upload.ts';
+import { type AuthorityStep, authoritySteps } from '../keys/steps.ts';
+import type { NodeSecret } from '../keys/upload.ts';
 import type { StackOutputs } from '../../outputs.ts';
 
 /**
@@ -29,6 +29,9 @@ export const keys: CloudCommand = {
     const outputs = await deployedStack(context);
     const { nodes, tokenSecret } = secretsIn(outputs);
     const folder = textOf(options, 'folder') ?? join(homedir(), '.config/tutti/keys', outputs.project, outputs.stack);
+    // The library for certificates would slow the start of every other command.
+    const { openAuthorities } = await import('../keys/authorities.ts');
+    const { uploadKeys } = await import('../keys/upload.ts');
     const authorities = orInputFailure(() => openAuthorities(folder, `tutti ${outputs.stack}`, step));
     context.printer.progress(`the certificate authority is in ${folder}; keep it private, the nodes do not need it`);
     const versions = await uploadKeys({

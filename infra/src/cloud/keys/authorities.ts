@@ -3,10 +3,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs
 import { join } from 'node:path';
 import { replaceFile } from '../../../../node/src/lib/files/replace-file.ts';
 import { hasExplicitCurve, type KeyAndCertificate, makeAuthority } from '../../../../node/src/lib/net/certificates.ts';
-
-/** The steps that replace an authority. All nodes must load their new keys between two steps. */
-export const authoritySteps = ['add', 'switch', 'drop'] as const;
-export type AuthorityStep = (typeof authoritySteps)[number];
+import type { AuthorityStep } from './steps.ts';
 
 const authorityDays = 3650;
 

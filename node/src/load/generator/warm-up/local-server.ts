@@ -1,8 +1,7 @@
-import { randomUUID } from 'node:crypto';
+import { createPrivateKey, randomUUID, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createSecureServer } from 'node:tls';
-import { issueCertificate, makeAuthority } from '../../../lib/net/certificates.ts';
 import { respondOverHttp2 } from '../http/http2/fixed-responder.ts';
 
 const body = '{"id":7,"items":[{"name":"a"}]}';
@@ -14,6 +13,20 @@ const small = Buffer.from(`${head}content-length: ${body.length}\r\n\r\n${body}`
 const chunks = [body, ' '.repeat(20_000), ''].map((text) => `${text.length.toString(16)}\r\n${text}\r\n`);
 const large = Buffer.from(`${head}transfer-encoding: chunked\r\n\r\n${chunks.join('')}`);
 const largeOneIn = 16;
+
+/**
+ * Writing a certificate would delay the start of a run. This one protects nothing, and the client does not verify it: its
+ * private key on the curve P-256 is the number 1.
+ */
+const certificate = `-----BEGIN CERTIFICATE-----
+MIIBSDCB8KADAgECAgEBMAoGCCqGSM49BAMCMBIxEDAOBgNVBAMMB3dhcm0tdXAw
+IBcNMjcwMTA1MjIxNDE4WhgPOTk2NjEyMTEyMjE0MThaMBIxEDAOBgNVBAMMB3dh
+cm0tdXAwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAARrF9Hy4SxCR/i85uVjpEDy
+dwN9gS3rM6D0oTlF2JjClk/jQuL+Gn+bjufrSnwPnhYrzjNXazFezsu2QGg3v1H1
+ozUwMzASBgNVHREECzAJggd3YXJtLXVwMB0GA1UdDgQWBBS0Z6OZnrXvpnHeADLw
+ipyeXv2g4TAKBggqhkjOPQQDAgNHADBEAiAqRTLzmXS/gbTtelxP5QBenE4ym2Vy
+8MJkUn9WLZKv0QIgFCQNMRWZhcnDd1wxFpk986wm2civbkZPCqHmW42R19k=
+-----END CERTIFICATE-----`;
 
 /** The server of the warm-up. It listens on a local socket, so no port is opened. */
 export class LocalServer {
@@ -52,7 +65,9 @@ export class LocalServer {
 }
 
 function secureServer(protocol: string, respond: (socket: Socket) => void): Server {
-  const { key, certificate } = issueCertificate(makeAuthority('warm-up', Infinity), ['DNS:warm-up'], Infinity);
+  const publicKey = new X509Certificate(certificate).publicKey.export({ format: 'jwk' });
+  const d = Buffer.alloc(32).fill(1, 31).toString('base64url');
+  const key = createPrivateKey({ key: { ...publicKey, d }, format: 'jwk' }).export({ type: 'pkcs8', format: 'pem' });
   return createSecureServer({ key, cert: certificate, ALPNProtocols: [protocol] }, respond);
 }
 

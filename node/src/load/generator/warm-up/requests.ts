@@ -13,7 +13,7 @@ const firstIterations = 20;
 const maxIterationsPerRound = 700;
 /** Each user needs a connection, and this process pays for both sides of its handshake. */
 const iterationsPerUser = 40;
-/** A shorter warm-up would spend most of its time on the certificate. */
+/** A shorter warm-up would spend most of its time on setting up TLS. */
 const tlsFromIterations = 50;
 /** If no iteration has completed by then, something on this machine prevents the warm-up. */
 const deadlineMs = 2_000;

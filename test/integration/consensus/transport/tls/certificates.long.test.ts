@@ -69,6 +69,13 @@ keyUsage=critical,keyCertSign,cRLSign,digitalSignature\nsubjectKeyIdentifier=012
     ["in the form of Pulumi's TLS provider", 'ecparam -name prime256v1 -genkey -noout', ['-config', '@config']],
     ['with an RSA key and a longer name', 'genrsa 2048', ['-subj', '/C=DE/O=shop/CN=load']],
     ['with an Ed25519 key', 'genpkey -algorithm ed25519', []],
+    ['with an Ed25519 key that never expires', 'genpkey -algorithm ed25519', ['-days', '2900000']],
+    ['with a P-384 key', 'genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-384', []],
+    [
+      'with a name in several string types',
+      'genrsa 3072',
+      ['-config', '@config', '-utf8', '-subj', '/DC=shop/O=Müller+OU=日本/CN=load/emailAddress=a@b.example'],
+    ],
     ['without extensions', ecKey, ['-config', '/dev/null', '-subj', '/CN=old']],
   ])('%s signs, also while another replaces it', (_, keyCommand, options) => {
     const folder = folderWith(fromOpenssl(keyCommand, options, { config }));
