@@ -21,7 +21,10 @@ export interface Surface {
   readonly metrics: readonly string[];
 }
 
-const commands = ['run', 'validate', 'node', 'submit', 'reload', 'status', 'result', 'stop', 'credentials'];
+const commands = [
+  ...'run init import try validate capacity runs report compare kube submit watch status stop result reload'.split(' '),
+  ...'node cluster api-server scale restart credentials recover example completion'.split(' '),
+];
 const reading = ['/health', '/health/cluster', '/ready', '/run', '/result'];
 
 /** Collects the surface of a tutti in whose tree `program` is node/bin/tutti. */

@@ -1,8 +1,7 @@
 import { expect, it, type TestContext } from 'vitest';
 import { run } from '../../e2e/support/tutti.ts';
 import { editedSources } from '../../support/edited-sources.ts';
-import { releaseOrSkip } from '../../support/releases.ts';
-import { comparedReleases } from './checks/releases.ts';
+import { previousRelease, releaseOrSkip } from '../../support/releases.ts';
 import { undoneFixes } from './undone-fixes.ts';
 
 /**
@@ -14,13 +13,12 @@ const simulate = (...args: string[]) =>
 const sampleSize = 130;
 
 async function expectNoDifference(context: TestContext, from: number, seeds: number): Promise<void> {
-  for (const release of Object.values(comparedReleases)) await releaseOrSkip(context, release);
+  await releaseOrSkip(context, previousRelease);
   const { code, stdout, stderr } = await simulate('--from', String(from), '--seeds', String(seeds));
   expect(code, stdout + stderr).toBe(0);
   const notes = ['cluster: ran with timestamps', 'cluster: has the same random arrivals', 'warnings: true'];
   notes.push('reading: warns the same', 'reading: refuses the same', 'reading: masks the same');
-  for (const note of [...notes, ...Object.keys(comparedReleases).map((version) => `${version}: sends the same`)])
-    expect(stdout).toContain(note);
+  for (const note of [...notes, 'release: sends the same']) expect(stdout).toContain(note);
 }
 
 it('a fixed sample of plans sends what the manual says', (context) => expectNoDifference(context, 1, sampleSize));

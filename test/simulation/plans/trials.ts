@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { findRelease } from '../../support/releases.ts';
-import { comparedReleases, corrections, differenceOf, type Version } from './checks/releases.ts';
+import { findRelease, previousRelease } from '../../support/releases.ts';
+import { corrections, differenceOf } from './checks/releases.ts';
 import { compareReadings } from './checks/readings.ts';
 import { checkRun, type Outcome } from './checks/report.ts';
 import { checkWarnings } from './checks/warnings.ts';
@@ -98,36 +98,35 @@ async function unmarked(runs: Runs): Promise<string[]> {
   return checkWarnings(checkRun(runs.plan, outcome, 1, toleranceMs), outcome);
 }
 
-function release(version: Version): Trial {
-  let build: Build | undefined;
-  /** Returns undefined if the release refuses the plan. */
-  async function compare(runs: Runs): Promise<string | null | undefined> {
-    build ??= await loadBuild(await findRelease(comparedReleases[version]));
-    const target = new Target(runs.plan);
-    const accepted = await accept(build, write(runs.plan, target.origins.home, true));
-    if (typeof accepted === 'string') return undefined;
-    await runAlone(build, accepted, target, runs.seed, 1);
-    return differenceOf(target.exchanges, (await runs.on(1)).exchanges);
-  }
-  return async (runs) => {
-    let { plan } = runs;
-    let difference = await compare(runs);
-    if (typeof difference !== 'string') return [difference === null ? 'sends the same' : 'refuses the plan'];
-    for (const { reason, avoid } of corrections.filter(({ of }) => of.includes(version))) {
-      if (isDeepStrictEqual(avoid(plan), plan)) continue;
-      plan = avoid(plan);
-      difference = await compare(new Runs(plan, runs.seed));
-      if (difference === null) return [`corrected: ${reason}`];
-    }
-    throw new Difference(`this build sends what ${version} sends`, difference ?? 'it refuses the corrected plan');
-  };
+let previous: Build | undefined;
+const previousBuild = async (): Promise<Build> => (previous ??= await loadBuild(await findRelease(previousRelease)));
+
+/** Returns how the requests differ from those of the previous release, or undefined if that refuses the plan. */
+async function compareRequests(runs: Runs): Promise<string | null | undefined> {
+  const [build, target] = [await previousBuild(), new Target(runs.plan)];
+  const accepted = await accept(build, write(runs.plan, target.origins.home, true));
+  if (typeof accepted === 'string') return undefined;
+  await runAlone(build, accepted, target, runs.seed, 1);
+  return differenceOf(target.exchanges, (await runs.on(1)).exchanges);
 }
 
-/** Compares what the latest release makes of a plan and of its misspellings, without running them. */
+async function release(runs: Runs): Promise<string[]> {
+  let { plan } = runs;
+  let difference = await compareRequests(runs);
+  if (typeof difference !== 'string') return [difference === null ? 'sends the same' : 'refuses the plan'];
+  for (const { reason, avoid } of corrections) {
+    if (isDeepStrictEqual(avoid(plan), plan)) continue;
+    plan = avoid(plan);
+    difference = await compareRequests(new Runs(plan, runs.seed));
+    if (difference === null) return [`corrected: ${reason}`];
+  }
+  throw new Difference('this build sends what the release sends', difference ?? 'it refuses the corrected plan');
+}
+
+/** Compares what the previous release makes of a plan and of its misspellings, without running them. */
 async function reading(runs: Runs): Promise<string[]> {
-  const latest = await loadBuild(await findRelease(comparedReleases['0.8.0']));
-  const plan = corrections.reduce((each, { of, avoid }) => (of.includes('0.8.0') ? avoid(each) : each), runs.plan);
-  return compareReadings(latest, current, write(plan, new Target(plan).origins.home, false), runs.seed);
+  const plan = corrections.reduce((each, { avoid }) => avoid(each), runs.plan);
+  return compareReadings(await previousBuild(), current, write(plan, new Target(plan).origins.home, false), runs.seed);
 }
 
 export const trials: Readonly<Record<string, Trial>> = {
@@ -136,8 +135,5 @@ export const trials: Readonly<Record<string, Trial>> = {
   cluster: spread('cluster'),
   warnings: unmarked,
   reading,
-  '0.7.0': release('0.7.0'),
-  '0.8.0': release('0.8.0'),
-  '0.6.0': release('0.6.0'),
-  '0.5.0': release('0.5.0'),
+  release,
 };

@@ -72,13 +72,11 @@ export async function planForUrl(
   // The query and segments of the path may be secrets, and the names appear in reports and metrics.
   const shownPath = isCall ? `/${method}` : new PlanValueMask().url(path.split('?', 1)[0] || '/');
   const name = (text: string): string => clip(text, planLimits.nameLength - 3);
-  // Nodes of earlier releases need `version`, and know only `config.workers`.
   const document = {
-    version: '1.0',
     metadata: { name: name(baseUrl + shownPath) },
-    config: { baseUrl, duration, workers: saving ? undefined : users, ...config },
+    config: { baseUrl, duration, ...config },
     load: {
-      ...(users === undefined ? { model: 'rps', target: rate } : { model: 'concurrent', users: saving && users }),
+      ...(users === undefined ? { model: 'rps', target: rate } : { model: 'concurrent', users }),
       iterations,
       arrivals: given.arrivals,
     },

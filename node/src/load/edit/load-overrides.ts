@@ -90,12 +90,8 @@ function arrivalChanges(loads: readonly PlacedLoad[], { arrivals, rate, users }:
   const option = '--arrivals';
   const rates = loads.filter(({ load }) => rate !== undefined || (users === undefined && load.model !== 'concurrent'));
   if (rates.length === 0) throw invalid(`${option} is for a rate, but users wait for their responses; use --rate`);
-  return rates.map(({ owner }) => ({ option, path: [...owner, 'load', 'arrivals'], value: writtenArrivals(arrivals) }));
+  return rates.map(({ owner }) => ({ option, path: [...owner, 'load', 'arrivals'], value: arrivals }));
 }
-
-/** Leaves out the default, because nodes of earlier releases do not know the key. */
-export const writtenArrivals = (arrivals: string | undefined): 'random' | undefined =>
-  arrivals === 'random' ? arrivals : undefined;
 
 /** The keys that describe a load of any model. */
 const loadKeys = [...new Set(loadSchema.options.flatMap(({ shape }) => Object.keys(shape)))];
@@ -116,17 +112,15 @@ function amountChanges(loads: readonly PlacedLoad[], { rate, users }: PlanOverri
   );
   if (!hasEnd && lengths.length > 0 && !lengths.some((key) => kept.includes(key)))
     throw invalid(`${option} replaces the ${lengths[0]!}, which say when the run ends; add --duration`);
-  // Nodes of earlier releases know only `config.workers`, so `users` is written only where the plan needs new keys anyway.
-  const usesWorkers = owner.length === 0 && load.users === undefined;
   const values: Record<string, Change['value']> = {
     model: rate === undefined ? 'concurrent' : 'rps',
     target: rate,
-    users: usesWorkers ? undefined : users,
+    users,
   };
   const ofLoad = loadKeys
     .filter((key) => !kept.includes(key))
     .map((key) => ({ option, path: [...owner, 'load', key], value: values[key] }));
-  // `--rate` removes the plan's number of users, which would otherwise become a limit on the iterations in flight.
-  const setsWorkers = usesWorkers && (users !== undefined || load.model === 'concurrent');
-  return setsWorkers ? [...ofLoad, { option, path: ['config', 'workers'], value: users }] : ofLoad;
+  // `config.workers` would contradict `users`, and with `--rate` it would turn a number of users into a limit.
+  const dropsWorkers = owner.length === 0 && (users !== undefined || load.model === 'concurrent');
+  return dropsWorkers ? [...ofLoad, { option, path: ['config', 'workers'] }] : ofLoad;
 }

@@ -13,7 +13,6 @@ import { describeThreshold, isKnownOnlyAtEnd, isUpperLimit, type Threshold } fro
 import { readDocument } from '../plan/document.ts';
 import { withValue } from './apply-overrides.ts';
 import { type LoadedPlan, withText } from './loaded-plan.ts';
-import { writtenArrivals } from './load-overrides.ts';
 import { arrivalsInSearch, type SearchedPlan } from './raised-load.ts';
 
 // Derives the plan for each run of a search. These plans are YAML text, so that the nodes of a cluster get ordinary
@@ -106,21 +105,16 @@ export async function planFor(
     const own = at(listAt(root, 'scenarios')[position], 'load');
     const target = schedule === raised ? ratePerSecond : rateOf(schedule);
     const keptKeys = schedule === raised ? ['regions'] : ['regions', 'pacing', 'iterations', 'iterationsPerUser'];
-    const arrivals = writtenArrivals(arrivalsInSearch(searched, schedule));
+    const arrivals = arrivalsInSearch(searched, schedule);
     const load = {
       ...(target === null ? { model: 'concurrent' } : { model: 'rps', target, arrivals }),
       ...Object.fromEntries(keptKeys.map((key) => [key, at(own ?? at(root, 'load'), key)])),
     };
     const workers = target === null ? schedule.workers! : (ownLimitOf(schedule) ?? roomFor(target, durationMs));
-    // The shared load gets config.workers, because the nodes of earlier releases know only that key.
-    text =
-      own === undefined
-        ? withValue(withValue(text, ['load'], load), ['config', 'workers'], workers)
-        : withValue(text, ['scenarios', position, 'load'], {
-            ...load,
-            [target === null ? 'users' : 'maxInFlight']: workers,
-          });
+    const path = own === undefined ? ['load'] : ['scenarios', position, 'load'];
+    text = withValue(text, path, { ...load, [target === null ? 'users' : 'maxInFlight']: workers });
   }
+  text = withValue(text, ['config', 'workers']);
   text = withValue(text, ['standby']);
   // A probe has no thresholds, and is over before most sources take a sample.
   if (plan.monitoring && (purpose === 'probe' || isTooLate(plan))) text = withoutMonitoring(text, plan);

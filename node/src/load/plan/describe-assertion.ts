@@ -31,5 +31,5 @@ function describeCheck(assertion: Assertion): string {
 
 const isOrExists = (expected: string | null): string => (expected === null ? 'exists' : `is "${clip(expected)}"`);
 
-/** Separates the found from the wanted value in the example of a failure. Nodes of all releases mask by it. */
+/** Separates the found from the wanted value in the example of a failure. Stored examples are masked by it too. */
 export const wantedSeparator = ' instead of "';

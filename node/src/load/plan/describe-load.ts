@@ -17,11 +17,11 @@ const maxListedLoads = 4;
 
 /**
  * Describes one load, or all loads of a plan, in a few words, such as "200 iterations/s + 2 concurrent users after 5m".
- * Trends tell runs apart by this text, so it must not change for a plan that an earlier release can run.
+ * Trends tell runs apart by this text, so a change would cut a plan off from its stored runs.
  */
 export function describeLoad(of: Schedule | Parameters<typeof schedulesOf>[0]): string {
   const schedules = 'isClosed' in of ? [of] : schedulesOf(of);
-  // Earlier releases write the plural even for one user.
+  // Stored runs have the plural even for one user.
   if (!('isClosed' in of) && !countsByLoad(of)) return describeIntensity(schedules[0]!).replace(/user$/, 'users');
   if (schedules.length > maxListedLoads) return describeTotals(schedules);
   return schedules.map((each) => describeIntensity(each) + describeTimes(each)).join(' + ');

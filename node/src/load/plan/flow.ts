@@ -140,8 +140,7 @@ export function variablesSetBy(scenario: Scenario, flow: readonly FlowNode[], be
 export function sharedVariables(plan: Plan, sequence: Scenario | undefined): readonly string[] {
   const { setup, variables = [] } = plan;
   const ofSetup = setup === undefined || sequence === setup ? [] : variablesSetIn(plan, setup);
-  const counter = sequence?.hasScenarioIteration ? ['scenarioIteration'] : [];
-  return [...builtinVariables, ...counter, ...variables.map(({ name }) => name), ...ofSetup];
+  return [...builtinVariables, ...variables.map(({ name }) => name), ...ofSetup];
 }
 
 /** Lists all variables of a scenario, the setup or the teardown, optionally only those that one step can see. */

@@ -1,7 +1,6 @@
 import { buildPlan, withScenarioIteration } from './build/build.ts';
 import { withNumberWarnings } from './build/number-warnings.ts';
 import { otherFormatProblem } from './other-tools/files.ts';
-import { withVariablesUsedAsText } from './compat/spelled-variables.ts';
 import { withLiteralText } from './template/literal-text.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from '../syntax/look-alikes.ts';
@@ -107,8 +106,8 @@ function check(
       'every scenario has a weight, a rate or a number of users of 0, so nothing would run; raise one of them';
     return document.place([atKey([parsed.data.load === undefined ? 'scenarios' : 'load'], message)]);
   }
-  const plan = withLiteralText(variables.hasScenarioIteration ? withScenarioIteration(built) : built);
-  const warned = withNumberWarnings(withVariablesUsedAsText(plan), document);
+  const plan = withScenarioIteration(withLiteralText(built));
+  const warned = withNumberWarnings(plan, document);
   const warnings = (warned.warnings ?? []).concat(
     timestamps.warnings,
     spellingWarnings(plan, document),

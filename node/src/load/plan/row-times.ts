@@ -19,9 +19,9 @@ export type RowCounts = Pick<TimestampCurve, 'counts' | 'slotsPerSecond'>;
 
 /** What a column of times says. */
 export interface RowTimes {
-  /** These are part of the identity of a large file, so they must stay as version 0.8 counts them. */
+  /** These are part of the identity of a large file, so counting differently would start a stack's test again. */
   readonly counts: ParseResult<RowCounts>;
-  /** What version 0.8 overlooks. Absent if there is nothing. */
+  /** What `counts` overlooks, which is no part of that identity. Absent if there is nothing. */
   readonly closerLook?: {
     /** The rows in each tenth of a second, if `counts` has whole seconds although it need not. */
     readonly tenths?: readonly number[];

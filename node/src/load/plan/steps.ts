@@ -46,12 +46,4 @@ export {
   textValuesAt,
   textValuesOf,
 } from './template/sent-values.ts';
-export {
-  functionsCalledIn,
-  isUnreadAfterStart,
-  messageFieldsReadIn,
-  responseFieldsReadIn,
-  templateExpressions,
-  variablesIn,
-  variablesReadBy,
-} from './template/used-variables.ts';
+export { isUnreadAfterStart, templateExpressions, variablesIn, variablesReadBy } from './template/used-variables.ts';

@@ -26,7 +26,6 @@ export const warningCodes = [
   // Variables
   'foreign_placeholder',
   'unknown_variable',
-  'name_not_available',
   'stray_placeholder',
   'template_in_variable',
   'template_in_data',
@@ -48,7 +47,6 @@ export const warningCodes = [
   'columns_computed_as_text',
   'capitals_in_json_body',
   'spelling_lost',
-  'variable_stays_text',
   'never_equal',
   'text_used_as_number',
   'text_used_as_time',

@@ -3,25 +3,11 @@
  * state, never load that library. It reads any text, and agrees with the library on every expression that a plan may have.
  */
 
-/**
- * The functions that version 0.3.0 lacks. In lenient fields (literal-text.ts), a call to one of them stays literal
- * text, as it was in that version.
- */
-export const strictOnlyFunctions: readonly string[] = [
-  'base64Url',
-  'parseJson',
-  'randomNormal',
-  'resolveUrl',
-  'xmlEscape',
-];
-
 /** The functions of tutti and of CEL that are called without a receiver. */
 export const functionNames: readonly string[] = [
-  ...'randomInt randomString randomElement fake now formatDate urlEncode urlDecode base64 hex sha256 hmacSha256 toJson'.split(
-    ' ',
-  ),
+  ...'randomInt randomNormal randomString randomElement fake now formatDate urlEncode urlDecode resolveUrl'.split(' '),
+  ...'xmlEscape base64 base64Url hex sha256 hmacSha256 toJson parseJson'.split(' '),
   ...'has size int uint double string bool bytes timestamp duration type dyn'.split(' '),
-  ...strictOnlyFunctions,
 ];
 
 export const isRandom = (name: string): boolean => name.startsWith('random') || name === 'fake';
@@ -47,7 +33,7 @@ const reservedWords = new Set([
 export const isIdentifier = (text: string): boolean => /^[A-Za-z_]\w*$/.test(text) && !reservedWords.has(text);
 
 const quoted = /"""(?:[^\\]|\\[^])*?"""|'''(?:[^\\]|\\[^])*?'''|"(?:[^"\\\n]|\\[^])*"|'(?:[^'\\\n]|\\[^])*'/.source;
-// Unlike in the library, any quote ends a raw string here, because nodes of all versions must cut a template alike.
+// A backslash escapes nothing in a raw string, so any quote ends it. That is CEL's rule, although the library differs.
 const raw = /\b[bB]?[rR](?:"""[^]*?"""|'''[^]*?'''|"[^"\n]*"|'[^'\n]*')/.source;
 const bracesAndStrings = new RegExp(`${raw}|${quoted}|[{}]`, 'g');
 
@@ -225,13 +211,11 @@ export function clausesIn(source: string, ...further: readonly string[]): readon
 export const callsOf = (names: readonly string[], source: string): readonly Term[] =>
   clausesIn(source).flatMap((terms) => terms.filter(({ kind, text }) => kind === 'call' && names.includes(text)));
 
-const fieldsOf = (subject: string, condition: string): readonly string[] =>
-  referencesIn(condition).flatMap(({ text, key, isOfLoop }) => (text === subject && key && !isOfLoop ? key.name : []));
-
 /** The fields of a response, an event or a message that have its content. */
 export const bodyFields: readonly string[] = ['body', 'data', 'text', 'json', 'bytes'];
 
 /** Lists the fields of `response` that a condition reads, such as `status`. */
-export const responseFieldsIn = (condition: string): readonly string[] => fieldsOf('response', condition);
-/** Lists the fields of `message` that a condition reads, such as `json`. */
-export const messageFieldsIn = (condition: string): readonly string[] => fieldsOf('message', condition);
+export const responseFieldsIn = (condition: string): readonly string[] =>
+  referencesIn(condition).flatMap(({ text, key, isOfLoop }) =>
+    text === 'response' && key && !isOfLoop ? key.name : [],
+  );

@@ -39,7 +39,7 @@ export function renameInCel(source: string, rename: Rename, bound: readonly stri
   // The rules refuse a longer expression.
   if (source.length > planLimits.expressionLength) return source;
   const ofVars = referencesIn(source).filter(({ text, key }) => text === 'vars' && key);
-  // The variable of a loop is renamed too, with all its uses, so that a plan keeps the text that earlier versions stored.
+  // The variable of a loop is renamed too, with all its uses, because stored results name an assertion by this text.
   return replaceTokens(source, ({ kind, text, at }, index, tokens) => {
     const key = ofVars.find((each) => each.key!.at === at)?.key!.name;
     if (key !== undefined)

@@ -10,10 +10,9 @@ export type Template = readonly (string | { readonly variable: string })[];
 
 /**
  * The variables that every iteration has. `timestamp` is Unix time in milliseconds; the generator supplies the others.
- * If you add a variable, add a format too (cluster/state/formats.ts); otherwise older nodes would send requests without
- * its value.
+ * A new one needs a log format (cluster/state/formats.ts), because a node that lacks it cannot send its value.
  */
-export const builtinVariables = ['timestamp', 'iteration', 'uuid', 'newUuid', 'user'] as const;
+export const builtinVariables = ['timestamp', 'iteration', 'uuid', 'newUuid', 'user', 'scenarioIteration'] as const;
 
 export const variableNameSyntax = 'a letter or _ followed by letters, digits, _ and -';
 

@@ -73,6 +73,6 @@ const errors = {
 };
 
 function notChecked(why: string, remedy: string, cause?: unknown): TuttiError {
-  // Nodes of earlier releases recognize this error by its first words, so never reword them.
+  // A node that has passed a plan on recognizes this error by its first words (cluster/state/format-readers.ts).
   return new TuttiError('PLAN_INVALID', `the plan could not be checked: ${why}; ${remedy}`, { cause });
 }

@@ -1,7 +1,7 @@
 import { Random } from '../../world/random.ts';
 import { checkEqual } from '../difference.ts';
 import { machineValues } from '../plan.ts';
-import { accept, type Build } from '../run/simulated.ts';
+import { accept, type Accepted, type Build } from '../run/simulated.ts';
 import type { WrittenPlan } from '../write.ts';
 
 /** Generated plans are valid and have few secrets, so these edits give the rules, warnings and masks something to find. */
@@ -16,20 +16,30 @@ const edits: readonly ((text: string, random: Random) => string)[] = [
 const inPlaceholders = (text: string, random: Random, change: (name: string) => string): string =>
   text.replace(/\$\{([\w.]+)\}/g, (found, name: string) => (random.chance(0.3) ? change(name) : found));
 
-/** The changelog lists the warnings about times that may mislead, which 0.8.0 does not have. */
-const newWarnings = /^(?:times_\w+|fractions_ignored|pause_in_times)$/;
+/**
+ * Removes what differs from 0.9.0 on purpose:
+ * - An assertion no longer says which key had its path.
+ * - `$scenarioIteration` is a foreign placeholder, even if the plan reads that variable nowhere.
+ * - `spelling_lost` no longer mentions a function of `True`, which is refused.
+ */
+function withoutIntendedChanges(accepted: Accepted['plan']): Accepted['plan'] {
+  const json = JSON.stringify(accepted)
+    .replaceAll(',"hasKeyOfType":true', '')
+    .replaceAll('1.1, and True becomes true', '1.1');
+  const { warnings: all = [], ...plan } = JSON.parse(json) as Accepted['plan'];
+  const warnings = all.filter(({ subject }) => !subject.includes('scenarioIteration'));
+  return warnings.length === 0 ? plan : { ...plan, warnings };
+}
 
 /** Returns all that a build derives from the fields of a plan, or its problems. */
 async function readingOf(build: Build, written: WrittenPlan) {
   const accepted = await accept(build, written);
   if (typeof accepted === 'string') return { problems: accepted };
-  const { warnings: all = [], ...rest } = accepted.plan;
-  const warnings = all.filter(({ code }) => !newWarnings.test(code));
-  const plan = warnings.length === 0 ? rest : { ...rest, warnings };
+  const plan = withoutIntendedChanges(accepted.plan);
   const secrets = new build.RunSecrets(plan, machineValues);
   const names = [...new Set(written.text.match(/[\w.]+/g))];
   return {
-    warnings: warnings.length === 0 ? undefined : warnings,
+    warnings: plan.warnings,
     masks: { values: [...secrets.mask.known].sort(), variables: names.filter((name) => secrets.holdsSecret(name)) },
     shownPlan: build.maskPlan(written.text),
     stored: build.toStoredPlan(plan),

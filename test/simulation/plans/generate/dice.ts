@@ -1,7 +1,7 @@
 import { Random } from '../../world/random.ts';
 
-/** What 0.5.0 refuses. A part of the plans does without it, so that they can be compared with that release. */
-const newerFeatures = [
+/** A part of the plans does without these, so that the basic features also meet in simple plans. */
+const advancedFeatures = [
   'defaults',
   'collections',
   'each',
@@ -42,7 +42,7 @@ export class Dice extends Random {
   constructor(seed: number, excluded: readonly string[]) {
     super(seed, 'plan');
     this.#seed = seed;
-    this.#excluded = [...excluded, ...this.#theme.without, ...(this.chance(0.3) ? newerFeatures : [])];
+    this.#excluded = [...excluded, ...this.#theme.without, ...(this.chance(0.3) ? advancedFeatures : [])];
     this.mayStop = this.uses('stops', 0.3);
     if (this.mayStop) this.#excluded = [...this.#excluded, ...lengthyFeatures];
   }

@@ -115,7 +115,9 @@ export class Values {
     const dice = this.#dice;
     const variable = this.variable() ?? { name: '1 + 1', kind: 'whole' };
     if (!dice.uses('expressions', 0.4)) return variable;
-    const { name, kind } = this.variable('boolean', 'decimal', 'word', 'text') ?? { name: '"y"', kind: 'word' };
+    // A plan is refused if an expression may use a value such as True or .5 as text.
+    const typed = dice.has('spellings') ? [] : (['boolean', 'decimal'] as const);
+    const { name, kind } = this.variable(...typed, 'word', 'text') ?? { name: '"y"', kind: 'word' };
     return dice.oneOf<Variable>(
       () => ({ name: this.whole(), kind: 'whole' }),
       () => ({ name: this.condition(), kind: 'boolean' }),

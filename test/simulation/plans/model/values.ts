@@ -4,8 +4,6 @@ import { Plain, type DataSet, type Written } from '../plan.ts';
 export interface Scalar {
   readonly data: string | number | boolean | null;
   readonly spelling: string;
-  /** A variable of the plan such as `True` or `.5` keeps its spelling when an expression passes it on. */
-  readonly isLasting?: boolean;
 }
 export type Value = Scalar | Value[] | Map<string, Value>;
 
@@ -25,7 +23,7 @@ export function jsonOf(value: Value): string {
 
 /** The result of an expression has the shortest spelling. */
 export function shortest(value: Value): Value {
-  if (isScalar(value)) return value.isLasting ? value : scalar(value.data);
+  if (isScalar(value)) return scalar(value.data);
   return Array.isArray(value) ? value.map(shortest) : new Map([...value].map(([key, each]) => [key, shortest(each)]));
 }
 
@@ -51,8 +49,7 @@ export const fromVariables = (written: Written): Value =>
   });
 
 /** Inside a list or a map, a value is spelled as JSON writes it. */
-const respelled = (value: Scalar, isAlone: boolean): Value =>
-  isAlone ? { ...value, isLasting: !jsonScalar.test(value.spelling) } : fromJson(jsonOf(value));
+const respelled = (value: Scalar, isAlone: boolean): Value => (isAlone ? value : fromJson(jsonOf(value)));
 
 /** `--var` gives a text, but a number that replaces a number stays one, and so does a boolean. */
 export function fromOption(text: string, replaced: Value): Value {

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import type { Clock } from '../../../../node/src/lib/clock.ts';
 import type * as Overrides from '../../../../node/src/load/edit/apply-overrides.ts';
@@ -12,7 +11,7 @@ import type { GeneratorProcessEvents } from '../../../../node/src/load/run/gener
 import type * as Standalone from '../../../../node/src/load/run/standalone.ts';
 import type * as Check from '../../../../node/src/load/validate/check-plan.ts';
 import type * as Traffic from '../../../../node/src/load/generator/traffic/plan-traffic.ts';
-import type * as Stored from '../../../../node/src/load/plan/shape/stored-plan.ts';
+import type * as Stored from '../../../../node/src/load/plan/stored.ts';
 import type * as MaskPlan from '../../../../node/src/load/secrets/mask-plan.ts';
 import type * as Secrets from '../../../../node/src/load/secrets/run-secrets.ts';
 import { SimulatedCluster } from '../../cluster-run/simulated-cluster.ts';
@@ -41,15 +40,13 @@ export async function loadBuild(program: string): Promise<Build> {
     'load/validate/check-plan',
     'load/edit/apply-overrides',
     'load/generator/traffic/plan-traffic',
-    'load/plan/shape/stored-plan',
+    'load/plan/stored',
     'load/secrets/mask-plan',
     'load/secrets/run-secrets',
-    // Its place in 0.5.0.
-    'cli/plan/apply-overrides',
   ].map((name) => new URL(`../src/${name}.ts`, pathToFileURL(program)));
   leave();
   const build = {} as Build;
-  for (const url of modules) if (existsSync(url)) Object.assign(build, await import(url.href));
+  for (const url of modules) Object.assign(build, await import(url.href));
   Object.assign(build.systemLoop, idleLoop);
   return build;
 }

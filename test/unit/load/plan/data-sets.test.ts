@@ -60,7 +60,7 @@ describe('data sets', () => {
     const text = '${term.text} ${urlEncode(account.name)} ${shop.name} ${base64Url(term.text)}';
     const plan = planOf(textOf([{ steps: [get('/', { assertions: [{ type: 'bodyContains', text }] })] }]));
     expect(plan.scenarios[0]!.steps[0]!.assertions).toMatchObject([
-      { text: '${term.text} ${urlEncode(account.name)} $${shop.name} $${base64Url(term.text)}' },
+      { text: '${term.text} ${urlEncode(account.name)} $${shop.name} ${base64Url(term.text)}' },
     ]);
   });
 

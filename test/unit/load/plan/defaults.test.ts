@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { changed, inStep, minimal, planOf, problemsOf } from './a-plan.ts';
 
-it('a plan without version and method is the same plan, so older nodes can run it', () => {
+it('a plan without version and method is the same plan', () => {
   expect(planOf(changed('version: "1.0"\n', '').replace('method: GET, ', ''))).toEqual(planOf(minimal));
 });
 

@@ -96,7 +96,7 @@ describe('a plan with flow', () => {
   });
 });
 
-describe('a text that earlier versions took literally', () => {
+describe('a text in a lenient field', () => {
   const expressionsIn = (text: string): readonly string[] =>
     templateExpressions(planOf(withSteps(`{ ${get}, assertions: [{ type: bodyContains, text: '${text}' }] }`)));
 

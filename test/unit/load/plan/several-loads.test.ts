@@ -26,8 +26,8 @@ it.each([
 it.each([
   [users(4, 'after: 0s, duration: 60s'), 'load: { model: concurrent }'],
   [rate(5, 'maxInFlight: 4'), rate(5)],
-])('stores a single %s as earlier releases do', (load, earlier) => {
-  expect(planOf(mix([load]))).toStrictEqual(planOf(mix([''], 'duration: 60s, workers: 4', earlier)));
+])('stores a single %s as the load of the plan', (load, shared) => {
+  expect(planOf(mix([load]))).toStrictEqual(planOf(mix([''], 'duration: 60s, workers: 4', shared)));
 });
 
 it('gives each load its own users, iterations, pacing and regions', () => {

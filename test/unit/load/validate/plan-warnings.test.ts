@@ -91,9 +91,7 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
   ],
   ['with true or false, but it is a number', guarded('1'), guarded('1', '0 < on == true')],
   ['with text, but it is true or false', guarded('true', '"true" != vars.on'), guarded('"true"', 'on != "true"')],
-  ['with text, but it is true or false', guarded('True', 'on && on == "TRUE"'), guarded('True', 'on && on == "True"')],
   ['with text, but it is true or false', guarded('true, other: True', 'other && on == "True"'), guarded('true', 'on')],
-  ['on stays text', guarded('True', '"True" != vars.on'), guarded('"True"', 'on != "True"')],
   [
     '"zip" begins with 0 or +',
     { steps: posting('json: {zip: [01234]}') },

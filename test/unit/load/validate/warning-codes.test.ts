@@ -40,6 +40,12 @@ it('states each fact once, whatever its words', () => {
 it.each([
   ['with their codes', {}, facts.map(({ code }) => code)],
   [
+    'with a code that tutti no longer gives',
+    { warningCodes: facts.map(({ subject }) => ({ code: 'variable_stays_text', subject, figures: {} })) },
+    // The run itself finds the list again.
+    ['list_sent_as_text', ...facts.map(() => 'variable_stays_text')],
+  ],
+  [
     'as text, as up to 0.6.0',
     { warningCodes: undefined },
     ['list_sent_as_text', 'unclassified', 'unclassified', 'unclassified'],

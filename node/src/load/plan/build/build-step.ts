@@ -4,7 +4,7 @@ import type { Assertion, Extraction, Step } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import { kindsIn } from '../draft/steps.ts';
 import type { StepInput } from '../schema/step.ts';
-import { isIdentifier } from '../../syntax/expression-text.ts';
+import { isIdentifier, termsOf } from '../../syntax/expression-text.ts';
 import { isExpression } from '../../syntax/template.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { jsonOf, textOf } from './values.ts';
@@ -56,15 +56,13 @@ function asExpression(placeholder: string): string {
   return parts.length === 1 ? `vars['${placeholder}']` : `${parts[0]!}['${parts[1]!}']`;
 }
 
-/**
- * Returns the usual range of a random function with literal arguments, and zeros for any other expression. A plan stores
- * this range, so the pattern stays that of version 0.8.0.
- */
+/** Returns the usual range of a random function with literal arguments, and zeros for any other expression. */
 function estimate(expression: string): readonly [number, number] {
-  const [, name, first = 0, second = 0] =
-    /^(randomNormal|randomInt)\(([\d.]+),([\d.]+)\)$/.exec(expression.replace(/\s/g, '')) ?? [];
-  const [a, b] = [Number(first), Number(second)];
-  if (name !== 'randomNormal') return [a, b];
+  const [call, ...rest] = termsOf(expression);
+  if (call?.kind !== 'call' || rest.length > 0 || call.inside.length !== 3) return [0, 0];
+  const [a, b] = [Number(call.inside[0]!.text), Number(call.inside[2]!.text)];
+  if (Number.isNaN(a + b)) return [0, 0];
+  if (call.text !== 'randomNormal') return call.text === 'randomInt' ? [a, b] : [0, 0];
   // The range is symmetric, because warnings take its middle for the mean.
   const spread = Math.min(a, 2 * b);
   return [a - spread, a + spread];

@@ -8,8 +8,7 @@ import type { AuthInput } from '../schema/auth.ts';
 import type { PlanInput } from '../schema/schema.ts';
 import { buildThresholds } from '../schema/thresholds.ts';
 import { mapSequences } from '../flow.ts';
-import { withLiteralText } from '../template/literal-text.ts';
-import { variablesIn, variablesReadBy } from '../template/used-variables.ts';
+import { variablesReadBy } from '../template/used-variables.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { buildScenarioSteps, buildSteps } from './build-flow.ts';
 import { buildLoads, type Iterations } from './build-load.ts';
@@ -112,14 +111,12 @@ export function buildPlan(
   };
 }
 
-/** Marks the scenarios and hooks that read `${scenarioIteration}`. Only they need the number, and newer nodes. */
+/** Marks the scenarios and hooks that read `${scenarioIteration}`. Only they need the number. */
 export function withScenarioIteration(plan: Plan): Plan {
   const { setup, scenarios, teardown } = plan;
   // Parsing the templates of a large plan takes much longer than this search.
   if (!JSON.stringify([setup, scenarios, teardown, plan.headers, plan.auth, plan.load]).includes('scenarioIteration'))
     return plan;
-  // Such a plan was valid in version 0.5.0, which took the name as text.
-  if (!variablesIn(withLiteralText(plan)).has('scenarioIteration')) return plan;
   return mapSequences(plan, (each): Scenario =>
     variablesReadBy(plan, each).has('scenarioIteration') ? { ...each, hasScenarioIteration: true } : each,
   );

@@ -143,7 +143,7 @@ function beginsWithValue(bytes: Buffer, start: number, separator: string): boole
 function splitter(separator: string): (row: string) => string[] | null {
   const escaped = `\\u${separator.charCodeAt(0).toString(16).padStart(4, '0')}`;
   const blank = `[^\\S${escaped}]`;
-  // Like csv-parse, which earlier releases used, this reads `"" ""` as an empty value.
+  // Like csv-parse, this reads `"" ""` as an empty value.
   const quoted = `"([^"]*(?:""[^"]*)*)"|""(?:${blank}+"\\s*")+`;
   const cell = new RegExp(`(?:${blank}*(?:${quoted})${blank}*|([^"${escaped}]*))(${escaped}|$)`, 'y');
   return (row) => {

@@ -68,7 +68,7 @@ export interface FieldTree {
   readonly [key: string]: FieldTree | Declaration | null;
 }
 
-/** Returns how a field of `owner` is lenient. An XPath has the key of a JSONPath, but version 0.1.0 did not have it. */
+/** Returns how a field of `owner` is lenient. An XPath has the key of a JSONPath, but is strict, as the Rust tool has none. */
 export const lenientIn = (owner: object, entry: FieldTree[string] | undefined): LenientSyntax | undefined =>
   !entry || !isDeclaration(entry) || ('type' in owner && owner.type === 'xpath') ? undefined : entry.lenient;
 

@@ -5,11 +5,13 @@ import { nearest } from '../../../lib/text/nearest.ts';
 import { ExpressionFailure, withBudget } from '../../syntax/expression/budget.ts';
 import { type CheckedExpression, checkExpression } from '../../syntax/expression/check.ts';
 import { compileProgram } from '../../syntax/expression/program.ts';
-import { spelledValue } from '../../syntax/expression/spelled.ts';
-import { typedValue, type Value } from '../../syntax/expression/values.ts';
+import { type Reading, readingsIn } from '../../syntax/expression/readings.ts';
+import { plainValue, typedValue, type Value } from '../../syntax/expression/values.ts';
 import { planLimits } from '../limits.ts';
+import { spellingAdvice } from '../rules/spelling-rules.ts';
 import { namesIn } from '../../syntax/expression-text.ts';
 import { isExpression, isSecretName, scanTemplate } from '../../syntax/template.ts';
+import { hasYamlSpelling } from '../../syntax/values/spelling.ts';
 
 /** The value of a template. `needsRun` means that it is not wrong, but has no value before the run. */
 export type Computed = { readonly ok: true; readonly value: Value } | (ParseFailure & { readonly needsRun?: true });
@@ -42,7 +44,7 @@ export class Constants {
       if (typeof part === 'string') text += part.replaceAll('${', () => (keepsSecrets ? '$${' : '${'));
       else if (keepsSecrets && isSecretName(part.variable)) text += `\${${part.variable}}`;
       else {
-        const computed = this.#compute(part.variable);
+        const computed = this.#compute(part.variable, parts.length === 1 ? 'typed' : 'sent');
         if (!computed.ok || parts.length === 1) return computed;
         text += computed.value.text;
       }
@@ -52,7 +54,7 @@ export class Constants {
     return { ok: true, value: { text, isJson: false } };
   }
 
-  #compute(source: string): Computed {
+  #compute(source: string, ofResult: Reading): Computed {
     if (!isExpression(source))
       return this.values.has(source) ? { ok: true, value: this.values.get(source)! } : this.#unknown(source);
     if (!this.#checked.has(source) && this.#checked.size === planLimits.expressions)
@@ -62,16 +64,25 @@ export class Constants {
     if (checked.problems.length > 0) return refused(checked.problems[0]!.message);
     const names = [...checked.variables.map(({ name }) => name), ...namesIn(source).variables.filter(isSecretName)];
     const unknown = names.find((name) => !this.values.has(name));
-    return unknown === undefined ? this.#evaluate(source, names) : this.#unknown(unknown);
+    if (unknown !== undefined) return this.#unknown(unknown);
+    return this.#ambiguity(source, ofResult) ?? this.#evaluate(source, names);
+  }
+
+  #ambiguity(source: string, ofResult: Reading): Computed | null {
+    for (const { name, reading } of readingsIn(source, ofResult)) {
+      const value = this.values.get(name);
+      if (reading !== 'typed' && value !== undefined && hasYamlSpelling(value))
+        return refused(`the expression may use ${clip(name)} as text, but ${spellingAdvice(value)}`);
+    }
+    return null;
   }
 
   #evaluate(source: string, names: readonly string[]): Computed {
     const typed = (name: string): unknown => typedValue(this.values.get(name) ?? unknownBeforeRun());
-    const written = (name: string): Value | undefined => this.values.get(name);
-    const scope = { typed, written, whyUnset: unknownBeforeRun, random: unknownBeforeRun, unixMs: unknownBeforeRun };
+    const scope = { typed, whyUnset: unknownBeforeRun, random: unknownBeforeRun, unixMs: unknownBeforeRun };
     try {
       const program = compileProgram(source);
-      return { ok: true, value: withBudget(() => spelledValue(program.evaluate(scope))) };
+      return { ok: true, value: withBudget(() => plainValue(program.evaluate(scope))) };
     } catch (error) {
       if (error instanceof NeedsRun)
         return needsRun('is fixed before the run, so it cannot depend on chance or the time; use "variables"');

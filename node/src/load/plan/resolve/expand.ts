@@ -105,10 +105,7 @@ export class Expander {
     if (!this.#hasRoom(origin)) return;
     const filled = this.early.fill(template, field, context.parameters);
     if (!filled.ok) {
-      // Paths had no variables before 0.6.0, so a plan may name a file that has `${` in its name.
-      const isLiteral = field.namesFile === true && this.#files.has(pathFrom(origin.source, template));
-      if (isLiteral) parent[key] = this.#copy(template, field, origin, context);
-      else this.#refuse(origin, filled.message);
+      this.#refuse(origin, filled.message);
       return;
     }
     const { value, writtenAt } = filled.value;

@@ -34,12 +34,6 @@ export class TextFiles {
     this.#files = files;
   }
 
-  /** Asks for a file that the plan may not need, and returns whether it is there. */
-  has(name: string): boolean {
-    this.named.add(name);
-    return fileAt(this.#files, name) !== null;
-  }
-
   /** Reads the file that the key `by` names. Returns null, and adds to `violations`, if it cannot be used. */
   open(name: string, format: Format, by: Origin): Source | null {
     this.named.add(name);

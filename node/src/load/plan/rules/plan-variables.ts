@@ -3,7 +3,7 @@ import { formatOf, type PlanTables } from '../files/read-tables.ts';
 import { TableRows } from '../files/table.ts';
 import type { DataTable, NameValue } from '../plan.ts';
 import type { Violation } from '../problems.ts';
-import { scenarioSteps, sequencesIn, stepsAt, type StepListKey } from '../draft/steps.ts';
+import { scenarioSteps, stepsAt, type StepListKey } from '../draft/steps.ts';
 import { textsIn, type PlacedTemplate } from '../raw-values.ts';
 import { builtinVariables } from '../../syntax/template.ts';
 import { branchOf, merge, type Scope, type SetColumns, type Sets } from './scope.ts';
@@ -23,8 +23,7 @@ export interface PlanVariables {
   readonly setsOfScenario: UsedSets;
   readonly usedColumns: TemplateChecker['usedColumns'];
   readonly usedRows: ReadonlySet<string>;
-  /** Whether `scenarioIteration` is built in. It is not if the plan uses that name itself, as older plans may. */
-  readonly hasScenarioIteration: boolean;
+  readonly expressions: TemplateChecker['expressions'];
 }
 
 /**
@@ -33,13 +32,11 @@ export interface PlanVariables {
  */
 export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariables {
   const checker = new TemplateChecker(setColumns(data), (name) => metricTypeIn(plan, name));
-  const hasScenarioIteration = !ownNames(plan, data).includes('scenarioIteration');
   const constants: readonly Setter[] = [
     ...builtinVariables.map((name): Setter => ({
       name,
       type: name === 'uuid' || name === 'newUuid' ? 'string' : 'int',
     })),
-    ...(hasScenarioIteration ? [{ name: 'scenarioIteration', type: 'int' } as const] : []),
     ...Object.keys(plan.variables ?? {}).map((name) => ({ name, type: null })),
   ];
   const setup = stepsAt(plan, 'setup', []);
@@ -87,15 +84,9 @@ export function followVariables(plan: PlanDraft, data: PlanTables): PlanVariable
     setsOfScenario,
     usedColumns: checker.usedColumns,
     usedRows: checker.usedRows,
-    hasScenarioIteration,
+    expressions: checker.expressions,
   };
 }
-
-const ownNames = (plan: PlanDraft, { ofScenario, tables }: PlanTables): readonly string[] => [
-  ...Object.keys({ ...plan.variables, ...plan.data }),
-  ...ofScenario.flatMap((table) => (typeof table === 'number' ? tables[table]!.columns : [])),
-  ...settersIn(sequencesIn(plan).flat()).map(({ name }) => name),
-];
 
 /** Checks the four lists of steps of a scenario, and its pacing. `columns` are those of its `dataFile`. */
 function checkScenario(

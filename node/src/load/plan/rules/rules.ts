@@ -26,6 +26,7 @@ import { customHeaders, type PlanVariables } from './plan-variables.ts';
 import { ownMetricViolations } from './metric-rules.ts';
 import { type Absent, type PlanDraft, type ScenarioDraft, type DraftedDocument, notAMapping } from '../draft/draft.ts';
 import { loadViolations } from './load-rules.ts';
+import { spellingViolations } from './spelling-rules.ts';
 import { thresholdViolations } from './threshold-rules.ts';
 import { textsIn } from '../raw-values.ts';
 
@@ -61,6 +62,7 @@ export function ruleViolations(
     ...ownMetricViolations(plan),
     ...dataViolations(plan, data, variables),
     ...variables.violations,
+    ...spellingViolations(document, data, variables.expressions),
     ...countViolations(plan),
     ...loadViolations(document),
     ...thresholdViolations(plan),

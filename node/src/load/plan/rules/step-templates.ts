@@ -1,5 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { checkExpression, type CheckedExpression, type Place } from '../../syntax/expression/check.ts';
+import type { Reading } from '../../syntax/expression/readings.ts';
 import { namesIn, referencesIn } from '../../syntax/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { expressionAdvice } from '../other-tools/words.ts';
@@ -15,6 +16,7 @@ import {
 } from '../../syntax/template.ts';
 import type { PlacedTemplate } from '../raw-values.ts';
 import { columnProblem, nextRowProblem, unsetMessage, type Scope, type SetColumns, type Sets } from './scope.ts';
+import type { PlacedExpression } from './spelling-rules.ts';
 import type { MetricType } from '../metrics.ts';
 import type { StepDraft } from '../draft/draft.ts';
 
@@ -25,6 +27,8 @@ export class TemplateChecker {
   readonly usedColumns = new Map<string, Set<string>>();
   /** The sets whose whole rows the plan reads. */
   readonly usedRows = new Set<string>();
+  /** The valid expressions, each once for each kind of field. */
+  readonly expressions: PlacedExpression[] = [];
   readonly metricTypeOf: (name: string) => MetricType | undefined;
   readonly #checked = new Map<string, CheckedExpression>();
   readonly #sets: Sets;
@@ -179,8 +183,15 @@ export class TemplateChecker {
     const isOneTooMany = this.#checked.size === planLimits.expressions;
     const checked = isOneTooMany ? { problems: [{ at: 0, message }], variables: [] } : checkExpression(source, place);
     this.#checked.set(key, checked);
+    if (checked.problems.length === 0) this.expressions.push({ source, ofResult: resultReading(place) });
     return checked;
   }
+}
+
+function resultReading({ result }: Place): Reading {
+  if (result === undefined) return 'sent';
+  // Each element of the list of a loop becomes a variable, which a step may send as text.
+  return result === 'list' ? 'text' : 'typed';
 }
 
 const subjectPlaces: Readonly<Record<string, string>> = {

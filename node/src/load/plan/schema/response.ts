@@ -198,7 +198,6 @@ export const assertionSchema = z
 
 export function variableNameProblem(text: string): string | null {
   if (!isVariableName(text)) return `"${clip(text)}" is not a valid variable name; use ${variableNameSyntax}`;
-  // Version 0.1.0 had no `newUuid`, so its plans may extract a variable of that name.
-  const isBuiltin = text !== 'newUuid' && (builtinVariables as readonly string[]).includes(text);
+  const isBuiltin = (builtinVariables as readonly string[]).includes(text);
   return isBuiltin ? `"${text}" is a built-in variable; choose another name` : null;
 }

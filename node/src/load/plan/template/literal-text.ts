@@ -1,12 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { editDistance } from '../../../lib/text/nearest.ts';
-import {
-  closingBrace,
-  functionNames,
-  namesIn,
-  referencesIn,
-  strictOnlyFunctions,
-} from '../../syntax/expression-text.ts';
+import { closingBrace, functionNames, namesIn } from '../../syntax/expression-text.ts';
 import { mapSequences, sequencesOf, variablesKnownIn } from '../flow.ts';
 import { baseFields } from '../kinds/common-fields.ts';
 import { type FieldTree, lenientIn, type LenientSyntax } from '../kinds/declare.ts';
@@ -17,11 +11,10 @@ import { holdsContainer } from '../../syntax/values/spelling.ts';
 import { identityOf, type Subject, type Warning, warning } from '../warning.ts';
 
 /*
- * Version 0.1.0 had no variables in `customHeaders`, `bodyContains`, `bodyMatches` and JSONPaths. In these lenient
+ * The Rust tool has no variables in `customHeaders`, `bodyContains`, `bodyMatches` and JSONPaths. In these lenient
  * fields, a `${` that does not begin a variable is therefore literal text. The parser escapes it, so that all templates
  * of a `Plan` follow the same rules. Pages are full of texts such as `${user.name}`, so `${...}` counts as an
- * expression here only if it calls a function, and all its functions and variables exist. A function that came after
- * version 0.3.0 does not count, because that version sent and compared such text as it is.
+ * expression here only if it calls a function, and all its functions and variables exist.
  */
 
 /** A `${`, with the text up to its closing brace. `name` is null if there is no such brace. */
@@ -32,28 +25,18 @@ interface Opening {
   readonly isCall: (isVariable: (name: string) => boolean) => boolean;
 }
 
-const isLenientFunction = (name: string): boolean =>
-  functionNames.includes(name) && !strictOnlyFunctions.includes(name);
-
-/** Up to version 0.8, only `env.A` and `env['A']` had a key. So with `(env).A` or `'a' in vars`, the text stays text. */
-const namesUnderKeys = (source: string): readonly string[] =>
-  referencesIn(source)
-    .filter(({ at, key, isOfLoop }) => key && !isOfLoop && !/^\w+\s*(?:\.|\[\s*["'][\w-]+["'])/.test(source.slice(at)))
-    .map(({ text }) => text);
-
 function openingAt(text: string, open: number, following: string, brace: string | undefined): Opening {
   const isCall: Opening['isCall'] = (isVariable) => {
     if (!following.includes('(')) return false;
     const close = closingBrace(text, open, planLimits.expressionLength);
     const source = close === -1 ? '' : text.slice(open + 2, close);
     const { calls, variables } = namesIn(source, { has: isVariable });
-    const isKnown = calls.length > 0 && calls.every(isLenientFunction) && variables.every(isVariable);
-    return isKnown && namesUnderKeys(source).every(isVariable);
+    return calls.length > 0 && calls.every((name) => functionNames.includes(name)) && variables.every(isVariable);
   };
   return { name: brace === '' ? null : following, following, isCall };
 }
 
-/** Older nodes misread `$${` in a JSONPath, but every version understands a Unicode escape in a JSONPath string. */
+/** With a Unicode escape, a JSONPath means the same to code that does not read it as a template. */
 export const escapes = { text: '$${', regex: '$${', jsonPath: '\\u0024{' } as const;
 const openings = /\$\$\{|\$\{(?=([^}$]*)(\}?))/g;
 const openingsInRegex = new RegExp(`\\\\[^]|${openings.source}`, 'g');
@@ -115,7 +98,7 @@ export const withoutStrayOpenings = (regex: string): string =>
 export function withLiteralText(plan: Plan): Plan {
   const warnings = new Map<string, Warning>();
   const containers = (plan.variables ?? []).filter(holdsContainer).map(({ name }) => name);
-  // A part of one of the plan's own lists or maps is never meant as text. As a call, every version understands it.
+  // A part of one of the plan's own lists or maps is never meant as text, so it becomes a call.
   // Unlike `string`, `dyn` also takes a list, a map and null.
   const withCalls = (text: string): string =>
     text.replace(/(?<![$\\])\$\{((\w+)(?:\.\w+|\[\d+\])+)\}/g, (found, part: string, name: string) =>
@@ -141,19 +124,6 @@ const isInsideWord = (text: string, name: string | null): boolean =>
   text.split(`\${${name}}`).some((piece, at) => (at === 0 ? /\w/.test(piece.slice(-1)) : /^\w/.test(piece)));
 
 function literalWarning({ where, subject }: Pick<LenientField, 'where' | 'subject'>, name: string | null): Warning {
-  const newer = strictOnlyFunctions.find((each) => name?.includes(`${each}(`));
-  if (newer !== undefined)
-    return warning(
-      'name_not_available',
-      `${subject}#${newer}`,
-      `${where} calls ${newer}, which is not available there, so it stays text; compute the value in a step with "set" and use its variable, or write $\${ for the text`,
-    );
-  if (name !== null && /\bscenarioIteration\b/.test(name) && (isVariableName(name) || name.includes('(')))
-    return warning(
-      'name_not_available',
-      `${subject}#scenarioIteration`,
-      `${where} has scenarioIteration, which stays text there unless the plan also uses it elsewhere; copy it into a variable with "set", or write $\${ for the text`,
-    );
   // Quote only a plain name, because any other text may be part of a secret.
   if (name === null || !isVariableName(name))
     return warning(

@@ -122,8 +122,7 @@ export function checkExpression(source: string, place: Place): CheckedExpression
   // The library builds each type's name as text. For a map whose keys are maps, the name multiplies in length with each
   // loop, so the type check is skipped.
   const hasHugeTypes = uses.loopDepths.length > 1 && uses.keys.some(({ op }) => op !== 'value');
-  const readsBytes = uses.references.some(({ name, keys }) => name === place.binding && keys[0] === 'bytes');
-  return { problems: hasHugeTypes ? [] : typeProblems(source, ofVariables, readsBytes, place), variables };
+  return { problems: hasHugeTypes ? [] : typeProblems(source, ofVariables, place), variables };
 }
 
 const problemAt = ({ start }: ASTNode, message: string | null): readonly ExpressionProblem[] =>
@@ -193,7 +192,7 @@ let declared: Environment | undefined;
 function declarations(): Environment {
   if (declared !== undefined) return declared;
   declared = environment().clone();
-  for (const signature of [...Object.keys(extensions), 'list<int>.join(string): string'])
+  for (const signature of [...Object.keys({ ...extensions, ...bytesMethods }), 'list<int>.join(string): string'])
     declared.registerFunction(signature.replace('timestamp', 'google.protobuf.Timestamp'), unused);
   for (const operator of '+-*/')
     for (const signature of [`int ${operator} double: double`, `double ${operator} int: double`])
@@ -204,14 +203,10 @@ function declarations(): Environment {
 function typeProblems(
   source: string,
   references: readonly Reference[],
-  readsBytes: boolean,
   { binding, result, typeOf }: Place,
 ): readonly ExpressionProblem[] {
   const checker = declarations().clone();
   if (binding !== undefined) checker.registerVariable({ name: binding, schema: fieldTypes[binding] });
-  // Allow the methods of bytes only if the expression reads `message.bytes`. Version 0.3.0 lacks these methods, and
-  // that field is the only sign in the text that the plan needs a newer log format.
-  if (readsBytes) for (const signature of Object.keys(bytesMethods)) checker.registerFunction(signature, unused);
   for (const name of new Set(references.map((each) => each.name))) {
     const type = name === 'env' || name === 'secret' ? 'map<string, string>' : typeOf(name);
     if (type !== null && name !== 'vars' && !checker.hasVariable(name)) checker.registerVariable(name, type);

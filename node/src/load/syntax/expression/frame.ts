@@ -6,7 +6,7 @@ import type { Value } from './values.ts';
 export interface Scope extends Surroundings {
   /** Returns the value of a variable for CEL, or undefined if it is not set. */
   typed(name: string): unknown;
-  /** Returns a variable with its spelling, without counting that as a read. */
+  /** Returns a variable that the plan, a step or a row has set, without counting that as a read. */
   written?(name: string): Value | undefined;
   /** Returns a message that the variable is not set, with the reason if it is known. */
   whyUnset(name: string): string;

@@ -1,14 +1,13 @@
 import { ExpressionFailure, spend } from './budget.ts';
 import type { Frame, Run } from './frame.ts';
 import { noOverload } from './operators.ts';
-import { asTyped, elementsOf, listOf } from './spelled.ts';
 import { fromJson, keysOf, typeOf, type CelMap } from './types.ts';
 
 // The conditions and loops of a compiled expression.
 
 export function asBool(run: Run): Run<boolean> {
   return (frame) => {
-    const value = asTyped(run(frame));
+    const value = run(frame);
     if (typeof value === 'boolean') return value;
     throw new ExpressionFailure(`a condition must be true or false, but has the type ${typeOf(value)}`);
   };
@@ -31,7 +30,7 @@ const maxRounds = 100_000;
 export function compileLoop(name: string, range: Run, body: readonly Run[], slot: number): Run {
   const test = name === 'map' && body.length === 1 ? () => true : asBool(body[0]!);
   const itemsOf = (frame: Frame): readonly unknown[] => {
-    const value = elementsOf(range(frame));
+    const value = range(frame);
     if (Array.isArray(value)) return value;
     if (typeOf(value) !== 'map') throw noOverload(`.${name}`, [value]);
     return keysOf(value as CelMap);
@@ -62,6 +61,6 @@ export function compileLoop(name: string, range: Run, body: readonly Run[], slot
       beginRound(frame, item);
       if (test(frame)) results.push(transform === null ? item : transform(frame));
     }
-    return name === 'exists_one' ? results.length === 1 : listOf(results);
+    return name === 'exists_one' ? results.length === 1 : results;
   };
 }

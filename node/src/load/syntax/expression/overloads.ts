@@ -36,21 +36,12 @@ export const methodNames: readonly string[] = [
  * the types of the arguments, and throws ExpressionFailure if none fits.
  */
 export function functionOf(name: string, count: number): Apply {
-  const candidates = overloadsOf(name, count);
+  const candidates = overloads.filter((each) => each.name === name && each.parameters.length === count);
   return (a, b, c) => {
     for (const { parameters, apply } of candidates)
       if (fits(parameters[0], a) && fits(parameters[1], b) && fits(parameters[2], c)) return apply(a, b, c);
     throw noOverload(name, [a, b, c].slice(0, count));
   };
 }
-
-/** Returns a test of whether a function has an overload for its `count` arguments. */
-export function overloadTestOf(name: string, count: number): (args: readonly unknown[]) => boolean {
-  const candidates = overloadsOf(name, count);
-  return (args) => candidates.some(({ parameters }) => args.every((each, at) => fits(parameters[at], each)));
-}
-
-const overloadsOf = (name: string, count: number): typeof overloads =>
-  overloads.filter((each) => each.name === name && each.parameters.length === count);
 
 const fits = (type: string | undefined, value: unknown): boolean => type === undefined || type === typeOf(value);

@@ -94,7 +94,8 @@ export function testOf(node: ASTNode): Reference | null {
 export const literalText = (node: ASTNode | undefined): string | null =>
   node?.op === 'value' && typeof node.args === 'string' ? node.args : null;
 
-function childrenOf({ op, args }: ASTNode): readonly ASTNode[] {
+/** Lists the operands of a node, or the receiver and the arguments of a call. */
+export function childrenOf({ op, args }: ASTNode): readonly ASTNode[] {
   if (op === 'value' || op === 'id') return [];
   return [args as unknown].flat(2).filter((each) => typeof each === 'object') as ASTNode[];
 }

@@ -4,7 +4,7 @@ import { ExpressionFailure, spend } from './budget.ts';
 import type { Run, Scope } from './frame.ts';
 import { current, loadFaker } from './functions.ts';
 import { asBool, attempt, compileLoop } from './logic.ts';
-import { asText, asTyped, elementsOf, listOf, Spelled, spelledFunctionOf, withSpelling } from './spelled.ts';
+import { functionOf } from './overloads.ts';
 import { bodyFields } from '../expression-text.ts';
 import { environment, loopVariableOf, referenceOf, testOf, usesOf, variableOf, type Reference } from './parse-tree.ts';
 import {
@@ -13,7 +13,6 @@ import {
   fromJson,
   lookUp,
   MapLiteral,
-  numberOf,
   typeOf,
   types,
   uint,
@@ -25,7 +24,7 @@ import {
 export interface Program {
   readonly needsBody: boolean;
   readonly neededHeaders: readonly string[];
-  /** Returns a value of CEL, or a `Spelled`. Throws ExpressionFailure. Call it within `withBudget`, to limit its work. */
+  /** Returns a value of CEL. Throws ExpressionFailure. Call it within `withBudget`, to limit its work. */
   evaluate(scope: Scope, subject?: Subject): unknown;
 }
 
@@ -79,12 +78,12 @@ function compile(node: ASTNode, context: Context): Run {
     case 'id':
     case '.':
     case '[]':
-      return compileReference(node, context);
+      return compileAccess(node, context, true);
     case 'list': {
       const elements = node.args.map(inner);
       return (frame) => {
         spend(20 * elements.length);
-        return listOf(elements.map((element) => element(frame)));
+        return elements.map((element) => element(frame));
       };
     }
     case 'map': {
@@ -92,7 +91,7 @@ function compile(node: ASTNode, context: Context): Run {
       return (frame) => {
         spend(300 + 60 * entries.length);
         const map = new MapLiteral();
-        for (const [key, value] of entries) map.add(asTyped(key(frame)), asTyped(value(frame)));
+        for (const [key, value] of entries) map.add(key(frame), value(frame));
         return map;
       };
     }
@@ -112,13 +111,6 @@ function compile(node: ASTNode, context: Context): Run {
     }
     case '+':
       return compileSum(node.args, context);
-    case '==':
-    case '!=':
-    case 'in':
-      return compileCall(
-        node.op,
-        node.args.map((each) => (referenceOf(each) ? compileReference(each, context, true) : inner(each))),
-      );
     case '!_':
     case '-_':
       return compileCall(node.op[0]!, [inner(node.args)]);
@@ -150,34 +142,19 @@ function literalOf({ args: value, start, end }: ASTNode, source: string): unknow
 }
 
 function compileCall(name: string, args: readonly Run[]): Run {
-  const apply = spelledFunctionOf(name, args.length);
+  const apply = functionOf(name, args.length);
   const [a, b, c] = args;
   return (frame) => apply(a?.(frame), b?.(frame), c?.(frame));
 }
 
-/** Compiles a name, a field or an index, with the spelling of the variable if it is one. */
-function compileReference(node: ASTNode, context: Context, isCompared = false): Run {
-  const read = compileAccess(node, context, true);
-  const reference = referenceOf(node);
-  if (reference === null || reference.name === context.binding || context.locals.includes(reference.name)) return read;
-  const variable = reference.name === 'vars' ? reference.keys.join('.') : [reference.name, ...reference.keys].join('.');
-  return (frame) => {
-    const value = read(frame);
-    return typeof value === 'string' ? value : withSpelling(value, frame.scope.written?.(variable), isCompared);
-  };
-}
-
-const isNumber = (value: unknown): boolean => numberOf(asTyped(value)) !== null;
-
 function compileSum(operands: readonly [ASTNode, ASTNode], context: Context): Run {
   const [left, right] = [compile(operands[0], context), compile(operands[1], context)];
-  const add = spelledFunctionOf('+', 2);
+  const add = functionOf('+', 2);
   // JavaScript copies each part of `a + b + c` only once, so do not count the left side again if it is a sum itself.
   const isLeftCounted = operands[0].op === '+';
   return (frame) => {
-    const [a, b] = [left(frame), right(frame)];
-    const [head, tail] = [asText(a), asText(b)];
-    if (typeof head !== 'string' || typeof tail !== 'string' || (isNumber(a) && isNumber(b))) return add(a, b);
+    const [head, tail] = [left(frame), right(frame)];
+    if (typeof head !== 'string' || typeof tail !== 'string') return add(head, tail);
     spend(2 * (tail.length + (isLeftCounted ? 0 : head.length)));
     return head + tail;
   };
@@ -204,7 +181,7 @@ function compileAccess(node: ASTNode, context: Context, isRequired: boolean): Ru
   return (frame) => {
     // A column means the same whether or not the plan also uses its whole row.
     if (isOfVariable && frame.scope.written?.(path!) !== undefined) return frame.scope.typed(path!);
-    const [container, index] = [elementsOf(parent(frame)), key(frame)];
+    const [container, index] = [parent(frame), key(frame)];
     if (container === undefined && mayBeColumn) {
       // A data set is not a variable itself: each of its columns is one, with a name such as `account.name`.
       const cell = frame.scope.typed(path!);
@@ -214,17 +191,12 @@ function compileAccess(node: ASTNode, context: Context, isRequired: boolean): Ru
     const value = elementOf(container, index);
     if (value !== undefined || !isRequired) return value;
     if (path !== null) throw new ExpressionFailure(`there is no ${path}`);
-    const text = asText(index);
-    const shown = typeof text === 'string' ? text.slice(0, 200) : (wholeNumberOf(index) ?? `a ${typeOf(index)}`);
+    const shown = typeof index === 'string' ? index.slice(0, 200) : (wholeNumberOf(index) ?? `a ${typeOf(index)}`);
     throw new ExpressionFailure(`no such key: ${shown}`, true);
   };
 }
 
 function elementOf(container: unknown, key: unknown): unknown {
-  if (key instanceof Spelled) {
-    const found = elementOf(container, key.typed);
-    return found === undefined ? elementOf(container, key.text) : found;
-  }
   if (typeOf(container) === 'map') return lookUp(container as CelMap, key);
   const index = wholeNumberOf(key);
   if (!Array.isArray(container) || index === null) return undefined;

@@ -125,7 +125,7 @@ function partOfBytes(bytes: Uint8Array, start: bigint, end = BigInt(bytes.length
   return bytes.subarray(Number(start), Number(end));
 }
 
-/** The methods of `message.bytes`. The type check takes their result types from these signatures. */
+/** The methods that tutti adds to bytes. The type check takes their result types from these signatures. */
 export const bytesMethods: Overloads = {
   'bytes.contains(string): bool': (bytes: Uint8Array, part: string) => findInBytes(bytes, part) !== -1,
   'bytes.indexOf(string): int': (bytes: Uint8Array, part: string) => BigInt(findInBytes(bytes, part)),

@@ -15,8 +15,6 @@ export interface Value {
   readonly isSecret?: true;
   /** Present if a function has returned bytes. `text` is then hexadecimal. */
   readonly isBytes?: true;
-  /** Present if a value with `isJson` comes from test data. */
-  readonly isCell?: true;
   /** Present if an estimate of the traffic has made the value up, so that its type is unknown. */
   readonly isStandIn?: true;
 }

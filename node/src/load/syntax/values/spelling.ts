@@ -5,9 +5,16 @@ const jsonScalar = /^(?:-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|n
 /** Returns whether a text is a number, true, false or null in JSON. */
 export const isJsonScalar = (text: string): boolean => jsonScalar.test(text);
 
+interface Written {
+  readonly text: string;
+  readonly isJson: boolean;
+}
+
 /** Returns whether a value is a list or a map. */
-export const holdsContainer = ({ text, isJson }: { readonly text: string; readonly isJson: boolean }): boolean =>
-  isJson && /^[[{]/.test(text);
+export const holdsContainer = ({ text, isJson }: Written): boolean => isJson && /^[[{]/.test(text);
+
+/** Returns whether a boolean, a number or null has a spelling that JSON lacks, such as `True`, `.5` or `~`. */
+export const hasYamlSpelling = ({ text, isJson }: Written): boolean => isJson && jsonSpelling(text) !== text;
 
 /** Returns whether YAML 1.2 reads a text as true or false. */
 export const spellsBoolean = (text: string): boolean => /^(?:[tT]rue|TRUE|[fF]alse|FALSE)$/.test(text);

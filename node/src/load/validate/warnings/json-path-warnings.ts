@@ -5,7 +5,7 @@ import { type Expression, isSingular } from '../../syntax/values/json-path-parse
 import { isRegexCall, type PathPart, partsOfPath } from '../../syntax/values/json-path.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
-/** Warns of JSONPaths that RFC 9535 forbids. They are not refused, because earlier releases ran them. */
+/** Warns of JSONPaths that RFC 9535 forbids, although tutti can evaluate them. */
 export function jsonPathWarnings(plan: Plan): readonly Warning[] {
   const steps = sequencesOf(plan).flatMap((sequence) => sequence.steps);
   return steps.flatMap((step) =>

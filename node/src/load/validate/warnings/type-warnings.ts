@@ -10,8 +10,8 @@ import type { SequenceUses } from './variable-uses.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
 /**
- * Warns of expressions that take text for a number or a time. The rules for plans do not follow types through `set`
- * and `variables`, because they would refuse plans that earlier releases ran.
+ * Warns of expressions that take text for a number or a time. It follows types through `set` and `variables`, which
+ * the rules for plans do not.
  */
 export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly Warning[] {
   const checked = new Map<string, readonly string[]>();

@@ -14,7 +14,7 @@ import { plainValue, typedValue, type Value } from '../../syntax/expression/valu
 import { formOf, type Plan } from '../../plan/plan.ts';
 import { withWrittenNames } from '../../syntax/local-names.ts';
 import { callsOf, clausesIn, encoders, type Term } from '../../syntax/expression-text.ts';
-import { isJsonScalar, jsonSpelling, spellsBoolean, spellsQuantity } from '../../syntax/values/spelling.ts';
+import { isJsonScalar, spellsBoolean, spellsQuantity } from '../../syntax/values/spelling.ts';
 import { sampleOf } from './column-warnings.ts';
 import { isText, type ValueTypes, valueTypes } from './value-types.ts';
 import type { SequenceUses } from './variable-uses.ts';
@@ -26,7 +26,7 @@ export function valueWarnings(plan: Plan, uses: readonly SequenceUses[]): readon
     const types = valueTypes(plan, each, uses);
     return [
       ...listsAsText(plan, each, types),
-      ...neverEqual(plan, each, types),
+      ...neverEqual(each, types),
       ...columnsInJson(plan, each),
       ...capitalsInBodies(plan, each),
       ...lostSpellings(plan, each),
@@ -51,22 +51,18 @@ function listsAsText(plan: Plan, { sequence }: SequenceUses, types: ValueTypes):
 const typeNames = { boolean: 'true or false', number: 'a number', text: 'text' } as const;
 
 /** In CEL, values of different types are simply unequal, so `readOnly != true` holds for "yes", "true" and 1. */
-function neverEqual({ variables = [] }: Plan, { sequence, all }: SequenceUses, types: ValueTypes): readonly Warning[] {
+function neverEqual({ sequence, all }: SequenceUses, types: ValueTypes): readonly Warning[] {
   const typeOf = ({ kind, text }: Term): keyof typeof typeNames | null => {
     if (text === 'true' || text === 'false') return 'boolean';
     const type = kind === 'name' ? types.get(text) : kind === 'number' ? kind : null;
     if ((kind === 'string' && !/^b/i.test(text)) || isText(type)) return 'text';
     return type === 'boolean' || type === 'number' ? type : null;
   };
-  // For the sake of old plans, a variable written as `True` also equals that text.
-  const respelled = variables.filter(({ text, isJson }) => isJson && jsonSpelling(text) !== text);
-  const spellings = new Map(respelled.map(({ name, text }) => [name, text]));
   const sources = new Set(all.flatMap(({ placeholders }) => placeholders).filter((each) => /[=!]=/.test(each)));
   return [...sources].flatMap((source) => {
     const comparisons = clausesIn(source).flatMap(([left, sign, right, ...rest]) => {
       if (rest.length > 0 || (sign?.text !== '==' && sign?.text !== '!=')) return [];
       const [variable, other] = types.has(left!.text) ? [left!, right!] : [right!, left!];
-      if (other.kind === 'string' && spellings.get(variable.text) === other.text.slice(1, -1)) return [];
       return { name: variable.text, has: typeOf(variable), wanted: typeOf(other) };
     });
     return comparisons.flatMap(({ name, has, wanted }) => {
@@ -164,12 +160,11 @@ function lostSpellings({ variables = [] }: Plan, { sequence, all }: SequenceUses
   return variables
     .filter(({ name, isJson }) => isJson && functions.has(name) && !written.has(name))
     .filter((value) => plainValue(typedValue(value)).text !== value.text)
-    .filter(({ name, text }) => functions.get(name) === 'string' || isJsonScalar(text))
     .map(({ name }) =>
       warning(
         'spelling_lost',
         `scenario:${sequence.name}#${shown(name)}`,
-        `${functions.get(name)!}(${shown(name)}) in "${sequence.name}" loses the spelling of the variable, so 1.10 becomes 1.1, and True becomes true; to keep it, put the value in quotes`,
+        `${functions.get(name)!}(${shown(name)}) in "${sequence.name}" loses the spelling of the variable, so 1.10 becomes 1.1; to keep it, put the value in quotes`,
       ),
     );
 }

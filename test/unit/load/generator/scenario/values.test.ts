@@ -1,8 +1,7 @@
 import { expect, it } from 'vitest';
-import { compileList, compileSet } from '../../../../../node/src/load/generator/scenario/values/expressions.ts';
 import { FieldValues } from '../../../../../node/src/load/generator/scenario/values/field-values.ts';
 import { TrafficMask } from '../../../../../node/src/load/secrets/traffic-mask.ts';
-import { minimal, planOf, problemsOf } from '../../plan/a-plan.ts';
+import { minimal, problemsOf } from '../../plan/a-plan.ts';
 import { someVariables } from './a-response.ts';
 import { get, runFlow } from './flow/run-flow.ts';
 
@@ -88,49 +87,4 @@ it.each([
 ])('an assertion that %s is %s fails %i times', (path, expected, failures) => {
   const steps = [{ set: { on: 'TRUE' } }, get('/', { assertions: [{ type: 'jsonPath', path, expected }] })];
   expect(runFlow({ steps }, answer).report().totals.failedRequests).toBe(failures);
-});
-
-it.each([
-  ['on == "True"', false],
-  ['"a" + vars.on == "aTrue" && bool(on)', false],
-  ['on in ["True", "yes"] || on.startsWith("T") || urlEncode(on) == "1"', false],
-  ['on == "True" || on == true', true],
-  ['bool(on) && "on" == "on"', true],
-  ['on', true],
-  ['"It is True".contains(on)', false],
-  ['"yes".contains(on ? "y" : "n")', true],
-  ['string(on ? 1 : 2) == "1"', true],
-])('with the condition %s, True is a boolean: %s', (condition, isJson) => {
-  const plan = planOf(posting('json: {}').replace('\nvariables', `\n        if: '${condition}'\nvariables`));
-  expect(plan.variables![0]).toEqual({ name: 'on', text: 'True', isJson });
-});
-
-function spelledVariables() {
-  const variables = someVariables({});
-  variables.set('on', 'True', true);
-  variables.set('half', '.5', true);
-  variables.assign('cell', { text: '007', isJson: true, isCell: true });
-  return variables;
-}
-
-it.each([
-  ['vars.on', 'True'],
-  ['on ? half : "x"', '.5'],
-  ['randomElement([on]) + [half][0]', 'True.5'],
-  ['on && "It is True".contains(on)', 'true'],
-  ['[{"True": 1}[on], {true: 2}[on], size(half)]', '[1,2,2]'],
-  ['([on] + [half]).map(each, each).join("-")', 'True-.5'],
-  ['hex(on) + urlEncode([on])', '54727565%5Btrue%5D'],
-  ['"True" in [on] && on in [true] && on == "True" && on == true && on != "true" && on < "U" && half < 1', 'true'],
-  ['[on, half + half, !on, string(on), toJson(half), {"a": on}]', '[true,1,false,"true","0.5",{"a":true}]'],
-  ['bool(on)', 'true'],
-  ['cell == "007" ? cell : 0', '7'],
-])('with True and .5, ${%s} is %s', (expression, text) => {
-  expect(spelledVariables().get(expression)).toBe(text);
-});
-
-it('"set" and "forEach" keep the spelling of a variable that is passed on', () => {
-  const variables = spelledVariables();
-  compileSet([{ name: 'copy', value: '"${on ? on : 0}"' }])(variables);
-  expect(compileList('[copy]')(variables)).toEqual([{ text: 'True', isJson: true }]);
 });

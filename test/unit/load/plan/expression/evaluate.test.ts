@@ -241,9 +241,8 @@ describe('a binary message', () => {
     expect(compileCondition(source, 'message').test(variablesOf(), { body: '', json: null, bytes })).toBe(expected);
   });
 
-  it('has methods that other bytes lack, because older nodes would fail on them', () => {
-    expect(problemsOf('message.bytes.contains("a")')).toEqual([]);
-    expect(problemsOf('sha256(message.text).contains("a")')).toHaveLength(1);
+  it('has the same methods as any other bytes', () => {
+    expect(problemsOf('message.bytes.contains("a") && sha256(message.text).contains("a")')).toEqual([]);
   });
 });
 

@@ -81,11 +81,13 @@ scenarios: [{ name: a, steps: [{ include: 'flows/\${place}.yaml' }] }]
     expect(paths).toEqual(['flows/staging.yaml', 'staging/accounts.csv', 'flows/staging.bin']);
   });
 
-  test('stay text in the name of a file that exists, if the plan has no such variable', () => {
-    const old = `${head}load: { model: rps, target: 1 }
-scenarios: [{ name: a, dataFile: { path: '\${old}.csv' }, ${steps} }]`;
-    expect(filesNamedIn(old).map(({ path }) => path)).toEqual(['${old}.csv']);
-    expect(parsePlan(old, { '${old}.csv': btoa('id\n1\n2') })).toMatchObject({ plan: { tables: [{ rowCount: 2 }] } });
+  test('are refused if they are unknown, even if a file has that name, unless they are escaped', () => {
+    const named = (path: string): string => `${head}load: { model: rps, target: 1 }
+scenarios: [{ name: a, dataFile: { path: '${path}' }, ${steps} }]`;
+    const files = { '${old}.csv': btoa('id\n1\n2') };
+    const message: unknown = expect.stringContaining('${old} has no value before the run');
+    expect(parsePlan(named('${old}.csv'), files)).toMatchObject({ problems: [{ message }] });
+    expect(parsePlan(named('$${old}.csv'), files)).toMatchObject({ plan: { tables: [{ rowCount: 2 }] } });
   });
 
   test.each(['iteration', 'env.HOME', 'randomInt(1, 2)'])('cannot be %s', (name) => {

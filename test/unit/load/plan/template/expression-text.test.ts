@@ -200,14 +200,14 @@ describe('the reader of expressions', () => {
     ]);
   });
 
-  it.each(["string('id' in vars)", 'string((env).A)', "string(vars[r'id'])", 'string(id) // as text'])(
-    'leaves ${%s} in a lenient field as text, as version 0.8.0 does',
+  it.each(["string('id' in vars)", 'string((env).A)', "string(vars[r'id'])"])(
+    'takes ${%s} in a lenient field for an expression',
     (source) => {
-      expect(keepOnlyLikelyVariables(`\${${source}}`, 'text', ['id'], () => false)).toBe(`$\${${source}}`);
+      expect(keepOnlyLikelyVariables(`\${${source}}`, 'text', ['id'], () => false)).toBe(`\${${source}}`);
     },
   );
 
-  it('ends a placeholder where version 0.8.0 does', () => {
+  it('ends a raw string at any quote', () => {
     expect(scanTemplate("${r'\\'}'}").parts).toEqual([{ variable: "r'\\'" }, "'}"]);
   });
 });

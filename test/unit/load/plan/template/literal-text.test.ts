@@ -36,7 +36,7 @@ const submission = ({ warnings: _onlyUnderNewRules, ...plan }: Plan) =>
     submittedAtUnixMs: 1,
   }) as const;
 
-describe('in the fields that version 0.1.0 took literally', () => {
+describe('in the fields that the Rust tool takes literally', () => {
   it.each([
     ['{type: bodyContains, text: "Dear ${customer}"}', 'Dear ${customer}'],
     ['{type: bodyContains, text: "${a.b} ${} ${ ${token} $${token}"}', '${a.b} ${} ${ T ${token}'],
@@ -53,10 +53,14 @@ describe('in the fields that version 0.1.0 took literally', () => {
     ]);
   });
 
-  it('a function that version 0.3.0 lacked stays text, and the warning says how to use it', () => {
-    const plan = planOf(afterLogin('{type: bodyContains, text: "${hex(base64Url(token))}"}'));
-    expect(holds(lastAssertion(plan), '${hex(base64Url(token))}')).toBe(true);
-    expect(textsOf(plan.warnings)).toEqual([expect.stringMatching(/calls base64Url, .*stays text.*"set"/)]);
+  it.each([
+    ['${base64Url(token)}', 'VA'],
+    ["${string('token' in vars)}", 'true'],
+    ['${string(bytes(token + "xy").substring(1))}', 'xy'],
+  ])('%s is evaluated', (text, body) => {
+    const plan = planOf(afterLogin(JSON.stringify({ type: 'bodyContains', text })));
+    expect([holds(lastAssertion(plan), body), holds(lastAssertion(plan), '')]).toEqual([true, false]);
+    expect(plan.warnings).toBeUndefined();
   });
 
   it.each(['duration', 'guid', 'users', 'en.title', 'tokenized'])('an ordinary word is no near miss: %s', (word) => {
@@ -119,7 +123,7 @@ describe('a run that version 0.1.0 started', () => {
   });
 });
 
-it('the texts of metadata can have any length, as in version 0.1.0', () => {
+it('the texts of metadata can have any length', () => {
   const long = '😀'.repeat(300);
   const { metadata } = planOf(`${minimal}metadata: {name: ${long}, tenant: ${long}, run_id: ${long}, tags: [${long}]}`);
   expect(metadata).toMatchObject({ name: long, tenant: long, runId: long, tags: [long] });

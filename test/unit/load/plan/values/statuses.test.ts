@@ -39,7 +39,7 @@ test('ranges that overlap can accept the same response', () => {
   expect(describeStatus([...ranges, { from: 404, to: 404 }])).toBe('200-299, 404');
 });
 
-test('a plan keeps a single status as a number, which older nodes can read', () => {
+test('a plan keeps a single status as a number', () => {
   const expectedBy = (written: string): unknown =>
     planOf(inStep(`assertions: [{type: statusCode, expected: ${written}}]`)).scenarios[0]!.steps[0]!.assertions[0];
   expect(expectedBy('200')).toEqual({ type: 'statusCode', expected: 200 });

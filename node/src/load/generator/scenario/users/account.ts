@@ -23,7 +23,7 @@ export interface Account {
 const unknown = '\0';
 /** Marks an unknown value that also differs each time it is worked out. */
 const changing = '\0changing';
-const changingVariables = ['timestamp', 'iteration', 'uuid', 'newUuid'];
+const changingVariables = ['timestamp', 'iteration', 'scenarioIteration', 'uuid', 'newUuid'];
 const maxTextLength = 1_000;
 
 /** Returns a function that finds the account from the variables with which a user first begins the scenario. */
@@ -144,8 +144,7 @@ class LoginPreview {
 
   #variable(name: string): string {
     const variables = this.#variables;
-    const isChanging =
-      name === 'scenarioIteration' ? variables.scenarioIteration !== null : changingVariables.includes(name);
+    const isChanging = changingVariables.includes(name);
     const given = isChanging ? variables.own(name) : variables.lookUp(name);
     const text = this.#assigned.get(name) ?? given?.text ?? (isChanging ? changing : unknown) + name;
     // Variables that are built from each other could otherwise double in length at each step.

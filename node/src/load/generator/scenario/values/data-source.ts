@@ -44,10 +44,7 @@ export function compileData(
       variables: names.filter((name) => name !== ''),
       setRow: (row, variables) => {
         const cells: readonly Cell[] = rows.row(row);
-        for (let at = 0; at < names.length; at++) {
-          const cell = cells[at]!;
-          variables.assign(names[at]!, cell.isJson ? { isCell: true, ...cell } : cell);
-        }
+        for (let at = 0; at < names.length; at++) variables.assign(names[at]!, cells[at]!);
       },
       noRow: set ? whyNoRow(set) : `${table.name} has no unused row left for this user (strategy: unique)`,
     };

@@ -1,9 +1,8 @@
 import { whyEvaluationFailed, withWorkLimit } from '../../../../lib/work-limit.ts';
 import { ExpressionFailure, spend } from '../../../syntax/expression/budget.ts';
 import { compileProgram, programOf } from '../../../syntax/expression/program.ts';
-import { elementsOf, spelledValue } from '../../../syntax/expression/spelled.ts';
 import type { Binding, Subject } from '../../../syntax/expression/subject.ts';
-import { maxValueLength } from '../../../syntax/expression/values.ts';
+import { maxValueLength, plainValue } from '../../../syntax/expression/values.ts';
 import type { NameValue, Plan } from '../../../plan/plan.ts';
 import { templateExpressions } from '../../../plan/steps.ts';
 import { JsonDocument } from '../response/json-document.ts';
@@ -60,11 +59,10 @@ function asBoolean(typed: unknown): boolean {
 /** Compiles the `in` of `forEach`. The compiled function returns the first `max` elements, or null if it fails. */
 export function compileList(source: string, max = Infinity): (variables: Variables) => readonly Value[] | null {
   const program = compileProgram(source);
-  const asList = (_: unknown, spelled: unknown): readonly Value[] => {
-    const list = elementsOf(spelled);
+  const asList = (list: unknown): readonly Value[] => {
     if (!Array.isArray(list)) throw new ExpressionFailure('its value is not a list');
     spend(50 * Math.min(list.length, max));
-    return list.slice(0, max).map(spelledValue);
+    return list.slice(0, max).map(plainValue);
   };
   return (variables) => {
     const reads = variables.secretReads;
@@ -85,7 +83,7 @@ export function compileValue(json: string): (variables: Variables) => Value | nu
     const original = used[0]?.isJson === true && !/^["[{]/.test(text) ? used[0] : undefined;
     const value: Value = text.startsWith('"')
       ? { text: JSON.parse(text) as string, isJson: false }
-      : { text: original?.text ?? text, isJson: true, ...(original?.isCell && { isCell: true }) };
+      : { text: original?.text ?? text, isJson: true };
     return reads === variables.secretReads ? value : variables.asSecret(value);
   };
 }

@@ -2,9 +2,8 @@ import { clip } from '../../../../lib/text/clip.ts';
 import { convertInPieces, ExpressionFailure, spend, withBudget } from '../../../syntax/expression/budget.ts';
 import type { Scope } from '../../../syntax/expression/frame.ts';
 import { programOf, type Program } from '../../../syntax/expression/program.ts';
-import { asTyped, spelledValue } from '../../../syntax/expression/spelled.ts';
 import type { Subject } from '../../../syntax/expression/subject.ts';
-import { isList, typedValue, type Value } from '../../../syntax/expression/values.ts';
+import { isList, plainValue, typedValue, type Value } from '../../../syntax/expression/values.ts';
 import { maskExpression } from '../../../secrets/mask-expression.ts';
 import type { SecretValues } from '../../../plan/secrets.ts';
 import { isExpression, placeholdersOf, type Template } from '../../../syntax/template.ts';
@@ -40,6 +39,7 @@ export function checkLength(length: number, maxLength: number): void {
   if (length > maxLength) throw new ExpressionFailure(`its text would be longer than ${maxLength / 1024 / 1024} MiB`);
 }
 
+const builtinNumbers = new Set(['iteration', 'scenarioIteration', 'user', 'timestamp']);
 const sharedByName = new WeakMap<readonly NamedValue[], ReadonlyMap<string, Value>>();
 /** How many computed secrets an iteration remembers. A single step computes far fewer. */
 const maxDerivedSecrets = 100;
@@ -172,7 +172,7 @@ export class Variables implements Scope {
       return undefined;
     }
     const reads = this.secretReads;
-    const computed = this.evaluate(text, programOf(text), (_, spelled) => spelledValue(spelled)) ?? undefined;
+    const computed = this.evaluate(text, programOf(text), plainValue) ?? undefined;
     return computed === undefined || reads === this.secretReads ? computed : this.asSecret(computed);
   }
 
@@ -211,15 +211,12 @@ export class Variables implements Scope {
   evaluate<Result>(
     source: string,
     program: Program,
-    convert: (typed: unknown, spelled: unknown) => Result,
+    convert: (typed: unknown) => Result,
     subject?: Subject,
   ): Result | null {
     const reads = this.secretReads;
     try {
-      return withBudget(() => {
-        const result = program.evaluate(this, subject);
-        return convert(asTyped(result), result);
-      });
+      return withBudget(() => convert(program.evaluate(this, subject)));
     } catch (error) {
       if (!(error instanceof ExpressionFailure)) throw error;
       // Some messages quote values, and the expression may have transformed a secret so that no mask recognizes it.
@@ -256,8 +253,7 @@ export class Variables implements Scope {
   typed(name: string): unknown {
     const value = this.read(name);
     if (value === undefined) return undefined;
-    const isCounter = name === 'iteration' || (name === 'scenarioIteration' && this.scenarioIteration !== null);
-    const isNumber = (isCounter || name === 'user' || name === 'timestamp') && !this.own(name);
+    const isNumber = builtinNumbers.has(name) && !this.own(name);
     return isNumber ? BigInt(value.text) : typedValue(value);
   }
 

@@ -8,7 +8,7 @@ import type { WebSocketStep } from './websocket-step.ts';
 import { buildMessage, messageViolations } from '../message/parse-message.ts';
 import { asHttpUrl } from './schema.ts';
 
-/** Subprotocols with variables become a header, which nodes of every release fill in and check the handshake against. */
+/** Subprotocols with variables become a header, which the generator fills in and checks the handshake against. */
 function offering(
   subprotocols: readonly string[] | undefined,
   target: TargetSpec,
