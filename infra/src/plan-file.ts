@@ -16,7 +16,6 @@ import { isOutside, normalized } from '../../node/src/load/plan/plan-files.ts';
 import { planLimits } from '../../node/src/load/plan/limits.ts';
 import type { Plan } from '../../node/src/load/plan/plan.ts';
 import { secretsIn } from '../../node/src/load/plan/secrets.ts';
-import { planHash } from '../../node/src/load/running.ts';
 import { StackConfigError } from './config/parse.ts';
 import type { StackConfig } from './config/schema.ts';
 import { isUnknown } from './config/unknown.ts';
@@ -32,8 +31,6 @@ import { readNodeSettings } from './read-values.ts';
 export interface DeployedPlan {
   readonly text: string;
   readonly plan: Plan;
-  /** The hash by which a result names this plan. */
-  readonly hash: string;
   readonly egress: Egress;
   /** The plan as it was read, with its profile and the content of its files, and without a baseline. */
   readonly loaded: GivenPlan;
@@ -123,7 +120,6 @@ export async function checkCloudPlan(
   return {
     text,
     plan,
-    hash: planHash(text, files),
     egress: egressOf(plan),
     loaded,
     files: [...unique.values()],

@@ -53,8 +53,8 @@ it('a node gets a certificate, an authority and a secret header from --setting',
 
   const { nodes } = planCluster(config);
   const setup = { node: nodes[0]!, nodes, configBucket: 'a', planObject: 'b', resultsBucket: 'c', secrets };
-  const ofStack = machineSettings({ ...setup, given: { settings: {}, secretSettings: [] } }, 'founders.txt', true);
-  const added = Object.entries(machineSettings({ ...setup, given: config }, 'founders.txt', true))
+  const ofStack = machineSettings({ ...setup, given: { settings: {}, secretSettings: [] } }, 'founders.txt');
+  const added = Object.entries(machineSettings({ ...setup, given: config }, 'founders.txt'))
     .filter(([name]) => !(name in ofStack))
     .map(([name, value]) => [name, value.replace(credentialsMount, folder)] as const);
   cluster.startNode('a', {}, { ...Object.fromEntries(added), OTEL_EXPORTER_OTLP_ENDPOINT: collector.endpoint });

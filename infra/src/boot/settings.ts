@@ -32,15 +32,14 @@ const pollSecs = 10;
  * since it changes while the node runs. The HTTP API listens only on loopback, and users reach it by SSH through
  * Identity-Aware Proxy. `foundersObject` lists the nodes that found the cluster.
  */
-export function machineSettings(setup: NodeSetup, foundersObject: string, isBundled: boolean): NodeSettings {
+export function machineSettings(setup: NodeSetup, foundersObject: string): NodeSettings {
   return {
     ...commonSettings(setup),
     DISCOVERY_MODE: 'gce',
     CLUSTER_FOUNDERS: `gs://${setup.configBucket}/${foundersObject}`,
     CLUSTER_BIND_ADDR: `${setup.node.internalIp}:${raftPort}`,
     CLUSTER_TIMINGS: 'auto',
-    // An image may hold an older node, which refuses to start with a variable CLUSTER_... that it does not know.
-    ...(isBundled && { CLUSTER_SHUTDOWN_SECS: String(stopSecs) }),
+    CLUSTER_SHUTDOWN_SECS: String(stopSecs),
     ...fileSettings(setup.secrets, credentialsMount),
     ...givenSettings(setup.given, credentialsMount),
   };

@@ -61,7 +61,7 @@ export interface CloudStatus {
     readonly submission: string;
     readonly updated: string;
     readonly hasResult: boolean;
-    /** Null until the leader has read the plan, and with nodes up to 0.5.0. */
+    /** Null until the leader has read the plan. */
     readonly status: StatusRecord | null;
   } | null;
   readonly results: {

@@ -1,10 +1,11 @@
 import { Disk } from '@pulumi/gcp/compute/disk.js';
 import { Instance } from '@pulumi/gcp/compute/instance.js';
 import { ComponentResource, type ComponentResourceOptions, type Input, type Output } from '@pulumi/pulumi';
+import { baseFormat } from '../../../node/src/for-infra/nodes.ts';
 import { dataDeviceName } from '../boot/scripts.ts';
 import { bootDiskGib } from '../plan/cost.ts';
 import type { PlannedNode } from '../plan/cluster-plan.ts';
-import { deployedTypeLabel, machineSpecOf } from '../plan/machines.ts';
+import { deployedTypeLabel, formatLabel, machineSpecOf } from '../plan/machines.ts';
 import type { NodeAddresses } from './node-addresses.ts';
 
 /** The provider requires these fields together. A preempted machine stops, and keeps its disks and addresses. */
@@ -68,7 +69,7 @@ export class NodeVm extends ComponentResource {
       {
         name: node.name,
         zone: this.zone,
-        labels: { ...labels, [deployedTypeLabel]: args.machineType },
+        labels: { ...labels, [deployedTypeLabel]: args.machineType, [formatLabel]: String(baseFormat) },
         machineType: args.machineType,
         bootDisk: {
           initializeParams: {

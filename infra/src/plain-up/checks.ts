@@ -5,20 +5,17 @@
 
 import { existsSync } from 'node:fs';
 import { GoogleFailure, unlessMissing } from '../../../node/src/for-infra/google.ts';
-import { baseFormat, healthObject, stopNameOf, variablesWarning } from '../../../node/src/for-infra/nodes.ts';
+import { healthObject, stopNameOf, variablesWarning } from '../../../node/src/for-infra/nodes.ts';
 import { readTextFile } from '../../../node/src/lib/text/read-text.ts';
 import { applyOverrides, withStackVariables } from '../../../node/src/load/editing.ts';
 import { planLimits } from '../../../node/src/load/plan/limits.ts';
 import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../cloud/checks.ts';
-import { readProgress } from '../cloud/uploads/live-progress.ts';
 import { configBucketOf, foundersObject } from '../components/buckets.ts';
 import { revisionsFolder } from '../components/cloud-run/discovery-bucket.ts';
 import type { StackConfig } from '../config/schema.ts';
-import { liveBucketOf } from '../outputs.ts';
 import type { DeployedPlan } from '../plan-file.ts';
 import { planCluster } from '../plan/cluster-plan.ts';
 import { regionOfZone } from '../plan/regions.ts';
-import { sleepsWhenIdle } from '../plan/runtime.ts';
 import { planObject } from '../plan/test-request.ts';
 import type { UpContext } from './context.ts';
 
@@ -90,29 +87,6 @@ export async function checkKeys(
   const { text } = applyOverrides(written, uploadProfile === undefined ? {} : { profile: uploadProfile });
   const { declared: differing } = withStackVariables(text, variables, loaded.files);
   if (differing.length > 0) progress(variablesWarning(differing), 'warning');
-}
-
-/** Warns of the keys that nodes up to 0.6.0 ignore, unless the leader of this existing stack has said that it has none. */
-export async function checkUpgraded(context: UpContext, config: StackConfig): Promise<void> {
-  const { deploy, label, revision, runtime, uploadVariables, variables = {} } = config;
-  const keys = [
-    ...((label ?? revision) === undefined
-      ? []
-      : [label === undefined ? 'the label from tutti:revision' : 'tutti:label']),
-    ...(uploadVariables && Object.keys(variables).length > 0 ? ['tutti:uploadVariables'] : []),
-    ...(sleepsWhenIdle(runtime) ? ['tutti:runtime.idleMinutes'] : []),
-  ];
-  // A new bundle replaces the nodes on Cloud Run.
-  if (keys.length === 0 || (runtime.kind === 'cloudrun' && deploy.kind === 'bundle')) return;
-  await unlessUnreadable(context, 'whether the nodes are upgraded', async () => {
-    const { format = 0 } = (await readProgress(context.storage, liveBucketOf(configBucketOf(config)))) ?? {};
-    if (format >= baseFormat) return;
-    const remedy = deploy.kind === 'image' ? 'deploy a newer image' : 'restart them: tutti cloud roll --no-up';
-    context.progress(
-      `${keys.join(' and ')} ${keys.length === 1 ? 'has' : 'have'} no effect on nodes up to 0.6.0, and these nodes have not reported a newer version yet; unless they are just starting, ${remedy}`,
-      'warning',
-    );
-  });
 }
 
 /** Warns and returns null if Google does not answer, so that a check never blocks the repair of a stack. */

@@ -3,19 +3,20 @@ import { planWarnings } from '../cloud/checks.ts';
 import { isResultDeleted } from '../cloud/gate/earlier-outcome.ts';
 import { isStopped } from '../cloud/google/compute.ts';
 import { requireUsableMachineType } from '../cloud/machine-type.ts';
+import { oldNodesProblem, oldRelease } from '../cloud/upgrade/old-nodes.ts';
 import { configBucketOf } from '../components/buckets.ts';
 import { hasStrictBaseline, labelOf } from '../config/gate.ts';
 import type { StackConfig } from '../config/schema.ts';
 import type { DeployedPlan } from '../plan-file.ts';
-import { sleepsWhenIdle } from '../plan/runtime.ts';
 import { planObject, requestPlaces, strictObject } from '../plan/test-request.ts';
 import type { DeployHooks } from '../program.ts';
 import { identityOf, noteNewRevision } from '../stack-test/start.ts';
 import { latestTest, placeFor, readVersions, type StackVersions } from '../cloud/uploads/stack-tests.ts';
 import { changeOf, forecast, rollbackWarning } from './announce.ts';
-import { checkKeys, checkUpgraded, checkVoters, revisionProblem, stopCommandOf, unlessUnreadable } from './checks.ts';
+import { checkKeys, checkVoters, revisionProblem, stopCommandOf, unlessUnreadable } from './checks.ts';
 import type { UpContext } from './context.ts';
 import { previewTest, runTest } from './run-test.ts';
+import { beginUpgrade, endUpgrade } from './upgrade.ts';
 import { machinesFor, shouldWakePools } from './wake.ts';
 
 /**
@@ -32,6 +33,7 @@ export function updateHooks(
   const configBucket = configBucketOf(config);
   const waits = isPlain && config.wait;
   let before: StackVersions | null = null;
+  let isUpgrade = false;
   return {
     async beforeChanges() {
       if (isPlain) {
@@ -43,13 +45,17 @@ export function updateHooks(
           requireUsableMachineType(context.compute, config, progress),
         );
       }
-      if (deployed === null && config.plan === undefined && !config.uploadVariables && !sleepsWhenIdle(config.runtime))
-        return requestPlaces.usual;
+      isUpgrade = await beginUpgrade(context, config);
+      if (isUpgrade && isPreview && config.runtime.kind === 'gce')
+        progress(
+          `${oldRelease} has deployed this stack; after this update, running machines start no test until tutti cloud roll has restarted them`,
+          'warning',
+        );
+      if (deployed === null && config.plan === undefined) return requestPlaces.usual;
       const versions = await unlessUnreadable(context, 'which tests have run', () =>
         readVersions(storage, configBucket),
       );
       before = versions;
-      if (versions?.isNew === false) await checkUpgraded(context, config);
       if (deployed === null) return requestPlaces.usual;
       await checkKeys(context, config, deployed);
       const identity = identityOf(deployed, config);
@@ -97,6 +103,7 @@ export function updateHooks(
       const wanted =
         deployed === null || object === null ? null : { config, deployed, configBucket, resultsBucket, object, before };
       if (isPreview) return waits ? previewTest(context, wanted) : null;
+      if (isUpgrade) await endUpgrade(context, config, resultsBucket);
       if (isPlain) progress(directions(config, resultsBucket));
       const machines = machinesFor(context, config, resultsBucket);
       // `tutti cloud up` starts them afterwards in any case.
@@ -106,7 +113,11 @@ export function updateHooks(
           ? 'only a test that has yet to run starts them'
           : 'the next pulumi up starts them';
       if (stopped.length > 0) progress(`stopped nodes: ${stopped.join(', ')}; ${remedy}`);
-      return wanted && runTest(context, wanted, { machines, declare, waits });
+      const oldNodes = await unlessUnreadable(context, 'which release the nodes run', () => oldNodesProblem(machines));
+      if (oldNodes !== null && isPlain) progress(oldNodes, 'warning');
+      // `tutti cloud` says what to do itself, and its roll must go on after the update.
+      if (wanted === null || (oldNodes !== null && !isPlain)) return null;
+      return runTest(context, wanted, { machines, declare, waits, oldNodes });
     },
   };
 }

@@ -13,7 +13,7 @@ import type { DeclareObject } from '../program.ts';
 import type { TestOutcome } from '../describe-stack.ts';
 import { planObject } from '../plan/test-request.ts';
 import { isOwnRun } from '../cloud/uploads/deviation.ts';
-import { findTest, identityOf, isEarlierTest, repeatUpload, startTest, type WantedTest } from '../stack-test/start.ts';
+import { findTest, identityOf, isEarlierTest, startTest, type WantedTest } from '../stack-test/start.ts';
 import { noteEnd, type TestVersion } from '../cloud/uploads/stack-tests.ts';
 import { changeOf, startsNoRun, startsRun } from './announce.ts';
 import { stopCommandOf, unlessUnreadable } from './checks.ts';
@@ -28,6 +28,8 @@ interface RunOptions {
   readonly machines: StackMachines;
   readonly declare: DeclareObject;
   readonly waits: boolean;
+  /** Why the nodes cannot run a test, if they are of an old release. */
+  readonly oldNodes: string | null;
 }
 
 /**
@@ -38,13 +40,17 @@ interface RunOptions {
 export async function runTest(
   context: UpContext,
   wanted: WantedTest,
-  { machines, declare, waits }: RunOptions,
+  { machines, declare, waits, oldNodes }: RunOptions,
 ): Promise<TestOutcome | null> {
   // The provider has uploaded the plan itself, because the program cannot reach the bucket.
   if (!waits && wanted.before === null && wanted.object === planObject) return null;
   let step = 'start the test';
+  const requireNewNodes = (): void => {
+    if (oldNodes !== null) throw new CloudFailure(oldNodes, exitCodes.noCluster);
+  };
   try {
     const version = await startTest(context, wanted, async () => {
+      requireNewNodes();
       const existing = await makeTimeFor(machines, wanted.deployed.plan);
       const countIn = (name: string): number => existing.filter(({ region }) => region === name).length;
       return Object.fromEntries(wanted.config.regions.map((name) => [name, countIn(name)]));
@@ -53,6 +59,12 @@ export async function runTest(
     if (earlier !== null) {
       announce(context, wanted, earlier.version);
       return waits ? await conclude(context, wanted, earlier) : null;
+    }
+    if (version !== null && oldNodes !== null) {
+      // An earlier update has uploaded this test, and machines that start now could not join the others.
+      if (!waits) return null;
+      step = 'wait for the test';
+      requireNewNodes();
     }
     const waker = version && (await wakerFor(machines, wanted, version, declare));
     if (version === null || waker === null) {
@@ -83,12 +95,10 @@ export async function previewTest(context: UpContext, wanted: WantedTest | null)
   try {
     const { version } = await findTest(context.storage, wanted);
     if (version === undefined) return 'unknown';
-    const upload = { ...version, bucket: wanted.resultsBucket, deployed: wanted.deployed, timeoutMs: 0 };
+    const upload = { ...version, bucket: wanted.resultsBucket, timeoutMs: 0 };
     const earlier = await endedEarlier(context, wanted, version);
     const outcome = earlier?.outcome ?? (await followUpload({ ...context, progress: () => undefined }, upload));
-    return outcome.kind === 'timeout' || needsOwnRun(outcome, version)
-      ? 'unknown'
-      : outputsOf(outcome, version, wanted);
+    return outcome.kind === 'timeout' ? 'unknown' : outputsOf(outcome, version, wanted);
   } catch (thrown) {
     context.progress(`cannot read the result: ${(thrown as Error).message}`, 'warning');
     return 'unknown';
@@ -103,9 +113,9 @@ async function endedEarlier(
 ): Promise<FollowedTest | null> {
   if (!isEarlierTest(wanted, version)) return null;
   const outcome = await unlessUnreadable(context, 'whether the test has ended', () =>
-    earlierOutcome(context, { ...version, bucket: wanted.resultsBucket, deployed: wanted.deployed }),
+    earlierOutcome(context, { ...version, bucket: wanted.resultsBucket }),
   );
-  if (outcome === null || needsOwnRun(outcome, version)) return null;
+  if (outcome === null) return null;
   const startedAt = outcome.kind === 'result' ? outcome.report.run.startedAt : null;
   return {
     version,
@@ -166,20 +176,10 @@ interface Nodes {
 async function waitForTest(
   context: UpContext,
   wanted: WantedTest,
-  first: TestVersion,
+  version: TestVersion,
   nodes: Nodes,
 ): Promise<FollowedTest> {
-  const startedMs = context.nowMs();
-  let version = first;
-  let outcome = await follow(context, wanted, version, nodes, 0);
-  const repeated = needsOwnRun(outcome, version)
-    ? await repeatUpload(context, wanted, version.submission, version.test!)
-    : null;
-  if (repeated !== null) {
-    context.progress('these older nodes have added the test to an earlier run, so it now gets a run of its own');
-    version = repeated;
-    outcome = await follow(context, wanted, version, nodes, context.nowMs() - startedMs);
-  }
+  const outcome = await follow(context, wanted, version, nodes);
   if (outcome.kind === 'result') {
     const present = outcome.report.nodes.map(({ node }) => node);
     const absent = nodes.machines.stack.nodes.map(({ id }) => id).filter((id) => !present.includes(id));
@@ -189,28 +189,19 @@ async function waitForTest(
   return { version, outcome, remarks: outcome.kind === 'timeout' ? [longer] : [] };
 }
 
-/** Nodes up to 0.6.0 take a new revision's test for a change of the load. After a stop, the load must not come back. */
-const needsOwnRun = (outcome: UploadOutcome, version: TestVersion): boolean =>
-  outcome.kind === 'result' &&
-  !isOwnRun(outcome.report, version) &&
-  outcome.exitCode !== exitCodes.stopped &&
-  version.test !== undefined &&
-  version.test.adjusts === undefined;
-
 function follow(
   context: UpContext,
   { config, deployed, resultsBucket: bucket }: WantedTest,
   version: TestVersion,
   { machines, isStopped, wake }: Nodes,
-  spentMs: number,
 ): Promise<UploadOutcome> {
   const { waitMinutes } = config;
   const planMs = allowedMsOf(deployed.plan);
-  // Older nodes do not show their run, which most likely has the same plan. A limit that the user has set includes the queue.
+  // A run ahead that the leader does not show most likely has the same plan. A limit that the user has set includes the queue.
   const limits =
     waitMinutes === undefined
       ? { timeoutMs: planMs + overheadMs, maxQueuedMs: planMs, outwaitsRuns: true }
-      : { timeoutMs: Math.max(0, waitMinutes * 60_000 - spentMs), maxQueuedMs: 0 };
+      : { timeoutMs: waitMinutes * 60_000, maxQueuedMs: 0 };
   const after = waitMinutes === undefined ? ', plus the rest of any earlier run,' : '';
   context.progress(
     `waiting up to ${Math.ceil(limits.timeoutMs / 60_000)} min${after} for the result of ${version.submission}`,
@@ -227,7 +218,6 @@ function follow(
   const upload: FollowedUpload = {
     ...version,
     bucket,
-    deployed,
     wake,
     explainSilence: (hasAnswered) => explainSilence(machines, hasAnswered),
     ...limits,

@@ -41,9 +41,9 @@ export async function wakerFor(
   version: TestVersion,
   declare: DeclareObject,
 ): Promise<UploadWaker | null> {
-  const { configBucket, deployed, resultsBucket: bucket } = wanted;
+  const { configBucket, resultsBucket: bucket } = wanted;
   const { storage, unixMs } = machines.context;
-  const waker = new UploadWaker(machines, { ...version, bucket, deployed });
+  const waker = new UploadWaker(machines, { ...version, bucket });
   if (!isEarlierTest(wanted, version) || !(await waker.isNeeded())) return waker;
   // A destroy or a refresh may run the program too, but only an update creates objects.
   const object = `${wakeFolder}${unixMs()}`;

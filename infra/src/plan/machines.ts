@@ -31,6 +31,9 @@ const sizes = /^(e2-(micro|small|medium)|\w+-(standard|highcpu|highmem)-[1-9]\d*
 /** The label of a machine that holds the type which Pulumi last gave it. A program cannot read that from its state. */
 export const deployedTypeLabel = 'deployed-type';
 
+/** The label of a machine or a pool that holds the base log format of the release which has last deployed it. */
+export const formatLabel = 'log-format';
+
 /** Google names the custom sizes of N1 without their family, as in custom-4-8192. */
 export const withFamily = (type: string): string => type.replace(/^custom-/, 'n1-custom-');
 

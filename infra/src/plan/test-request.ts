@@ -15,6 +15,9 @@ export const revisionObject = `${planObject}.revision/`;
 /** The update that brings strictBaseline to a stack writes this object, because it starts no test that could record the key. */
 export const strictObject = `${planObject}.strict/`;
 
+/** The update that upgrades a stack of a release before 0.10.0 writes this object before any change. */
+export const upgradeObject = `${planObject}.upgrade/`;
+
 /** Holds the object by which an update finds out that it may start machines for an earlier update's test (ADR 158). */
 export const wakeFolder = `${planObject}.wake/`;
 

@@ -44,7 +44,7 @@ export function runOnMachines(foundation: Foundation, runtime: GceRuntime): Runn
         serviceAccount: accounts.get(node.id)!.email,
         userData,
         settings: all([setup, own.internal]).apply(([known, internalIp]) =>
-          asLines(machineSettings({ ...known, node: { ...node, internalIp } }, foundersObject, bundle !== null)),
+          asLines(machineSettings({ ...known, node: { ...node, internalIp } }, foundersObject)),
         ),
         credentials: hasSecrets
           ? setup.apply(({ secrets }) => asLines(syncSettings(secrets!, credentialsMount)))

@@ -120,7 +120,7 @@ export class PastTests {
   /** Resolves with whether no node has read the newest test, as when its update was cancelled while the machines booted. */
   async isNewestUnread(): Promise<boolean> {
     const newest = this.#tests.at(-1);
-    // Nodes up to 0.6.0 leave no sign that they have been at work.
+    // A test of a release up to 0.6.0 has left no sign that nodes were at work.
     if (newest?.test === undefined || (await this.#outcomeOf(newest)) !== 'unknown') return false;
     return !(await wasCleanedUp(this.#context, { ...newest, bucket: this.#bucket }));
   }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 import type { Progress } from '../../../node/src/lib/progress.ts';
 import { GoogleFailure } from '../../../node/src/for-infra/google.ts';
-import { metadataOf, type StackTest } from '../../../node/src/for-infra/nodes.ts';
+import { baseFormat, metadataOf, type StackTest } from '../../../node/src/for-infra/nodes.ts';
 import { filesDigest } from '../../../node/src/load/running.ts';
 import { CloudFailure } from '../cloud/failure.ts';
 import { mayRetry } from '../cloud/google/requests.ts';
@@ -15,6 +15,7 @@ import { withStackBaseline } from './baseline.ts';
 import { loadDigest } from './same-load.ts';
 import {
   currentRequest,
+  formatKey,
   hasTriggersOf,
   ownTests,
   providerUpload,
@@ -133,29 +134,6 @@ export async function noteNewRevision(
   await storage.write(bucket, revisionObject, 'deploying\n', 'text/plain');
 }
 
-/**
- * Uploads a test again that older nodes have added to the run of another. Resolves with null if someone has replaced or
- * deleted the plan since. Rejects as Storage does.
- */
-export async function repeatUpload(
-  context: TestContext,
-  wanted: WantedTest,
-  submission: string,
-  test: StackTest,
-): Promise<TestVersion | null> {
-  const { storage } = context;
-  const stored = await storage.stat(wanted.configBucket, planObject);
-  if (stored === null || !submission.endsWith(`#${stored.generation}`)) return null;
-  await restoreFiles(context, wanted);
-  return upload(
-    context,
-    wanted,
-    await storage.read(wanted.configBucket, planObject),
-    { ...test, repeats: submission },
-    stored.generation,
-  );
-}
-
 function describeTest(
   { config, deployed }: WantedTest,
   versions: StackVersions,
@@ -193,17 +171,12 @@ async function upload(
   { configBucket: bucket }: WantedTest,
   text: string,
   test: StackTest,
-  replaces?: string,
 ): Promise<TestVersion> {
-  const { generation, updated } = await storage.write(
-    bucket,
-    planObject,
-    text,
-    'application/yaml',
-    replaces,
-    metadataOf({ test }),
-  );
-  return { submission: `gs://${bucket}/${planObject}#${generation}`, uploadedAt: updated, test };
+  const { generation, updated } = await storage.write(bucket, planObject, text, 'application/yaml', undefined, {
+    ...metadataOf({ test }),
+    [formatKey]: String(baseFormat),
+  });
+  return { submission: `gs://${bucket}/${planObject}#${generation}`, uploadedAt: updated, test, needsNewNodes: true };
 }
 
 function md5Of(path: string): string {

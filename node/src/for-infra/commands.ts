@@ -7,7 +7,6 @@ export { printBeforeFailure } from '../cli/cluster/survivors.ts';
 export { ClusterClient } from '../cli/cluster/client.ts';
 export { tokenOf } from '../cli/cluster/connect.ts';
 export { type NodeRequest, sendRequest } from '../cli/cluster/node-request.ts';
-export { describeLoadEnd, stopCurrentRun, stopRun } from '../cli/cluster/stop-run.ts';
 export { addSummaryOptions, checkOutputFiles, fail, filesOf, printReport, wantsColor } from '../cli/output.ts';
 export { addFlagHints } from '../cli/help/flag-hints.ts';
 export { type GivenPlan, loadEditedPlan, loadPlanOrUrl } from '../cli/plan/plan-file.ts';

@@ -1,3 +1,5 @@
+import { newestFormat } from '../../../node/src/cluster/state/formats.ts';
+import { newestRules } from '../../../node/src/load/result/compat/counting-rules.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import { input, node } from '../../unit/load/result/sample.ts';
@@ -48,7 +50,11 @@ export class FakeLeader {
       const figures = ['12,000/s', 'p95 85.0 ms', '1,003 failed'];
       const run = { id: `run-${this.runs}`, unixMs: Date.now(), stage: '14 min 10 s left', figures };
       if (live !== undefined)
-        google.put(live, 'progress.json', JSON.stringify({ format: 26, run: this.verdict === null ? run : null }));
+        google.put(
+          live,
+          'progress.json',
+          JSON.stringify({ format: newestFormat, run: this.verdict === null ? run : null }),
+        );
     };
   }
 
@@ -68,7 +74,10 @@ export class FakeLeader {
       ...this.measure(this.#planText),
       verdict: { kind, reasons: [] },
     };
-    this.#unwritten.push([`${this.#time}-${run.id}.json`, JSON.stringify(report)]);
+    this.#unwritten.push([
+      `${this.#time}-${run.id}.json`,
+      JSON.stringify({ ...report, run: { ...report.run, rules: newestRules } }),
+    ]);
     this.#record(2, 'ended', undefined, kind === 'valid' ? 0 : 121);
   }
 

@@ -38,6 +38,8 @@ export class Instance {
   /** How long it is RUNNING before its first program starts, and STOPPING after its last has ended. */
   readonly delaysMs = { boot: 0, stopping: 0 };
   readonly #options: InstanceOptions;
+  /** When it was last started. */
+  startedAt = '';
   #child: ChildProcess | null = null;
   #isEndExpected = false;
   #endedAtMs = -Infinity;
@@ -96,6 +98,7 @@ export class Instance {
     const child = spawn('unshare', [...namespaces, '--', 'sh', '-c', command], { stdio: ['pipe', 'pipe', errors] });
     closeSync(errors);
     this.#child = child;
+    this.startedAt = new Date().toISOString();
     this.#isEndExpected = false;
     child.once('exit', () => (this.#endedAtMs = performance.now()));
     child.stdin!.on('error', () => undefined);

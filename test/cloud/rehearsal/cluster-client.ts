@@ -73,17 +73,18 @@ export class ClusterClient {
   async all(): Promise<readonly Node[]> {
     const asked = this.#machines.names.map(async (machine) => ({
       machine,
-      health: await this.#askOne<ClusterHealth>(machine, '/health/cluster'),
+      health: await this.askOne<ClusterHealth>(machine, '/health/cluster'),
     }));
     return (await Promise.allSettled(asked)).flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   }
 
   /** Returns the first answer of any node. */
   ask<Body>(path: string): Promise<Body> {
-    return Promise.any(this.#machines.names.map((machine) => this.#askOne<Body>(machine, path)));
+    return Promise.any(this.#machines.names.map((machine) => this.askOne<Body>(machine, path)));
   }
 
-  async #askOne<Body>(machine: string, path: string): Promise<Body> {
+  /** Returns the answer of the node on this machine. */
+  async askOne<Body>(machine: string, path: string): Promise<Body> {
     const there = this.#machines.get(machine);
     if (!there.isOn) throw new Error(`${machine} is off`);
     const curl = ['curl', '--fail', '--silent', '--show-error', '--max-time', '3', `http://127.0.0.1:8080${path}`];

@@ -6,10 +6,10 @@ import { depth } from '../../support/depth.ts';
 import { rehearseCloudRun } from './cloud-run-rehearsal.ts';
 import { rehearseBrokenBoots } from './deployments/broken-boots.ts';
 import { Deployer } from './deployments/deployer.ts';
-import { rehearseOldNodes } from './deployments/old-nodes.ts';
 import { rehearseRevisions } from './deployments/revisions.ts';
 import { rehearseTargetMetrics } from './deployments/target-metrics.ts';
 import { rehearseThreeDays } from './deployments/three-days.ts';
+import { rehearseUpgrade } from './deployments/upgrade.ts';
 import { rehearseOneCommand } from './one-command.ts';
 import { rehearseOwnNetwork } from './own-network.ts';
 import { rehearse } from './rehearsal.ts';
@@ -53,6 +53,8 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const { signal } = interrupted;
 const revisionsOn = (runtime: 'gce' | 'cloudrun'): Promise<void> =>
   Deployer.rehearse(withRolesFor(runtime), signal, (deployer) => rehearseRevisions(deployer, runtime, say));
+const upgradeOn = (runtime: 'gce' | 'cloudrun'): Promise<void> =>
+  Deployer.rehearse(withRolesFor(runtime), signal, (deployer) => rehearseUpgrade(deployer, runtime, say));
 // Each runtime is rehearsed by an Owner of the project, and by a user with exactly the roles of the manual.
 // CI runs only the first two scenarios, as an Owner. With an existing network or account, a scenario
 // switches to the roles that the manual lists for that case.
@@ -61,7 +63,8 @@ const rehearsals: Readonly<Record<Scenario, () => Promise<void>>> = {
   'pulumi-cloudrun': () => rehearseCloudRun(asOwner, say, signal),
   'revisions-gce': () => revisionsOn('gce'),
   'revisions-cloudrun': () => revisionsOn('cloudrun'),
-  'old-nodes': () => Deployer.rehearse(asOwner, signal, (deployer) => rehearseOldNodes(deployer, say)),
+  'upgrade-gce': () => upgradeOn('gce'),
+  'upgrade-cloudrun': () => upgradeOn('cloudrun'),
   'three-days': () =>
     Deployer.rehearse(withRolesFor('sleeping'), signal, (deployer) => rehearseThreeDays(deployer, say)),
   'broken-boots': () =>

@@ -205,8 +205,11 @@ export class UserMachine {
     const instances = all('Instance')
       .map(machineOf)
       .filter(({ name }) => machines.names.includes(name));
-    const statusOf = (name: string): string => machines.get(name).status;
-    google.machines.splice(0, Infinity, ...instances.map((one) => ({ ...one, status: statusOf(one.name) })));
+    const listed = instances.map((one) => {
+      const { startedAt, status } = machines.get(one.name);
+      return { ...one, status, lastStartTimestamp: startedAt };
+    });
+    google.machines.splice(0, Infinity, ...listed);
     if (instances.some(({ name }) => machines.get(name).isAsleep))
       google.lastOperation = 'compute.instances.guestTerminate';
     google.disks.splice(0, Infinity, ...all('Disk').map(placed));

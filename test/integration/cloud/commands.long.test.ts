@@ -9,11 +9,13 @@ import { status } from '../../../infra/src/cloud/commands/status.ts';
 import { stop } from '../../../infra/src/cloud/commands/stop.ts';
 import { upload } from '../../../infra/src/cloud/commands/upload.ts';
 import { CloudFailure } from '../../../infra/src/cloud/failure.ts';
-import { storageOf } from '../../../infra/src/cloud/google/storage.ts';
+import { type Storage, storageOf } from '../../../infra/src/cloud/google/storage.ts';
+import { dropUndecidedPlan } from '../../../infra/src/plain-up/upgrade.ts';
 import { noCredentials } from '../../../node/src/for-infra/google.ts';
 import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
 import type { TestCluster } from '../../e2e/support/cluster.ts';
 import { clusterForTest, recorderForTest } from '../../e2e/support/for-test.ts';
+import type { Recorder } from '../../e2e/support/recorder.ts';
 import { availableOrSkip } from '../../support/available.ts';
 import { fakeContext } from '../../support/cloud/fake-context.ts';
 import { stackOutputs } from '../../support/cloud/outputs.ts';
@@ -33,13 +35,17 @@ interface Started {
 interface Stack {
   readonly gcs: FakeGcsServer;
   readonly cluster: TestCluster;
+  readonly recorder: Recorder;
+  readonly storage: Storage;
+  /** Stops the node, and starts today's on its data. */
+  readonly upgrade: () => Promise<void>;
   readonly cloud: (command: CloudCommand, options?: CommandOptions) => Started;
   /** Starts `upload --wait` with a plan that outlasts the test. */
   readonly send: (scenario: string, rate?: number) => Started;
 }
 
-/** Starts a real node on real buckets. Only an older node has a tunnel, and a destroy kills the node. */
-async function startStack(test: TestContext, olderNode?: string): Promise<Stack> {
+/** Starts a real node on real buckets. It has no tunnel, and a destroy kills it. */
+async function startStack(test: TestContext, program?: string): Promise<Stack> {
   const gcs = await FakeGcsServer.start(await availableOrSkip(test, findFakeGcs));
   onTestFinished(() => gcs.stop());
   const [recorder, cluster] = [await recorderForTest(), await clusterForTest(1)];
@@ -52,25 +58,21 @@ async function startStack(test: TestContext, olderNode?: string): Promise<Stack>
     'gcs-poll-secs': '1',
     'gcs-results-bucket': 'results',
   };
-  cluster.startNode('a', flags, {}, olderNode);
+  cluster.startNode('a', flags, {}, program);
   const ended = new AbortController();
   const { signal } = ended;
   const reports = vi.spyOn(console, 'log').mockReturnValue();
   onTestFinished(() => (ended.abort(), reports.mockRestore()));
+  const storage = storageOf({ endpoint: new URL(`${gcs.endpoint}/storage/v1/`), credentials: noCredentials, signal });
   const places = { plan: 'gs://plans/plan.yaml', results: 'gs://results', apiToken: null };
-  const url = `http://${cluster.member('a').api}`;
   const cloud = (command: CloudCommand, options: CommandOptions = {}, args: readonly string[] = []): Started => {
     const { context, progress, results } = fakeContext({
-      storage: storageOf({ endpoint: new URL(`${gcs.endpoint}/storage/v1/`), credentials: noCredentials, signal }),
+      storage,
       nowMs: () => performance.now(),
       pause: (ms) => delay(Math.min(ms, 1_000), undefined, { signal }),
       engine: {
-        outputs: () => Promise.resolve({ ...stackOutputs, ...places, ...(olderNode !== undefined && { stop: null }) }),
+        outputs: () => Promise.resolve({ ...stackOutputs, ...places }),
         destroy: () => cluster.processes.kill('a', 'SIGKILL').then(() => ({})),
-      },
-      tunnels: {
-        unavailableReason: () => Promise.resolve(olderNode === undefined ? 'no gcloud' : null),
-        open: () => Promise.resolve({ url, ended: new Promise(() => undefined), close: () => Promise.resolve() }),
       },
     });
     const run = command.run(context, args, { timeout: '120', ...options }).catch((thrown: unknown) => {
@@ -87,7 +89,12 @@ async function startStack(test: TestContext, olderNode?: string): Promise<Stack>
     writeFileSync(file, recorder.plan('10m', rate).replace('name: hit', `name: ${scenario}`));
     return cloud(upload, { wait: true }, [file]);
   };
-  return { gcs, cluster, cloud, send };
+  const upgrade = async (): Promise<void> => {
+    await cluster.processes.kill('a', 'SIGTERM');
+    cluster.startNode('a', flags);
+    await cluster.leader();
+  };
+  return { gcs, cluster, recorder, storage, upgrade, cloud, send };
 }
 
 const endsOf = async (gcs: FakeGcsServer): Promise<readonly unknown[]> =>
@@ -129,28 +136,49 @@ it('tutti cloud reports what a real node does with each upload, stop and destroy
   expect([await endsOf(gcs), (await gcs.results('html')).length]).toEqual([['stopped', 'stopped'], 2]);
 });
 
-it('tutti cloud follows, stops and saves the runs of a 0.5.0 node', { timeout, tags: 'soak' }, async (test) => {
-  const { gcs, cluster, cloud, send } = await startStack(test, await releaseOrSkip(test, 'fifth'));
-  await cluster.leader();
-  expect(await cloud(stop).ended).toMatch(/too old.*\nignored: .*\nexit 0$/);
-  const first = send('first');
-  await cluster.runReaches('running');
-  const faster = send('first', 10);
-  await cluster.until('the change', () => JSON.stringify(cluster.log('a')).includes('the load of the new plan'));
-  // A result shows only the changes that took effect before the stop.
-  const { elapsedMs } = await cluster.runReaches('running');
-  await cluster.runReaches('running', elapsedMs + 5_000);
-  expect(await cloud(stop).ended).toMatch(/too old.*\nstopping: [^]*exit 0$/);
-  expect(await first.ended).toMatch(/exit 105$/);
-  expect(await faster.ended).toMatch(/continued with the load of this plan\nexit 105$/);
-
-  const second = send('second');
-  await cluster.until(
-    'the next run',
-    () => cluster.log('a').filter(({ msg }) => msg.startsWith('submitted')).length > 1,
-  );
-  await cluster.runReaches('running');
-  expect(await cloud(destroy, { yes: true }).ended).toMatch(/\nsaved gs:\/\/results\/[^]*exit 0$/);
-  expect(await second.ended).toMatch(/exit 105$/);
-  expect(await endsOf(gcs)).toEqual(['stopped', 'stopped']);
-});
+it.for([
+  ['refused', 'first'],
+  ['refused', 'fifth'],
+  ['refused', 'sixth'],
+  ['refused', 'ninth'],
+  ['cancelled', 'sixth'],
+  ['cancelled', 'ninth'],
+] as const)(
+  'a plan that was %s by the %s release does not run after the upgrade',
+  { timeout, tags: 'soak' },
+  async ([fate, release], test) => {
+    const { gcs, cluster, recorder, storage, upgrade, cloud } = await startStack(
+      test,
+      await releaseOrSkip(test, release),
+    );
+    const planFor = (path: string, duration = '1s'): string => recorder.plan(duration, 5).replace('/hit/', path);
+    const logs = (text: string): Promise<unknown> =>
+      cluster.until(`the log line ${text}`, () => JSON.stringify(cluster.log('a')).includes(text));
+    await cluster.leader();
+    if (fate === 'refused') {
+      await gcs.upload(
+        'plan.yaml',
+        planFor('/never/').replace('name: hit,', 'name: never, dataFile: { path: late.csv },'),
+      );
+      await logs('cannot run a plan from the source');
+      await gcs.upload('late.csv', 'name\nlate\n');
+    } else {
+      await gcs.upload('plan.yaml', planFor('/hit/', '10m'));
+      await cluster.runReaches('running');
+      await gcs.upload('plan.yaml', planFor('/never/').replace('name: hit', 'name: never'));
+      await logs('the plan is waiting until');
+      expect(await cloud(stop, { all: true }).ended).toMatch(/\nsuperseded: /);
+      await cluster.until('the result', async () => (await gcs.results()).length > 0);
+    }
+    const submitted = (): number => cluster.log('a').filter(({ msg }) => msg.startsWith('submitted')).length;
+    const before = [submitted(), await endsOf(gcs)];
+    // The update that upgrades a stack does this for nodes that have written no records.
+    if ((await storage.list('results', 'status/')).length === 0) await dropUndecidedPlan({ storage }, 'plans');
+    await upgrade();
+    const answer = await cloud(result, { wait: true }).ended;
+    expect(answer).toMatch(/was (refused|superseded): [^]*exit (1|104)$/);
+    // The leader has looked at the plan several times before it has answered these.
+    for (const run of ['run-a', 'run-b']) expect(await cloud(stop, { run }).ended).toMatch(/\nignored: .*\nexit 0$/);
+    expect([submitted(), await endsOf(gcs)]).toEqual(before);
+  },
+);

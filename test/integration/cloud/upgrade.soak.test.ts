@@ -22,6 +22,7 @@ it.for([
   { release: 'sixth', replication: Array<string>(5).fill('userManaged') },
   { release: 'seventh', replication: Array<string>(5).fill('userManaged') },
   { release: 'eighth', replication: Array<string>(5).fill('userManaged') },
+  { release: 'ninth', replication: Array<string>(5).fill('userManaged') },
 ] as const)(
   '`pulumi up` on a stack of the $release release deletes only its bundle, and that last, whatever zones are chosen',
   { timeout },
@@ -53,7 +54,7 @@ it.for([
     expect(events.at(-1)).toMatch(/^deleted/);
     const changed = events.filter((event) => event.startsWith('changed') && !event.includes('plan.yaml.profile'));
     expect(changed.map((event) => event.split('/').at(-2))).toEqual([
-      ...Array<string>(['sixth', 'seventh', 'eighth'].includes(release) ? 0 : 3).fill('firewalls'),
+      ...Array<string>(['sixth', 'seventh', 'eighth', 'ninth'].includes(release) ? 0 : 3).fill('firewalls'),
       ...regions.map(() => 'instances'),
     ]);
   },
@@ -70,6 +71,8 @@ it.for([
   ['seventh', 'cloudrun'],
   ['eighth', 'gce'],
   ['eighth', 'cloudrun'],
+  ['ninth', 'gce'],
+  ['ninth', 'cloudrun'],
 ] as const)(
   "Google's own provider replaces no machine, disk, secret or plan of a stack of the %s release on %s",
   { timeout },

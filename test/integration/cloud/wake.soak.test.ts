@@ -56,6 +56,8 @@ it('machines start only for an update whose test has yet to run', { timeout }, a
   expect(await deploy('a')).toMatch(/starting the stopped machines.* USD an hour/);
   expectSince(2, 'start');
 
+  // The machines seem to have started a day ago, and so before the upgrade.
+  google.objects.delete('my-project-tutti-dev-config/plan.yaml.upgrade/');
   for (const machine of google.machines) machine.lastStartTimestamp = new Date(Date.now() - 86_340_000).toISOString();
   expect(await deploy('b')).toContain('runs as e2-standard-8');
   expectSince(3, 'stop', 'start');

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { newestFormat } from '../../../node/src/cluster/state/formats.ts';
 import type { ClusterHealth } from '../../../node/src/server/api/health.ts';
 import type { Tunnels } from '../../../infra/src/cloud/tunnel/tunnel.ts';
 import { healthOf } from './fake-context.ts';
@@ -11,6 +12,8 @@ export class FakeNodes {
   readonly #urls = new Map<string, string>();
   /** Keys are node ids. A node with null does not answer. */
   readonly health = new Map<string, ClusterHealth | null>();
+  /** The `readable_format` of the nodes that do not have today's, by their ids. */
+  readonly formats = new Map<string, number | undefined>();
   /** The answer to `GET /run`, or null if there was no run. */
   run: object | null = null;
   /** Called at `POST /stop`, with its Authorization header. */
@@ -28,7 +31,8 @@ export class FakeNodes {
         const answer = (status: number, body: object): void => {
           response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
         };
-        if (request.url === '/health') return answer(200, { status: 'ok' });
+        const format = nodes.formats.has(id) ? nodes.formats.get(id) : newestFormat;
+        if (request.url === '/health') return answer(200, { status: 'ok', readable_format: format });
         if (request.url === '/health/cluster') return answer(200, health);
         if (request.url === '/stop') {
           nodes.onStop(request.headers.authorization);

@@ -1,6 +1,6 @@
 import type { StatusRecord } from '../../../node/src/cluster/state/status-record.ts';
 import { buildReport } from '../../../node/src/load/aggregate/build-report.ts';
-import type { RunReport } from '../../../node/src/load/result/schema/report.ts';
+import { newestRules } from '../../../node/src/load/result/compat/counting-rules.ts';
 import { formatStatus, incompleteNameOf, statusObjectOf } from '../../../node/src/server/status/format.ts';
 import { input } from '../../unit/load/result/sample.ts';
 import { type FakeContext, fakeContext, FakeStorage, type Parts } from './fake-context.ts';
@@ -46,10 +46,12 @@ export class ScriptedLeader {
   }
 
   /** Stores a valid result of a run that began at the start of the clock, and returns its URL. */
-  result(id: string, submission: string, loadChanges: RunReport['loadChanges'] = [], ofRun = {}): string {
-    const run = { ...sample.run, id, submission, startedAt: new Date(epochMs).toISOString(), ...ofRun };
+  result(id: string, submission: string, ofRun = {}, regions: readonly string[] = []): string {
+    const startedAt = new Date(epochMs).toISOString();
+    const run = { ...sample.run, id, submission, startedAt, rules: newestRules, ...ofRun };
+    const nodes = [...sample.nodes, ...regions.map((region) => ({ ...sample.nodes[0]!, node: region, region }))];
     const name = `2026-11-22T000000Z-${id}.json`;
-    this.storage.put('my-results', name, JSON.stringify({ ...sample, run, loadChanges }));
+    this.storage.put('my-results', name, JSON.stringify({ ...sample, run, nodes }));
     return `gs://my-results/${name}`;
   }
 

@@ -139,7 +139,7 @@ describe('machineSettings', () => {
           for (const node of nodes) {
             const secrets = hasCredentials ? { keys: 'keys', token: 'token', planValues: 'values' } : null;
             const given = { settings: {}, secretSettings: [] };
-            const environment = machineSettings({ ...buckets, node, nodes, secrets, given }, 'founders.txt', true);
+            const environment = machineSettings({ ...buckets, node, nodes, secrets, given }, 'founders.txt');
             // The file with the token exists only on the machine.
             const read = readSettings({ ...environment, API_AUTH_TOKEN_FILE: '' });
             expect(checkNodeSettings(read, environment)).toEqual([]);

@@ -276,16 +276,9 @@ describe('the checks of plain pulumi up', () => {
   });
 });
 
-it(
-  'machines get their time to shut down only with a bundle, since an older image would refuse the setting',
-  { tags: 'long' },
-  async () => {
-    const textOf = async (values: object): Promise<string> =>
-      JSON.stringify(await stackOf({ ...valuesOf(three), ...values }));
-    expect(await textOf({ deploy: '{"kind":"bundle"}' })).toContain('CLUSTER_SHUTDOWN_SECS=30');
-    expect(await textOf({})).not.toContain('CLUSTER_SHUTDOWN_SECS');
-  },
-);
+it('machines get their time to shut down', { tags: 'long' }, async () => {
+  expect(JSON.stringify(await stackOf(valuesOf(three)))).toContain('CLUSTER_SHUTDOWN_SECS=30');
+});
 
 describe('the objects beside the plan', () => {
   it('are the profiles before the nodes and the plan, and the marker after them', async () => {

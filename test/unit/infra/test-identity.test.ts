@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { loadStackPlan } from '../../../infra/src/plan-file.ts';
 import { digestOf, identityMetadata } from '../../../infra/src/plan/test-request.ts';
 import { loadDigest, loadObstacle, mixDigest } from '../../../infra/src/stack-test/same-load.ts';
+import { planHash } from '../../../node/src/load/running.ts';
 import { describeLoad } from '../../../node/src/load/parsing.ts';
 import { planOf } from '../load/plan/a-plan.ts';
 
@@ -31,7 +32,8 @@ scenarios:
 
 async function identityOf(load: string, rows?: string) {
   const deployed = await deployedOf(load, rows);
-  const request = [deployed.text, deployed.hash, identityMetadata({ ...deployed, triggers: ['v2'] })];
+  const hash = planHash(deployed.text, deployed.loaded.files ?? {});
+  const request = [deployed.text, hash, identityMetadata({ ...deployed, triggers: ['v2'] })];
   return [loadDigest(deployed.plan), digestOf(JSON.stringify(request)).slice(0, 16), describeLoad(deployed.plan)];
 }
 

@@ -36,8 +36,8 @@ describe('the job that stops a pool', () => {
 });
 
 describe('before an upload', () => {
-  const idle = { 'my-live/progress.json': { format: 26, run: null } };
-  const running = { 'my-live/progress.json': { format: 26, run: { id: 'run-1', unixMs: 0, stage: '', figures: [] } } };
+  const idle = { 'my-live/progress.json': { format: 29, run: null } };
+  const running = { 'my-live/progress.json': { format: 29, run: { id: 'run-1', unixMs: 0, stage: '', figures: [] } } };
   const unsaved = { ...idle, 'my-results/status/1.yaml': [{ time: '', state: 'started', run: 'run-2', message: '' }] };
   const pools = { cloudRun: { stopsAt: '2026-11-23T00:00:00Z' } };
 
@@ -46,7 +46,6 @@ describe('before an upload', () => {
     [2, 23, 3, /^the nodes reach their time limit in 1h, and the plan takes 2h; restarting/, idle],
     [2, 23, 0, /^warning: .*run-1 is in progress/, running],
     [2, 23, 0, /^warning: .*run-2 is in progress/, unsaved],
-    [2, 23, 0, /^warning: .*do not say whether they are idle/, {}],
     [25, 0, 0, /^warning: .*raise the limit/, idle],
     [25, 1, 3, /restarting.*\nwarning: .*raise the limit/, idle],
     [2, 21, 0, /^$/, idle, pools],

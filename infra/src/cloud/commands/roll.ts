@@ -1,16 +1,19 @@
-import type { ClusterHealth } from '../../../../node/src/for-infra/nodes.ts';
+import { baseFormat, type ClusterHealth } from '../../../../node/src/for-infra/nodes.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import type { StackOutputs } from '../../outputs.ts';
+import { objectOf, type StackOutputs } from '../../outputs.ts';
 import { type CloudCommand, type CloudContext, numberOf, requireConfirmation } from '../command.ts';
 import { deployedStack, locationOf } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
 import { isStopped } from '../google/compute.ts';
-import { askCluster, isActive } from '../tunnel/cluster-report.ts';
+import { askNode, isActive, type NodeReport } from '../tunnel/cluster-report.ts';
 import { waitForCluster } from '../tunnel/wait-for-cluster.ts';
-import { StackMachines } from '../wake/machines.ts';
+import { restartTogether } from '../upgrade/full-stop.ts';
+import { oldMachines, outdatedProblem } from '../upgrade/old-nodes.ts';
+import { hasOpenTest } from '../uploads/stack-tests.ts';
+import { type NodeMachine, StackMachines } from '../wake/machines.ts';
 import { bringUp } from './up.ts';
 
-/** Brings a new build or new settings to every node while the cluster keeps running. */
+/** Brings a new build or new settings to every node while the cluster keeps running, or with a full stop if it must. */
 export const roll: CloudCommand = {
   usage: 'roll',
   description: 'Update the stack, then restart its machines one at a time, the leader last.',
@@ -24,7 +27,8 @@ export const roll: CloudCommand = {
   examples: ['tutti cloud roll', 'tutti cloud roll --no-up --yes'],
   notes:
     'Each node hands over its load before its machine stops. The next machine follows once the node is back and has caught\n' +
-    'up. If a node does not return, the command fails, and the remaining machines keep running.',
+    'up. If a node does not return, the command fails, and the remaining machines keep running.\n' +
+    'If any node runs a release before 0.10.0, all machines stop first, and then start together.',
   async run(context, _args, options) {
     const timeoutMs = numberOf(options, 'timeout', 1, 86_400) * 1000;
     // Commander turns `--no-up` into `up: false`. The stack of a LoadTest has outputs, but no configuration.
@@ -39,42 +43,82 @@ export const roll: CloudCommand = {
     const reason = await context.tunnels.unavailableReason();
     if (reason !== null) throw new CloudFailure(reason);
     if (options.up !== false) await bringUp(context, options);
-    else await requireConfirmation(context, options, 'Restart all machines of the stack, one at a time?');
+    else await requireConfirmation(context, options, 'Restart all machines of the stack?');
     const outputs = await deployedStack(context);
-    const machines = await new StackMachines({ ...context, progress: context.printer.progress }, outputs).list();
-    if (machines.filter(isStopped).length === outputs.nodes.length) {
-      context.printer.result({ rolled: [] }, () => ['no machine is running; each gets the change at its next start']);
-      return exitCodes.ok;
-    }
-    const before = await requireWholeCluster(context, outputs, options['duringRun'] === true);
-    await rollAll(context, outputs, before, timeoutMs);
-    context.printer.result({ rolled: outputs.nodes.map(({ id }) => id) }, () => [
-      `all ${outputs.nodes.length} nodes are back and have caught up`,
+    const rolled = await restart(context, outputs, timeoutMs, options['duringRun'] === true);
+    if (options.up !== false && (await hasOpenTest(context.storage, objectOf(outputs.plan).bucket)))
+      context.printer.progress("the stack's test has not run; to start it, update the stack again", 'warning');
+    context.printer.result({ rolled }, () => [
+      rolled.length === 0
+        ? 'no machine is running; each gets the change at its next start'
+        : `all ${rolled.length} nodes are back and have caught up`,
     ]);
     return exitCodes.ok;
   },
 };
 
-/**
- * Rejects with a CloudFailure if a member is missing already, since the cluster might not survive another loss, or if a
- * run is active.
- */
-async function requireWholeCluster(
+/** Restarts the machines in the way that their nodes allow, and returns the ids of these nodes. */
+async function restart(
   context: CloudContext,
   outputs: StackOutputs,
+  timeoutMs: number,
   mayRun: boolean,
-): Promise<ClusterHealth> {
-  const { health, run } = await askCluster(context, outputs, outputs.nodes);
-  if (!health.cluster_formed)
+): Promise<readonly string[]> {
+  const machines = new StackMachines({ ...context, progress: context.printer.progress }, outputs);
+  const all = await machines.list();
+  const outdated = outdatedProblem(machines, all);
+  if (outdated !== null) throw CloudFailure.input(outdated);
+  const suspects = await oldMachines(machines, all);
+  if (suspects.length === 0 && all.filter(isStopped).length === outputs.nodes.length) return [];
+  const reports = await askNodes(context, outputs, all);
+  const whole = [...reports.values()].find(isWholeAndNew);
+  const hasOldNodes =
+    whole === undefined &&
+    ([...reports.values()].some(({ format }) => format < baseFormat) || suspects.some(({ id }) => !reports.has(id)));
+  // The cluster might not survive another loss.
+  if (whole === undefined && !hasOldNodes)
     throw new CloudFailure(
       'not restarting any machine: some nodes are missing from the cluster; see tutti cloud status',
       exitCodes.noCluster,
     );
-  if (isActive(run) && !mayRun)
+  // A node without a leader reports no run, and no run can end without one.
+  const run = [...reports.values()].find((report) => isActive(report.run))?.run;
+  if (run && !mayRun)
     throw new CloudFailure(
-      `${run?.runId ?? ''} is in progress; wait for its result (tutti cloud result --wait), or restart anyway: --during-run`,
+      `${run.runId} is in progress; wait for its result (tutti cloud result --wait), or restart anyway: --during-run`,
     );
-  return health;
+  if (reports.size === 0 && !mayRun && !all.every(isStopped))
+    throw new CloudFailure(
+      'no node answers, so a run may be in progress; to restart anyway: --during-run',
+      exitCodes.noCluster,
+    );
+  if (whole === undefined) return restartTogether(context, outputs, machines, timeoutMs);
+  await rollAll(context, outputs, whole.health, timeoutMs);
+  return outputs.nodes.map(({ id }) => id);
+}
+
+/** New nodes refuse old ones, so one such report speaks for all nodes. */
+const isWholeAndNew = ({ format, health }: NodeReport): boolean => format >= baseFormat && health.cluster_formed;
+
+/** Returns the reports of the running nodes by their ids, until one of them has a whole cluster. */
+async function askNodes(
+  context: CloudContext,
+  outputs: StackOutputs,
+  machines: readonly NodeMachine[],
+): Promise<ReadonlyMap<string, NodeReport>> {
+  const reports = new Map<string, NodeReport>();
+  for (const node of outputs.nodes) {
+    if (!machines.some((machine) => machine.id === node.id && !isStopped(machine))) continue;
+    try {
+      const report = await askNode(context, outputs, node);
+      reports.set(node.id, report);
+      if (report.health.cluster_formed) break;
+    } catch (thrown) {
+      context.signal.throwIfAborted();
+      context.printer.progress(`${node.id} does not answer: ${(thrown as Error).message}`);
+    }
+  }
+  return reports;
 }
 
 /**

@@ -8,6 +8,8 @@ import { askCluster } from '../tunnel/cluster-report.ts';
 import { readStateOf, StatusLog } from '../uploads/status-log.ts';
 import { uploadOf } from '../uploads/upload-plan.ts';
 import { readResult, resultNames } from '../uploads/stored-results.ts';
+import { oldNodesProblem } from '../upgrade/old-nodes.ts';
+import { StackMachines } from '../wake/machines.ts';
 import { joinStatus, type StatusSources, statusLines } from '../status.ts';
 
 /** Shows what Compute Engine, the buckets and the cluster itself report about a stack. */
@@ -28,6 +30,8 @@ export const status: CloudCommand = {
       storedOf(context, outputs),
     ]);
     const joined = joinStatus({ outputs, machines, lastOperations, cluster, ...stored });
+    const oldNodes = await oldNodesProblem(new StackMachines({ ...context, progress: () => undefined }, outputs));
+    if (oldNodes !== null) context.printer.progress(oldNodes, 'warning');
     context.printer.result(joined, () => statusLines(joined, context.printer.paint));
     // On Cloud Run, a missing report means that the cluster has no leader.
     const isDown =

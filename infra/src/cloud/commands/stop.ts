@@ -16,7 +16,7 @@ export const stop: CloudCommand = {
   ],
   examples: ['tutti cloud stop', 'tutti cloud stop --all'],
   notes:
-    'The request goes through the config bucket; only nodes up to 0.5.0 need a tunnel.\n' +
+    'The request goes through the config bucket, so it needs no tunnel.\n' +
     'The exit code is 0 once the cluster has answered, even if there was nothing to stop.',
   async run(context, _args, options) {
     const timeoutMs = numberOf(options, 'timeout', 1, 86_400) * 1000;

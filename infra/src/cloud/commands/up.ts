@@ -1,5 +1,5 @@
-import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
-import type { StackOutputs } from '../../outputs.ts';
+import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
+import { objectOf, type StackOutputs } from '../../outputs.ts';
 import { activeRunOf, requireMajority, requireSameAccount, requireSameSubnets } from '../checks.ts';
 import {
   type CloudCommand,
@@ -22,6 +22,8 @@ import { requireUsableMachineType } from '../machine-type.ts';
 import { grantLines } from '../run/invokers.ts';
 import { checkPlanFlags, definesStack, definitionOf, planFlags, stackFlags } from '../stacks/flags.ts';
 import { waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
+import { oldNodesProblem } from '../upgrade/old-nodes.ts';
+import { hasOpenTest } from '../uploads/stack-tests.ts';
 import { StackMachines } from '../wake/machines.ts';
 
 /** Runs `pulumi up`, then waits for the cluster to form. */
@@ -69,7 +71,12 @@ export const up: CloudCommand = {
     const findings = checked.flat().filter(({ state }) => state !== 'ok');
     const warnings = findings.flatMap((one) => findingLines(one, context.printer.paint));
     await bringUp(context, options, warnings);
-    const outputs = await wake(context, await deployedStack(context));
+    const updated = await deployedStack(context);
+    const problem = await oldNodesProblem(
+      new StackMachines({ ...context, progress: context.printer.progress }, updated),
+    );
+    if (problem !== null) return endWithOldNodes(context, updated, problem);
+    const outputs = await wake(context, updated);
     if (outputs.googleAudiences !== null) for (const line of grantLines(config)) context.printer.progress(line);
     // Nodes that have just decided to sleep were still listed as running.
     const keepAwake = async (): Promise<void> => {
@@ -87,6 +94,18 @@ export const up: CloudCommand = {
     return exitCodes.ok;
   },
 };
+
+/**
+ * Neither starts machines nor waits, because new nodes form no cluster with old ones. Rejects with a CloudFailure if the
+ * update has had to leave out its test.
+ */
+async function endWithOldNodes(context: CloudContext, outputs: StackOutputs, problem: string): Promise<ExitCode> {
+  if (await hasOpenTest(context.storage, objectOf(outputs.plan).bucket))
+    throw new CloudFailure(`${problem}\nto start the test afterwards, repeat this command`, exitCodes.noCluster);
+  const next = 'tutti cloud roll --no-up';
+  context.printer.result({ formed: false, ...outputs, next }, () => [`the stack is deployed, but ${problem}`]);
+  return exitCodes.ok;
+}
 
 /** Shows the planned changes and the warnings, asks for confirmation, and applies them. */
 export async function bringUp(
@@ -144,10 +163,6 @@ async function wake(context: CloudContext, outputs: StackOutputs): Promise<Stack
     await upWithRetries(context, (line) => progress(line));
     return deployedStack(context);
   }
-  for (const { error, machine } of await machines.start()) {
-    // A zone that has taken a Spot machine often has no other.
-    if (machine.role === 'voter') throw error;
-    progress(error.message, 'warning');
-  }
+  await machines.startOrFail();
   return outputs;
 }

@@ -18,6 +18,7 @@ import { type CloudCommand, type CloudContext, numberOf, textsOf } from '../comm
 import { deployedStack } from '../deployed.ts';
 import { isStopped } from '../google/compute.ts';
 import { awaitResult, type FollowedUpload } from '../results.ts';
+import { requireNewNodes, requireNewRun } from '../upgrade/old-nodes.ts';
 import { profileWarnings, withUploadProfile } from '../uploads/profiles.ts';
 import { type UploadedPlan, uploadPlan } from '../uploads/upload-plan.ts';
 import { explicitVariables, withUploadVariables } from '../uploads/variables.ts';
@@ -77,7 +78,7 @@ export const upload: CloudCommand = {
     const reach = reachOf({ network: outputs.network ?? undefined, externalAddresses });
     for (const line of hostWarnings(plan, reach)) context.printer.progress(line, 'warning');
     if (overrides.profile === undefined)
-      for (const line of await profileWarnings(context, outputs, plan)) context.printer.progress(line);
+      for (const line of profileWarnings(outputs, plan)) context.printer.progress(line);
     const uploaded = await uploadAndWake(context, outputs, deployed, explicitVariables(options));
     const { bytes, generation, submission } = uploaded;
     if (options.wait !== true) {
@@ -95,12 +96,13 @@ export const upload: CloudCommand = {
     const { report } = await awaitResult(context, { ...uploaded, timeoutMs }, (incomplete) =>
       printBeforeFailure(incomplete.report, shown),
     );
+    requireNewRun(report);
     await printReport(report, shown);
     return exitCodeOf(report);
   },
 };
 
-/** Uploads a plan, and gives it machines that run long enough. Rejects as Storage does. */
+/** Uploads a plan, and gives it machines that run long enough. Rejects as Storage and `requireNewNodes` do. */
 export async function uploadAndWake(
   context: CloudContext,
   outputs: StackOutputs,
@@ -108,12 +110,13 @@ export async function uploadAndWake(
   variables: readonly string[],
 ): Promise<UploadedPlan & Omit<FollowedUpload, 'timeoutMs'>> {
   const machines = new StackMachines({ ...context, progress: context.printer.progress }, outputs);
+  await requireNewNodes(machines);
   try {
     const stored = await uploadPlan(context, outputs, deployed, variables, async () => {
       const found = await makeTimeFor(machines, deployed.plan);
       return outputs.cloudRun === null && found.some(isStopped);
     });
-    const uploaded = { ...stored, bucket: bucketOf(outputs.results), deployed };
+    const uploaded = { ...stored, bucket: bucketOf(outputs.results) };
     const upCommand = outputs.component === undefined ? 'tutti cloud up' : undefined;
     const { wake } = new UploadWaker(machines, uploaded, upCommand);
     await wake();

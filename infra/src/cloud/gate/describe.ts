@@ -2,7 +2,6 @@
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { formatBound, isLowerBound } from '../../../../node/src/load/figures/times.ts';
 import { doubtText, type Headline, headlineOf, headlineText } from '../../../../node/src/load/judgement.ts';
-import { isMeasured } from '../../../../node/src/load/plan/metrics.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { objectOf } from '../../outputs.ts';
 import { acceptedFolder } from '../../plan/test-request.ts';
@@ -36,7 +35,6 @@ export function comparisonLines(report: RunReport, version: TestVersion, judgeme
       'NOT COMPARED: there was no baseline for this load yet; the first test that passes sets it, however slow it is',
     kind === 'unused' && 'NOT COMPARED: the plan has no threshold on the baseline, such as "p95 < baseline + 20%"',
     hasPassed && wrongPageLine(report, version),
-    isOwnPass && uncheckedLine(report, version),
     driftLine(report, version),
     keepsBaseline &&
       'this run replaces its baseline only if you accept it, because a threshold on the baseline has changed',
@@ -46,16 +44,6 @@ export function comparisonLines(report: RunReport, version: TestVersion, judgeme
     absence !== null && `this run does not become the baseline, because ${absence}`,
     ...(!hasPassed || keepsBaseline ? acceptanceLines(report, version, judgement) : []),
   ].filter((line) => typeof line === 'string');
-}
-
-/** Nodes up to 0.8.0 do not follow the responses, and the machines of an upgraded stack keep their release until they restart. */
-function uncheckedLine(report: RunReport, { test }: TestVersion): string | null {
-  const steps = report.scenarios.filter(isMeasured).flatMap((scenario) => scenario.steps);
-  const pages = steps.filter(({ statuses, stream }) => '200' in statuses && stream === undefined);
-  const isUnchecked = pages.length > 0 && pages.every(({ responses }) => responses === undefined);
-  return test?.baseline === 'recent' && isUnchecked
-    ? 'WARNING: a wrong page would have passed, because some nodes have an older release; to restart them: tutti cloud roll --no-up'
-    : null;
 }
 
 function wrongPageLine(report: RunReport, { test }: TestVersion): string | null {

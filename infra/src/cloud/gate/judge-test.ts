@@ -7,6 +7,7 @@ import { worstFailures } from '../../../../node/src/load/figures/undiluted.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 import { describeThreshold } from '../../../../node/src/load/plan/thresholds.ts';
 import type { ResponseChange, RunReport } from '../../../../node/src/load/result/schema/report.ts';
+import { oldRunProblem } from '../upgrade/old-nodes.ts';
 import { deviationOf } from '../uploads/deviation.ts';
 import type { TestVersion } from '../uploads/stack-tests.ts';
 
@@ -20,7 +21,7 @@ const samePageFactor = 1.25;
 /** What the run of a stack's test means for the update (ADR 161). */
 export interface Judgement {
   readonly exitCode: ExitCode;
-  /** Why the test fails although its result is a pass. */
+  /** Why the test fails, if its result does not say so. */
   readonly reason?: string;
   /** When somebody accepted the run. Absent if that has no effect. */
   readonly acceptedAt?: string;
@@ -37,6 +38,9 @@ interface Expected {
 
 /** Judges a test by its own run. Updates, `tutti cloud result --test` and the choice of a baseline all use this. */
 export function judgeTest(report: RunReport, version: TestVersion, { files, isStrict }: Expected = {}): Judgement {
+  const onOldNodes = version.needsNewNodes ? oldRunProblem(report) : null;
+  if (onOldNodes !== null)
+    return { exitCode: exitCodes.noCluster, reason: onOldNodes, unacceptable: 'old nodes ran it' };
   const exitCode = exitCodeOf(report);
   const deviation = deviationOf(report, version, files);
   if (deviation !== null)

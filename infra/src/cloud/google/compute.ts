@@ -1,8 +1,9 @@
 import type { google } from '@google-cloud/compute/build/protos/protos.js';
-import { deployedTypeLabel } from '../../plan/machines.ts';
+import { deployedTypeLabel, formatLabel } from '../../plan/machines.ts';
 import { CloudFailure } from '../failure.ts';
 import { type ComputeRequests, isDenied } from './requests.ts';
 import { type Inventory, itemsOfStack, lastPart } from './inventory.ts';
+import { baseFormat } from '../../../../node/src/for-infra/nodes.ts';
 import { allPages } from '../../../../node/src/for-infra/google.ts';
 
 /** The project, zone and name of a machine. */
@@ -35,6 +36,8 @@ export interface Machine {
   readonly type?: string;
   /** The type that Pulumi last gave it. Releases up to 0.6.0 did not record that. */
   readonly deployedType?: string | undefined;
+  /** Present if the release that has last deployed it cannot work with this one. */
+  readonly isOutdated?: true;
   /** Why a worker pool has the status FAILED. */
   readonly failure?: string;
 }
@@ -93,6 +96,14 @@ interface Placed {
 /** Whether a machine has stopped or is about to. */
 export const isStopped = ({ status }: Pick<Machine, 'status'>): boolean =>
   ['STOPPING', 'STOPPED', 'TERMINATED', 'SUSPENDING', 'SUSPENDED'].includes(status);
+
+/** Whether a machine has a node in its memory. A suspended machine goes on with that node when it resumes. */
+export const holdsNode = (machine: Pick<Machine, 'status'>): boolean =>
+  !isStopped(machine) || wakeVerbOf(machine) === 'resume';
+
+/** Returns what the labels of a machine or a pool say about the release that has deployed it. */
+export const releaseIn = (labels?: Readonly<Record<string, string>> | null): Pick<Machine, 'isOutdated'> =>
+  Number(labels?.[formatLabel] ?? 0) < baseFormat ? { isOutdated: true } : {};
 
 /** Returns the command that makes a stopped machine run. Google refuses to start a suspended one. */
 export const wakeVerbOf = ({ status }: Pick<Machine, 'status'>): 'start' | 'resume' =>
@@ -215,6 +226,7 @@ function machineOf(instance: google.cloud.compute.v1.IInstance): Machine {
     ...(subnet !== null && { subnet }),
     ...(instance.machineType && { type: lastPart(instance.machineType) }),
     deployedType: instance.labels?.[deployedTypeLabel],
+    ...releaseIn(instance.labels),
     account: instance.serviceAccounts?.[0]?.email ?? undefined,
   };
 }

@@ -1,4 +1,4 @@
-import type { Machine } from './compute.ts';
+import { type Machine, releaseIn } from './compute.ts';
 import { lastPart } from './inventory.ts';
 import { allPages } from '../../../../node/src/for-infra/google.ts';
 import type { GoogleRest } from './requests.ts';
@@ -53,7 +53,7 @@ export function poolsOf(rest: GoogleRest): Pools {
 function machineOf(pool: Pool, zone: string): PoolMachine {
   const { reconciling, scaling, terminalCondition } = pool;
   const name = lastPart(pool.name);
-  const known = { name, id: name, zone, startedAt: null, stoppedAt: null, maxRunSecs: null };
+  const known = { name, id: name, zone, startedAt: null, stoppedAt: null, maxRunSecs: null, ...releaseIn(pool.labels) };
   if (terminalCondition?.state === 'CONDITION_FAILED')
     return { ...known, status: 'FAILED', failure: terminalCondition.message ?? 'Cloud Run gives no reason' };
   if ((scaling?.manualInstanceCount ?? 0) === 0) return { ...known, status: 'TERMINATED' };

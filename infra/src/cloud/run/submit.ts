@@ -5,9 +5,9 @@ import type { CloudContext, CommandOptions } from '../command.ts';
 import { deployedStack } from '../deployed.ts';
 import { CloudFailure } from '../failure.ts';
 import { awaitResult, followUpload, type UploadOutcome } from '../results.ts';
-import type { ClusterReport } from '../tunnel/cluster-report.ts';
 import { waitForCluster, waitUntilFormed } from '../tunnel/wait-for-cluster.ts';
 import { withClient } from '../tunnel/with-client.ts';
+import { requireNewRun } from '../upgrade/old-nodes.ts';
 import { runOf } from '../uploads/status-log.ts';
 import { uploadPlan } from '../uploads/upload-plan.ts';
 import { UploadTracker } from '../uploads/upload-tracker.ts';
@@ -51,10 +51,8 @@ export async function submitToStack(
       const started = { what: 'the run to start', timeoutMs: minutes * 60_000, throwIfHopeless };
       let runId = '';
       const tracker = new UploadTracker(context.storage, upload);
-      const isTrue = async ({ run }: ClusterReport): Promise<boolean> => {
-        const { record } = await tracker.check();
-        // Nodes up to 0.5.0 write no records, and the first run of their new cluster has this plan.
-        runId = (record === null ? run?.runId : runOf(record)) ?? '';
+      const isTrue = async (): Promise<boolean> => {
+        runId = runOf((await tracker.check()).record) ?? '';
         return runId !== '';
       };
       await waitForCluster(context, outputs, nodes[0]!, { ...started, isTrue });
@@ -66,12 +64,12 @@ export async function submitToStack(
       const bound = signal === context.signal ? context : context.boundTo(signal);
       const whileShown = { timeoutMs: allowedMsOf(deployed.plan) + endingMinutes * 60_000, isSilent: true } as const;
       const awaited = { ...upload, ...(timeoutMs ? { timeoutMs } : whileShown) };
-      return (
-        await awaitResult(
-          { ...bound, printer: { ...printer, progress: (...line) => say(withLevel(...line)) } },
-          awaited,
-        )
-      ).report;
+      const { report } = await awaitResult(
+        { ...bound, printer: { ...printer, progress: (...line) => say(withLevel(...line)) } },
+        awaited,
+      );
+      requireNewRun(report);
+      return report;
     },
     async survivorResult(signal) {
       const outcome = await outcomeNow(context.boundTo(signal));

@@ -19,6 +19,11 @@ export interface ClusterReport {
   readonly run: RunProgress | null;
 }
 
+export interface NodeReport extends ClusterReport {
+  /** The newest log format that the node reads. */
+  readonly format: number;
+}
+
 /** Asks the node at this URL for its report. Rejects with a TuttiError. */
 export async function fetchReport(url: string): Promise<ClusterReport> {
   const health = (await sendRequest(url, get('/health/cluster'), responseTimeoutMs)) as ClusterHealth;
@@ -61,17 +66,40 @@ export async function askCluster(
   const failures: string[] = [];
   for (const node of nodes) {
     try {
-      const tunnel = await tunnels.open(locationOf(outputs, node), 0);
-      try {
-        return await fetchReport(tunnel.url);
-      } finally {
-        await tunnel.close();
-      }
+      return await throughTunnel(tunnels, outputs, node, fetchReport);
     } catch (thrown) {
       failures.push(`${node.id}: ${(thrown as Error).message}`);
     }
   }
   throw new CloudFailure(failures.length === 0 ? 'no machine of the stack is running' : failures.join('\n'));
+}
+
+/** Asks the node of a machine for its report and its newest log format. Rejects if the tunnel or the node fails. */
+export function askNode({ tunnels }: CloudContext, outputs: StackOutputs, node: NodeOutputs): Promise<NodeReport> {
+  return throughTunnel(tunnels, outputs, node, async (url) => ({
+    format: await fetchFormat(url),
+    ...(await fetchReport(url)),
+  }));
+}
+
+/** The first releases do not name their format. */
+async function fetchFormat(url: string): Promise<number> {
+  const health = (await sendRequest(url, get('/health'), responseTimeoutMs)) as { readonly readable_format?: number };
+  return health.readable_format ?? 0;
+}
+
+async function throughTunnel<Answer>(
+  tunnels: CloudContext['tunnels'],
+  outputs: StackOutputs,
+  node: NodeOutputs,
+  ask: (url: string) => Promise<Answer>,
+): Promise<Answer> {
+  const tunnel = await tunnels.open(locationOf(outputs, node), 0);
+  try {
+    return await ask(tunnel.url);
+  } finally {
+    await tunnel.close();
+  }
 }
 
 /** Sends the token of the environment, if any, because nodes with HEALTH_AUTH_ENABLED need it. */

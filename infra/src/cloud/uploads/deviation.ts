@@ -20,7 +20,7 @@ export interface Deviation {
 
 /**
  * Returns why a test's own run proves no pass, whatever its verdict is, or null. `files` is the `filesDigest` of the test,
- * if it is known. Older nodes check none of this before they start.
+ * if it is known.
  */
 export function deviationOf(
   report: RunReport,

@@ -6,7 +6,7 @@ import type { Storage } from '../google/storage.ts';
 /** The leader writes every five seconds during a run, so older figures mean that there is no leader. */
 const staleAfterMs = 20_000;
 
-/** Reads what the leader has last written. Resolves with null for nodes up to 0.6.0. Rejects as Storage does. */
+/** Reads what the leader has last written. Resolves with null if no leader has. Rejects as Storage does. */
 export async function readProgress(storage: Pick<Storage, 'read'>, bucket: string): Promise<ClusterProgress | null> {
   return parseJson(clusterProgress, (await unlessMissing(storage.read(bucket, progressObject))) ?? '');
 }

@@ -22,13 +22,7 @@ export function withUploadProfile(
 }
 
 /** Warns if a plan runs without the profile of the stack's own plan, since a profile may choose the target. */
-export async function profileWarnings(
-  { engine }: CloudContext,
-  outputs: StackOutputs,
-  plan: Plan,
-): Promise<readonly string[]> {
-  // The outputs of an older stack lack the profile. An upload needs no valid configuration.
-  const { profile = null } = outputs.status === null ? await engine.config().catch(() => outputs) : outputs;
+export function profileWarnings({ profile }: StackOutputs, plan: Plan): readonly string[] {
   if (profile === null || profile === plan.profile) return [];
   const used = plan.profile === undefined ? 'without a profile' : `with the profile "${plan.profile}"`;
   return [

@@ -1,18 +1,13 @@
-import { describeLoadEnd, stopCurrentRun, stopRun } from '../../../../node/src/for-infra/commands.ts';
 import { statusFolder, type StatusRecord, stopNameOf } from '../../../../node/src/for-infra/nodes.ts';
-import { TuttiError } from '../../../../node/src/lib/errors.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { bucketOf, type NodeOutputs, objectOf, type StackOutputs } from '../../outputs.ts';
 import type { CloudContext } from '../command.ts';
 import { CloudFailure } from '../failure.ts';
-import { withClient } from '../tunnel/with-client.ts';
 import { StatusLog, writtenSince } from './status-log.ts';
 
 const pollMs = 1_000;
 /** Between runs, the leader looks for a request every ten seconds, and an election may come in between. */
 export const answerTimeoutMs = 30_000;
-/** Any node that gets a stop tells the others. */
-const maxTunnels = 3;
 
 export interface StopRequest {
   /** Limits the stop to this run. */
@@ -25,16 +20,16 @@ export interface StopRequest {
 }
 
 export interface StopAnswer {
-  /** gs://bucket/object#generation, or null if the stop went through a tunnel. */
-  readonly request: string | null;
+  /** gs://bucket/object#generation */
+  readonly request: string;
   /** The run that is being stopped, or null. */
   readonly run: string | null;
   readonly answers: readonly Omit<StatusRecord, 'time'>[];
 }
 
 /**
- * Asks the leader through the bucket to stop, and returns its answer. Older nodes ignore the bucket, so they are asked
- * through a tunnel. Rejects with a CloudFailure if no node answers, or as Storage does.
+ * Asks the leader through the bucket to stop, and returns its answer.
+ * Rejects with a CloudFailure if no node answers, or as Storage does.
  */
 export async function requestStop(
   context: CloudContext,
@@ -43,9 +38,6 @@ export async function requestStop(
 ): Promise<StopAnswer> {
   const { nowMs, pause, printer, storage } = context;
   const results = bucketOf(outputs.results);
-  const hasRecords = async (): Promise<boolean> => (await storage.list(results, statusFolder)).length > 0;
-  if (outputs.stop === null && !(await hasRecords()))
-    return stopThroughTunnel(context, outputs, stop, 'the nodes of this stack are too old to read a stop request');
   const url = stopNameOf(outputs.plan);
   const { bucket, object } = objectOf(url);
   const text = stop.all ? 'stop all' : `stop ${stop.run ?? ''}`.trimEnd();
@@ -71,37 +63,7 @@ export async function requestStop(
     return { request, run: answers.find(({ state }) => state === 'stopping')?.run ?? null, answers };
   } while (nowMs() < deadlineMs);
   const silence = `no answer to ${request} within ${stop.timeoutMs / 1000} s`;
-  // Machines run their old version until they are restarted, whichever version has updated the stack.
-  if (!(await hasRecords()))
-    return stopThroughTunnel(context, outputs, stop, `${silence}; nodes up to 0.5.0 do not read it`);
   throw new CloudFailure(`${silence}, so a run may still be in progress`, exitCodes.noCluster, {
     whileUp: 'to see whether the cluster has a leader: tutti cloud status',
   });
-}
-
-async function stopThroughTunnel(
-  context: CloudContext,
-  outputs: StackOutputs,
-  { nodes, run }: StopRequest,
-  reason: string,
-): Promise<StopAnswer> {
-  context.printer.progress(`${reason}; trying a tunnel ...`);
-  const warnings = ['a plan that is waiting still starts, since a stop through a tunnel cannot drop it'];
-  let problem = nodes.length === 0 ? 'no node is running' : await context.tunnels.unavailableReason();
-  for (const node of problem === null ? nodes.slice(0, maxTunnels) : []) {
-    try {
-      const answer = await withClient(context, outputs, node, (client) =>
-        run === null ? stopCurrentRun(client) : stopRun(client, run),
-      );
-      const { run_id: id } = answer;
-      const message = `${id}: ${describeLoadEnd(answer)}`;
-      return { request: null, run: id, answers: [{ state: 'stopping', run: id, message, warnings }] };
-    } catch (thrown) {
-      context.signal.throwIfAborted();
-      problem = (thrown as Error).message;
-      if (TuttiError.from(thrown).code === 'RUN_NOT_FOUND')
-        return { request: null, run: null, answers: [{ state: 'ignored', message: problem }] };
-    }
-  }
-  throw new CloudFailure(`no node has confirmed the stop: ${problem ?? ''}`, exitCodes.noCluster);
 }

@@ -10,8 +10,6 @@ import { recordLines, StatusLog } from './status-log.ts';
 import { resultNameOf } from './stored-results.ts';
 
 const pollMs = 2_000;
-/** How long the other reports may take after the JSON result. Older nodes do not say when they have written them. */
-const otherReportsMs = 10_000;
 
 /**
  * Stops the run in progress, drops a queued plan, and waits at most `timeoutMs` for the result. A failure becomes a
@@ -19,7 +17,7 @@ const otherReportsMs = 10_000;
  */
 export async function saveRun(context: CloudContext, outputs: StackOutputs, timeoutMs: number): Promise<void> {
   const { printer, signal } = context;
-  // This also ends a request or a tunnel that hangs.
+  // This also ends a request that hangs.
   const timeout = AbortSignal.timeout(Math.ceil(timeoutMs));
   try {
     await stopAndWait(context.boundTo(AbortSignal.any([signal, timeout])), outputs, timeoutMs);
@@ -70,17 +68,18 @@ export async function awaitRun(
   timeoutMs: number,
 ): Promise<string> {
   const log = new StatusLog(storage, bucket);
-  let deadlineMs = nowMs() + timeoutMs;
+  const deadlineMs = nowMs() + timeoutMs;
   for (;;) {
     const objects = await storage.list(bucket);
     const name = resultNameOf(objects, run);
     const records = await log.read(objects, (one) => one.run === run && ['started', 'ended'].includes(one.state));
     const ended = records.find((one) => one.run === run && one.state === 'ended');
-    if (name !== null && (ended !== undefined || nowMs() >= deadlineMs)) return name;
-    if (name !== null) deadlineMs = Math.min(deadlineMs, nowMs() + otherReportsMs);
-    else if (ended !== undefined && !ended.reports?.length)
+    // The record of the end follows the other reports. An old result may have no records.
+    const isWhole = ended !== undefined || !records.some((one) => one.run === run);
+    if (name !== null && (isWhole || nowMs() >= deadlineMs)) return name;
+    if (ended !== undefined && !ended.reports?.length)
       throw new CloudFailure(`${run} has left no result in gs://${bucket}: ${ended.message}`, exitCodes.noCluster);
-    else if (nowMs() >= deadlineMs)
+    if (nowMs() >= deadlineMs)
       throw new CloudFailure(`no result of ${run} within ${Math.round(timeoutMs / 1000)} s`, exitCodes.noCluster);
     await pause(pollMs);
   }

@@ -15,6 +15,7 @@ import {
   revisionObject,
   strictObject,
   type TestIdentity,
+  upgradeObject,
 } from '../../plan/test-request.ts';
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 
@@ -36,7 +37,12 @@ export interface TestVersion {
   readonly acceptedRuns?: ReadonlyMap<string, string>;
   /** Whether the stack had strictBaseline before this test. */
   readonly followsStrictUpdate?: boolean;
+  /** Whether 0.10.0 or later has asked for it, so that a run on older nodes is no answer. */
+  readonly needsNewNodes?: boolean;
 }
+
+/** The key in the metadata of a test that holds the log format which its nodes must read. */
+export const formatKey = 'format';
 
 /** What the config bucket remembers of a stack's tests. All lists begin with the oldest. */
 export interface StackVersions {
@@ -67,6 +73,7 @@ export async function readVersions(storage: Pick<Storage, 'versions'>, bucket: s
     ({ name, metadata }) =>
       name === strictObject || (name === planObject && notesIn(metadata).test?.comparison?.isStrict),
   );
+  const lastUpgrade = all.findLastIndex(({ name }) => name === upgradeObject);
   const seen = new Set<string>();
   const tests = plans.flatMap((version) => {
     const { test } = notesIn(version.metadata);
@@ -84,6 +91,8 @@ export async function readVersions(storage: Pick<Storage, 'versions'>, bucket: s
       ended: endedNote.safeParse(notes.get(version.generation)?.metadata).data,
       acceptedRuns,
       followsStrictUpdate: firstStrict >= 0 && all.indexOf(version) > firstStrict,
+      // An upload by Pulumi's provider lacks the key.
+      needsNewNodes: formatKey in version.metadata || (lastUpgrade >= 0 && all.indexOf(version) > lastUpgrade),
     };
   });
   const hasForgottenPass = [...notes].some(
@@ -185,6 +194,12 @@ export function latestTest(versions: StackVersions): TestVersion | undefined {
   const isTakenOver =
     last?.test === undefined && last?.md5 === request.md5 && isDeepStrictEqual(last.metadata, request.metadata);
   return last?.test?.request === request.generation || isTakenOver ? last : undefined;
+}
+
+/** Resolves with whether the stack has asked for a test that no update has uploaded. Rejects as Storage does. */
+export async function hasOpenTest(storage: Pick<Storage, 'versions'>, bucket: string): Promise<boolean> {
+  const versions = await readVersions(storage, bucket);
+  return versions.requests.some(({ isLive }) => isLive) && latestTest(versions) === undefined;
 }
 
 /** Returns whether a version was uploaded with the triggers of this test. */

@@ -2,12 +2,9 @@ import type { ProgressLine } from '../../../../node/src/lib/progress.ts';
 import { type StatusRecord, versionOf } from '../../../../node/src/for-infra/nodes.ts';
 import { type ExitCode, exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { exitCodeOf } from '../../../../node/src/load/judgement.ts';
-import { liveBucketOf, objectOf } from '../../outputs.ts';
-import { unlessRefused } from '../google/requests.ts';
+import { objectOf } from '../../outputs.ts';
 import type { Storage, StoredObject } from '../google/storage.ts';
-import { readProgress } from './live-progress.ts';
-import { changesAfter, type KnownPlan, wasAppliedTo } from './older-nodes.ts';
-import { isDecisionOn, isRecord, progressOf, runOf, stateOf, StatusLog, writtenSince } from './status-log.ts';
+import { isDecisionOn, progressOf, runOf, stateOf, StatusLog, writtenSince } from './status-log.ts';
 import {
   type IncompleteResult,
   readResult,
@@ -31,8 +28,6 @@ export interface Upload {
   readonly submission: string;
   /** Google's time of the upload. Without it, the time is read from the plan, unless that has been overwritten. */
   readonly uploadedAt?: string;
-  /** With older nodes, the plan is needed to recognize a run whose load it changed. */
-  readonly deployed?: KnownPlan;
   /** `tutti reload` can run a version again. Its uploader follows the first run, and others may want the newest. */
   readonly wantsNewestRun?: true;
 }
@@ -40,7 +35,7 @@ export interface Upload {
 export interface UploadResult extends StoredResult {
   readonly kind: 'result';
   readonly exitCode: ExitCode;
-  /** The gs:// URLs of the reports, JSON first. Older nodes may still be writing further formats. */
+  /** The gs:// URLs of the reports, JSON first. */
   readonly reports: readonly string[];
 }
 
@@ -90,13 +85,12 @@ export class UploadTracker {
   async check(): Promise<UploadState> {
     const { bucket, submission } = this.#upload;
     await this.#checkPlan();
-    const all = await this.#storage.list(bucket);
-    const objects = writtenSince(all, this.#uploadedAt);
+    const objects = writtenSince(await this.#storage.list(bucket), this.#uploadedAt);
     const followsFirst = this.#uploadedAt !== null && !this.#upload.wantsNewestRun;
     const records = await this.#log.read(objects, (one) => !followsFirst && isDecisionOn(one, submission));
     const first = followsFirst ? records.find((one) => one.plan === submission && runOf(one) !== null) : undefined;
     const record = stateOf(first === undefined ? records : records.filter(({ run }) => run === first.run), submission);
-    if (record === null) return { record, ...(await this.#withoutRecord(all, objects, records)) };
+    if (record === null) return { record, ...(await this.#withoutRecord(objects, records)) };
     const run = runOf(record);
     const lines = records
       .filter((one) => (['stopping', 'interrupted'].includes(one.state) ? one.run === run : one.plan === submission))
@@ -141,56 +135,30 @@ export class UploadTracker {
     return next === undefined ? null : failure('lost', `${lost}, and another run has started`, lateResultMs);
   }
 
-  /** The leader has not read the upload, or its record is late, or the nodes are too old to write records. */
+  /** The leader has not read the upload, or its record is late, or it dates from a release that wrote none. */
   async #withoutRecord(
-    all: readonly StoredObject[],
     objects: readonly StoredObject[],
     records: readonly StatusRecord[],
   ): Promise<Omit<UploadState, 'record'>> {
-    const { deployed, submission } = this.#upload;
-    const uploadedAt = this.#uploadedAt;
+    const { submission } = this.#upload;
     const lines = [...this.#laterVersions].map((later) => ({ text: `another upload has replaced the plan: ${later}` }));
-    const hasEarlierRecords = all.filter(isRecord).length > objects.filter(isRecord).length;
-    const others: StoredResult[] = [];
+    let hasLaterResult = false;
     // Newest first, since that is most likely the awaited result.
     for (const name of resultNames(objects).toReversed()) {
       if (records.some(({ run, state }) => state === 'started' && name.endsWith(`-${run ?? ''}.json`))) continue;
       const result = await this.#result(name);
-      if (versionOf(result.report.run.submission ?? '') === submission)
-        return { lines, conclusion: this.#found(result, objects) };
-      others.push(result);
+      const version = versionOf(result.report.run.submission ?? '');
+      if (version === submission) return { lines, conclusion: this.#found(result, objects) };
+      hasLaterResult ||= this.#laterVersions.has(version);
     }
-    const isLater = ({ report }: StoredResult): boolean =>
-      this.#laterVersions.has(versionOf(report.run.submission ?? ''));
-    if (uploadedAt !== null && !hasEarlierRecords)
-      for (const result of others.filter((other) => !isLater(other))) {
-        const { id } = result.report.run;
-        if (deployed !== undefined && wasAppliedTo(result.report, uploadedAt, deployed))
-          return {
-            lines: [...lines, { text: `judging by its result, ${id} continued with the load of this plan` }],
-            conclusion: this.#found(result, objects),
-          };
-        if (changesAfter(result.report, uploadedAt).length > 0)
-          lines.push({
-            text: `the load of ${id} changed right after the upload; if this plan changed it, no other result will come: tutti cloud result --run ${id}`,
-          });
-      }
-    const ofLater = records.filter(({ plan = '' }) => this.#laterVersions.has(plan));
-    if (hasEarlierRecords && ofLater.length > 0)
+    if (records.some(({ plan = '' }) => this.#laterVersions.has(plan)))
       return { lines, conclusion: this.#overwritten('before the leader read it', lateRecordMs) };
-    if (this.#isDeleted && (hasEarlierRecords || (await this.#hasProgress())))
+    if (this.#isDeleted)
       return { lines, conclusion: this.#overwritten('or deleted before the leader read it', lateResultMs) };
-    // Older nodes may have started the upload before they were upgraded. Only a later run rules that out.
-    const hasLaterRun = ofLater.some(({ state }) => state === 'started') || others.some(isLater);
-    return { lines, conclusion: hasLaterRun ? this.#overwritten('and has no result of its own', lateResultMs) : null };
-  }
-
-  /** A leader that shows its progress writes records too, even if the bucket has none yet. */
-  async #hasProgress(): Promise<boolean> {
-    return (
-      (await unlessRefused(readProgress(this.#storage, liveBucketOf(objectOf(this.#upload.submission).bucket)))) !==
-      null
-    );
+    return {
+      lines,
+      conclusion: hasLaterResult ? this.#overwritten('and has no result of its own', lateResultMs) : null,
+    };
   }
 
   #overwritten(detail: string, graceMs: number): Conclusion {

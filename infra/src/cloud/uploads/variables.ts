@@ -20,7 +20,7 @@ export async function withUploadVariables(
   outputs: StackOutputs,
 ): Promise<PlanOverrides> {
   const { bucket, object } = objectOf(stackSettingsOf(outputs.plan));
-  // An older stack has no settings, and a user may only have the right to upload. The nodes set the variables in any case.
+  // A user may only have the right to upload. The nodes set the variables in any case.
   const stored = await unlessRefused(storage.read(bucket, object));
   const { variables = {}, uploadVariables = false } = parseJson(stackSettings, stored ?? '') ?? {};
   const entries = Object.entries(variables).filter(([name]) => !explicitVariables(options).includes(name));

@@ -111,6 +111,14 @@ export class StackMachines {
     }
   }
 
+  /** Like `start`, but rejects if a voter does not start. A zone that has taken a Spot machine often has no other. */
+  async startOrFail(): Promise<void> {
+    for (const { error, machine } of await this.start()) {
+      if (machine.role === 'voter') throw error;
+      this.context.progress(error.message, 'warning');
+    }
+  }
+
   /** Resolves with Google's error, or with null once the machine has started or stopped. */
   async change(verb: 'start' | 'stop', machine: NodeMachine): Promise<Error | null> {
     const { id, instance, zone } = machine;

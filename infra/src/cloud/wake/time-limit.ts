@@ -90,9 +90,7 @@ async function whyBusy({ context, stack }: StackMachines): Promise<string | null
     const recorded = await unsavedRun(context, bucket);
     const progress = await readProgress(storage, liveBucketOf(configBucket));
     const run = progress?.run?.id ?? recorded;
-    if (run !== null) return `${run} is in progress`;
-    // Their status log leaves out the runs that came through the API.
-    return progress === null ? 'nodes up to 0.6.0 do not say whether they are idle' : null;
+    return run === null ? null : `${run} is in progress`;
   } catch (thrown) {
     if (thrown instanceof GoogleFailure || thrown instanceof CloudFailure) return thrown.message;
     throw thrown;

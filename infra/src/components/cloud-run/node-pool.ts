@@ -3,6 +3,8 @@ import { Job } from '@pulumi/gcp/cloudscheduler/job.js';
 import type { Account } from '@pulumi/gcp/serviceaccount/account.js';
 import { IAMMember } from '@pulumi/gcp/serviceaccount/iammember.js';
 import { ComponentResource, type ComponentResourceOptions, type Input, type Output } from '@pulumi/pulumi';
+import { baseFormat } from '../../../../node/src/for-infra/nodes.ts';
+import { formatLabel } from '../../plan/machines.ts';
 import type { CloudRunRuntime } from '../../plan/runtime.ts';
 import type { PlannedNode } from '../../plan/cluster-plan.ts';
 import { poolNameOf } from '../../plan/pool-network.ts';
@@ -55,7 +57,7 @@ export class NodePool extends ComponentResource {
       {
         name: poolNameOf(node),
         location: node.region,
-        labels: node.labels,
+        labels: { ...node.labels, [formatLabel]: String(baseFormat) },
         deletionProtection: false,
         // The provider also offers `scalingMode`, which Google's API for pools does not have.
         scaling: { manualInstanceCount: 1 },

@@ -8,6 +8,8 @@ import { CloudFailure } from '../../../../infra/src/cloud/failure.ts';
 import type { LogEntry, Logging } from '../../../../infra/src/cloud/google/logging.ts';
 import { OwnStack } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
+import { newestRules } from '../../../../node/src/load/result/compat/counting-rules.ts';
+import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { type FakeContext, fakeContext, FakeStorage, type Parts } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
@@ -20,7 +22,8 @@ scenarios: [{ name: a, steps: [{ request: { method: GET, path: "/" } }] }]
 `;
 export const flags = { project: 'my-project', regions: 'asia-east1,europe-west1,us-east1', yes: true };
 export const submission = 'gs://my-plans/plan.yaml#1';
-export const report = buildReport({ ...input(), run: { ...input().run, submission } });
+const sample = buildReport(input());
+export const report: RunReport = { ...sample, run: { ...sample.run, submission, rules: newestRules } };
 export const failed = (message: string) => (): Promise<never> => Promise.reject(new CloudFailure(message));
 
 export let folder: string;

@@ -8,9 +8,8 @@ import { stop } from '../../../../infra/src/cloud/commands/stop.ts';
 import { chooseStack } from '../../../../infra/src/cloud/stacks/choose.ts';
 import { definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import { allOf, fakeContext, type Parts } from '../../../support/cloud/fake-context.ts';
-import { stackOutputs } from '../../../support/cloud/outputs.ts';
 import { ScriptedLeader } from '../../../support/cloud/scripted-leader.ts';
-import { failed, flags, folder, nodes, own, start, useFakeProject } from './fake-project.ts';
+import { failed, flags, folder, own, start, useFakeProject } from './fake-project.ts';
 
 useFakeProject();
 let leader: ScriptedLeader;
@@ -46,21 +45,6 @@ describe('stop', () => {
     leader.record('started', { run: 'run-1' });
     const ended = stop.run(leader.context({}, parts).context, [], { ...options, ...given });
     await expect(ended).rejects.toMatchObject({ exitCode, message: expect.stringContaining(text) as unknown });
-  });
-
-  it.each([
-    ['at once on an older stack', null, 0],
-    ['after the timeout on an updated stack', stackOutputs.stop, 120_000],
-  ])('asks older nodes through a tunnel, %s', async (_, url, waitedMs) => {
-    const stops: unknown[] = [];
-    nodes.onStop = (token) => stops.push([token, leader.nowMs]);
-    const engine = { outputs: () => Promise.resolve({ ...stackOutputs, stop: url }) };
-    const secrets = { read: () => Promise.resolve('token') };
-    const { context, results } = leader.context({}, { engine, secrets, tunnels: nodes.tunnels });
-    await stop.run(context, [], options);
-    expect([stops, results[0]!.value]).toMatchObject([[['Bearer token', waitedMs]], { request: null, run: 'run-1' }]);
-    const tunnels = { ...nodes.tunnels, open: failed('not authorized') };
-    await expect(stop.run({ ...context, tunnels }, [], options)).rejects.toThrow('confirmed the stop: not authorized');
   });
 });
 

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,10 +9,10 @@ import { type FollowedUpload, followUpload, type UploadOutcome } from '../../../
 import { definesStack, definitionOf } from '../../../../infra/src/cloud/stacks/flags.ts';
 import type { StackOutputs } from '../../../../infra/src/outputs.ts';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
-import { allOf, config, machine, type Parts } from '../../../support/cloud/fake-context.ts';
+import { allOf, machine, type Parts } from '../../../support/cloud/fake-context.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
 import { ScriptedLeader } from '../../../support/cloud/scripted-leader.ts';
-import { flags, nodes, planFile, planText, start, useFakeProject } from './fake-project.ts';
+import { flags, nodes, planFile, start, useFakeProject } from './fake-project.ts';
 
 useFakeProject();
 let leader: ScriptedLeader;
@@ -72,11 +71,10 @@ describe('following an upload', () => {
   });
 
   it.each([
-    ['nodes that write records have read a later one', true, () => leader.record('refused', { plan: leader.upload() })],
-    ['a later one has started', false, () => leader.record('started', { plan: leader.upload(), run: 'later' })],
-    ['older nodes have run a later one', false, () => leader.result('later', leader.upload())],
-  ])('notices that it was overwritten if %s', async (_, hasRecords, overwrite) => {
-    if (hasRecords) leader.record('ignored');
+    ['the leader has read a later one', () => leader.record('refused', { plan: leader.upload() })],
+    ['a later one has started', () => leader.record('started', { plan: leader.upload(), run: 'later' })],
+    ['a later one has a result without records', () => leader.result('later', leader.upload())],
+  ])('notices that it was overwritten if %s', async (_, overwrite) => {
     expect(await follow({ 4: overwrite })).toMatchObject({ kind: 'overwritten', exitCode: 1 });
     expect(leader.nowMs).toBeLessThan(100_000);
   });
@@ -90,14 +88,6 @@ describe('following an upload', () => {
       200: () => leader.end('own', plan),
     });
     expect(outcome).toMatchObject(resultOf('own'));
-  });
-
-  it('raises no alarm if older nodes started it before their upgrade', async () => {
-    const script = {
-      4: () => leader.record('queued', { plan: leader.upload() }),
-      200: () => leader.result('own', plan),
-    };
-    expect(await follow(script)).toMatchObject(resultOf('own'));
   });
 
   it.each([
@@ -126,20 +116,6 @@ describe('following an upload', () => {
 });
 
 describe('upload', () => {
-  const change = { fromMs: 12_000, durationMs: 600_000, ratePerSecond: 5, workers: null };
-  const samePlan = { planHash: createHash('sha256').update(planText).digest('hex') };
-  it.each([
-    ['took its load', [change], {}, 0],
-    ['has the same plan', [], { ...samePlan, durationMs: 90_000 }, 0],
-    ['has the same plan, but ended too soon', [], { ...samePlan, durationMs: 5_000 }, 122],
-    ['took another load', [{ ...change, ratePerSecond: 6 }], {}, 122],
-    ['took its load much later', [{ ...change, fromMs: 80_000 }], {}, 122],
-  ])('to older nodes judges a run that %s', async (_, changes, run, code) => {
-    const { context } = leader.context({ 90: () => leader.result('other', 'x#0', changes, run) });
-    const ended = upload.run(context, [planFile], waiting);
-    expect(await ended.catch((thrown: unknown) => (thrown as { exitCode: number }).exitCode)).toBe(code);
-  });
-
   const withStopped = (count: number): ReturnType<typeof allOf<ReturnType<typeof machine>>> =>
     allOf(
       stackOutputs.nodes.map((node, at) => machine(node.instance, node.zone, at < count ? 'TERMINATED' : 'RUNNING')),
@@ -159,14 +135,10 @@ describe('upload', () => {
   });
 
   const stackWith = (outputs: Partial<StackOutputs>): Parts => ({
-    engine: {
-      outputs: () => Promise.resolve({ ...stackOutputs, ...outputs }),
-      config: () => Promise.resolve({ ...config, profile: 'smoke' }),
-    },
+    engine: { outputs: () => Promise.resolve({ ...stackOutputs, ...outputs }) },
   });
   it.each([
     [{ profile: 'smoke' }, {}, true],
-    [{ status: null }, {}, true],
     [{ profile: 'smoke' }, { profile: 'smoke' }, false],
     [{ profile: 'smoke', uploadProfile: 'smoke' }, {}, false],
   ])('to a stack with %j, with %j, applies the profile or warns', async (outputs, given, isWarned) => {
