@@ -33,7 +33,8 @@ const alone = [
   'test/apps/{ailments,replayed-log,row-locks,small-servers,three-limits}.soak.test.ts',
   'test/e2e/database-pool.soak.test.ts',
   // The rehearsal of Compose holds the machine's only Docker engine for ten minutes.
-  'test/e2e/compose-{consul,doors,monitoring}.soak.test.ts',
+  'test/e2e/compose-{consul,doors,monitoring,upgrade}.soak.test.ts',
+  'test/e2e/nomad.soak.test.ts',
   // A machine has one Kubernetes, whose pods take the processor from other tests, and a hundred nodes need 16 GB.
   'test/e2e/{helm-chart,kube-run,large-cluster}.soak.test.ts',
 ];

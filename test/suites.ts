@@ -46,7 +46,7 @@ const declared = {
   containers: {
     files: [
       'integration/{api-server/under-init,deploy/compose-config,deploy/manifests,deploy/offline,deploy/systemd}',
-      'e2e/{compose-*,helm-chart,kube-*,rehearse-compose}',
+      'e2e/{compose-*,helm-chart,kube-*,nomad,rehearse-compose,upgrade-hosts}',
     ],
     covers: [
       '{Dockerfile,docker-compose.yml,.dockerignore,.env}',
@@ -55,7 +55,7 @@ const declared = {
     ],
     packages: ['debootstrap', 'docker.io', 'prometheus', 'systemd'],
     tools: ['compose', 'consul', 'fakeGcs', 'helm', 'strictManifests'],
-    soak: { packages: ['containerd', 'containernetworking-plugins', 'runc'], tools: ['kubernetes'] },
+    soak: { packages: ['containerd', 'containernetworking-plugins', 'runc'], tools: ['kubernetes', 'nomad'] },
   },
   packaging: {
     files: [

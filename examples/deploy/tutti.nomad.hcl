@@ -10,7 +10,8 @@
 #     meta { tutti = "a" }
 #     host_volume "tutti" { path = "/srv/tutti" }
 #   }
-# Before you drain a client, read "Draining Nomad clients" in docs/reference/operation.md.
+# Before you drain a client, read "Draining Nomad clients" in docs/reference/operation.md. Before you change the image, read
+# docs/upgrading.md.
 variable "image" {
   type        = string
   description = "An image of tutti that the machines can pull."

@@ -34,9 +34,9 @@ export class HealingCluster {
   }
 
   /** Starts the api-server, which `ready` waits for. The settings are its own and those of its nodes. */
-  launch(environment: Record<string, string> = {}): ChildProcess {
+  launch(environment: Record<string, string> = {}, program = 'node/bin/tutti'): ChildProcess {
     const flags = ['--api-server-addr', this.#address, '--api-server-data-dir', this.#hostsDirectory];
-    return this.processes.start('api-server', ['node/bin/tutti', 'api-server', ...flags, '--log-format', 'text'], {
+    return this.processes.start('api-server', [program, 'api-server', ...flags, '--log-format', 'text'], {
       API_SERVER_BASE_URL: `http://${this.#address}`,
       ...environment,
     });

@@ -1,16 +1,20 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, expect, it, type TestContext } from 'vitest';
 import { availableOrSkip } from '../support/available.ts';
-import { chartFolder } from '../support/kubernetes/chart.ts';
+import { chartFolder, manifestFile } from '../support/kubernetes/chart.ts';
 import { type Kubernetes, startKubernetes } from '../support/kubernetes/cluster.ts';
 import { loadTuttiImage } from '../support/kubernetes/images.ts';
 import { createNamespace } from '../support/kubernetes/namespace.ts';
 import { startTarget, type Target } from '../support/kubernetes/target.ts';
 import { lockTimeoutMs } from '../support/machine-lock.ts';
+import { previousRelease, releaseOrSkip } from '../support/releases.ts';
 import { StandingCluster } from './support/standing-cluster.ts';
+import { checkOutPrevious, type Deployment, expectUpgrade, folderForTest, upgradeCommands } from './support/upgrade.ts';
 
 const timeout = lockTimeoutMs + 1_200_000;
-const image = 'localhost/tutti:test';
+/** The manual's names. */
+const [oldImage, image] = ['registry.example/tutti:1', 'registry.example/tutti:2'];
 const upgrade = `helm upgrade tutti ${chartFolder} --reuse-values --set`;
 // All pods share a small, busy machine.
 const install = `helm install tutti ${chartFolder} --set image=${image},resources.requests.cpu=200m,resources.requests.memory=100Mi,env.CLUSTER_TIMINGS=wan,env.CLUSTER_CONFIG_TIMEOUT_SECS=120`;
@@ -128,4 +132,54 @@ it('a node knows the limits of its container', { timeout }, async (context) => {
   await context.annotate(JSON.stringify(verdict));
   expect(nodes[0]!.usage).toMatchObject({ generators: 1, throttling: { limitCores: 0.2 } });
   expect(JSON.stringify(verdict)).toContain("throttled by its container's CPU limit of 0.2 cores");
+});
+
+/** Loads the image of the previous release, and writes its examples into `folder`. */
+async function prepareUpgrade(
+  context: TestContext,
+  size: number,
+): Promise<{ cluster: StandingCluster; deployment: Deployment; folder: string }> {
+  const released = await releaseOrSkip(context, previousRelease);
+  const { kubernetes, cluster, target } = await prepare(context);
+  await loadTuttiImage(kubernetes.images, oldImage, released);
+  const folder = folderForTest();
+  await checkOutPrevious(folder, [chartFolder, manifestFile]);
+  const deployment: Deployment = {
+    size,
+    get: (path) => cluster.call(path),
+    until: (what, check) => cluster.until(what, check),
+    submit: (duration) => cluster.call('/config', target.plan(duration)),
+    received: async () => (await target.hits()).length,
+  };
+  return { cluster, deployment, folder };
+}
+
+it('the manual upgrades a chart of the previous release, with its learner', { timeout }, async (context) => {
+  const { cluster, deployment, folder } = await prepareUpgrade(context, 4);
+  await cluster.shell(`cd ${folder}; ${install.replace(image, oldImage)},nodes=4`);
+  await expectUpgrade(deployment, () => cluster.shell(upgradeCommands('Helm').replace('nodes=3', 'nodes=4')));
+});
+
+it('the manual upgrades the manifest, also after a rolling update has got stuck', { timeout }, async (context) => {
+  const { cluster, deployment, folder } = await prepareUpgrade(context, 3);
+  const adapt = async (source: string, name: string): Promise<void> =>
+    writeFile(
+      join(folder, 'kubernetes.yaml'),
+      (await readFile(source, 'utf8'))
+        .replace(/image: .*/, `image: ${name}`)
+        .replace(/cpu: '?1'?/, 'cpu: 200m')
+        .replace(/^( *)env:\n/m, '$&$1  - { name: CLUSTER_TIMINGS, value: wan }\n'),
+    );
+  const apply = `cd ${folder}; kubectl apply -f kubernetes.yaml`;
+  await cluster.shell(/kubectl create secret .*/.exec(await readFile(manifestFile, 'utf8'))![0]);
+  await adapt(join(folder, manifestFile), oldImage);
+  await cluster.shell(apply);
+  await expectUpgrade(deployment, async () => {
+    await adapt(manifestFile, image);
+    await cluster.shell(apply);
+    await cluster.until('the first new pod to say what to do', async () =>
+      expect(await cluster.shell('kubectl logs tutti-2')).toContain('stop all nodes'),
+    );
+    await cluster.shell(`cd ${folder}\n${upgradeCommands('The Kubernetes manifest')}`);
+  });
 });

@@ -10,6 +10,7 @@ import { findFakeGcs } from './gcs/find.ts';
 import { goTool } from './go-tool.ts';
 import { findGrpcurl } from './grpcurl.ts';
 import { findHelm, findKubernetes } from './kubernetes/tools.ts';
+import { findNomad } from './nomad/find.ts';
 import { findPulumi } from './pulumi/find.ts';
 import { findRelease, releaseNames } from './releases.ts';
 import { findSocketSite } from './socket-site.ts';
@@ -38,6 +39,7 @@ const downloaded = {
   google: findGooglePrograms,
   helm: findHelm,
   kubernetes: findKubernetes,
+  nomad: findNomad,
   releases: async () => {
     for (const name of releaseNames) await findRelease(name);
   },

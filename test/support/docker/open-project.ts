@@ -13,7 +13,8 @@ const healPorts = 10;
 const nodeServices = ['tutti', 'node-a', 'node-b', 'node-c', 'gcs-a', 'gcs-b', 'gcs-c', 'api-server'];
 /** On a busy machine, nodes and their generators start more slowly than the defaults allow. */
 const slowStart = { environment: { CLUSTER_CONFIG_TIMEOUT_SECS: '120' }, healthcheck: { timeout: '30s', retries: 30 } };
-const copied = [
+/** What Compose needs from a clone. */
+export const cloneParts = [
   '.dockerignore',
   '.env',
   '.npmrc',
@@ -41,7 +42,7 @@ export async function openProject(
   },
 ): Promise<ComposeProject> {
   const { profiles, images, directory, signal } = options;
-  for (const path of copied) cpSync(path, join(directory, path), { recursive: true });
+  for (const path of cloneParts) cpSync(path, join(directory, path), { recursive: true });
   const first = await freePortRange(servicePorts + healPorts);
   const services = {
     ...Object.fromEntries(nodeServices.map((service) => [service, slowStart])),

@@ -36,7 +36,7 @@ export class SystemdMachine {
   readonly #process: ChildProcess;
   #pid = '';
 
-  private constructor(unit: string, etc: Readonly<Record<string, string>>) {
+  private constructor(unit: string, etc: Readonly<Record<string, string>>, checkout: string) {
     const files = {
       'units/tutti.service': unit,
       'units/tutti.service.d/output.conf': outputToFile,
@@ -50,13 +50,13 @@ export class SystemdMachine {
     }
     mkdirSync(join(this.#folder, 'root'));
     const script = resolve('test/support/systemd/boot.sh');
-    const command = ['--mount', '--', 'sh', script, this.#folder, resolve('.')];
+    const command = ['--mount', '--', 'sh', script, this.#folder, resolve(checkout)];
     this.#process = spawn('unshare', command, { stdio: ['pipe', 'pipe', 'inherit'] });
   }
 
-  /** Boots with this text as tutti.service, the checkout as /opt/tutti, and these files in /etc. */
-  static async boot(unit: string, etc: Readonly<Record<string, string>>): Promise<SystemdMachine> {
-    const machine = new SystemdMachine(unit, etc);
+  /** Boots with this text as tutti.service, `checkout` as /opt/tutti, and these files in /etc. */
+  static async boot(unit: string, etc: Readonly<Record<string, string>>, checkout = '.'): Promise<SystemdMachine> {
+    const machine = new SystemdMachine(unit, etc, checkout);
     const ended = once(machine.#process, 'exit').then(() => Promise.reject(new Error('the machine did not boot')));
     const [line] = (await Promise.race([once(machine.#process.stdout!, 'data'), ended])) as [Buffer];
     machine.#pid = line.toString().trim();

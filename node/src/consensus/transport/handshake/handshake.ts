@@ -4,6 +4,7 @@ import { type Admitted, type Hello, protocolVersion, type Welcome, type WireFram
 import { type CertificateNames, findCertificateMismatch } from '../tls/certificate-names.ts';
 import type { PeerIdentity } from '../transport.ts';
 import {
+  cannotRead,
   findAddressDifference,
   findListMismatch,
   findMismatch,
@@ -149,11 +150,18 @@ export class AcceptorHandshake implements Handshake {
   }
 
   receive(frame: WireFrame): HandshakeStep {
-    if (frame.kind === 'refused') return refusedByPeer(frame.reason, this.#peerName());
+    if (frame.kind === 'refused') return refusedByPeer(this.#ownReason() ?? frame.reason, this.#peerName());
     if (frame.kind === 'hello' && this.#greeting === null) return this.#answerHello(frame);
     if (frame.kind === 'proof' && this.#greeting !== null)
       return this.#checkProof(this.#greeting.hello, this.#greeting.welcome, frame.mac);
     return outOfOrder(frame, this.#peerName());
+  }
+
+  /** Returns this node's words for the refusal of a dialler that is too old, which does not know the remedy. */
+  #ownReason(): string | null {
+    const hello = this.#greeting?.hello;
+    if (hello === undefined || !cannotRead(hello.identity, this.#settings.self)) return null;
+    return findMismatch(this.#factsAbout(hello));
   }
 
   #answerHello(hello: Hello): HandshakeStep {

@@ -61,7 +61,7 @@ export function findMismatch(facts: HandshakeFacts): string | null {
 }
 
 /** Returns whether the log of `other` may hold entries that `reader` cannot read. */
-function cannotRead(reader: PeerIdentity, other: PeerIdentity): boolean {
+export function cannotRead(reader: PeerIdentity, other: PeerIdentity): boolean {
   return (other.neededFormat ?? 0) > (reader.readableFormat ?? 0);
 }
 

@@ -250,6 +250,17 @@ describe('handshake', () => {
     expect(shakeHands(sides).dialler).toMatchObject({ kind: 'refused', reason });
   });
 
+  it('an acceptor names the remedy if an old dialler refuses it in other words', () => {
+    const acceptor = { self: identity('b', { readableFormat: 8, neededFormat: 8 }) };
+    const end = shakeHands({ acceptor }, (frame) =>
+      frame.kind === 'refused' ? { ...frame, reason: 'upgrade node "a"' } : frame,
+    );
+    expect(end.acceptor).toMatchObject({
+      kind: 'refused',
+      reason: expect.stringContaining('stop all nodes') as string,
+    });
+  });
+
   it('an acceptor whose data has a newer format refuses an old dialler that does not know about formats', () => {
     const acceptor = { self: identity('b', { readableFormat: 8, neededFormat: 8 }) };
     // The first release skips fields that it does not know.
