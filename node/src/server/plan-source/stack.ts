@@ -66,8 +66,6 @@ const stackTest = z.object({
   nodes: z.record(z.string(), z.number()),
   /** The earlier version whose run may take on this plan's load. Without one, the test needs a run of its own. */
   adjusts: z.string().optional(),
-  /** The earlier version for the same request, to which older nodes gave no run of its own. */
-  repeats: z.string().optional(),
 });
 export type StackTest = Readonly<z.output<typeof stackTest>>;
 

@@ -56,12 +56,16 @@ function asExpression(placeholder: string): string {
   return parts.length === 1 ? `vars['${placeholder}']` : `${parts[0]!}['${parts[1]!}']`;
 }
 
-/** Returns the usual range of a random function with literal arguments, and zeros for any other expression. */
+/**
+ * Returns the usual range of a random function with plain decimal arguments, and zeros for any other expression. The range
+ * is part of the digest by which a stack finds its baseline.
+ */
 function estimate(expression: string): readonly [number, number] {
   const [call, ...rest] = termsOf(expression);
   if (call?.kind !== 'call' || rest.length > 0 || call.inside.length !== 3) return [0, 0];
-  const [a, b] = [Number(call.inside[0]!.text), Number(call.inside[2]!.text)];
-  if (Number.isNaN(a + b)) return [0, 0];
+  const given = [call.inside[0]!.text, call.inside[2]!.text];
+  if (!given.every((text) => /^[\d.]+$/.test(text))) return [0, 0];
+  const [a, b] = [Number(given[0]), Number(given[1])];
   if (call.text !== 'randomNormal') return call.text === 'randomInt' ? [a, b] : [0, 0];
   // The range is symmetric, because warnings take its middle for the mean.
   const spread = Math.min(a, 2 * b);
