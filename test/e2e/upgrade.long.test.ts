@@ -36,7 +36,7 @@ async function statusOf(cluster: TestCluster, id: string): Promise<string> {
 const logsRemedy = (cluster: TestCluster, id: string): Promise<boolean> =>
   cluster.until(`${id} to log what to do`, () => cluster.log(id).some(({ msg }) => remedy.test(msg)));
 
-const connectedTo = async (cluster: TestCluster, id: string): Promise<readonly string[]> =>
+const connectedTo = async (cluster: TestCluster, id: string): Promise<readonly (string | null)[]> =>
   (await cluster.health(id)).members.filter((member) => member.connected && member.id !== id).map(({ id }) => id);
 
 it.for<Release>([previousRelease, 'first'])(

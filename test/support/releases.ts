@@ -24,7 +24,6 @@ export const releases = {
 export type Release = keyof typeof releases;
 /** The latest release, 0.9.0, which an upgrade to the current source starts from. */
 export const previousRelease: Release = 'ninth';
-export const releaseNames = Object.keys(releases) as readonly Release[];
 const parts = ['package.json', 'package-lock.json', '.npmrc', 'node', 'proto', 'scripts'];
 const installTimeoutMs = 1_800_000;
 

@@ -12,7 +12,7 @@ import { findGrpcurl } from './grpcurl.ts';
 import { findHelm, findKubernetes } from './kubernetes/tools.ts';
 import { findNomad } from './nomad/find.ts';
 import { findPulumi } from './pulumi/find.ts';
-import { findRelease, releaseNames } from './releases.ts';
+import { findRelease, previousRelease } from './releases.ts';
 import { findSocketSite } from './socket-site.ts';
 import { Unavailable } from './unavailable.ts';
 
@@ -41,7 +41,7 @@ const downloaded = {
   kubernetes: findKubernetes,
   nomad: findNomad,
   releases: async () => {
-    for (const name of releaseNames) await findRelease(name);
+    for (const name of [previousRelease, 'first'] as const) await findRelease(name);
   },
 } satisfies Record<string, Finder>;
 

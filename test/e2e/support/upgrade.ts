@@ -52,7 +52,7 @@ export function folderForTest(): string {
 export interface Deployment {
   readonly size: number;
   /** Reads a route of any node. */
-  get<Answer>(path: string): Promise<Answer>;
+  get<Answer extends object>(path: string): Promise<Answer>;
   /** Repeats a check until it throws nothing. */
   until<Value>(what: string, check: () => Promise<Value>): Promise<Value>;
   /** Starts a run of this duration against the target. */

@@ -72,7 +72,12 @@ export async function checkUnfinished(node: StoredNode, { unfinished }: Recorded
 }
 
 /** Checks that the survivor's result gains the intervals that it saved, and no measurement that the release lacked. */
-export async function checkSurvivor(node: StoredNode, finishedNode: StoredNode, { unfinished }: RecordedCluster, version: string): Promise<void> {
+export async function checkSurvivor(
+  node: StoredNode,
+  finishedNode: StoredNode,
+  { unfinished }: RecordedCluster,
+  version: string,
+): Promise<void> {
   const { run } = await stateOf(node);
   const text = readFileSync(unsentIntervalsPath(node.directory, run!.id), 'utf8');
   const without = await resultOf({ run }, node.id);
@@ -114,7 +119,10 @@ async function expectSurvivesSnapshot(node: StoredNode, state: ClusterState): Pr
   await replaceBySnapshot(node, state);
   const restored = await stateOf(node);
   // Equal measurements can differ in memory, so they are compared by their result.
-  const rest = ({ run, format: _format, ...others }: ClusterState): object => ({ ...others, run: { ...run, regions: [] } });
+  const rest = ({ run, format: _format, ...others }: ClusterState): object => ({
+    ...others,
+    run: { ...run, regions: [] },
+  });
   expect(rest(restored)).toEqual(rest(state));
   expect(JSON.stringify(await resultOf(restored, node.id))).toBe(JSON.stringify(await resultOf(state, node.id)));
 }

@@ -26,7 +26,15 @@ import {
   expectOutcome,
   expectRendered,
 } from './checks.ts';
-import { filesBelow, isSince, type Moment, type Outcome, recordedVersions, type Recording, unpackRecording } from './recording.ts';
+import {
+  filesBelow,
+  isSince,
+  type Moment,
+  type Outcome,
+  recordedVersions,
+  type Recording,
+  unpackRecording,
+} from './recording.ts';
 import { resultOf, stateOf, type StoredNode } from './stored-node.ts';
 
 type ClusterName = keyof Recording['clusters'];
@@ -182,6 +190,13 @@ async function todaysSubmissionId(keys: Moment['consulKeys'], since: string | nu
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   const consul = { url, token: null, ca: null, cert: null, key: null, serverName: null, verify: true };
-  const source = consulKvSource({ consul, key, isWatched: false, clock: systemClock, random: Math.random, log: silentLog });
+  const source = consulKvSource({
+    consul,
+    key,
+    isWatched: false,
+    clock: systemClock,
+    random: Math.random,
+    log: silentLog,
+  });
   return (await source.fetch(new AbortController().signal, since)).submissionId;
 }

@@ -41,7 +41,13 @@ export function appendCommand(node: StoredNode, command: CommandBody): Promise<v
     const { hardState, base, entries } = await store.open();
     const [index, term] = [base.index + entries.length + 1, hardState.term + 1];
     const entry = { index, term, kind: 'command', data: encodeCommand({ ...command, term }) } as const;
-    await store.append({ ticket: 1, hardState: { ...hardState, term }, truncateFrom: null, base: null, entries: [entry] });
+    await store.append({
+      ticket: 1,
+      hardState: { ...hardState, term },
+      truncateFrom: null,
+      base: null,
+      entries: [entry],
+    });
   });
 }
 

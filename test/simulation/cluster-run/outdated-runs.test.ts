@@ -36,7 +36,10 @@ it.each(['preparing', 'ready', 'scheduled', 'running'])(
   'a run that 0.9.0 left %s is aborted, keeps what was counted, and starts no generator',
   async (phase) => {
     const { sim, before, after } = await restartedIn(phase, 5);
-    expect(sim.run('n0')!.phase).toMatchObject({ name: 'aborted', reason: expect.stringContaining('earlier release') });
+    expect(sim.run('n0')!.phase).toMatchObject({
+      name: 'aborted',
+      reason: expect.stringContaining('earlier release') as string,
+    });
     expect(sim.jobs).toEqual([]);
     expect(after.totals.requests).toBe(before.totals.requests);
   },

@@ -92,7 +92,7 @@ class OldStack {
     };
     const hooks = updateHooks(up, given, deployed, isPlain);
     const place = await hooks.beforeChanges();
-    if (!isPreview) this.machines = this.machines.map(({ isOutdated: _, ...labelled }) => labelled);
+    if (!isPreview) this.machines = this.machines.map(({ isOutdated: _label, ...labelled }) => labelled);
     const request = {
       metadata: identityMetadata(identityOf(deployed, given)),
       cacheControl: place.cacheControl ?? null,

@@ -34,7 +34,9 @@ export const plainPlan = (baseUrl: string): string =>
 
 /** Returns a plan with failures, which uses much of what the release can store. Add the features of a new release. */
 export function fullPlan({ version, baseUrl, model, durationSecs }: PlanOptions): string {
-  const since = <Part extends object>(first: string, part: Part): Part | [] => (isSince(version, first) ? part : []);
+  const since = (first: string, keys: object): object => (isSince(version, first) ? keys : {});
+  const itemSince = (first: string, ...items: readonly object[]): readonly object[] =>
+    isSince(version, first) ? items : [];
   // The first release has no variables in general headers and assertions on the body, and later ones need an escape.
   const literal = (name: string): string => `${isSince(version, '0.2.0') ? '$$' : '$'}{${name}}`;
   const browse = [
@@ -49,9 +51,9 @@ export function fullPlan({ version, baseUrl, model, durationSecs }: PlanOptions)
     ),
   ];
   const buy = [
-    ...since('0.5.0', [{ call: 'sign', with: { text: '${login}' }, as: 'signature' }]),
+    ...itemSince('0.5.0', { call: 'sign', with: { text: '${login}' }, as: 'signature' }),
     step('login', { method: 'POST', body: isSince(version, '0.2.0') ? '${login}' : 'user-${user}' }),
-    ...since('0.6.0', [{ clearCookies: true }]),
+    ...itemSince('0.6.0', { clearCookies: true }),
     step('pay', { method: 'POST' }, { assertions: [{ type: 'statusCode', expected: 200 }], thinkTime: '50ms' }),
   ];
   const listen = [
@@ -81,8 +83,8 @@ export function fullPlan({ version, baseUrl, model, durationSecs }: PlanOptions)
         { metric: 'responseTime', expect: 'p50 < 10s', step: 'list' },
         { metric: 'failedRequests', expect: 'share < 1%' },
         { metric: 'requests', expect: 'count > 0', from: '1s' },
-        ...since('0.5.0', [{ metric: 'ids', expect: 'count > 0' }]),
-        ...since('0.6.0', [{ metric: 'responseTime', expect: 'p95 < baseline' }]),
+        ...itemSince('0.5.0', { metric: 'ids', expect: 'count > 0' }),
+        ...itemSince('0.6.0', { metric: 'responseTime', expect: 'p95 < baseline' }),
       ],
     }),
     ...since('0.3.0', {
@@ -99,8 +101,12 @@ export function fullPlan({ version, baseUrl, model, durationSecs }: PlanOptions)
         steps: buy,
       },
       { name: 'wait', weight: 2, steps: [step('slow')] },
-      ...since('0.3.0', [{ name: 'listen', weight: 2, steps: listen }]),
-      ...since('0.5.0', [{ name: 'export', load: { model: 'rps', target: 3, after: '1s' }, steps: [step('export')] }]),
+      ...itemSince('0.3.0', { name: 'listen', weight: 2, steps: listen }),
+      ...itemSince('0.5.0', {
+        name: 'export',
+        load: { model: 'rps', target: 3, after: '1s' },
+        steps: [step('export')],
+      }),
     ],
   });
 }

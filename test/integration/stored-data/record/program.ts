@@ -38,17 +38,17 @@ export interface Place {
 }
 
 /** Runs a command with --json. Rejects with its messages if it prints no JSON. */
-export function runForJson<Value>(
+export function runForJson(
   { path }: Program,
   args: readonly string[],
   { cwd, environment }: Place = {},
-): Promise<{ readonly value: Value; readonly exitCode: number }> {
+): Promise<{ readonly value: object; readonly exitCode: number }> {
   const env = { ...withoutSettings(process.env), ...environment };
   const options = { cwd, env, timeout: commandTimeoutMs, maxBuffer: 2 ** 26 };
   return new Promise((resolve, reject) => {
     const child = execFile(path, [...args, '--json'], options, (_error, stdout, stderr) => {
       try {
-        resolve({ value: JSON.parse(stdout) as Value, exitCode: child.exitCode! });
+        resolve({ value: JSON.parse(stdout) as object, exitCode: child.exitCode! });
       } catch (cause) {
         reject(new Error(`tutti ${args.join(' ')} printed no JSON: ${stdout}${stderr}`, { cause }));
       }
@@ -59,7 +59,7 @@ export function runForJson<Value>(
 
 /** Like `runForJson`, for a command that prints a result. */
 export async function runForResult(program: Program, args: readonly string[], place: Place = {}): Promise<Outcome> {
-  const { value, exitCode } = await runForJson<RunReport>(program, args, place);
+  const { value, exitCode } = await runForJson(program, args, place);
   if (!('totals' in value)) throw new Error(`tutti ${args.join(' ')} printed no result: ${JSON.stringify(value)}`);
-  return { result: value, exitCode };
+  return { result: value as RunReport, exitCode };
 }

@@ -48,7 +48,7 @@ async function recordAlone({ program, target, plans, folder, onStep }: Session):
   const flags = ['--generators', '1', '--metrics-addr', 'none', '--out', join(own, 'result.json')];
   if (isSince(version, '0.5.0')) flags.push('--allow-code');
   const outcome = await runForResult(program, ['run', 'plan.yaml', ...flags], place);
-  const runs = isSince(version, '0.3.0') ? (await runForJson<RunList>(program, ['runs'], place)).value : null;
+  const runs = isSince(version, '0.3.0') ? ((await runForJson(program, ['runs'], place)).value as RunList) : null;
   return { ...outcome, target: target.takeCount(), runs };
 }
 

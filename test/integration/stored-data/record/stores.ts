@@ -60,7 +60,8 @@ export async function startConsul(withPostgres: boolean): Promise<Stores> {
       CONSUL_CONFIG_WATCH: 'true',
     },
     postgresUrl: postgres?.url ?? null,
-    put: (name, content) => consul.cli(['kv', 'put', '-base64', `team/${name}`, Buffer.from(content).toString('base64')]),
+    put: (name, content) =>
+      consul.cli(['kv', 'put', '-base64', `team/${name}`, Buffer.from(content).toString('base64')]),
     save: async () => ({
       consulKeys: JSON.parse(await consul.get('/v1/kv/team/?recurse')) as Moment['consulKeys'],
       postgresRows: postgres === null ? [] : await rowsIn(postgres.url),

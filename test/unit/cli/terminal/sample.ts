@@ -71,7 +71,7 @@ export function liveRun(given: RunProgress, change: Partial<LiveRun['report']> =
     },
     recentSteps: report.scenarios.map(({ steps }) => steps.map(() => period(9))),
     recentRegions: [],
-    load: { ratePerSecond: 100, users: null, durationMs: 20_000, hasCurve: false },
+    load: { ratePerSecond: 100, users: null, durationMs: 20_000, hasCurve: false, isAsPlanned: true },
   };
 }
 

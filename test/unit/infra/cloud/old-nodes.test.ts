@@ -173,7 +173,9 @@ describe('with old nodes', () => {
     const { context } = stackOf(states);
     leader.storage.now = at;
     leader.storage.put('my-plans', 'progress.json', JSON.stringify({ format: 28, run: null }));
-    const code = await upload.run(context, [planFile], options).catch((thrown: CloudFailure) => thrown.exitCode);
+    const code = await upload
+      .run(context, [planFile], options)
+      .catch((thrown: unknown) => (thrown as CloudFailure).exitCode);
     expect(code).toBe(isOld ? 122 : 0);
   });
 
