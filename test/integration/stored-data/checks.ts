@@ -124,5 +124,5 @@ async function expectSurvivesSnapshot(node: StoredNode, state: ClusterState): Pr
     run: { ...run, regions: [] },
   });
   expect(rest(restored)).toEqual(rest(state));
-  expect(JSON.stringify(await resultOf(restored, node.id))).toBe(JSON.stringify(await resultOf(state, node.id)));
+  expect(await resultOf(restored, node.id)).toEqual(await resultOf(state, node.id));
 }

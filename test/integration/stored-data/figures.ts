@@ -17,9 +17,14 @@ const allowedChanges: readonly AllowedChange[] = [
   { path: /PerSecond$/, allows: (old, today) => Math.abs(Number(today) / Number(old) - 1) < 1e-12 },
 ];
 
+/** From 0.7.0 on, a result has findings, and other rules decide what is a stall and which reasons are worth a sentence. */
+const judgedAnew = /^stalls\b|\breasons was/;
+
 /** Describes each field of a release's own result that today's result lacks, or has with another value. */
 export const changedFigures = (old: RunReport, today: RunReport): readonly string[] =>
-  changesAt('', old, JSON.parse(JSON.stringify(today)));
+  changesAt('', old, JSON.parse(JSON.stringify(today))).filter(
+    (change) => old.findings !== undefined || !judgedAnew.test(change),
+  );
 
 function changesAt(path: string, old: unknown, today: unknown): readonly string[] {
   if (old === today) return [];

@@ -7,6 +7,8 @@ import type { Clock } from '../../lib/clock.ts';
 import { TuttiError } from '../../lib/errors.ts';
 import { LastMessage } from '../../lib/log-throttle.ts';
 import type { Log } from '../../lib/log.ts';
+import { orNull } from '../../lib/or-null.ts';
+import { utf8MarkBytes } from '../../lib/text/decode-text.ts';
 import { normalized } from '../../load/plan/plan-files.ts';
 import { formatStatus, parseStatus } from '../status/format.ts';
 import type { WriteStatus } from '../status/writers.ts';
@@ -156,21 +158,16 @@ function answeredPlans({ consul, key }: ConsulKvOptions): StartedPlans {
 }
 
 /** Logs and status records hold these ids, so a plan would run again if its digest changed between releases. */
-function digestOf(key: string, entry: KvBytes): string {
-  const hash = createHash('sha256');
-  try {
-    hash.update(textOfKey(key, entry));
-  } catch {
-    hash.update(entry.bytes); // A value that is not text needs an id for its refusal.
-  }
-  return hash.digest('hex').slice(0, 16);
-}
+const digestOf = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex').slice(0, 16);
 
 function submissionIdOf(key: string, entry: KvBytes, since: string | null): string {
-  const { createIndex, modifyIndex } = entry;
-  const digest = digestOf(key, entry);
+  const { bytes, createIndex, modifyIndex } = entry;
+  // A value that is not text needs an id for its refusal.
+  const digest = digestOf(orNull(() => textOfKey(key, entry)) ?? bytes);
+  // The ids that 0.1.0 stored leave out the byte-order mark.
+  const digests = [digest, digestOf(bytes.subarray(utf8MarkBytes(bytes)))];
   const isSameKey = since?.startsWith(`consul-kv:${key}@`) === true && createIndex <= indexOf(since, key);
-  if (isSameKey && since.endsWith(`:${digest}`)) return since;
+  if (isSameKey && digests.some((each) => since.endsWith(`:${each}`))) return since;
   return `consul-kv:${key}@${modifyIndex}:${digest}`;
 }
 
