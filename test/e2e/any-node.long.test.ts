@@ -95,7 +95,9 @@ describe('the command line', () => {
         stops.push(body);
         const status = answers[stops.length - 1] ?? 500;
         const error = { code: 'OUTCOME_UNKNOWN', message: 'the leader was lost', retryable: false };
-        response.writeHead(status).end(JSON.stringify(status === 200 ? { stopped: true, run_id: 'run-1' } : { error }));
+        response
+          .writeHead(status)
+          .end(JSON.stringify(status === 200 ? { stopped: true, run_id: 'run-1', unconfirmed: [] } : { error }));
       });
     });
     const ended = await tutti(['stop', '--node', url]);

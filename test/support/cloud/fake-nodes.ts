@@ -32,11 +32,11 @@ export class FakeNodes {
           response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
         };
         const format = nodes.formats.has(id) ? nodes.formats.get(id) : newestFormat;
-        if (request.url === '/health') return answer(200, { status: 'ok', readable_format: format });
+        if (request.url === '/health') return answer(200, { status: 'ok', node_id: id, readable_format: format });
         if (request.url === '/health/cluster') return answer(200, health);
         if (request.url === '/stop') {
           nodes.onStop(request.headers.authorization);
-          return answer(200, { stopped: true, run_id: 'run-1' });
+          return answer(200, { stopped: true, run_id: 'run-1', unconfirmed: [] });
         }
         if (request.url === '/run' && nodes.run !== null) return answer(200, nodes.run);
         return answer(404, { error: { code: 'RUN_NOT_FOUND', message: 'none yet', retryable: false } });

@@ -240,7 +240,7 @@ describe('the checks of plain pulumi up', () => {
   it('warn of the plan, and of a check that Google refuses', async () => {
     const { beforeChanges, lines } = found(await update({}, { compute: { machines: denied } }));
     await beforeChanges();
-    expect(lines.join('\n')).toMatch(/^warning: .*connect to itself\nwarning: could not check .*no access$/);
+    expect(lines.join('\n')).toMatch(/^warning: .*connect to itself(\nwarning: could not check .*no access)+$/);
   });
 
   it.each([

@@ -55,7 +55,7 @@ beforeEach(async () => {
   google = await FakeGoogleCloud.start();
   google.pools = outputs.nodes.map(({ instance, region }) => ({
     name: `projects/my-project/locations/${region}/workerPools/${instance}`,
-    labels: { application: 'tutti', stack: 'dev' },
+    labels: { application: 'tutti', stack: 'dev', 'log-format': '29' },
     scaling: { manualInstanceCount: 1 },
   }));
   storage = new FakeStorage();

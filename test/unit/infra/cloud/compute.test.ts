@@ -65,6 +65,8 @@ describe('Compute Engine', () => {
         startedAt: null,
         stoppedAt: null,
         maxRunSecs: 86_400,
+        // It lacks the label of a log format.
+        isOutdated: true,
       },
       expect.objectContaining({ name: 'm2', zone: 'us-east1-b', startedAt: '2026-11-22T00:00:00Z' }),
     ]);

@@ -10,9 +10,10 @@ import { OwnStack } from '../../../../infra/src/cloud/stacks/own-stacks.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { newestRules } from '../../../../node/src/load/result/compat/counting-rules.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
-import { type FakeContext, fakeContext, FakeStorage, type Parts } from '../../../support/cloud/fake-context.ts';
+import { type FakeContext, fakeContext, type FakeStorage, type Parts } from '../../../support/cloud/fake-context.ts';
 import { FakeNodes } from '../../../support/cloud/fake-nodes.ts';
 import { stackOutputs } from '../../../support/cloud/outputs.ts';
+import { ScriptedLeader } from '../../../support/cloud/scripted-leader.ts';
 import { input } from '../../load/result/sample.ts';
 
 export const planText = `version: "1.0"
@@ -31,6 +32,7 @@ export let own: OwnStack;
 export let nodes: FakeNodes;
 export let storage: FakeStorage;
 export let planFile: string;
+let currentLeader: ScriptedLeader;
 
 /** Gives each test of the calling file a new folder, stack, bucket, plan file and nodes. */
 export function useFakeProject(): void {
@@ -53,11 +55,29 @@ export function useFakeProject(): void {
   });
 }
 
-/** Starts again with empty buckets, as a new stack does. */
-export const replaceStorage = (): void => void (storage = new FakeStorage());
+/** Starts again with empty buckets, as a new stack does. Its leader starts each plan at once. */
+export function replaceStorage(): void {
+  const leader = new ScriptedLeader();
+  const { write } = leader.storage;
+  leader.storage.write = async (bucket, object, ...rest) => {
+    const written = await write(bucket, object, ...rest);
+    if (object === 'plan.yaml') leader.record('started', { run: 'run-1', plan: leader.version() });
+    return written;
+  };
+  [storage, currentLeader] = [leader.storage, leader];
+}
 
-export const putResult = (): void =>
-  void storage.put('my-results', '2026-11-22T000000Z-run-1.json', JSON.stringify(report));
+export function putResult(result: object = report): void {
+  const name = '2026-11-22T000000Z-run-1.json';
+  storage.put('my-results', name, JSON.stringify(result));
+  if (!storage.objects.has('my-plans/plan.yaml')) return;
+  currentLeader.record('ended', {
+    run: 'run-1',
+    plan: currentLeader.version(),
+    exitCode: 0,
+    reports: [`gs://my-results/${name}`],
+  });
+}
 
 /** Returns a Cloud Logging that has these lines for each machine or pool. */
 export function logsOf(lines: Readonly<Record<string, readonly string[]>>): Logging {

@@ -7,6 +7,7 @@ import { upload } from '../../../../infra/src/cloud/commands/upload.ts';
 import { GoogleFailure } from '../../../../node/src/integrations/google/failure.ts';
 import { buildReport } from '../../../../node/src/load/aggregate/build-report.ts';
 import { derivedFormats } from '../../../../node/src/report/formats.ts';
+import { newestRules } from '../../../../node/src/load/result/compat/counting-rules.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { fakeContext, FakeStorage } from '../../../support/cloud/fake-context.ts';
 import { input } from '../../load/result/sample.ts';
@@ -40,7 +41,7 @@ const put = (name: string, submission: string): string => {
   const lost = { fromMs: 1_000, toMs: 2_000, arrivals: 100 };
   const nodes = given.nodes.map((node) => ({ ...node, state: 'lost' as const, lost }));
   const report = buildReport({ ...given, nodes, run: { ...given.run, submission } });
-  return storage.put('my-results', name, JSON.stringify(report));
+  return storage.put('my-results', name, JSON.stringify({ ...report, run: { ...report.run, rules: newestRules } }));
 };
 
 describe('result', () => {

@@ -204,8 +204,7 @@ describe('run', () => {
     ['was aborted', { ...report, run: { ...report.run, state: 'aborted' } }, 123],
     ['lost nodes', { ...report, verdict: { ...report.verdict, kind: 'degraded' } }, 121],
   ])('saves the logs of a run that %s', async (_, result, exitCode) => {
-    const pause = (): Promise<void> =>
-      Promise.resolve(void storage.put('my-results', '2026-11-22T000000Z-run-1.json', JSON.stringify(result)));
+    const pause = (): Promise<void> => Promise.resolve(putResult(result));
     expect([await start({ pause }).code, savedLogs().length]).toEqual([exitCode, 1]);
   });
 
@@ -272,7 +271,7 @@ describe('run', () => {
   it('keeps the results if the terminal has closed and no file has them', async () => {
     const printer = { ...fakeContext().context.printer, hasLostOutput: () => true };
     await start({ printer }).code;
-    expect(await storage.list('my-results')).toHaveLength(1);
+    expect(await storage.list('my-results', '2026')).toHaveLength(1);
     replaceStorage();
     await start({ printer }, { out: [join(folder, 'result.json')] }).code;
     expect(await storage.list('my-results')).toEqual([]);
