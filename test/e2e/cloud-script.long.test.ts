@@ -12,7 +12,7 @@ import { stackOutputs } from '../support/cloud/outputs.ts';
 
 const script = fileURLToPath(new URL('../../scripts/cloud.ts', import.meta.url));
 const minimal = fileURLToPath(new URL('../../examples/minimal.yaml', import.meta.url));
-const labels = { application: 'tutti', stack: 'dev' };
+const labels = { application: 'tutti', stack: 'dev', 'log-format': '29' };
 
 let folder: string;
 let google: FakeGoogleCloud;

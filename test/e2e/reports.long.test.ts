@@ -37,14 +37,6 @@ async function serve(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Answers like a node of the first release, which has `/result` but no `/plan`. */
-const olderNode = (): Promise<string> =>
-  serve(({ url }, response) => {
-    const notFound = { error: { code: 'NOT_FOUND', message: `no such route: GET ${url ?? ''}`, retryable: false } };
-    if (url === '/result') response.end(JSON.stringify(reports['older node']()));
-    else response.writeHead(404).end(JSON.stringify(notFound));
-  });
-
 it('tutti run writes every format at once, and none has a secret of the plan', async (context) => {
   const xmllint = await availableOrSkip(context, () => findDebianProgram('xmllint', 'libxml2-utils'));
   const plan = `version: "1.0"
@@ -82,7 +74,6 @@ it('tutti result includes the plan if it has the token, and says why otherwise',
   };
   expect(await page(node, { API_AUTH_TOKEN: 'the-right-token' })).toContain('internal.example');
   expect(await page(node)).toContain('The plan is not included: the cluster shows it only with its API token');
-  expect(await page(await olderNode())).toContain('The plan is not included: the node runs an older version');
 });
 
 it('a report that does not fit leaves the earlier one whole, and the others are written', async () => {
@@ -91,7 +82,7 @@ it('a report that does not fit leaves the earlier one whole, and the others are 
   const args = [
     'result',
     '--node',
-    await olderNode(),
+    await serve(({ url }, response) => response.end(JSON.stringify(url === '/result' ? reports['older node']() : {}))),
     ...['r.html', 'new.html', 'r.csv'].flatMap((name) => ['--out', at(name)]),
   ];
   // Files may have 16 blocks, of 512 or 1024 bytes depending on the shell: more than the CSV, and less than the HTML.

@@ -35,7 +35,7 @@ export function Notices({ arrival, view, notes, onDismissNotes }: NoticesProps):
     null,
     visibleText(`Node ${from} stopped responding, so this page moved to node ${view.nodeId}.${left}`),
   );
-  // The run lists its warnings itself, unless its cluster still has nodes that are too old to store them.
+  // Once the run is shown, it lists its warnings itself.
   const isListed = (note: string): boolean => view.run?.report.warnings?.some((each) => note.endsWith(each)) ?? false;
   const paragraphs = notes.filter((note) => !isListed(note)).map((note) => h('p', null, note));
   return h(

@@ -34,6 +34,7 @@ describe.each([
     ['the wrong code page', latin1('a\x93'), 'shift_jis', 'shift_jis'],
     ['UTF-16 that was cut', utf16.subarray(0, 5), null, 'UTF-16LE'],
     ['UTF-16 without a mark', Buffer.from('ab', 'utf16le'), null, 'UTF-8'],
+    ['UTF-16 without a mark that begins in Chinese', Buffer.from('名前,name', 'utf16le'), null, 'UTF-8'],
     ['big-endian UTF-16 without a mark', latin1('\0a\0b'), null, 'UTF-8'],
     ['UTF-32', latin1('\xff\xfe\0\0a\0\0\0'), null, 'UTF-16LE'],
   ])('refuses %s', (_what, bytes, encoding, expected) => {

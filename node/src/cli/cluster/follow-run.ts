@@ -119,7 +119,7 @@ async function leadersResult(client: RunClient, runId: string, options: FollowOp
   return report;
 }
 
-/** Asks all nodes, because one that was down, joined later or is too old lacks the run. */
+/** Asks all nodes, because one that was down or joined later lacks the run. */
 async function keptResult(client: RunClient, runId: string): Promise<RunReport | null> {
   const path = `/runs/${encodeURIComponent(runId)}`;
   const report = await client.anyNode<RunReport>({ method: 'GET', path, headers: {}, body: null });
@@ -203,8 +203,8 @@ async function nextProgress(
 }
 
 /**
- * Calls `onLive` each second with the most advanced replica of the run, until `signal` is aborted. Nodes that are down,
- * cut off or too old to serve `/live` are ignored, and never delay the progress.
+ * Calls `onLive` each second with the most advanced replica of the run, until `signal` is aborted. Nodes that are down
+ * or cut off are ignored, and never delay the progress.
  */
 async function pollLiveRun(
   client: RunClient,

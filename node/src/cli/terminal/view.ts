@@ -18,7 +18,7 @@ import { compactTime } from '../../report/content/figures.ts';
 
 export interface ViewInput {
   readonly progress: RunProgress;
-  /** Null if the nodes are too old to serve `/live`, or if it lags behind. The view then has no charts. */
+  /** Null if no node has answered `/live`, or if it lags behind. The view then has no charts. */
   readonly live: LiveRun | null;
   /** The time since `progress` arrived. */
   readonly ageMs: number;

@@ -72,7 +72,9 @@ export async function planForUrl(
   // The query and segments of the path may be secrets, and the names appear in reports and metrics.
   const shownPath = isCall ? `/${method}` : new PlanValueMask().url(path.split('?', 1)[0] || '/');
   const name = (text: string): string => clip(text, planLimits.nameLength - 3);
+  // A stack whose plan is a URL knows its test by this text, so any change here starts a run there.
   const document = {
+    version: '1.0',
     metadata: { name: name(baseUrl + shownPath) },
     config: { baseUrl, duration, ...config },
     load: {

@@ -169,9 +169,9 @@ export type CommandBody =
 export interface CountedInterval extends IntervalCounts {
   readonly agent: AgentRef;
   readonly start: StartQuality | null;
-  /** Absent if the agent or the leader is older. It needs no format (usage-in-log.ts). */
+  /** The logs of early releases lack it. */
   readonly usage?: NodeUsage;
-  /** The run time at which a stop ended the load of the agent. It needs no format either. */
+  /** The run time at which a stop ended the load of the agent. */
   readonly brakedAtMs?: number;
 }
 

@@ -68,7 +68,8 @@ function orRefuse<Text extends string | Buffer>(bytes: Uint8Array, encoding: str
   try {
     const text = read();
     // UTF-32, and UTF-16 without a mark, often decode without an error, but to a text that is full of zeros.
-    if (!(typeof text === 'string' ? text.slice(0, 2) : text.subarray(0, 2)).includes('\0')) return text;
+    const head = typeof text === 'string' ? text.slice(0, 256) : text.toString('latin1', 0, 256);
+    if (!/^.?\0|\0.\0/s.test(head)) return text;
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     cause = error;

@@ -27,7 +27,7 @@ describe('the plain line', () => {
     );
   });
 
-  it('has what nodes of the first release report', () => {
+  it('has the figures of the whole run before a second is counted', () => {
     expect(describeProgress(progress())).toContain('| now: 100 iterations/s | whole run: 1,000 requests');
     expect(describeProgress(progress({ nodesFiring: 0 }))).toContain('| NO NODE IS SENDING LOAD |');
   });

@@ -33,7 +33,7 @@ export function recent(change: Partial<RecentFigures> = {}): RecentFigures {
   return { ...period(5, { toMs: 10_000, requests: 500, started: 500 }), silentMs: 0, ...change };
 }
 
-/** Half-way through a run on two nodes, as a node of the first release reports it. */
+/** Half-way through a run on two nodes, without the figures of the last seconds. */
 export function progress(change: Partial<RunProgress> = {}): RunProgress {
   return {
     runId: 'r-1',

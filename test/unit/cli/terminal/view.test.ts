@@ -165,7 +165,7 @@ describe('the view', () => {
     expect(stripVTControlCharacters(colored).replaceAll(/ +$/gm, '')).toBe(view(outage()));
   });
 
-  it('shows what nodes of the first release report', () => {
+  it('shows the figures of the whole run before a second is counted', () => {
     expect(view({})).toMatch(/^now +100\/s( +-){7}\nwhole run +1,000 +1,000 +0 % 4.00ms +- +- 22.0ms +-$/m);
     expect(view({})).toContain('2 sending load: a, b');
   });

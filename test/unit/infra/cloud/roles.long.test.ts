@@ -27,7 +27,7 @@ import { stackOf, three, valuesOf } from '../stack.ts';
 const sleeping = { ...config, runtime: { ...config.runtime, idleMinutes: 20 } };
 const configs = { gce: config, cloudrun: cloudRunConfig, sleeping };
 const runtimes = ['gce', 'cloudrun', 'sleeping'] as const;
-const labels = { application: 'tutti', stack: 'dev' };
+const labels = { application: 'tutti', stack: 'dev', 'log-format': '29' };
 
 let google: FakeGoogleCloud;
 beforeEach(async () => {

@@ -16,7 +16,7 @@ it.each([1, 10_000, 10_001, 50_000, planLimits.workers])(
   },
 );
 
-it('gives the numbers of older nodes to plans that they can run', () => {
+it('continues the numbers of a planned user and of an added one on another node', () => {
   expect(iterationNumber(7, firstCountFrom(1_000.5, 7, 10_000), 10_000)).toBe(100_100 * 10_000 + 7);
   expect(iterationNumber(9_999, firstCountFrom(5, 9_999, 10), 10)).toBe(2 ** 52 + 500 * 2 ** 14 + 9_999);
 });

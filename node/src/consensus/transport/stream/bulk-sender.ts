@@ -19,10 +19,7 @@ interface EncodedFrame {
   readonly onProgress: (() => void) | undefined;
 }
 
-/**
- * Sends the frames of an outbound stream, and reports the progress of large ones. A distant peer gets those in parts,
- * unless its release is too old for that.
- */
+/** Sends the frames of an outbound stream, and reports the progress of large ones. A distant peer gets those in parts. */
 export class BulkSender {
   readonly #stream: PeerStream;
   readonly #clock: Clock;

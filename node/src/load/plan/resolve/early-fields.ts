@@ -73,4 +73,5 @@ export class EarlyFields {
   }
 }
 
-const pathRule = 'a path takes only the plan\'s variables, so choose between files with "if" during the run';
+const pathRule =
+  'a path takes only the plan\'s variables, so choose between files with "if" during the run; if the name has ${ in it, write $${';

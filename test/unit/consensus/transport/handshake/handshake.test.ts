@@ -272,7 +272,7 @@ describe('handshake', () => {
     expect(end.dialler).toMatchObject({ kind: 'refused', reason });
   });
 
-  it('admits a node of the first release while the data has its format, even with a shared secret', () => {
+  it('admits a peer that names no format while the data needs none, even with a shared secret', () => {
     const secret = 's';
     const acceptor = { self: identity('b', { readableFormat: 8 }), secret };
     const end = shakeHands({ dialler: { secret }, acceptor }, (frame) =>
