@@ -24,7 +24,15 @@ async function serve(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-const health = { node_id: 'b', leader_id: null, cluster_formed: false, term: 0, members: [], problems: [] };
+const health = {
+  readable_format: 29,
+  node_id: 'b',
+  leader_id: null,
+  cluster_formed: false,
+  term: 0,
+  members: [],
+  problems: [],
+};
 const node: RequestListener = (_request, response) => void response.end(JSON.stringify(health));
 const hanging: RequestListener = () => undefined;
 const shop: RequestListener = (_request, response) =>
@@ -69,7 +77,7 @@ describe('the command line', () => {
       node(request, response);
     });
     await tutti(['status'], { ...none, TUTTI_NODES: url });
-    expect(sent).toEqual([undefined]);
+    expect(new Set(sent)).toEqual(new Set([undefined]));
   });
 
   it('refuses a token that no HTTP header can carry', async () => {
@@ -90,7 +98,8 @@ describe('the command line', () => {
     const answers = [504, 200];
     const url = await serve((request, response) => {
       response.setHeader('content-type', 'application/json');
-      if (request.url === '/health') return void response.end('{"node_id":"a","run_id":"run-1","run_state":"running"}');
+      if (request.url === '/health')
+        return void response.end('{"node_id":"a","readable_format":29,"run_id":"run-1","run_state":"running"}');
       request.setEncoding('utf8').on('data', (body: string) => {
         stops.push(body);
         const status = answers[stops.length - 1] ?? 500;

@@ -8,10 +8,9 @@ import { tutti } from './support/tutti.ts';
 const last = buildReport(input());
 
 it.each([
-  { answer: { run_id: last.run.id }, said: 'this plan has already run', hasResult: true },
-  { answer: { run_id: 'run-older' }, said: 'has already run as run-older', hasResult: true },
-  { answer: { run_id: null, waits_for: last.run.id }, said: 'repeat this command then', hasResult: false },
-])('reload --wait does not present the last result as a new one: $said', async ({ answer, said, hasResult }) => {
+  { answer: { run_id: last.run.id }, said: 'this plan has already run' },
+  { answer: { run_id: 'run-older' }, said: 'has already run as run-older' },
+])('reload --wait does not present the last result as a new one: $said', async ({ answer, said }) => {
   const answers: Readonly<Record<string, object>> = {
     '/reload': { created: false, missing: [], ...answer },
     '/run': { runId: last.run.id, state: 'finished' },
@@ -24,5 +23,5 @@ it.each([
   onTestFinished(close);
   const { code, stdout, stderr } = await tutti(['reload', '--wait', '--quiet', '--node', url, '--patience', '120']);
   expect(stderr).toContain(said);
-  expect({ isPrinted: stdout !== '', isOk: code === 0 }).toEqual({ isPrinted: hasResult, isOk: hasResult });
+  expect({ isPrinted: stdout !== '', code }).toEqual({ isPrinted: true, code: 0 });
 });

@@ -44,6 +44,6 @@ describe('a cluster without a leader', () => {
     expect(ended.stdout).toContain('problem at 10.0.0.2:7000: the cluster secrets differ');
     expect(ended.stdout).toContain('run      unknown until a leader is elected');
     expect(ended.code).toBe(122);
-    expect(asked).toEqual(['/health/cluster']);
+    expect(asked).toEqual(['/health/cluster', '/health']);
   });
 });

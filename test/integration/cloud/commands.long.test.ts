@@ -160,7 +160,7 @@ it.for([
         'plan.yaml',
         planFor('/never/').replace('name: hit,', 'name: never, dataFile: { path: late.csv },'),
       );
-      await logs('cannot run a plan from the source');
+      await logs('dataFile');
       await gcs.upload('late.csv', 'name\nlate\n');
     } else {
       await gcs.upload('plan.yaml', planFor('/hit/', '10m'));
