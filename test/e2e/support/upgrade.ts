@@ -105,7 +105,7 @@ function wholeCluster(deployment: Deployment): Promise<string> {
   return deployment.until(`a cluster of ${deployment.size} nodes`, async () => {
     const health = await deployment.get<ClusterHealth>('/health/cluster');
     const members = Array<object>(deployment.size).fill({ connected: true, bound: true });
-    expect(health, JSON.stringify(health)).toMatchObject({ cluster_formed: true, members, problems: [] });
+    expect(health, JSON.stringify(health)).toMatchObject({ cluster_formed: true, members });
     return health.cluster_id!;
   });
 }

@@ -40,8 +40,13 @@ import { resultOf, stateOf, type StoredNode } from './stored-node.ts';
 type ClusterName = keyof Recording['clusters'];
 type MomentName = 'finished' | 'unfinished';
 
+it('every release has a recording', () => {
+  expect(recordedVersions()).toHaveLength(Object.keys(releases).length);
+});
+
 describe.each(recordedVersions())('the data of release %s', (version) => {
-  const hasHistory = isSince(version, '0.3.0');
+  /** Gives a test one row if this release stored such data, and otherwise none. */
+  const since = (first: string): readonly string[] => (isSince(version, first) ? [version] : []);
   const hasStatus = isSince(version, '0.6.0');
   let folder: string;
   let recording: Recording;
@@ -149,7 +154,7 @@ describe.each(recordedVersions())('the data of release %s', (version) => {
     expect(sources).toMatchObject([{ source: 'gcs', submissionId: run.submission, runId: run.id }]);
   });
 
-  it.runIf(hasHistory)('has the histories of tutti run and of the nodes', async () => {
+  it.each(since('0.3.0'))('has the histories of tutti run and of the nodes', async () => {
     const expectHistory = async (path: string, list: RunList, newest: Outcome): Promise<void> => {
       const history = new History(join(folder, path));
       expect(await history.list()).toMatchObject({ runs: list.runs, problems: [] });
@@ -161,7 +166,7 @@ describe.each(recordedVersions())('the data of release %s', (version) => {
       await expectHistory(`${name}/unfinished/a/runs`, finished.runs!.a!, finished);
   });
 
-  it.runIf(hasStatus)('has the status records in the bucket, in Consul and in the log', async () => {
+  it.each(since('0.6.0'))('has the status records in the bucket, in Consul and in the log', async () => {
     const { bucket, consul } = recording.clusters;
     const objects = filesBelow(join(folder, 'results/status')).map((name) => join(folder, 'results/status', name));
     const key = consul.unfinished.consulKeys.find(({ Key }) => Key.endsWith('.status'))!;

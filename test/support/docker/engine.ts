@@ -1,5 +1,5 @@
-import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { execFile, execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -67,6 +67,9 @@ async function startEngine(): Promise<Engine> {
   const docker = client(environment);
   const close = async (): Promise<void> => {
     await processes.stopAll();
+    // The engine leaves this mount behind if a container has used the machine's network.
+    const hostNetwork = join(directory, 'run/netns/default');
+    if (existsSync(hostNetwork)) execFileSync('umount', [hostNetwork]);
     rmSync(directory, { recursive: true, force: true });
   };
   processes.start('dockerd', [
