@@ -258,8 +258,10 @@ it('a copy of the data is the way back', { tags: 'soak' }, async (context) => {
     startAll(cluster, start);
   });
   await stopAll();
-  start('a', released);
-  expect(await cluster.endOfNode()).toMatch(/exit code 104[^]*format 29/);
+  // The old nodes read the newer entries once they have a leader.
+  startAll(cluster, start, released);
+  expect(await cluster.endOfNode()).toMatch(/exit code 104[^]*written by a newer version/);
+  await stopAll();
 
   for (const id of ids) {
     rmSync(dataOf(id), { recursive: true });

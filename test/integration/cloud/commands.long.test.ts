@@ -152,21 +152,21 @@ it.for([
       await releaseOrSkip(test, release),
     );
     const planFor = (path: string, duration = '1s'): string => recorder.plan(duration, 5).replace('/hit/', path);
-    const logs = (text: string): Promise<unknown> =>
-      cluster.until(`the log line ${text}`, () => JSON.stringify(cluster.log('a')).includes(text));
+    const logs = (line: RegExp): Promise<unknown> =>
+      cluster.until(`the log line ${line}`, () => cluster.log('a').some(({ msg }) => line.test(msg)));
     await cluster.leader();
     if (fate === 'refused') {
       await gcs.upload(
         'plan.yaml',
         planFor('/never/').replace('name: hit,', 'name: never, dataFile: { path: late.csv },'),
       );
-      await logs('dataFile');
+      await logs(/^(cannot run a plan|no plan can be run) from the source: [^]*dataFile/);
       await gcs.upload('late.csv', 'name\nlate\n');
     } else {
       await gcs.upload('plan.yaml', planFor('/hit/', '10m'));
       await cluster.runReaches('running');
       await gcs.upload('plan.yaml', planFor('/never/').replace('name: hit', 'name: never'));
-      await logs('the plan is waiting until');
+      await logs(/the plan is waiting until/);
       expect(await cloud(stop, { all: true }).ended).toMatch(/\nsuperseded: /);
       await cluster.until('the result', async () => (await gcs.results()).length > 0);
     }
