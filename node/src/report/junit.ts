@@ -2,6 +2,7 @@ import { visibleText } from '../lib/escape/terminal.ts';
 import { type Markup, markup, markupLines } from '../lib/escape/markup.ts';
 import { exitCodes } from '../lib/exit-codes.ts';
 import {
+  doubtText,
   exitCodeOf,
   headlineOf,
   headlineText,
@@ -92,17 +93,18 @@ function verdictCase(report: RunReport): TestCase {
   const common = { name: 'verdict', details };
   if (report.verdict.kind === 'running') return { ...common, outcome: 'skipped', message: 'the run is in progress' };
   // The thresholds are ignored here, because each has its own test case.
-  const isGood = exitCodeOf({ ...report, thresholds: [] }) === exitCodes.ok;
+  const isGood = exitCodeOf({ ...report, thresholds: [], defaultThresholds: [] }) === exitCodes.ok;
   return {
     ...common,
     outcome: isGood ? 'passed' : 'failure',
-    message: totalFailure(report) ?? teardownFailure(report) ?? sentence,
+    message: totalFailure(report) ?? teardownFailure(report) ?? (isGood ? null : doubtText(report)) ?? sentence,
   };
 }
 
 function thresholdCase(threshold: ListedThreshold): TestCase {
   const { text: name, passed, actual, stoppedRun, isSkipped } = threshold;
   if (isSkipped) return { name, outcome: 'skipped', message: 'there is no baseline for this figure' };
+  if (threshold.isExempt) return { name, outcome: 'skipped', message: 'there were no such times' };
   if (passed === null && actual !== null)
     return { name, outcome: 'skipped', message: `measured ${describeActual(threshold)} in a part of the run` };
   if (passed === null)

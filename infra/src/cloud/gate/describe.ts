@@ -1,7 +1,7 @@
 // The sentences beside the verdict of a stack's test. They contain labels, so the caller must escape them.
 import { exitCodes } from '../../../../node/src/lib/exit-codes.ts';
 import { formatBound, isLowerBound } from '../../../../node/src/load/figures/times.ts';
-import { doubtText, type Headline, headlineOf, headlineText } from '../../../../node/src/load/judgement.ts';
+import { doubtText, exitCodeOf, type Headline, headlineOf, headlineText } from '../../../../node/src/load/judgement.ts';
 import type { RunReport } from '../../../../node/src/load/result/schema/report.ts';
 import { objectOf } from '../../outputs.ts';
 import { acceptedFolder } from '../../plan/test-request.ts';
@@ -13,8 +13,16 @@ export const dateOf = (time: string): string => `${time.slice(0, 16).replace('T'
 export const runNameOf = ({ run: { id, label } }: RunReport): string => (label === undefined ? id : `${label} (${id})`);
 
 /** Returns the outcome of a test where it differs from that of its run, and otherwise undefined. */
-export function ownOutcome(report: RunReport, { reason, acceptedAt }: Judgement): Omit<Headline, 'notes'> | undefined {
+export function ownOutcome(
+  report: RunReport,
+  { reason, acceptedAt, hasAcceptedPages }: Judgement,
+): Omit<Headline, 'notes'> | undefined {
   if (reason !== undefined) return { outcome: 'Failed', reason, tone: 'bad' };
+  if (hasAcceptedPages) {
+    const { responseChanges: _accepted, ...rest } = report;
+    const { outcome, reason: why } = headlineOf(rest);
+    return { outcome, reason: why, tone: 'warning' };
+  }
   if (acceptedAt === undefined) return undefined;
   return { outcome: `Accepted on ${dateOf(acceptedAt)}`, reason: headlineOf(report).reason, tone: 'warning' };
 }
@@ -49,7 +57,8 @@ export function comparisonLines(report: RunReport, version: TestVersion, judgeme
 function wrongPageLine(report: RunReport, { test }: TestVersion): string | null {
   const doubt = doubtText(report);
   if (doubt === null) return null;
-  if (test?.baseline === 'recent') return `WARNING: ${doubt}; the test passes, because such responses were accepted`;
+  if (test?.baseline === 'recent' || exitCodeOf(report) !== exitCodes.ok)
+    return `WARNING: ${doubt}; the test passes, because such responses were accepted`;
   const asBaseline = test?.comparison?.kind === 'first' || test?.comparison?.origin !== undefined;
   const effect = asBaseline ? ', and as a baseline its times could fail a sound revision' : '';
   return `WARNING: ${doubt}; the test passes all the same${effect}. The report has an assertion that settles the doubt`;

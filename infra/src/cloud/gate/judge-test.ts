@@ -25,6 +25,8 @@ export interface Judgement {
   readonly reason?: string;
   /** When somebody accepted the run. Absent if that has no effect. */
   readonly acceptedAt?: string;
+  /** Present if the test passes only because somebody has accepted such pages in an earlier run. */
+  readonly hasAcceptedPages?: true;
   /** Why accepting the run does not make it pass. */
   readonly unacceptable?: string;
 }
@@ -41,7 +43,8 @@ export function judgeTest(report: RunReport, version: TestVersion, { files, isSt
   const onOldNodes = version.needsNewNodes ? oldRunProblem(report) : null;
   if (onOldNodes !== null)
     return { exitCode: exitCodes.noCluster, reason: onOldNodes, unacceptable: 'old nodes ran it' };
-  const exitCode = exitCodeOf(report);
+  const judged = withoutAcceptedPages(report, version);
+  const exitCode = exitCodeOf(judged);
   const deviation = deviationOf(report, version, files);
   if (deviation !== null)
     return { ...(exitCode === exitCodes.ok ? deviation : { exitCode }), unacceptable: deviation.reason };
@@ -50,8 +53,9 @@ export function judgeTest(report: RunReport, version: TestVersion, { files, isSt
   const acceptedAt = version.acceptedRuns?.get(report.run.id);
   if (acceptedAt !== undefined) return { exitCode: exitCodes.ok, acceptedAt };
   const reason =
-    exitCode === exitCodes.ok ? (wrongPages(report, version) ?? whyNotCompared(report, version, isStrict)) : null;
-  return reason === null ? { exitCode } : { exitCode: exitCodes.thresholdsFailed, reason };
+    exitCode === exitCodes.ok ? (earlierDoubt(judged, version) ?? whyNotCompared(report, version, isStrict)) : null;
+  if (reason !== null) return { exitCode: exitCodes.thresholdsFailed, reason };
+  return { exitCode, ...(exitCode === exitCodes.ok && exitCodeOf(report) !== exitCode && { hasAcceptedPages: true }) };
 }
 
 /** Leaves out which steps or regions a threshold is about, because a result has one row for each part of `each`. */
@@ -73,11 +77,11 @@ const isFixed = (text: string, { test }: TestVersion): boolean =>
 function failureBesideBaseline(report: RunReport, version: TestVersion): string | null {
   const { thresholds: all = [] } = report;
   const thresholds = all.filter(({ text }) => isFixed(text, version));
-  const exitCode = exitCodeOf({ ...report, thresholds });
+  const exitCode = exitCodeOf({ ...report, thresholds, responseChanges: [] });
   if (exitCode === exitCodes.ok) return null;
   if (version.test?.comparison === undefined && report.run.baseline !== undefined)
     return 'an earlier release started it; repeat the test first';
-  const failed = thresholds.find(({ passed }) => passed === false);
+  const failed = [...thresholds, ...(report.defaultThresholds ?? [])].find(({ passed }) => passed === false);
   if (failed !== undefined) return `it fails the fixed limit ${failed.text}`;
   if (all.some(({ stoppedRun }) => stoppedRun)) return 'abortOnFail cut it short; test it without that key first';
   return `even without its baseline, it has exit code ${exitCode}: ${exitCodeMeanings[exitCode]}`;
@@ -92,17 +96,20 @@ const pageOf = ({ code, scenario, step, address, bytes }: ResponseChange): [hash
 export const changedPages = ({ responseChanges = [] }: RunReport): [hash: number, bytes: number][] =>
   responseChanges.filter(({ isAgainstBaseline }) => !isAgainstBaseline).map(pageOf);
 
-function wrongPages(report: RunReport, { test }: TestVersion): string | null {
-  if (test?.baseline !== 'recent') return null;
+function withoutAcceptedPages({ responseChanges = [], ...report }: RunReport, { test }: TestVersion): RunReport {
   const isAccepted = (change: ResponseChange): boolean => {
     const [hash, bytes] = pageOf(change);
     const isSame = ([other, size]: readonly [number, number]): boolean =>
       other === hash && Math.max(size, bytes) <= samePageFactor * Math.min(size, bytes);
-    return !change.isAgainstBaseline && test.comparison?.acceptedPages?.some(isSame) === true;
+    return !change.isAgainstBaseline && test?.comparison?.acceptedPages?.some(isSame) === true;
   };
-  const responseChanges = report.responseChanges?.filter((change) => !isAccepted(change)) ?? [];
-  return responseChanges.length === 0 ? null : doubtText({ ...report, responseChanges });
+  const others = responseChanges.filter((change) => !isAccepted(change));
+  return others.length === 0 ? report : { ...report, responseChanges: others };
 }
+
+/** The doubt about a result of 0.9.0 left its exit code at 0, and failed only a test with `recent`. */
+const earlierDoubt = (report: RunReport, { test }: TestVersion): string | null =>
+  test?.baseline === 'recent' ? doubtText(report) : null;
 
 function whyNotCompared(report: RunReport, version: TestVersion, isStrict = false): string | null {
   const comparison = version.test?.comparison;
@@ -115,7 +122,8 @@ function whyNotCompared(report: RunReport, version: TestVersion, isStrict = fals
   if (absence !== null) return `${absence}, so the load was not the baseline's`;
   const { thresholds = [], skippedThresholds = [] } = report;
   const empty =
-    skippedThresholds[0] ?? thresholds.find(({ passed, text }) => passed === null && !isFixed(text, version));
+    skippedThresholds[0] ??
+    thresholds.find(({ passed, isExempt, text }) => passed === null && !isExempt && !isFixed(text, version));
   return empty === undefined ? null : `the threshold ${empty.text} compared nothing`;
 }
 

@@ -21,13 +21,14 @@ export async function reportRun(
   runId: string,
   options: ClusterOptions & ReportOptions,
   cancellation?: Cancellation,
-): Promise<void> {
+): Promise<RunReport> {
   const report = await followWithNotes(client, runId, options, cancellation).catch((thrown: unknown) =>
     reportAndThrow(client, thrown, options),
   );
   await printReport(report, { plan: { client }, ...options });
   process.exitCode = report.run.ended === null ? exitCodes.stopped : exitCodeOf(report);
   for (const problem of await outputProblems(client, runId, cancellation?.signal)) printNote(`warning: ${problem}`);
+  return report;
 }
 
 /** Follows the run, and says whether the target may still be under load, even with progress turned off. */

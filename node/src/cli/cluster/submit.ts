@@ -5,6 +5,8 @@ import type { PlanFiles } from '../../load/plan/plan-files.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts';
+import { adviseOnDoubt } from '../url/doubt-advice.ts';
+import { isUrl } from '../url/request-options.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
 import { type PassedEnv, type PassEnvOptions, readPassedEnv, envNamesIn } from '../plan/pass-env.ts';
@@ -42,7 +44,8 @@ export async function submit(
     if (options.json) return printJson(accepted);
     return printLine(`${accepted.created ? 'accepted as' : 'already accepted as'} ${accepted.run_id}`);
   }
-  await reportRun(client, accepted.run_id, { ...options, plan: { text: loaded.text } }, cancellation);
+  const report = await reportRun(client, accepted.run_id, { ...options, plan: { text: loaded.text } }, cancellation);
+  if (isUrl(file)) adviseOnDoubt(report);
 }
 
 /** Throws SETTINGS_INVALID if an option asks for a result for which the command does not wait. */

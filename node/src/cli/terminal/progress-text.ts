@@ -3,7 +3,7 @@ import { formatBound, type TimeName } from '../../load/figures/times.ts';
 import { shareText, worstFailures } from '../../load/figures/undiluted.ts';
 import { errorsByCount } from '../../load/figures/errors.ts';
 import { isUnlimited, iterationsText, stageText } from '../../load/figures/run.ts';
-import { failedThresholdCount } from '../../load/figures/thresholds.ts';
+import { failedThresholdCount, failedThresholds } from '../../load/figures/thresholds.ts';
 import { isDoubtful, verdictText } from '../../load/judgement.ts';
 import type { LiveRun, RecentFigures, RunProgress } from '../../load/result/progress.ts';
 import { clockTime, formatCount, formatCounted, formatRate, shortTime } from '../../lib/text/format-number.ts';
@@ -58,7 +58,7 @@ export function warningsOf(progress: RunProgress, live: LiveRun): readonly Warni
   const { title, reasons } = verdictText(report);
   const silent = alarmText(progress) === null ? silentSteps(live) : [];
   const names = silent.map(({ name }) => name).sort();
-  const failing = (report.thresholds ?? []).filter(({ passed }) => passed === false).map(({ text }) => text);
+  const failing = failedThresholds(report).map(({ text }) => text);
   const texts = [
     ...(silent.length > 0
       ? [`${silenceOf(silent).toUpperCase()} ${silent.length > 1 ? 'STEPS' : 'STEP'} ${firstOf(names)}`]

@@ -8,6 +8,7 @@ import { totalsOf } from './build-steps.ts';
 import { prepareSummary, summaryOf } from './report-summary.ts';
 import type { ReportInput } from './report-input.ts';
 import { partsWithoutLimit } from '../judge/thresholds/applied-baseline.ts';
+import { judgeDefaults } from '../judge/thresholds/defaults.ts';
 import { judgeIncomplete, judgeThresholds } from '../judge/thresholds/judge.ts';
 import { withBatches, withTimelines } from './periods.ts';
 import { buildCourse, withCourse } from './build-course.ts';
@@ -22,7 +23,6 @@ import { isMeasured, choosesScenario } from '../plan/metrics.ts';
 import { withGauges } from './build-gauges.ts';
 import { withMetrics } from './build-metrics.ts';
 import { withReadings } from './build-readings.ts';
-import { regionsWithoutLoad } from '../figures/missing-regions.ts';
 import { slowdownsOf } from '../judge/slowdowns.ts';
 import { withWarnings } from './warnings/result-warnings.ts';
 import { choosesStep } from '../plan/step-classes.ts';
@@ -45,14 +45,13 @@ export function buildReport(input: ReportInput): RunReport {
   const course = input.course ?? buildCourse(input, [...subjectsOf(input, rated, seconds, responses)], seconds);
   const judge = input.run.incomplete ? judgeIncomplete : judgeThresholds;
   const thresholds = judge(input.plan, samples, { ...input, durationMs: input.run.durationMs });
-  const { verdict, findings, ...accounts } = verdictsOf(
+  const nodes = nodesOf(input);
+  const { verdict, findings, missingRegions, ...accounts } = verdictsOf(
     { ...input, outages: course.outages },
-    { ...summary, thresholds, timeline: timed.timeline },
+    { ...summary, thresholds, nodes, timeline: timed.timeline },
     seconds,
   );
   const { possibleOverlaps = [] } = input;
-  const nodes = nodesOf(input);
-  const missingRegions = regionsWithoutLoad({ ...accounts, nodes }, input.expectedRegions ?? []);
   const stages = stagesOf(input, seconds, course);
   const report: RunReport = {
     schema: 'tutti.report/1',
@@ -69,7 +68,8 @@ export function buildReport(input: ReportInput): RunReport {
         condition: conditionOf(threshold),
       })),
     }),
-    ...heldLoadOf(input, { ...timed, ...accounts, ...stages }, course, responses.changes),
+    ...defaultsOf(input),
+    ...heldLoadOf({ ...input, judged: thresholds }, { ...timed, ...accounts, ...stages }, course, responses.changes),
     ...(input.settled && slowdownsOf({ ...timed, ...accounts }, course.episodes)),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),
@@ -93,6 +93,13 @@ export function buildReport(input: ReportInput): RunReport {
   };
   const measured = withSent(withSkipped(withFindings(report, 'measurement', findings), input), summary.whole, input);
   return withWarnings(withGauges(withCourse(withResponses(measured, responses, input.settled), course)), input);
+}
+
+function defaultsOf({ plan, regions, run }: ReportInput): Pick<RunReport, 'defaultThresholds'> {
+  const judged = rulesOf(run).failsByDefault ? judgeDefaults(plan, regions) : [];
+  // The missing part of a run might have failed them.
+  const defaultThresholds = judged.map((each) => (run.incomplete && each.passed ? { ...each, passed: null } : each));
+  return judged.length === 0 ? {} : { defaultThresholds };
 }
 
 /** Says what lost nodes have cost a degraded run whose plan has `allowLost`, or else why that key does not apply. */

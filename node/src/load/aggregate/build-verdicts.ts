@@ -16,9 +16,11 @@ import { during } from './build-rates.ts';
 import { subtotalsOf } from './build-steps.ts';
 import { loadPeriodOf } from './periods.ts';
 import { iterationSteps, loadOf, uniqueDataOf, type ReportedLoad, type ReportInput } from './report-input.ts';
+import { regionsWithoutLoad } from '../figures/missing-regions.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 import { ignoresUnsent } from '../result/compat/missing-fields.ts';
 
-interface Measured extends Pick<RunReport, 'scenarios' | 'code' | 'timeline'> {
+interface Measured extends Pick<RunReport, 'scenarios' | 'code' | 'timeline' | 'nodes'> {
   /** The measurements of all steps together, and of the steps of each load. */
   readonly allSteps: StepMeasurements;
   readonly stepsOfLoads: readonly StepMeasurements[];
@@ -30,7 +32,10 @@ export function verdictsOf(
   input: ReportInput,
   measured: Measured,
   until: number,
-): Pick<RunReport, 'verdict' | 'books' | 'loads'> & { readonly findings: readonly Finding[] } {
+): Pick<RunReport, 'verdict' | 'books' | 'loads'> & {
+  readonly findings: readonly Finding[];
+  readonly missingRegions: readonly string[];
+} {
   const ofRegions = input.regions.map(({ measurements }) => measurements);
   const readers = readerCostsOf(input.plan, ofRegions);
   const whole = {
@@ -38,7 +43,11 @@ export function verdictsOf(
     ...allowedTime(measured.timeline ?? []),
     readers,
   };
-  if (input.loads === undefined) return { ...judgeMeasurement(whole), books: whole.counts };
+  const regionsOf = (loads?: readonly LoadReport[]): { readonly missingRegions: readonly string[] } => ({
+    missingRegions: regionsWithoutLoad({ nodes: measured.nodes, ...(loads && { loads }) }, input.expectedRegions ?? []),
+  });
+  if (input.loads === undefined)
+    return { ...judgeMeasurement({ ...whole, ...regionsOf() }), ...regionsOf(), books: whole.counts };
   const judged = input.loads.map((load, at, all): JudgedLoad => ({
     ...verdictInputOf(partOf(input, load), load.schedule.scenarios, {
       ...measured,
@@ -49,11 +58,11 @@ export function verdictsOf(
       name: load.schedule.name,
       scenarioNames: load.schedule.scenarios.map((each) => input.plan.scenarios[each]!.name),
     }),
+    overruns: sumBy(input.nodes, (node) => node.loads?.[at]?.overruns ?? 0),
     ...(input.run.ended === 'completed' && { schedule: load.schedule }),
   }));
   const loads = input.loads.map((load, at): LoadReport => {
-    const { counts, allSteps, run, nodes, withoutMajority, possibleOverlaps = [] } = judged[at]!;
-    const overruns = sumBy(input.nodes, (node) => node.loads?.[at]?.overruns ?? 0);
+    const { counts, allSteps, run, nodes, withoutMajority, possibleOverlaps = [], overruns = 0 } = judged[at]!;
     return {
       ...factsOf(input, load),
       iterationsPerSecond: perSecondOf(counts.fired, run),
@@ -66,7 +75,13 @@ export function verdictsOf(
     };
   });
   const balanced = whole.counts.balanced && loads.every(({ books }) => books.balanced);
-  return { ...judgeMeasurement(whole, judged), books: { ...whole.counts, balanced }, loads };
+  const missing = regionsOf(loads);
+  return {
+    ...judgeMeasurement({ ...whole, ...missing }, judged),
+    ...missing,
+    books: { ...whole.counts, balanced },
+    loads,
+  };
 }
 
 function factsOf(
@@ -140,6 +155,7 @@ function verdictInputOf(input: ReportInput, scenarios: readonly number[], measur
       scenarios.some((at) => covers(threshold, input.plan.scenarios[at]!)),
     ),
     isUnpaced: scenarios.some((at) => isUnpaced(input, at)),
+    hasUniqueData: scenarios.some((at) => uniqueDataOf(input.plan, input.plan.scenarios[at]!).length > 0),
     unsent: sumBy(scenarios, (at) => unsentIterations(input, at, measured)),
   };
 }
@@ -159,11 +175,11 @@ function isUnpaced(input: ReportInput, scenario: number): boolean {
   return !sharing.some((each) => iterationSteps(each).some((at) => each.steps[at]!.thinkTime));
 }
 
-/** Counts the iterations whose first request could not be built, except where unique data may have run out. */
+/** Counts the iterations whose first request could not be built. Earlier rules excused scenarios with unique data. */
 function unsentIterations({ nodes, plan, run }: ReportInput, at: number, { scenarios }: Measured): number {
   if (ignoresUnsent(run, nodes)) return 0;
   const scenario = plan.scenarios[at]!;
-  if (uniqueDataOf(plan, scenario).length > 0) return 0;
+  if (!rulesOf(run).failsByDefault && uniqueDataOf(plan, scenario).length > 0) return 0;
   // A user's first iteration begins with `onStart`, and the others after it.
   const first = new Set([0, iterationSteps(scenario)[0] ?? 0]);
   return sumBy(first, (step) => scenarios[at]!.steps[step]?.errors.template_error ?? 0);

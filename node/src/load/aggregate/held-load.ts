@@ -4,6 +4,8 @@ import type { HeldLoad, Overload, Period, ResponseChange, RunReport } from '../r
 import type { ReportInput } from './report-input.ts';
 import { loadPeriodOf, periodOf } from './periods.ts';
 import { mergeSpans, type Series } from '../measure/timeline/timeline.ts';
+import { limitsFailures } from '../judge/failure-rule.ts';
+import type { JudgedThreshold } from '../judge/thresholds/judge.ts';
 import { splitByPlan } from '../judge/thresholds/each.ts';
 import { type Activity, type GrowingLoad, growingLoadOf } from './growing-load.ts';
 import {
@@ -63,7 +65,7 @@ interface Judged extends TimeSpan {
 
 /** Returns the highest rate that held, if the run has ended, its load grew, and it was long enough to tell. */
 export function heldLoadOf(
-  input: ReportInput,
+  input: ReportInput & { readonly judged: readonly JudgedThreshold[] },
   timelines: Timelines,
   course: Course,
   changes: readonly ResponseChange[],
@@ -73,6 +75,11 @@ export function heldLoadOf(
   const load = growingLoadOf(input, timelines);
   if (load === null) return {};
   const windows = judgeWindows(input, timelines, course, load).map((each) => withDoubt(each, changes, timelines));
+  const unplaced = rulesOf(input.run).failsByDefault && input.judged.find((each) => isUnplaced(each, windows, input));
+  if (unplaced && windows.length > 0) {
+    const text = `${unplaced.report.text} failed, and the run does not show at which load`;
+    return { held: { ratePerSecond: null, limit: { cause: 'unplaced', text } } };
+  }
   const [best] = windows
     .filter((each, at) => each.hasHeld && !givesWay(each, windows.slice(at + 1), load, course))
     .sort((one, other) => Number(isShort(one)) - Number(isShort(other)) || other.ratePerSecond - one.ratePerSecond);
@@ -86,6 +93,14 @@ export function heldLoadOf(
   const common = { ...(limit && { limit }), ...(load.name !== undefined && { load: load.name }) };
   if (best === undefined) return limit ? { held: { ratePerSecond: null, ...common } } : {};
   return { held: { ...figuresOf(best, load), ...common } };
+}
+
+/** Returns whether a threshold has failed, but in no window that can be told. It may then have failed at any rate. */
+function isUnplaced({ report, threshold }: JudgedThreshold, windows: readonly Judged[], input: ReportInput): boolean {
+  const limitsShare = limitsFailures(threshold) && threshold.statistic === 'share';
+  const showsIt = (window: Judged): boolean =>
+    (limitsShare && window.overload?.cause === 'failures') || fails(threshold, input, window);
+  return report.passed === false && !windows.some(showsIt);
 }
 
 /** A quick wrong page does not show that the target can serve the right one. */

@@ -1,5 +1,5 @@
 import { addSample, decodeSample, type EncodedSample, type JudgedPlan } from '../judge/thresholds/sample.ts';
-import { addToWindows, createWindows, type MeasuredRegion } from '../judge/thresholds/windows.ts';
+import { addToWindows, createWindows, isWindowCountOf, type MeasuredRegion } from '../judge/thresholds/windows.ts';
 import { decodeMeasurements } from '../measure/encoding/encoding.ts';
 import type { EncodedMeasurements, Measurements } from '../measure/measurements.ts';
 import { addMeasurements, createMeasurements, sameShape } from '../measure/merge.ts';
@@ -43,10 +43,10 @@ export const decodeRegion = ({ region, measurements, windows = [] }: EncodedRegi
 
 /** Returns why the regions cannot belong to a run of the plan, or null if they can. */
 export function mismatchOf(regions: readonly MeasuredRegion[], plan: JudgedPlan): string | null {
-  const windowCount = createWindows(plan)?.length;
   for (const { region, measurements, windows } of regions) {
     if (!sameShape(measurements, plan)) return `the measurements of region ${region} do not have the plan's shape`;
-    if (windows?.length !== windowCount) return `region ${region} does not have a sample for each time window`;
+    if (!isWindowCountOf(plan, windows?.length ?? 0))
+      return `region ${region} does not have a sample for each time window`;
   }
   return null;
 }

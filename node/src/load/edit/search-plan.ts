@@ -39,15 +39,15 @@ function judgesLoad(threshold: Threshold): boolean {
   return countsAll || !isUpperLimit(threshold);
 }
 
-const isTooLate = ({ monitoring }: Plan): boolean => (monitoring?.delayMs ?? 0) > monitoringLimits.delayInSearchMs;
-const isSkippedQuery = ({ metric }: Threshold, plan: Plan): boolean =>
-  isTooLate(plan) && queryOf(plan, metric) !== undefined;
+const isSlow = ({ monitoring }: Plan): boolean => (monitoring?.delayMs ?? 0) > monitoringLimits.delayInSearchMs;
+const judgesQuery = (plan: Plan): boolean =>
+  (plan.thresholds ?? []).some(({ metric }) => queryOf(plan, metric) !== undefined);
+/** Metrics that are only shown are not worth minutes after each run. */
+const isTooLate = (plan: Plan): boolean => isSlow(plan) && !judgesQuery(plan);
 
-/** Lists the thresholds that a search skips, if it runs without the plan's `monitoring`. */
-export function skippedMonitoringOf(plan: Plan): Pick<Capacity, 'skippedMonitoring'> {
-  const thresholds = (plan.thresholds ?? []).filter((each) => isSkippedQuery(each, plan)).map(describeThreshold);
-  return isTooLate(plan) ? { skippedMonitoring: { delayMs: plan.monitoring!.delayMs, thresholds } } : {};
-}
+/** Says so if a search runs without the plan's `monitoring`. */
+export const skippedMonitoringOf = (plan: Plan): Pick<Capacity, 'skippedMonitoring'> =>
+  isTooLate(plan) ? { skippedMonitoring: { delayMs: plan.monitoring!.delayMs } } : {};
 
 function withoutMonitoring(text: string, plan: Plan): string {
   const recorded = (plan.metrics ?? []).flatMap(({ name, type }) =>
@@ -71,14 +71,15 @@ export function notesOn(searched: SearchedPlan): readonly string[] {
     ownLimitOf(raised) !== null && `the plan limits the raised load to ${raised.workers} iterations in flight`,
     standby !== undefined && 'no standby load is sent, so that the target can recover',
     (setup ?? teardown) !== undefined && 'setup and teardown are repeated for every run of the search',
-    ...thresholds
-      .filter((each) => !isSkippedQuery(each, plan))
-      .map((each) =>
-        judgesLoad(each)
-          ? `skipping a threshold that depends on the rate: ${describeThreshold(each)}`
-          : (each.fromMs ?? each.toMs) !== undefined &&
-            `this threshold applies to every rate: ${describeThreshold(each)}`,
-      ),
+    isSlow(plan) &&
+      judgesQuery(plan) &&
+      `each run waits up to ${formatDurationMs(plan.monitoring!.delayMs)} for the metrics that its thresholds need`,
+    ...thresholds.map((each) =>
+      judgesLoad(each)
+        ? `skipping a threshold that depends on the rate: ${describeThreshold(each)}`
+        : (each.fromMs ?? each.toMs) !== undefined &&
+          `this threshold applies to every rate: ${describeThreshold(each)}`,
+    ),
   ].filter((note) => note !== false);
 }
 
@@ -145,7 +146,7 @@ function thresholdsFor(
     baselineThresholds.every(({ position }) => position !== index),
   );
   return thresholds.flatMap((threshold, index) => {
-    if (judgesLoad(threshold) || isSkippedQuery(threshold, plan)) return [];
+    if (judgesLoad(threshold)) return [];
     // A background load may have used up its iterations by the end of the warm-up.
     const isOfRaised = raised.scenarios.some((position) => covers(threshold, scenarios[position]!));
     const ownMs = threshold.fromMs === undefined || !isOfRaised ? undefined : fromMs;

@@ -11,24 +11,29 @@ import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } fro
 import { formatBound } from './times.ts';
 
 /** A line in a list of thresholds. A skipped threshold has neither a limit nor a value. */
-export type ListedThreshold = ThresholdReport & { readonly isSkipped?: true };
+export type ListedThreshold = ThresholdReport & { readonly isSkipped?: true; readonly isDefault?: true };
 
-/** Lists all thresholds for a reader, with the skipped ones last. */
-export const listedThresholds = ({
-  thresholds = [],
-  skippedThresholds = [],
-}: RunReport): readonly ListedThreshold[] => [
-  ...thresholds,
-  ...skippedThresholds.map(
+const defaultsOf = ({ defaultThresholds = [] }: RunReport): readonly ListedThreshold[] =>
+  defaultThresholds.map((each) => ({ ...each, isDefault: true }));
+
+/** Lists all thresholds for a reader: those of the plan, with the skipped ones last, and then the defaults. */
+export const listedThresholds = (report: RunReport): readonly ListedThreshold[] => [
+  ...(report.thresholds ?? []),
+  ...(report.skippedThresholds ?? []).map(
     ({ text }) => ({ text, unit: 'count', limit: NaN, actual: null, passed: null, isSkipped: true }) as const,
   ),
+  ...defaultsOf(report),
+];
+
+/** A default counts among the thresholds of a run only once it has failed, because a run that merely keeps it is not judged. */
+const countedThresholds = (report: RunReport): readonly ListedThreshold[] => [
+  ...(report.thresholds ?? []),
+  ...defaultsOf(report).filter(({ passed }) => passed === false),
 ];
 
 /** Returns, for example, "1 of 2 thresholds passed, 1 skipped". */
-export function thresholdCount(
-  { run, thresholds = [], skippedThresholds = [] }: RunReport,
-  outcome: 'passed' | 'failed',
-): string {
+export function thresholdCount(report: RunReport, outcome: 'passed' | 'failed'): string {
+  const [{ run, skippedThresholds = [] }, thresholds] = [report, countedThresholds(report)];
   const count = formatCount(thresholds.filter(({ passed }) => passed === (outcome === 'passed')).length);
   const all = formatCounted(thresholds.length + skippedThresholds.length, 'threshold');
   const skipped = skippedThresholds.length === 0 ? '' : `, ${formatCount(skippedThresholds.length)} skipped`;
@@ -39,7 +44,8 @@ export function thresholdCount(
 export const failedThresholdCount = (report: RunReport): string => thresholdCount(report, 'failed');
 
 /** Lists the thresholds that failed. Those of the step or region whose trouble began earliest come first. */
-export function failedThresholds({ thresholds = [], episodes = [] }: RunReport): readonly ThresholdReport[] {
+export function failedThresholds(report: RunReport): readonly ListedThreshold[] {
+  const { episodes = [] } = report;
   const rankOf = ({ condition }: ThresholdReport): number => {
     const { scenario, step, region } = condition ?? {};
     const isOwn = (subject: string): boolean =>
@@ -49,7 +55,9 @@ export function failedThresholds({ thresholds = [], episodes = [] }: RunReport):
     const at = episodes.findIndex(({ subject }) => isOwn(subject));
     return at < 0 ? episodes.length : at;
   };
-  return thresholds.filter(({ passed }) => passed === false).sort((one, other) => rankOf(one) - rankOf(other));
+  return countedThresholds(report)
+    .filter(({ passed }) => passed === false)
+    .sort((one, other) => rankOf(one) - rankOf(other));
 }
 
 /** Says how many thresholds failed, and how one of them did. Returns null if none did. */
@@ -60,12 +68,12 @@ export function thresholdFailure(report: RunReport): string | null {
 }
 
 /** Returns, for example, "the p95 response time in step "pay" was 812 ms, but must be below 500 ms". */
-export function thresholdSentence(threshold: ThresholdReport, report: RunReport): string {
+export function thresholdSentence(threshold: ListedThreshold, report: RunReport): string {
   const { run } = report;
   const { condition, text, actual, limit, unit, passed, stoppedRun, atLeast, missing, series } = threshold;
   const rounded = describeActual(threshold);
   if (condition === undefined) return `${text}, ${actual === null ? '' : 'measured '}${rounded}`;
-  const demand = `must be ${demands.get(condition.operator) ?? condition.operator} ${exactValue(limit, unit)}`;
+  const demand = `must be ${demands.get(condition.operator) ?? condition.operator} ${exactValue(limit, unit)}${threshold.isDefault ? ' by default' : ''}`;
   if (onlyLacksValues(threshold))
     return `${subjectOf(condition)} ${demand}, but its values are ${actual === null ? 'missing' : 'incomplete'}: ${missing!}`;
   if (actual === null)
@@ -213,7 +221,9 @@ export function partlyJudged(report: RunReport): Readonly<Record<'summary' | 'ca
 }
 
 /** Explains a threshold's outcome if the measured value alone does not. Returns null otherwise. */
-export function caveatOf(threshold: ThresholdReport): string | null {
+export function caveatOf(threshold: ListedThreshold): string | null {
+  if (threshold.isDefault) return defaultCaveat(threshold);
+  if (threshold.isExempt) return 'because there were no such times';
   const { withoutFailed, undiluted, atLeast, actual, unit, limit, passed, missing, series } = threshold;
   if (missing !== undefined) return `because values are missing: ${missing}`;
   if (series !== undefined && passed === false) return `in ${series}`;
@@ -221,6 +231,15 @@ export function caveatOf(threshold: ThresholdReport): string | null {
   if (withoutFailed === undefined) return undiluted ? `but diluted: ${undilutedText(threshold)!}` : null;
   const alone = describeActual({ unit, passed, actual: withoutFailed });
   return `only because failed requests are included: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;
+}
+
+function defaultCaveat({ actual, condition, limit, passed }: ThresholdReport): string | null {
+  if (passed !== false) return passed && actual! > limit ? 'because a single failure does not decide' : null;
+  const { step, only } = condition!;
+  const scope = step === undefined ? (only ? `only: ${only}, ` : '') : `step: ${JSON.stringify(step)}, `;
+  const share = condition!.metric === 'failedRequests' ? actual! : 1;
+  const percent = [5, 10, 25, 50].find((each) => each > share * 100) ?? 100;
+  return `to allow this, add the threshold { metric: failedRequests, ${scope}expect: share <= ${percent}% }`;
 }
 
 export function outcomeOf({ passed, isSkipped }: ListedThreshold): string {

@@ -14,16 +14,17 @@ export const hasCode =
 
 const isAtLimit = hasCode('dropped_by_target', 'dropped_by_pauses', 'dropped_by_outage', 'dropped_at_limit');
 const isAfterStall = hasCode('delayed_by_target');
+const isOverrun = hasCode('pacing_overrun');
 const isOfGenerators = (finding: Finding): boolean =>
-  finding.effect === 'limited' && !isAtLimit(finding) && !isAfterStall(finding);
+  finding.effect === 'limited' && !isAtLimit(finding) && !isAfterStall(finding) && !isOverrun(finding);
 
 /** Returns `limitedBy` for the findings that limit a run. */
 export function limitOf(limiting: readonly Finding[]): Verdict['limitedBy'] {
   if (limiting.some(isOfGenerators)) return undefined;
-  return limiting.some(isAtLimit) ? 'inFlight' : 'stall';
+  return limiting.some(isAtLimit) ? 'inFlight' : limiting.some(isAfterStall) ? 'stall' : 'pacing';
 }
 
-const isOfLostNodes = hasCode('node_lost', 'no_majority', 'load_not_started');
+const isOfLostNodes = hasCode('node_lost', 'no_majority', 'load_not_started', 'region_missing');
 
 /** Lists the defects that do not come from lost nodes and their elections, so that `allowLost` cannot cover them. */
 export const flawsBeyondLostNodes = (findings: readonly Finding[]): readonly Finding[] =>
@@ -88,7 +89,7 @@ export function isLimitedByTarget(report: RunReport, load?: LoadReport): boolean
   const hasOutage = (own.length > 0 ? report.outages : (load ?? report).verdict.regions) !== undefined;
   if (hasOutage || !areOwnFlawsSlight(own, report)) return false;
   const flaws = all.filter((flaw) => !own.includes(flaw));
-  const isOfTarget = hasCode('dropped_by_target', 'delayed_by_target');
+  const isOfTarget = hasCode('dropped_by_target', 'delayed_by_target', 'pacing_overrun');
   const mayBeOfTarget = hasCode('dropped_at_limit', 'iterations_unanswered');
   const isShown = flaws.some(isOfTarget) || (flaws.length > 0 && isOverloaded(report));
   return isShown && flaws.every((flaw) => isOfTarget(flaw) || mayBeOfTarget(flaw));

@@ -1,21 +1,27 @@
 import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
 import type { RunReport, Verdict } from '../result/schema/report.ts';
 
 /** Returns whether the plan's `allowLost` covers all that is wrong with a run. */
 export const isLossAllowed = ({ lost }: Verdict): boolean => lost !== undefined && lost.share <= lost.allowedShare;
 
-/**
- * Returns the exit code of `tutti run` and `tutti submit --wait`. Failed requests are a finding, not a failure of the
- * tool, unless a threshold of the plan limits them or nearly nothing succeeded.
- */
+/** Returns whether an ended run fails because responses may have been other pages than its steps meant. */
+export const failsByDoubt = ({ run, responseChanges = [] }: Pick<RunReport, 'run' | 'responseChanges'>): boolean =>
+  responseChanges.length > 0 && run.ended !== null && rulesOf(run).failsByDefault;
+
+/** Returns the exit code of `tutti run` and `tutti submit --wait`. */
 export function exitCodeOf(
-  report: Pick<RunReport, 'run' | 'verdict' | 'thresholds' | 'totals' | 'teardown'>,
+  report: Pick<
+    RunReport,
+    'run' | 'verdict' | 'thresholds' | 'defaultThresholds' | 'responseChanges' | 'totals' | 'teardown'
+  >,
 ): ExitCode {
-  const { run, thresholds = [] } = report;
+  const { run, thresholds = [], defaultThresholds = [] } = report;
   // A run that a user stopped is incomplete on purpose, even if it was aborted before its start.
   if (run.ended === 'stopped' && !thresholds.some(({ stoppedRun }) => stoppedRun)) return exitCodes.stopped;
   if (run.state === 'aborted') return exitCodes.aborted;
-  if (thresholds.some(({ passed }) => passed === false)) return exitCodes.thresholdsFailed;
+  const hasFailed = [...thresholds, ...defaultThresholds].some(({ passed }) => passed === false);
+  if (hasFailed || failsByDoubt(report)) return exitCodes.thresholdsFailed;
   switch (isLossAllowed(report.verdict) ? 'valid' : report.verdict.kind) {
     case 'valid':
       if (isTotalFailure(report)) return exitCodes.thresholdsFailed;

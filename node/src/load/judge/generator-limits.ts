@@ -70,6 +70,7 @@ export function generatorLimits(judged: VerdictInput, loads: readonly JudgedLoad
       }),
     ...shed,
     ...overLimit,
+    ...ofEachLoad(loads, (load) => [overrunReason(load)]),
     lacksUsers &&
       found(
         'users_not_started',
@@ -163,4 +164,11 @@ function briefCauses(judged: VerdictInput, wasPaused: boolean): readonly Finding
           'at times, the generators had more work than CPU time (add cores, or spread the load more evenly)',
         ),
       ];
+}
+
+/** Users that overrun their pacing start fewer iterations than the plan asks for. */
+function overrunReason({ run, counts: { fired }, overruns = 0 }: JudgedLoad): Finding | false {
+  if (!rulesOf(run).failsByDefault || overruns <= fired * maxLateShare) return false;
+  const text = `${ofAll(overruns, fired)} iterations took longer than the pacing, so the users sent less load than planned`;
+  return found('pacing_overrun', text, { overruns, started: fired });
 }

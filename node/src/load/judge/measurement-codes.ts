@@ -24,6 +24,7 @@ export const measurementCodes = {
     'iterations',
     'inFlight',
   ),
+  region_missing: row('missing', 'A region that should have sent load sent none.'),
   no_majority: row('missing', 'No iterations could start, because there was no leader.', 'iterations', 'times'),
   generator_failed: row('missing', 'A generator failed, and its load was lost.', 'iterations', 'users'),
   load_not_started: row(
@@ -35,7 +36,7 @@ export const measurementCodes = {
   load_never_began: row('missing', 'The run had no time left for a load with `afterScenario`.'),
   iterations_unsent: row(
     'missing',
-    'Iterations sent nothing, because their first request had a missing or invalid value.',
+    'Iterations sent nothing, because their first request had a missing or invalid value, or no row was left.',
     'iterations',
     'started',
   ),
@@ -57,6 +58,7 @@ export const measurementCodes = {
     'late',
     'dropped',
   ),
+  pacing_overrun: row('limited', 'Iterations took longer than their pacing.', 'overruns', 'started'),
   dropped_by_generators: row('limited', 'Generators that were behind dropped iterations.', 'dropped', 'planned'),
   sent_late: row('limited', 'Requests were sent late. A note if that changes no result.', 'late', 'requests'),
   read_late: row('limited', 'Responses may have been read late. A note if that changes no result.', 'late', 'requests'),

@@ -1,4 +1,5 @@
 import { sumBy } from '../../lib/sum.ts';
+import { clip } from '../../lib/text/clip.ts';
 import { clockSpan, clockTime, formatCount, formatCounted, formatMs } from '../../lib/text/format-number.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import type { Finding, RunReport } from '../result/schema/report.ts';
@@ -24,6 +25,7 @@ export function missingLoad(judged: VerdictInput, loads: readonly JudgedLoad[]):
   if (judged.neverBegan) return [found('run_aborted', abortReason(judged.run))];
   return [
     ...missingNodeReasons(judged),
+    ...missingRegionReasons(judged),
     ...ofEachLoad(loads, missingIterationReasons),
     ...ofEachLoad(loads, neverBeganReasons),
   ];
@@ -118,6 +120,15 @@ function missingNodeReasons(judged: VerdictInput): readonly Finding[] {
   return reasons;
 }
 
+/** Other regions may have taken over its load, but the mix of distances sets the percentiles. */
+function missingRegionReasons({ run, missingRegions = [] }: VerdictInput): readonly Finding[] {
+  if (!rulesOf(run).failsByDefault) return [];
+  const verb = run.ended === null ? 'has come' : 'came';
+  return missingRegions.map((region) =>
+    found('region_missing', `no load ${verb} from region ${clip(region)}`, {}, { subject: `region:${region}` }),
+  );
+}
+
 function missingIterationReasons(judged: VerdictInput): readonly Finding[] {
   const { run, settled, counts, nodes, unsent = 0 } = judged;
   const reasons: Finding[] = [];
@@ -139,7 +150,7 @@ function missingIterationReasons(judged: VerdictInput): readonly Finding[] {
       found(
         'iterations_unsent',
         `${ofAll(unsent, counts.fired)} iterations sent nothing, because their first request had a missing or invalid value ` +
-          '(template_error); the errors of the step say which',
+          `(template_error)${judged.hasUniqueData && rulesOf(run).failsByDefault ? ', as when unique rows have run out' : ''}; the errors of the step say which`,
         { iterations: unsent, started: counts.fired },
       ),
     );

@@ -73,6 +73,9 @@ export interface VerdictInput extends RunState, Pick<RunReport, 'code'> {
   readonly thresholds: readonly JudgedThreshold[];
   /** Iterations whose first request could not be built. The target cannot have caused that. */
   readonly unsent?: number;
+  readonly hasUniqueData?: boolean;
+  /** The regions that should have sent load, and sent none. */
+  readonly missingRegions?: readonly string[];
   readonly nodes: readonly (Pick<NodeReport, 'node' | 'region' | 'state' | 'lost' | 'books'> & {
     readonly inFlight: number;
     readonly usage?: UsageSoFar;
@@ -84,6 +87,8 @@ export interface JudgedLoad extends VerdictInput {
   /** Present if the run has other loads. */
   readonly name?: string;
   readonly scenarioNames?: readonly string[];
+  /** The iterations that took longer than their pacing. */
+  readonly overruns?: number;
   /** The times that the load got. Present if the run has completed. */
   readonly schedule?: Schedule;
 }

@@ -10,8 +10,11 @@ import { MetricValues, type EncodedMetric } from './metrics/metric-values.ts';
 /** The times of groups belong to a scenario. Their key is the position of the group in `groups` of the scenario. */
 const timeNames = ['succeededGroups', 'failedGroups', ...kindTimes] as const;
 
-/** `timingsLeftOut` counts the server's timings that were not kept (metrics/series.ts). */
-const counterNames = [...kindCounters, 'timingsLeftOut'] as const;
+/**
+ * `timingsLeftOut` counts the server's timings that were not kept (metrics/series.ts), and `failedAsLogged` the failures of
+ * requests that an access log shows with a 5xx.
+ */
+const counterNames = [...kindCounters, 'timingsLeftOut', 'failedAsLogged'] as const;
 
 export type ExtraCounter = (typeof counterNames)[number];
 export type ExtraTime = (typeof timeNames)[number];

@@ -10,7 +10,7 @@ export const monitoringLimits = {
   series: 10,
   queryLength: 4_000,
   delayMs: 1_800_000,
-  /** A capacity search has a dozen runs or more, so it does not wait longer than this after each. */
+  /** A capacity search has a dozen runs or more, so only a threshold makes it wait longer than this after each. */
   delayInSearchMs: 90_000,
 };
 

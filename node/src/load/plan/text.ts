@@ -8,7 +8,7 @@ export { formatOfPath } from './files/read-tables.ts';
 export { importsOf, isWellKnown, pathsOfImport } from './grpc/imports.ts';
 export { environmentAdvice, ourExpressionFor } from './other-tools/words.ts';
 export { parsePlan, runningText } from './parse.ts';
-export { describePlanProblems, fieldOf, type Path } from './problems.ts';
+export { describePlanProblems, fieldOf, type Path, toProblems } from './problems.ts';
 export { ResolvedDocument } from './resolve/resolve.ts';
 export { assignmentOf, type PlanWithVariables, textsOf, withStackVariables } from './resolve/set-variables.ts';
 export { loadsIn, type PlacedLoad } from './rules/load-rules.ts';

@@ -77,7 +77,6 @@ export const warningCodes = [
   'load_too_short',
   'in_flight_limit_too_low',
   'iterations_do_not_fit',
-  'pacing_too_short',
   'graceful_stop_too_short',
   'region_without_users',
   'cluster_timings',
@@ -87,7 +86,6 @@ export const warningCodes = [
   'threshold_misses_metric',
   'threshold_without_tls',
   'threshold_without_connections',
-  'failures_not_judged',
   // After a run
   'threshold_diluted',
   'few_rows_used',

@@ -2,6 +2,7 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { PlanFiles } from '../plan/plan-files.ts';
 import { describePlanProblems, parsePlan } from '../plan/text.ts';
 import type { Plan, PlanParseResult, PlanProblem } from '../plan/plan.ts';
+import { shortfallProblems } from './shortfalls.ts';
 import { withWarnings } from './warnings/plan-warnings.ts';
 
 /** Checks the text of a plan and the files that came with it, and adds its warnings. Rejects with PLAN_INVALID; see `planOrThrow`. */
@@ -23,10 +24,12 @@ export function planOrThrow(parsed: PlanParseResult, fileName = 'plan'): Plan {
   return parsed.plan;
 }
 
-/** Like `parsePlan`, but the plan has all its warnings, and not only those that need its text. */
+/** Like `parsePlan`, but also refuses a load that cannot be sent, and adds the warnings that need no text. */
 export function parseAndWarn(text: string, files?: PlanFiles): PlanParseResult {
   const parsed = parsePlan(text, files);
-  return parsed.ok ? { ok: true, plan: withWarnings(parsed.plan) } : parsed;
+  if (!parsed.ok) return parsed;
+  const problems = shortfallProblems(parsed.plan, text);
+  return problems.length > 0 ? { ok: false, problems } : { ok: true, plan: withWarnings(parsed.plan) };
 }
 
 /** Checks a plan on the thread of the caller, which may take seconds. A node uses a `PlanChecker` instead. */

@@ -4,7 +4,6 @@ import { loadWords } from '../../load/figures/names.ts';
 import { ratesText, shortRate } from '../../load/figures/run.ts';
 import { formatCount, formatCounted, formatRunTime, formatShare, shortTime } from '../../lib/text/format-number.ts';
 import { shortName } from '../../load/plan/limits.ts';
-import { monitoringLimits } from '../../load/plan/monitoring.ts';
 import type { GaugedPart } from '../tables/gauges.ts';
 import { figure, type Table, tableOf, text, type Tone } from '../tables/table.ts';
 import { formatTime } from '../content/figures.ts';
@@ -24,10 +23,8 @@ export const planNotes = (capacity: Pick<Capacity, 'loads' | 'skippedMonitoring'
 
 function monitoringNotes({ skippedMonitoring: skipped }: Pick<Capacity, 'skippedMonitoring'>): readonly string[] {
   if (skipped === undefined) return [];
-  const [delay, most] = [skipped.delayMs, monitoringLimits.delayInSearchMs].map(shortTime);
   return [
-    `the search reads no metrics from monitoring, because each run would wait up to ${delay!} for them, and it waits at most ${most!}`,
-    ...skipped.thresholds.map((threshold) => `it therefore skips the threshold ${threshold}`),
+    `the search reads no metrics from monitoring, because each run would wait up to ${shortTime(skipped.delayMs)} for them, and no threshold needs them`,
   ];
 }
 

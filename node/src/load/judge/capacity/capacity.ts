@@ -78,8 +78,8 @@ export interface Capacity extends Conclusion, SearchLimits {
   };
   /** The thresholds that each run had to meet. */
   readonly thresholds: readonly string[];
-  /** Present if the values of the plan's `monitoring` come too late to wait for them after each run. */
-  readonly skippedMonitoring?: { readonly delayMs: number; readonly thresholds: readonly string[] };
+  /** Present if the values of the plan's `monitoring` come too late to wait for them, and no threshold needs them. */
+  readonly skippedMonitoring?: { readonly delayMs: number };
   /** What the metrics of the first run lack, such as a resolution that suits the length of a run. Omitted if nothing. */
   readonly metricNotes?: readonly string[];
   /** In chronological order. */

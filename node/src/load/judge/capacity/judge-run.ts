@@ -237,6 +237,7 @@ function resultOf(planned: PlannedRun, report: RunReport, criteria: Criteria, st
     return growth || needsProof ? ['unclear'] : ['held'];
   }
   if (verdict.limitedBy === 'stall') return ['failed', reason ?? 'the target stalled'];
+  if (verdict.limitedBy === 'pacing') return ['failed', reason ?? verdict.reasons[0]];
   // The target may be to blame even if the verdict says `generator-limited`: an overloaded target fills the limit on
   // iterations in flight, and makes generators open many connections.
   const worst = worstFailures(totals);

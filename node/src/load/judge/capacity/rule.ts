@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/sum.ts';
-import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
+import type { Threshold } from '../../plan/thresholds.ts';
 import type { Overload, Period, RunPeriod, RunReport } from '../../result/schema/report.ts';
 import { formatShare } from '../../../lib/text/format-number.ts';
 import { attemptsOf } from '../../figures/times.ts';
@@ -7,22 +7,15 @@ import { stepWords } from '../../figures/names.ts';
 import { measuredSteps } from '../../figures/steps.ts';
 import type { TimeSpan } from '../../result/rates.ts';
 import { during } from '../course/division.ts';
-import { minBad } from '../course/shares.ts';
+import { breaksClass, breaksStep, defaultFailedShare, limitsFailures } from '../failure-rule.ts';
 import { sumOfClasses } from '../../measure/timeline/class-counts.ts';
-import { failuresByClass, shareText } from '../../figures/undiluted.ts';
+import { type Failures, failuresByClass, shareText } from '../../figures/undiluted.ts';
 
 // Decides whether the target sustains ("holds") a rate, as described in docs/reference/capacity.md. The capacity search
 // and runs with a growing load share this rule. If a function gets an `amount`, its text has these words instead of a
 // share.
 
-/** Most targets lose a request now and then, at any load. */
-const defaultFailedShare = 0.01;
 const maxDroppedShare = 0.01;
-/**
- * One step may have this many times the allowed share of failures, because the failures of a run are seldom spread
- * evenly.
- */
-const stepFactor = 5;
 
 export type Timelines = Pick<RunReport, 'scenarios' | 'timeline' | 'loads' | 'stages'>;
 
@@ -30,19 +23,20 @@ export type Timelines = Pick<RunReport, 'scenarios' | 'timeline' | 'loads' | 'st
 export function allowedFailedShare(thresholds: readonly Threshold[] = []): number {
   const own = thresholds.filter(
     (each) =>
-      (each.metric === 'failedRequests' || each.metric === 'failedIterations') &&
+      limitsFailures(each) &&
       each.statistic === 'share' &&
-      isUpperLimit(each) &&
       (each.only ?? 'requests') === 'requests' &&
       (each.scenario ?? each.step ?? each.region) === undefined,
   );
   return own.length === 0 ? defaultFailedShare : Math.min(...own.map(({ limit }) => limit));
 }
 
-/**
- * Returns an overload if a step turned away too much of its load. A rare step could fail entirely within the limit of
- * the run.
- */
+const failuresOver = (periods: readonly Period[]): Failures => ({
+  failed: sumBy(periods, ({ failed }) => failed),
+  attempts: sumBy(periods, attemptsOf),
+});
+
+/** Returns an overload if a step turned away too much of its load. */
 export function failuresOfSteps(
   run: Timelines,
   time: TimeSpan,
@@ -50,19 +44,21 @@ export function failuresOfSteps(
   amount?: string,
 ): Overload | null {
   for (const step of measuredSteps(run)) {
-    const periods = step.failed < minBad ? [] : during(step.timeline ?? [], time);
-    const failures =
-      sumBy(periods, ({ failed }) => failed) < minBad ? null : failuresIn(periods, allowedShare * stepFactor, amount);
-    if (failures !== null) return { ...failures, text: `${failures.text} in ${stepWords(step, run)}` };
+    const own = step.failed === 0 ? null : failuresOver(during(step.timeline ?? [], time));
+    if (own !== null && breaksStep(own, allowedShare))
+      return {
+        cause: 'failures',
+        text: `${amount ?? shareText(own)} of the requests failed in ${stepWords(step, run)}`,
+      };
   }
   return null;
 }
 
 /** Returns an overload if too many steps of one class failed. A single failure among several steps is not enough. */
 export function failuresIn(periods: readonly Period[], allowedShare: number, amount?: string): Overload | null {
-  const all = { failed: sumBy(periods, (period) => period.failed), requests: sumBy(periods, attemptsOf) };
-  const worst = failuresByClass({ ...all, ...sumOfClasses(periods) }).find(
-    ({ failed, attempts }) => failed > attempts * allowedShare && (failed > 1 || all.requests === 1),
+  const { attempts: requests, failed } = failuresOver(periods);
+  const worst = failuresByClass({ requests, failed, ...sumOfClasses(periods) }).find((each) =>
+    breaksClass(each, allowedShare, requests === 1),
   );
   return worst
     ? { cause: 'failures', text: `${amount ?? shareText(worst)} of the ${worst.only ?? 'requests'} failed` }

@@ -32,7 +32,7 @@ export function failedRequests(report: RunReport): FailedRequests | null {
     classes.length === 1 ? classes[0]! : { attempts: attemptsOf(report.totals), only: undefined };
   const noun = only?.replace(/s$/, '') ?? (report.totals.notBuilt ? 'step' : attemptNoun(report));
   const isJudged = areFailuresJudged(report);
-  const isUnjudged = isJudged === false && !isTotalFailure(report);
+  const isUnjudged = isJudged === false && !isTotalFailure(report) && !rulesOf(report.run).failsByDefault;
   const { notBuilt, closed, rejected, calls } = splitNotBuilt(report);
   // The sentence on a total failure has already named the cause.
   const cause = isTotalFailure(report) ? null : mainCause(report);

@@ -5,7 +5,7 @@ import { findingsOf } from '../../result/findings.ts';
 import { isLimitedByTarget } from '../blame.ts';
 import { isMuchSlower, placeAmong } from '../course/order.ts';
 import { attemptNoun } from '../../figures/steps.ts';
-import { exitCodeOf, isLossAllowed } from '../exit-code.ts';
+import { exitCodeOf, failsByDoubt, isLossAllowed, isTotalFailure } from '../exit-code.ts';
 import { doubtText } from '../responses/names.ts';
 import { deviationText, runTimeText } from '../../figures/run.ts';
 import { failedRequests, failedResources, totalFailureNote } from './failed-requests.ts';
@@ -15,7 +15,7 @@ import { outageNotes, outagesOf } from './outages.ts';
 import { cappedIterations, type Reservation, reservationsOf, sideRemarks, teardownFailure } from './remarks.ts';
 import { slowdownNotes } from './slowdown-text.ts';
 import { stallNote } from './stalls.ts';
-import { flatteredThresholds, thresholdCount, thresholdFailure } from '../../figures/thresholds.ts';
+import { failedThresholds, flatteredThresholds, thresholdCount, thresholdFailure } from '../../figures/thresholds.ts';
 import { allowanceText, isDoubtful } from './verdict-text.ts';
 
 /** How a run went. The texts contain names from the plan, so the caller must escape them for its output format. */
@@ -104,8 +104,8 @@ function withDeviations(headline: Headline<Note>, report: RunReport): Headline<N
 }
 
 /**
- * tutti cannot know that another page is wrong, so the exit code stays. The doubt is part of the reason, because lists
- * and the outputs of a stack show no notes.
+ * Adds the doubt to a run that it does not fail: one that is in progress or was stopped, or one of an earlier release. It is
+ * part of the reason, because lists and the outputs of a stack show no notes.
  */
 function withDoubt(headline: RunHeadline, report: RunReport): RunHeadline {
   const doubt = doubtText(report);
@@ -118,10 +118,12 @@ function withDoubt(headline: RunHeadline, report: RunReport): RunHeadline {
 
 /** Lists what makes a run fail. Empty if nothing does. */
 export function failureNotes(report: RunReport): readonly Note[] {
+  const onlyRepeatsTotal = isTotalFailure(report) && failedThresholds(report).every(({ isDefault }) => isDefault);
   const stops = (report.thresholds ?? []).filter(({ stoppedRun }) => stoppedRun);
   return [
-    ...noteOf('failure', thresholdFailure(report), 'thresholds'),
+    ...noteOf('failure', onlyRepeatsTotal ? null : thresholdFailure(report), 'thresholds'),
     ...totalFailureNote(report),
+    ...noteOf('failure', failsByDoubt(report) ? doubtText(report) : null, 'doubt'),
     ...noteOf('failure', teardownFailure(report), 'teardown'),
     ...stops.flatMap(({ text }, at) => noteOf('failure', `the run was stopped because of ${text}`, `stop ${at}`)),
   ];

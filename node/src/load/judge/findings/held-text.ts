@@ -43,6 +43,7 @@ function otherLimitText(
 export function heldText(report: RunReport): string | null {
   const { held } = report;
   if (held === undefined) return null;
+  if (held.limit?.cause === 'unplaced') return `no sustained rate can be given, because ${held.limit.text}`;
   const ofLoad = held.load === undefined ? '' : ` of ${subjectWords(`load:${held.load}`, report)}`;
   const told = throughputFinding(held, report);
   if (told !== undefined) return otherLimitText(held, told, ofLoad)?.concat(ignoredText(report)) ?? null;

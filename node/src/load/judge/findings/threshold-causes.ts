@@ -21,7 +21,8 @@ const maxThresholdsExplained = 5;
 /** Says why thresholds failed. The best explanation of each threshold comes first, and no fact comes twice. */
 export function thresholdCauses(report: RunReport): readonly Note[] {
   const failed = failedThresholds(report).slice(0, maxThresholdsExplained);
-  if (failed.length > 0 && isTotalFailure(report)) return totalFailureNote(report);
+  // The headline has the total failure, unless a threshold of the plan comes first.
+  if (isTotalFailure(report)) return failed.every(({ isDefault }) => isDefault) ? [] : totalFailureNote(report);
   const causes = failed.map((threshold) => explain(threshold, report));
   const ranked = [...causes.flatMap((notes) => notes.slice(0, 1)), ...causes.flat()];
   return ranked.filter((note, at) => ranked.findIndex((each) => isSameFact(each, note)) === at);

@@ -12,7 +12,8 @@ import {
 } from '../../plan/thresholds.ts';
 import { isLowerBound, type Histogram } from '../../measure/histogram/histogram.ts';
 import { meanWith, quantilesWith } from '../../measure/histogram/percentiles.ts';
-import type { ThresholdReport } from '../../result/schema/report.ts';
+import { rulesOf } from '../../result/compat/counting-rules.ts';
+import type { RunReport, ThresholdReport } from '../../result/schema/report.ts';
 import { addSample, createSample, type JudgedPlan, type Sample } from './sample.ts';
 import type { samplesOf, SampledThreshold } from './windows.ts';
 import type { Schedule } from '../../plan/schedules.ts';
@@ -45,6 +46,7 @@ export interface JudgedThreshold extends SampledThreshold {
 }
 
 export interface JudgedRun {
+  readonly run?: Pick<RunReport['run'], 'rules'>;
   /** Without them, one load is on throughout the run. */
   readonly loads?: readonly LoadTime[] | undefined;
   /** How much of the run has been measured, or all of it after the end. */
@@ -72,6 +74,8 @@ export function judgeThresholds(
       const isJudged = settled ? !isExcused : actual !== null && isKnown && !isUndecided(threshold, sample, lengthMs);
       const result = judged(part, actual, isJudged ? passes(threshold, sample, actual) : null);
       if (result.report.passed !== true) return result;
+      if (actual === null && run.run !== undefined && rulesOf(run.run).failsByDefault)
+        return { ...result, report: { ...result.report, passed: null, isExempt: true as const } };
       return { ...result, report: { ...result.report, ...undilutedOf(part, plan, run) } };
     });
     return index === stoppedBy ? withStop(written, parts) : parts;

@@ -1,4 +1,4 @@
-import type { Plan } from '../../plan/plan.ts';
+import type { FlowKey, Plan, Scenario } from '../../plan/plan.ts';
 import type { Threshold } from '../../plan/thresholds.ts';
 import { encodeHistogram } from '../../measure/encoding/encode-histogram.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
@@ -58,12 +58,10 @@ export type EncodedSample = readonly [
 
 /** The parts of a plan that thresholds refer to. A `Plan` has this shape. */
 export interface JudgedPlan extends Pick<Plan, 'monitoring'> {
-  readonly scenarios: readonly {
-    readonly name: string;
-    readonly measured?: false;
+  readonly scenarios: readonly (Pick<Scenario, 'name' | 'measured' | FlowKey> & {
     readonly steps: readonly (ClassifiedStep & { readonly name: string })[];
     readonly groups?: readonly { readonly name: string }[];
-  }[];
+  })[];
   readonly thresholds?: readonly Threshold[];
 }
 

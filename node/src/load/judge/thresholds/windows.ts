@@ -1,5 +1,7 @@
 import type { Threshold } from '../../plan/thresholds.ts';
 import type { Measurements } from '../../measure/measurements.ts';
+import { getOrAdd } from '../../../lib/collections.ts';
+import { hasWindow, judgedStepsOf } from './allowances.ts';
 import { dilutedSelections, splitByPlan, splitByRegion } from './each.ts';
 import { countsBeginnings, measureRate } from './measure-rate.ts';
 import { measure, measureStragglers } from './measure.ts';
@@ -12,21 +14,35 @@ export interface MeasuredRegion {
   readonly region: string;
   readonly measurements: Measurements;
   /**
-   * A sample for each threshold with a time window, in the order of the plan. The samples are collected second by
+   * A sample for each threshold with a time window, in the order of the plan, and then for the steps' `windows`. The samples are collected second by
    * second, because `measurements` does not record when a request ended. Omitted if there are none.
    */
   readonly windows?: readonly Sample[];
 }
 
-const hasWindow = ({ fromMs, toMs }: Threshold): boolean => fromMs !== undefined || toMs !== undefined;
-
-const windowedIn = (plan: JudgedPlan): readonly Threshold[] =>
+const ownWindowsOf = (plan: JudgedPlan): readonly Threshold[] =>
   (plan.thresholds ?? []).filter(hasWindow).flatMap((threshold) => splitByPlan(threshold, plan));
+
+const windowed = new WeakMap<JudgedPlan, readonly Threshold[]>();
+
+/** The plan's own windows come first, because the runs of earlier releases have no others. */
+const windowedIn = (plan: JudgedPlan): readonly Threshold[] =>
+  getOrAdd(windowed, plan, () => [...ownWindowsOf(plan), ...judgedStepsOf(plan).flatMap(({ windows }) => windows)]);
+
+/** Returns whether a region of this plan can have this many samples. */
+export const isWindowCountOf = (plan: JudgedPlan, count: number): boolean =>
+  count === windowedIn(plan).length || count === ownWindowsOf(plan).length;
+
+/** Returns a function that finds the sample for one of the `windows` of a judged step. */
+export const allowedSamplesIn =
+  (plan: JudgedPlan, { windows = [] }: MeasuredRegion) =>
+  (window: Threshold): Sample =>
+    windows[windowedIn(plan).indexOf(window)] ?? createSample();
 
 /** Returns an empty sample for each threshold with a time window, or undefined if there are none. */
 export function createWindows(plan: JudgedPlan): readonly Sample[] | undefined {
-  const windowed = windowedIn(plan);
-  return windowed.length === 0 ? undefined : windowed.map(createSample);
+  const all = windowedIn(plan);
+  return all.length === 0 ? undefined : all.map(createSample);
 }
 
 /**

@@ -29,6 +29,8 @@ const addedIn = {
   hasUndilutedWindows: 5,
   /** Generators record what they really send (measure/sent.ts). */
   recordsSent: 5,
+  /** Failures, wrong pages and all kinds of missing load fail a run without any threshold. */
+  failsByDefault: 6,
   /** Today's generators send what the plan meant to the release that began the run. */
   canBeSent: 6,
 };

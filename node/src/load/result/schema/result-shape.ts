@@ -61,7 +61,7 @@ const run = object({
    *   outcomes, phases, examples or stalls.
    * - Before version 3, there is no `duringLoad`, and rates include the requests that began after the end of the load.
    * - Versions 4 and 5 change how iterations get their scenario, their rows and their session.
-   * - Version 6 marks the runs of 0.10.0 and later.
+   * - From version 6 on, failures, wrong pages and missing load fail a run by default.
    */
   rules: optional(z.custom<2 | 3 | 4 | 5 | 6>((value) => amount.safeParse(value).success)),
   /**
@@ -125,6 +125,8 @@ export const resultShape = object({
   ...each(optional(hook), 'setup', 'teardown'),
   /** In the order of the plan, with an element for each part that `each` names. Omitted if the plan has none. */
   thresholds: optional(list(threshold)),
+  /** The limits on failures that apply where the plan has none. Omitted if there are none, and before version 6 of the rules. */
+  defaultThresholds: optional(list(threshold)),
   /** The thresholds that refer to a baseline and got no limit. They are not in `thresholds`. Omitted if there are none. */
   skippedThresholds: optional(list(object({ text }))),
   /** Present only after a run whose load grew. */

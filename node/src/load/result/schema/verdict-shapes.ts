@@ -18,8 +18,8 @@ export type LostLoad = TypeOf<typeof lost>;
 export const verdict = object({
   kind: z.enum(['valid', 'running', 'generator-limited', 'degraded', 'aborted']),
   reasons: list(text),
-  /** Present if a run is generator-limited only by the limit on iterations in flight, or only by a stalled target. */
-  limitedBy: optional(openEnum<'inFlight' | 'stall'>()),
+  /** Present if a run is generator-limited only by the limit on iterations in flight, a stalled target or overruns. */
+  limitedBy: optional(openEnum<'inFlight' | 'stall' | 'pacing'>()),
   /** Present with `limitedBy` if the outages of these regions are the cause, and not the target. */
   regions: optional(list(text)),
   /** Present if the plan has `allowLost`, and lost nodes are the only defect of a finished run. */
@@ -96,6 +96,8 @@ export const threshold = object({
    * an incomplete result.
    */
   passed: z.boolean().nullable(),
+  /** Present if `passed` is null because there were no such times, as in many a healthy run. */
+  isExempt: optional(z.literal(true)),
   /** Present if the metric's query has several series. This is the worst one, to which `actual` belongs. */
   series: optional(text),
   /** Why the values of the metric's query are incomplete. The threshold has then failed, whatever `actual` is. */
@@ -109,7 +111,7 @@ export const threshold = object({
 export type ThresholdReport = TypeOf<typeof threshold>;
 
 const overload = object({
-  cause: openEnum<'failures' | 'growth' | 'drops' | 'threshold' | 'responses'>(),
+  cause: openEnum<'failures' | 'growth' | 'drops' | 'threshold' | 'responses' | 'unplaced'>(),
   /** A clause such as "requests piled up". */
   text,
 });
@@ -119,7 +121,7 @@ export type Overload = TypeOf<typeof overload>;
 export const held = object({
   /** The load that grew, if the plan has several and only one of them did. The rates are its own. */
   load: optional(text),
-  /** Iterations per second. Null if the target sustained no rate; `limit` is then the only other field. */
+  /** Iterations per second. Null if no rate was shown to be sustained; `limit` is then the only other field. */
   ratePerSecond: amount.nullable(),
   requestsPerSecond: optional(amount),
   /** The virtual users at that time. Omitted for open models. */

@@ -24,7 +24,7 @@ export const dataWarnings = (plan: Plan): Warning[] => [
   ...gapsInLargeFiles(plan),
   ...templatesInRows(plan),
   ...unusedSets(plan),
-  ...tooFewRows(plan),
+  ...rowShortages(plan).map((each) => each.warning),
   ...cacheWarnings(plan),
   ...idleSessionNames(plan),
 ];
@@ -80,8 +80,17 @@ function unusedSets({ sets = [], scenarios }: Plan): Warning[] {
     );
 }
 
-/** Warns of data files and sets with `strategy: unique` that have too few rows for the run. */
-function tooFewRows(plan: Plan): Warning[] {
+interface RowShortage {
+  /** The first scenario that takes the rows, and the name of the set unless they are its `dataFile`. */
+  readonly scenario: string;
+  readonly set: string | undefined;
+  /** Whether the rows run out however the target behaves. */
+  readonly isCertain: boolean;
+  readonly warning: Warning;
+}
+
+/** Lists the data files and sets with `strategy: unique` that have too few rows for the run. */
+export function rowShortages(plan: Plan): readonly RowShortage[] {
   const { scenarios, tables = [] } = plan;
   const { files, sets } = rowSourcesOf(plan);
   const isCached = (at: number): boolean => scenarios[at]!.steps.some(({ cacheMs }) => cacheMs !== undefined);
@@ -108,8 +117,19 @@ function tooFewRows(plan: Plan): Warning[] {
     const set = plan.sets?.[id - scenarios.length];
     const subject: Subject = set ? `set:${set.name}` : tableSubject(plan, tables[table]!);
     const columns = set ? columnVariables(plan, [id - scenarios.length]) : tables[table]!.columns;
+    const certain =
+      usersOf(
+        plan,
+        keepers.filter((at) => scheduleOf(plan, at).isClosed),
+      ) + iterationsOf(plan, others, rowsEach);
+    // Weights are met only to within an iteration, and random arrivals vary.
+    const isRandom = others.some((at) => 'random' in scheduleOf(plan, at).load);
+    const isShared = others.some((at) => scheduleOf(plan, at).scenarios.some((each) => !others.includes(each)));
+    const slack = (isRandom ? 4 * Math.sqrt(certain) : 0) + (isShared ? others.length : 0);
+    const about = { scenario: scenarios[takers[0]!]!.name, set: set?.name, isCertain: rowCount < certain - slack };
+    const shortage = (...given: Parameters<typeof warning>): RowShortage => ({ ...about, warning: warning(...given) });
     if (!hasFurtherRows && others.length > 0 && others.every((at) => isUnreadAfterStart(plan, scenarios[at]!, columns)))
-      return warning(
+      return shortage(
         'unique_rows_wasted',
         subject,
         set
@@ -117,13 +137,12 @@ function tooFewRows(plan: Plan): Warning[] {
           : `only "onStart" reads ${tables[table]!.name}, but every iteration uses up one of its unique rows; replace "dataFile" with a set under "data" that has "per: user"`,
       );
     if (rowCount >= needed) return [];
-    // Users that fall behind their pacing need fewer rows.
     const isPaced = others.some((at) => 'pacing' in scheduleOf(plan, at).load);
     const who = takers.map((at) => `"${scenarios[at]!.name}"`).join(' and ');
-    return warning(
+    return shortage(
       'too_few_unique_rows',
       subject,
-      `${tables[table]!.name} has ${formatCounted(rowCount, 'row')}, but ${who} ${takers.length === 1 ? 'needs' : 'need'} about ${formatCount(needed)}${isPaced ? ' at the planned pace' : ''}, because none is used twice; add rows, or write "strategy: cycle"`,
+      `${tables[table]!.name} has ${formatCounted(rowCount, 'row')}, but ${who} ${takers.length === 1 ? 'needs' : 'need'} about ${formatCount(needed)}${isPaced ? ' at the planned pace' : ''}, because none is used twice; add rows, write "strategy: cycle", or end the load with them: "iterations: rows"`,
       { rows: rowCount, neededRows: needed },
     );
   });

@@ -44,7 +44,6 @@ export function loadWarnings(whole: Plan, schedule: Schedule): readonly Warning[
   return [
     ...ofLoad.map((each) => ({ ...each, text: which + each.text })),
     ...longJourneys(whole, schedule),
-    ...missedPacing(plan, schedule),
     ...(isAwaited ? [] : cutShortJourneys({ ...plan, durationMs: runEndMs }, schedule)),
   ];
 }
@@ -173,21 +172,6 @@ function longJourneys(whole: Plan, schedule: Schedule): Warning[] {
       { thinkMs: meanMs, loadMs: lengthMs, neededMs },
     );
   });
-}
-
-function missedPacing({ scenarios }: Plan, schedule: Schedule): Warning[] {
-  const pacingMs = Math.round(meanPacingMs(schedule));
-  return scenarios
-    .filter((scenario) => pacingMs > 0 && journeyMs(scenario) >= pacingMs)
-    .map((scenario) =>
-      warning(
-        'pacing_too_short',
-        `scenario:${scenario.name}`,
-        `an iteration of "${scenario.name}" has ${formatDurationMs(journeyMs(scenario))} of think time, so its users ` +
-          `cannot start one every ${formatDurationMs(pacingMs)}; raise load.pacing to more than ${formatDurationMs(journeyMs(scenario))}, or shorten thinkTime`,
-        { thinkMs: journeyMs(scenario), pacingMs },
-      ),
-    );
 }
 
 function cutShortJourneys(plan: Plan, schedule: Schedule): Warning[] {

@@ -1,7 +1,7 @@
 import { sequencesOf } from '../../plan/flow.ts';
 import type { Assertion, Plan, Step } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
-import { isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
+import { type Threshold } from '../../plan/thresholds.ts';
 import { acceptsStatus } from '../../plan/steps.ts';
 import { originsOf } from './config-warnings.ts';
 import { isMeasured, isServerTiming, mayRecord, metricsRecordedIn } from '../../plan/metrics.ts';
@@ -10,7 +10,7 @@ import { type Warning, warning } from '../../plan/warning.ts';
 /** Warns of thresholds and assertions that pass although the target does what they are meant to catch. */
 export const thresholdWarnings = (plan: Plan): readonly Warning[] => [
   ...unmeasuredHandshakes(plan),
-  ...unjudgedFailures(plan),
+
   ...unrecordedMetrics(plan),
   ...sequencesOf(plan).flatMap(({ steps }) => steps.flatMap(unseenRedirects)),
 ];
@@ -84,26 +84,6 @@ function unmeasuredHandshakes(plan: Plan): readonly Warning[] {
       `the threshold on ${metric} may pass with nothing to judge, because shared connections can open before the start; set config.connections to perUser or perRequest`,
     );
   });
-}
-
-function unjudgedFailures(plan: Plan): readonly Warning[] {
-  const { thresholds = [], baselineThresholds } = plan;
-  const hasOnlyRates = schedulesOf(plan).every(({ isClosed }) => !isClosed);
-  const ignoresFailures = (threshold: Threshold): boolean => {
-    const { metric, statistic, status, outcome, error } = threshold;
-    if (metric === 'responseTime' || metric === 'serviceTime') return (status ?? outcome) !== undefined;
-    const countsStarts =
-      metric === 'requests' && statistic === 'perSecond' && (status ?? outcome ?? error) === undefined;
-    return hasOnlyRates && countsStarts && !isUpperLimit(threshold);
-  };
-  if (thresholds.length === 0 || baselineThresholds !== undefined || !thresholds.every(ignoresFailures)) return [];
-  return [
-    warning(
-      'failures_not_judged',
-      'run',
-      'the thresholds pass even if most requests get no response, because "status" and "outcome" leave those out and perSecond counts what was sent; add a threshold on failedRequests',
-    ),
-  ];
 }
 
 function unseenRedirects(step: Step): readonly Warning[] {

@@ -120,7 +120,6 @@ export class ResponseJudge {
 
   #countCost({ keptBytes = 0 }: Response, lapsUs: ReadonlyMap<number, number>): void {
     const { measured, recorder } = this.#context;
-    // A run without recorders may have members that do not know this measurement.
     if (this.#step.reading!.cost.learn(keptBytes, lapsUs) && recorder !== null)
       addByKey((measured.readingUs ??= new Map<number, number>()), lapsUs);
   }
@@ -137,8 +136,8 @@ export class ResponseJudge {
   #conclude({ until, failedAssertions, missing }: Checked, byStatus: ErrorCategory | null): ErrorCategory | null {
     const { repeat } = this.#step;
     if (until !== null && until !== true) {
-      // An early response often lacks what the condition looks at, so an error fails the step only in the last round.
-      if (this.#round < repeat!.max) return null;
+      // An early response often lacks what the condition looks at, or is a 404. Only a server error is never progress.
+      if (this.#round < repeat!.max) return byStatus === 'server_error' ? byStatus : null;
       this.unmet = whyUnmet(repeat!.until!, this.#round, until === false ? null : until);
       return byStatus ?? 'assertion_failed';
     }

@@ -8,6 +8,7 @@ import { bindingOf, kindOf } from '../../../plan/steps.ts';
 import type { StatusCodes } from '../../../plan/statuses.ts';
 import { readerKeys } from '../../../measure/readers.ts';
 import type { Stopwatch } from '../reading/reading-cost.ts';
+import { parseTemplate, type Template } from '../../../syntax/template.ts';
 import type { Variables } from '../values/variables.ts';
 
 const none: readonly number[] = [];
@@ -19,6 +20,7 @@ export class ResponseChecker {
   readonly neededHeaders: readonly string[];
   readonly #assertions: readonly CompiledAssertion[];
   readonly #expectedStatuses: readonly StatusTest[];
+  readonly #loggedStatuses: readonly Template[];
   readonly #statuses: StatusCodes | null;
   /** The latest example of each assertion that has failed. */
   readonly #examples: string[] = [];
@@ -31,6 +33,9 @@ export class ResponseChecker {
     this.#expectedStatuses = step.assertions.flatMap((each) =>
       each.type === 'statusCode' && !each.not ? [compileStatusTest(each)] : [],
     );
+    this.#loggedStatuses = step.assertions.flatMap((each) =>
+      each.type === 'statusCode' && each.logged !== undefined ? [parseTemplate(each.logged)] : [],
+    );
   }
 
   get isEmpty(): boolean {
@@ -40,6 +45,11 @@ export class ResponseChecker {
   /** Returns whether a statusCode assertion accepts the status. */
   expects(status: number, variables?: Variables): boolean {
     return this.#expectedStatuses.some((accepts) => accepts(status, variables));
+  }
+
+  /** Returns whether the request is a row of an access log that shows it with a 5xx. */
+  wasLoggedAsError(variables: Variables): boolean {
+    return this.#loggedStatuses.some((template) => Number(variables.render(template)) >= 500);
   }
 
   /** Returns the positions of the assertions that the response fails. Throws if one reaches a limit. */

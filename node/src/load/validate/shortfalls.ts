@@ -1,0 +1,49 @@
+import { formatDurationMs } from '../../lib/text/units.ts';
+import { readDocument } from '../plan/document.ts';
+import { journeyMs, meanPacingMs } from '../plan/estimates.ts';
+import type { Plan, PlanProblem } from '../plan/plan.ts';
+import { at, listAt } from '../plan/raw-values.ts';
+import { planOf, schedulesOf } from '../plan/schedules.ts';
+import { type Path, toProblems } from '../plan/text.ts';
+import { rowShortages } from './warnings/data-warnings.ts';
+
+/** A reason why a plan cannot send its load. `key` is in the named scenario if that has it, and otherwise in the plan. */
+interface Shortfall {
+  readonly scenario: string;
+  readonly key: Path;
+  readonly message: string;
+}
+
+/** Lists what is certain to keep a valid plan from sending all of its load, with its place in `text`. */
+export function shortfallProblems(plan: Plan, text: string): readonly PlanProblem[] {
+  const shortfalls = [...missingRows(plan), ...missedPacing(plan)];
+  if (shortfalls.length === 0) return [];
+  const { document, lines } = readDocument(text);
+  const scenarios = listAt(document?.value, 'scenarios');
+  const violations = shortfalls.map(({ scenario, key, message }) => {
+    const position = scenarios.findIndex((each) => at(each, 'name') === scenario && at(each, String(key[0])) != null);
+    return { path: position < 0 ? key : ['scenarios', position, ...key], at: 'key', message } as const;
+  });
+  return toProblems(text, lines, violations, document?.offsetOf ?? (() => 0));
+}
+
+const missingRows = (plan: Plan): readonly Shortfall[] =>
+  rowShortages(plan)
+    .filter(({ isCertain }) => isCertain)
+    .map(({ scenario, set, warning }) => ({
+      scenario,
+      key: set === undefined ? ['dataFile'] : ['data', set],
+      message: warning.text,
+    }));
+
+const missedPacing = (plan: Plan): readonly Shortfall[] =>
+  schedulesOf(plan).flatMap((schedule) => {
+    const pacingMs = Math.round(meanPacingMs(schedule));
+    const tooLong = planOf(plan, schedule).scenarios.filter((each) => pacingMs > 0 && journeyMs(each) >= pacingMs);
+    return tooLong.map((scenario) => {
+      const think = formatDurationMs(journeyMs(scenario));
+      const problem = `an iteration of "${scenario.name}" has ${think} of think time, so its users cannot start one every ${formatDurationMs(pacingMs)}`;
+      const message = `${problem}; raise the pacing to more than ${think}, or shorten thinkTime`;
+      return { scenario: scenario.name, key: ['load', 'pacing'], message };
+    });
+  });
