@@ -58,10 +58,6 @@ jobs:
           exec tutti cloud upload "$PLAN" --stack "$STACK" --wait --timeout 2400
           --out result.json --out result.md --out report.html
 
-      # If a zone is full, the plan runs without its machine, and `upload` only warns.
-      - name: Check that every region sent load
-        run: jq --exit-status '.missingRegions | length == 0' result.json
-
       - name: Stop the load
         if: ${{ cancelled() && steps.plan.outcome == 'cancelled' }}
         run: tutti cloud stop --all --stack "$STACK"

@@ -26,7 +26,7 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
   0: 'the load was sent as planned, or lacks no more than `allowLost` permits, and no threshold failed; requests may still have failed',
   1: 'tutti could not do what you asked, or a step failed in the teardown, `tutti try` or `tutti import --replay`; the message says why',
-  99: 'a threshold of the plan failed, or fewer than 1 % of the iterations succeeded',
+  99: 'a threshold failed, too many requests failed, or a step may have got the wrong page',
   104: 'the plan or a setting is invalid, or a port or folder that it names cannot be used; no load was sent',
   105: 'the run was stopped by a user or a signal',
   119: 'a node of a stack shut down because it was idle for `idleMinutes`; its machine powers off',

@@ -50,8 +50,8 @@ ${reasons.join('\n')}
 
 Where k6 has an exit code for the same outcome, tutti uses the same code.
 
-\`tutti run\` and \`tutti submit --wait\` exit with a code that says whether the thresholds passed, and whether the load was sent as planned. Failed requests alone do not
-change the exit code. They cause exit code 99 only if they fail a threshold, or if nearly all iterations failed.
+\`tutti run\` and \`tutti submit --wait\` exit with a code that says whether the thresholds passed, and whether the load was sent as planned.
+[Failed requests](thresholds.md#failures) and [wrong pages](responses.md) give 99 even without a threshold.
 
 \`tutti result\` and \`tutti status\` exit with 0 once they have printed their output, even if the run failed. They exit with 122 if the
 cluster has no leader.

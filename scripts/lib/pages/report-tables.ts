@@ -4,16 +4,18 @@ import { table } from './table.ts';
 
 /** "Completed" stands for "Passed" in a run without thresholds, which the page says once. */
 const headlines: Readonly<Record<Exclude<RunOutcome, `Completed${string}`>, string>> = {
-  Passed: 'no request failed, or fewer than 1 % did and a threshold checks failures',
-  'Passed with failures': 'more requests failed, or a threshold passes only because failures were quick',
+  Passed: 'no request failed, or fewer than 1 % did and a threshold of the plan checks failures',
+  'Passed with failures':
+    'other failures stayed within their limits, or a threshold passes only because failures were quick',
   'Passed with lost load': '[`allowLost`](thresholds.md#passing-despite-a-lost-node) covers a lost node',
   'Passed with failures and lost load': 'both apply',
   'Passed with outages': '[a region failed](timeline.md#outages) while others were served',
   'Passed with overload': 'the target [fell behind](timeline.md#falling-behind), or its throughput levelled off',
   'Passed with stalls': 'the target [hung](timeline.md#stalls) for a time',
   'Passed with slowdown': 'the target became at least five times slower, and was not seen to recover',
-  'Passed with doubts': 'a step [may have got the wrong page](responses.md)',
-  Failed: 'a threshold or the teardown failed, or fewer than 1 % of the iterations succeeded',
+  'Passed with doubts': 'only in results of 0.9.0, where a doubt failed no run',
+  Failed:
+    'a threshold or the teardown failed, [too much failed](thresholds.md#failures), or [a page may be wrong](responses.md)',
   'Too slow': 'no threshold failed, but the target [slowed the load down](thresholds.md#target-limited-runs)',
   Inconclusive: 'no threshold failed, but the load was [not sent or measured as planned](thresholds.md#the-verdict)',
   Stopped: 'somebody stopped the run',

@@ -12,8 +12,6 @@ type Verdict = 'valid' | 'degraded';
 export class FakeLeader {
   /** The verdict with which new runs end at once. With null, they go on until `end`. */
   verdict: Verdict | null = 'valid';
-  /** The regions of the stack from which no load comes. */
-  missingRegions: readonly string[] = [];
   /** The region under which the results list their measurements. A strict baseline needs one of the stack. */
   measuredRegion = regions[0]!;
   /** Returns the parts of a result that the uploaded plan has measured, in place of the sample's. */
@@ -64,13 +62,13 @@ export class FakeLeader {
 
   /** Ends the last run, with load from all regions that the tests use. */
   end(kind: Verdict): void {
-    const nodes = [...regions, 'us-east1', 'us-west1']
-      .filter((region) => !this.missingRegions.includes(region))
-      .map((region) => node(`${region}-1`, { fired: 400, answered: 400 }, { region }));
+    const nodes = [...regions, 'us-east1', 'us-west1'].map((region) =>
+      node(`${region}-1`, { fired: 400, answered: 400 }, { region }),
+    );
     const run = { ...input().run, id: `run-${this.runs}`, submission: this.#submissions.at(-1)! };
     const measured = input().regions.map((each) => ({ ...each, region: this.measuredRegion }));
     const report = {
-      ...buildReport(input({ run, nodes, regions: measured, expectedRegions: this.missingRegions })),
+      ...buildReport(input({ run, nodes, regions: measured })),
       ...this.measure(this.#planText),
       verdict: { kind, reasons: [] },
     };

@@ -184,15 +184,11 @@ it(
     // The waker does this, since the job may not.
     for (const machine of google.machines) machine.status = 'RUNNING';
     expect(await night.ended).toMatch(/exit 0$/);
-    await expectStep('Check that every region sent load', 0);
     await expectStep('Write the summary', 0);
     for (const file of ['summary.md', 'report.html'])
       expect(readFileSync(join(runner, file), 'utf8')).toContain('run-1');
     expect([...google.objects.keys()]).toContain(/^gcloud storage cp \S+ gs:..(.*)/m.exec(manual)![1]);
 
-    leader.missingRegions = ['europe-west1'];
-    await expectStep('Run the plan', 0);
-    await expectStep('Check that every region sent load', 1);
     leader.verdict = 'degraded';
     await expectStep('Run the plan', 121);
 

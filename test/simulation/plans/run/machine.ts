@@ -6,17 +6,19 @@ import type { EventLoop } from '../../../../node/src/load/generator/event-loop.t
 import type { World } from '../../cluster-run/world.ts';
 import type { Target } from '../target.ts';
 
+export type Server = Pick<Target, 'accept' | 'stop'>;
+
 interface Timer {
   cancel(): void;
   unref(): Timer;
 }
 
 let world: World | undefined;
-let target: Target;
+let target: Server;
 let uuids = 0;
 
 /** From now on, timers belong to this world, and every connection leads to this target. */
-export function enter(nextWorld: World, nextTarget: Target, seed: number): void {
+export function enter(nextWorld: World, nextTarget: Server, seed: number): void {
   [world, target, uuids] = [nextWorld, nextTarget, seed];
 }
 

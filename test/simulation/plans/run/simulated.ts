@@ -18,9 +18,8 @@ import { SimulatedCluster } from '../../cluster-run/simulated-cluster.ts';
 import { World } from '../../cluster-run/world.ts';
 import { check } from '../difference.ts';
 import { machineValues, mapValues } from '../plan.ts';
-import type { Target } from '../target.ts';
 import type { WrittenPlan } from '../write.ts';
-import { enter, idleLoop, leave } from './machine.ts';
+import { enter, idleLoop, leave, type Server } from './machine.ts';
 
 export type Build = typeof Overrides & typeof EventLoop & typeof Handler & typeof Standalone & typeof Check & Readers;
 type Readers = typeof Secrets & typeof MaskPlan & typeof Traffic & typeof Stored;
@@ -101,7 +100,7 @@ async function settle<Result>(world: World, promise: Promise<Result>): Promise<R
 export function runAlone(
   build: Build,
   accepted: Accepted,
-  target: Target,
+  target: Server,
   seed: number,
   generators: number,
 ): Promise<RunReport> {
@@ -118,7 +117,7 @@ export function runAlone(
 export async function runOnCluster(
   build: Build,
   { planText, files }: Accepted,
-  target: Target,
+  target: Server,
   seed: number,
 ): Promise<RunReport> {
   const cluster = new SimulatedCluster(seed, 3);
