@@ -1,6 +1,7 @@
 import type { Threshold } from '../plan/thresholds.ts';
 import { describeStatus } from '../plan/steps.ts';
-import { heldLoadOf } from './held-load.ts';
+import { heldLoadOf } from '../judge/capacity/held-load.ts';
+import { rampOf } from './growing-load.ts';
 import type { Finding, RunReport, ThresholdCondition, Verdict } from '../result/schema/report.ts';
 import { connectionsOf, nodesOf, roundTripOf } from './build-nodes.ts';
 import { neverRan, tooShortFor, withLoadTimes } from './build-rates.ts';
@@ -53,6 +54,8 @@ export function buildReport(input: ReportInput): RunReport {
   );
   const { possibleOverlaps = [] } = input;
   const stages = stagesOf(input, seconds, course);
+  const timelines = { ...timed, ...accounts, ...stages };
+  const ramp = rampOf(input, timelines, thresholds);
   const report: RunReport = {
     schema: 'tutti.report/1',
     run: input.run,
@@ -69,7 +72,7 @@ export function buildReport(input: ReportInput): RunReport {
       })),
     }),
     ...defaultsOf(input),
-    ...heldLoadOf({ ...input, judged: thresholds }, { ...timed, ...accounts, ...stages }, course, responses.changes),
+    ...(ramp && heldLoadOf(ramp, timelines, course, responses.changes)),
     ...(input.settled && slowdownsOf({ ...timed, ...accounts }, course.episodes)),
     ...neverRan(input, scenarios),
     ...(input.settled ? withBatches(figures, input) : figures),

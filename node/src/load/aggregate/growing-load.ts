@@ -1,33 +1,36 @@
 import { sum } from '../../lib/sum.ts';
 import { rateOf } from '../plan/estimates.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { TimeSpan } from '../result/rates.ts';
-import { periodOf } from './periods.ts';
+import { loadPeriodOf, periodOf } from './periods.ts';
+import { mergeSpans } from '../measure/timeline/timeline.ts';
+import { rulesOf } from '../result/compat/counting-rules.ts';
+import type { GrowingLoad, Ramp } from '../judge/capacity/held-load.ts';
 import type { ReportedLoad, ReportInput } from './report-input.ts';
 import type { Period, RunReport } from '../result/schema/report.ts';
 import type { Timelines } from '../judge/capacity/rule.ts';
 import { during, rateOf as rateIn, secondsOf } from '../judge/course/division.ts';
 import { surplusOf } from './expected-arrivals.ts';
 
-export interface Activity extends TimeSpan {
-  readonly started: number;
-  readonly users: number;
-  /** How many of the started iterations were due to chance. */
-  readonly surplus: number;
-}
-
-/** The part of a run whose rate is judged: the one load that grew, or else the whole run. */
-export interface GrowingLoad extends TimeSpan {
-  /** Present if the plan has other loads. */
-  readonly name?: string;
-  readonly isClosed: boolean;
-  readonly activity: readonly Activity[];
-  /** Not in order, and periods of different scenarios overlap. */
-  readonly requests: readonly Period[];
+/** Returns what the judge needs to find the highest sustained rate, or null unless the run has ended and its load grew. */
+export function rampOf(input: ReportInput, timelines: Timelines, thresholds: Ramp['thresholds']): Ramp | null {
+  const { loads = [], plan, run, settled, timeline } = input;
+  // Requests that got no response are the sign of overload.
+  const load = settled && rulesOf(run).timesUnanswered ? growingLoadOf(input, timelines) : null;
+  if (load === null) return null;
+  const timed = loads.map(({ schedule }) => ({
+    schedule,
+    periods: (timeline.loads?.[schedule.index] ?? []).map(loadPeriodOf),
+  }));
+  const periodOfSteps: Ramp['periodOf'] = (isChosen, { fromMs, toMs }) => {
+    const series = isChosen.includes(false) ? timeline.steps.filter((_, at) => isChosen[at]) : [timeline.run];
+    const spans = series.flatMap((each) => each.filter(({ from, to }) => from * 1_000 >= fromMs && to * 1_000 <= toMs));
+    return spans.length === 0 ? null : periodOf(mergeSpans(spans));
+  };
+  return { plan, run, load, loads: loads.length > 1 ? timed : [], thresholds, periodOf: periodOfSteps };
 }
 
 /** Returns null if no load grew, either as planned or by a change during the run. */
-export function growingLoadOf(input: ReportInput, { timeline = [] }: Timelines): GrowingLoad | null {
+function growingLoadOf(input: ReportInput, { timeline = [] }: Timelines): GrowingLoad | null {
   const { loadChanges, loads = [], plan, run, users } = input;
   const { load, workers = null } = plan;
   const changesOf = (name: string): readonly Change[] =>

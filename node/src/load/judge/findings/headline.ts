@@ -12,7 +12,7 @@ import { failedRequests, failedResources, totalFailureNote } from './failed-requ
 import { heldText } from './held-text.ts';
 import { isSameFact, type Note, noteOf, remarks, textsOf } from './note.ts';
 import { outageNotes, outagesOf } from './outages.ts';
-import { cappedIterations, type Reservation, reservationsOf, sideRemarks, teardownFailure } from './remarks.ts';
+import { cappedIterations, reservationsOf, sideRemarks, teardownFailure } from './remarks.ts';
 import { slowdownNotes } from './slowdown-text.ts';
 import { stallNote } from './stalls.ts';
 import { failedThresholds, flatteredThresholds, thresholdCount, thresholdFailure } from '../../figures/thresholds.ts';
@@ -54,9 +54,9 @@ export function headlineOf(report: RunReport): Headline {
 /** Like `headlineOf`, with notes among which a caller can still choose. */
 export function notedHeadlineOf(report: RunReport): Headline<Note> {
   const outcome = withDoubt(outcomeOf(report), report);
-  const headline = reservationsOf(report).reduce(withReservation, outcome);
+  const headline = withReservations(outcome, reservationsOf(report));
   const notes = [
-    ...withTroubles(headline.notes, report),
+    ...withFindings(headline.notes, report),
     ...slowdownNotes(report),
     ...sideRemarks(report),
     ...noteOf('held', heldText(report)),
@@ -69,23 +69,27 @@ export const courseTexts = (report: RunReport): readonly string[] =>
   findingsOf(report, 'target').map(({ text }) => text);
 
 /** Puts the findings about the target first. Stalls and outages move up among them, unless they matter least. */
-function withTroubles(notes: readonly Note[], report: RunReport): readonly Note[] {
+function withFindings(notes: readonly Note[], report: RunReport): readonly Note[] {
   const findings = findingsOf(report, 'target');
   const placeOf = ({ code, subject }: Note): number => {
     if (code === 'stalls') return placeAmong(findings, report.stalls);
     return code === 'outage' ? placeAmong(findings, outagesOf(subject, report)) : findings.length;
   };
   const notesAt = (place: number): readonly Note[] => notes.filter((note) => placeOf(note) === place);
-  const troubles = findings.flatMap(({ text }, at) => [...notesAt(at), ...noteOf('trouble', text, String(at))]);
-  return [...troubles, ...notesAt(findings.length)];
+  const told = findings.flatMap((finding, at): Note[] => [
+    ...notesAt(at),
+    { code: 'finding', text: finding.text, finding },
+  ]);
+  return [...told, ...notesAt(findings.length)];
 }
 
 const isFine = ({ tone }: Headline<Note>): boolean => tone === 'good' || tone === 'neutral';
 
-function withReservation(headline: Headline<Note>, { clause, details, notes }: Reservation): Headline<Note> {
-  if (!isFine(headline)) return { ...headline, notes: [...headline.notes, ...notes] };
-  const reason = `${headline.reason}, but ${clause}`;
-  return { ...headline, tone: 'warning', reason, notes: [...details, ...headline.notes] };
+function withReservations(headline: Headline<Note>, reservations: readonly Note[]): Headline<Note> {
+  const [first, ...rest] = reservations;
+  if (first === undefined || !isFine(headline)) return { ...headline, notes: [...headline.notes, ...reservations] };
+  const reason = `${headline.reason}, but ${first.text}`;
+  return { ...headline, tone: 'warning', reason, notes: [...rest, ...headline.notes] };
 }
 
 /** Deviations are part of the reason, because lists and status records show no notes. A missing region is never green. */

@@ -1,16 +1,20 @@
+import type { Finding } from '../../result/schema/report.ts';
+
 /**
- * One fact about a run. The judges choose, order and match notes by `code` and `subject` alone, so a text can be
+ * One sentence about a run, for its reader. The judges choose, order and match notes by `code` and `subject` alone, so a text can be
  * reworded without changing what is shown.
  */
 export interface Note {
   /**
-   * - trouble: a finding about the target. Its subject is its position among these findings.
+   * - finding: what the target did, as the result lists it.
    * - failure: something that makes the run fail.
+   * - reservation: something that rules out a green headline.
    * - remark: anything that no judge needs to recognize.
    */
   readonly code:
-    | 'trouble'
+    | 'finding'
     | 'failure'
+    | 'reservation'
     | 'failedRequests'
     | 'stalls'
     | 'outage'
@@ -24,6 +28,8 @@ export interface Note {
   readonly subject?: string;
   /** A sentence without a full stop. It may contain names from the plan. */
   readonly text: string;
+  /** The finding that it tells, for that code. */
+  readonly finding?: Finding;
 }
 
 /** Returns a list with this note, or an empty list if there is nothing to say. */
@@ -34,6 +40,6 @@ export const remarks = (...texts: readonly (string | null)[]): readonly Note[] =
   texts.flatMap((text) => noteOf('remark', text));
 
 export const isSameFact = (one: Note, other: Note): boolean =>
-  one.code !== 'remark' && one.code === other.code && one.subject === other.subject;
+  one.code !== 'remark' && one.code === other.code && one.subject === other.subject && one.finding === other.finding;
 
 export const textsOf = (notes: readonly Note[]): readonly string[] => notes.map(({ text }) => text);

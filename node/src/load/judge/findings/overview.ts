@@ -1,4 +1,3 @@
-import { findingsOf } from '../../result/findings.ts';
 import { overlap } from '../../result/rates.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { flawsOf, hasCode, hasOwnDelays, isLimitedByTarget, isOverloaded } from '../blame.ts';
@@ -67,10 +66,10 @@ export function overviewOf(report: RunReport): Overview {
   };
 }
 
-/** Chooses the notes that a reader must not miss: all troubles, the stalls and outages among them, and a few more. */
+/** Chooses the notes that a reader must not miss: all findings, the stalls and outages among them, and a few more. */
 function mainNotes(notes: readonly Note[], report: RunReport): readonly Note[] {
-  const lastTrouble = notes.findLastIndex(({ code }) => code === 'trouble');
-  const [troubles, others] = [notes.slice(0, lastTrouble + 1), notes.slice(lastTrouble + 1)];
+  const afterFindings = notes.findLastIndex(({ code }) => code === 'finding') + 1;
+  const [findings, others] = [notes.slice(0, afterFindings), notes.slice(afterFindings)];
   const areFailedRequestsNews = failedRequests(report)?.isAccepted === false && !isTotalFailure(report);
   const isFailure = ({ code }: Note): boolean =>
     code === 'failure' || (code === 'failedRequests' && areFailedRequestsNews);
@@ -78,16 +77,15 @@ function mainNotes(notes: readonly Note[], report: RunReport): readonly Note[] {
   const first = (failureNotes(report).length > 0 ? others.filter(isFailure) : others).slice(0, maxSentencesInPart);
   // A ramp is run to find the highest rate.
   const isEssential = ({ code }: Note): boolean => code === 'held' || (code === 'stalls' && endsInStall(report));
-  return [...troubles, ...others.filter((note) => first.includes(note) || isEssential(note))];
+  return [...findings, ...others.filter((note) => first.includes(note) || isEssential(note))];
 }
 
 /** Returns the sentence on a slowdown that says the same as a finding, and adds the server timing that explains it. */
 function slowdownBehind(note: Note, shown: readonly Note[], report: RunReport): Note | undefined {
   const [slowdown] = report.slowdowns ?? [];
-  if (note.code !== 'trouble' || slowdown === undefined) return undefined;
+  if (note.finding === undefined || slowdown === undefined) return undefined;
   const id = slowdownId(slowdown);
-  // The subject of a trouble is its place among the findings.
-  const { code, subject, figures, fromMs = 0, toMs = 0 } = findingsOf(report, 'target')[Number(note.subject)]!;
+  const { code, subject, figures, fromMs = 0, toMs = 0 } = note.finding;
   // A slowdown does not say that it came back.
   if ('occurrences' in figures) return undefined;
   const isSameTrouble = code === 'target_slow' && ['run', id].includes(subject) && overlap({ fromMs, toMs }, slowdown);

@@ -4,7 +4,7 @@ import type { RunReport } from '../../result/schema/report.ts';
 import { loadWords } from '../../figures/names.ts';
 import { endedEarly } from './failed-requests.ts';
 import { iterationsText, ratesText } from '../../figures/run.ts';
-import { type Note, remarks } from './note.ts';
+import { type Note, noteOf, remarks } from './note.ts';
 import { partlyJudged } from '../../figures/thresholds.ts';
 
 // What a headline adds to the outcome of a run.
@@ -12,51 +12,46 @@ import { partlyJudged } from '../../figures/thresholds.ts';
 /** The JSON result lists them all. */
 const maxScenariosNamed = 5;
 
-/** Something that leaves the exit code at 0, but rules out a green headline. */
-export interface Reservation {
-  /** Follows "but" in a headline that would have been green, and then has these `details`. */
-  readonly clause: string;
-  readonly details: readonly Note[];
-  /** Says all of it under a headline that has a graver reason. */
-  readonly notes: readonly Note[];
-}
+/**
+ * Lists what leaves the exit code at 0 but rules out a green headline, the weightiest first. Each reservation can follow
+ * "but" in a headline, and the remarks after it have its details.
+ */
+export const reservationsOf = (report: RunReport): readonly Note[] =>
+  [dilution, missingValues, lostConnections, unfinishedStops].flatMap((notesOf) => notesOf(report));
 
-/** Lists the reservations about a run, the weightiest first. */
-export const reservationsOf = (report: RunReport): readonly Reservation[] =>
-  [dilution, missingValues, lostConnections, unfinishedStops].flatMap((reservationOf) => reservationOf(report) ?? []);
+const reservation = (clause: string, ...details: readonly string[]): readonly Note[] => [
+  ...noteOf('reservation', clause, clause),
+  ...remarks(...details),
+];
 
 /** The list of thresholds says which would fail with `only`. */
-function dilution({ thresholds = [] }: RunReport): Reservation | null {
+function dilution({ thresholds = [] }: RunReport): readonly Note[] {
   const count = thresholds.filter(({ undiluted }) => undiluted !== undefined).length;
-  if (count === 0) return null;
-  const clause = `${formatCounted(count, 'threshold')} would fail without the steps that dilute the result`;
-  return { clause, details: [], notes: [] };
+  if (count === 0) return [];
+  return reservation(`${formatCounted(count, 'threshold')} would fail without the steps that dilute the result`);
 }
 
 /** The missing values may be the very ones that would fail a threshold. */
-function missingValues(report: RunReport): Reservation | null {
+function missingValues(report: RunReport): readonly Note[] {
   const partly = partlyJudged(report);
-  if (partly === null) return null;
-  const { summary, cause, remedy } = partly;
-  return { clause: summary, details: remarks(cause, remedy), notes: remarks(`${summary}; ${cause}`, remedy) };
+  return partly === null ? [] : reservation(partly.summary, partly.cause, partly.remedy);
 }
 
 /** A run whose users were thrown out had less load than it seems. */
-function lostConnections(report: RunReport): Reservation | null {
+function lostConnections(report: RunReport): readonly Note[] {
   const lost = endedEarly(report);
-  return lost && { clause: lost.users, details: remarks(lost.kinds), notes: remarks(`${lost.users}: ${lost.kinds}`) };
+  return lost === null ? [] : reservation(lost.users, lost.kinds);
 }
 
 /** Such users may have left sessions or data behind, although no request has failed. */
-function unfinishedStops({ run, scenarios }: RunReport): Reservation | null {
+function unfinishedStops({ run, scenarios }: RunReport): readonly Note[] {
   const users = scenarios.flatMap(({ name, unfinishedStops: count }) =>
     count ? [`${formatCounted(count, 'user')} of "${clip(name)}"`] : [],
   );
-  if (users.length === 0) return null;
+  if (users.length === 0) return [];
   const who = users.slice(0, maxScenariosNamed).join(', ') + (users.length > maxScenariosNamed ? ' and others' : '');
   const why = run.ended === 'stopped' ? 'a stop waits only a few seconds' : 'raise config.gracefulStop to wait longer';
-  const notes = remarks(`onStop was cut short or never ran for ${who}; ${why}`);
-  return { clause: 'not all users finished onStop', details: notes, notes };
+  return reservation('not all users finished onStop', `onStop was cut short or never ran for ${who}; ${why}`);
 }
 
 /** Lists what is worth knowing about a run, but does not change its headline. */

@@ -1,22 +1,12 @@
-import { describeThreshold, isUpperLimit, type Threshold } from '../plan/thresholds.ts';
-import { overlap, type TimeSpan } from '../result/rates.ts';
-import type { HeldLoad, Overload, Period, ResponseChange, RunReport } from '../result/schema/report.ts';
-import type { ReportInput } from './report-input.ts';
-import { loadPeriodOf, periodOf } from './periods.ts';
-import { mergeSpans, type Series } from '../measure/timeline/timeline.ts';
-import { limitsFailures } from '../judge/failure-rule.ts';
-import type { JudgedThreshold } from '../judge/thresholds/judge.ts';
-import { splitByPlan } from '../judge/thresholds/each.ts';
-import { type Activity, type GrowingLoad, growingLoadOf } from './growing-load.ts';
-import {
-  allowedFailedShare,
-  dropsIn,
-  failuresIn,
-  failuresOfSteps,
-  growthOf,
-  type Timelines,
-} from '../judge/capacity/rule.ts';
-import { rateProver } from '../judge/capacity/proven-rate.ts';
+import { describeThreshold, isUpperLimit, type Threshold } from '../../plan/thresholds.ts';
+import { overlap, type TimeSpan } from '../../result/rates.ts';
+import type { JudgedPlan } from '../thresholds/sample.ts';
+import type { HeldLoad, LoadPeriod, Overload, Period, ResponseChange, RunReport } from '../../result/schema/report.ts';
+import { limitsFailures } from '../failure-rule.ts';
+import type { JudgedThreshold } from '../thresholds/judge.ts';
+import { splitByPlan } from '../thresholds/each.ts';
+import { allowedFailedShare, dropsIn, failuresIn, failuresOfSteps, growthOf, type Timelines } from './rule.ts';
+import { rateProver } from './proven-rate.ts';
 import {
   during,
   medianOf,
@@ -28,17 +18,17 @@ import {
   total,
   widened,
   within,
-} from '../judge/course/division.ts';
-import { type Course, hasThroughput, idOf, minSeconds, slowMsOf, type Subject } from '../judge/course/episode.ts';
-import { isMuchSlower } from '../judge/course/order.ts';
-import { medianMs } from '../judge/course/points.ts';
-import { scheduleWords, subjectWords } from '../figures/names.ts';
-import { wrongPageText } from '../judge/responses/names.ts';
-import { rulesOf } from '../result/compat/counting-rules.ts';
-import { choosesStep } from '../plan/step-classes.ts';
-import { choosesScenario, isMeasured } from '../plan/metrics.ts';
-import type { Schedule } from '../plan/schedules.ts';
-import { growthIn } from '../judge/course/open-work.ts';
+} from '../course/division.ts';
+import { type Course, hasThroughput, idOf, minSeconds, slowMsOf, type Subject } from '../course/episode.ts';
+import { isMuchSlower } from '../course/order.ts';
+import { medianMs } from '../course/points.ts';
+import { scheduleWords, subjectWords } from '../../figures/names.ts';
+import { wrongPageText } from '../responses/names.ts';
+import { rulesOf } from '../../result/compat/counting-rules.ts';
+import { choosesStep } from '../../plan/step-classes.ts';
+import { choosesScenario, isMeasured } from '../../plan/metrics.ts';
+import type { Schedule } from '../../plan/schedules.ts';
+import { growthIn } from '../course/open-work.ts';
 
 /** A shorter window has too few requests for a rate. */
 const minWindowSeconds = 5;
@@ -53,6 +43,35 @@ const sameLoad = 1.03;
 /** No table has the shares of a single window, so a sentence does not quote them. */
 const tooMany = 'too many';
 
+export interface Activity extends TimeSpan {
+  readonly started: number;
+  readonly users: number;
+  /** How many of the started iterations were due to chance. */
+  readonly surplus: number;
+}
+
+/** The part of a run whose rate is judged: the one load that grew, or else the whole run. */
+export interface GrowingLoad extends TimeSpan {
+  /** Present if the plan has other loads. */
+  readonly name?: string;
+  readonly isClosed: boolean;
+  readonly activity: readonly Activity[];
+  /** Not in order, and periods of different scenarios overlap. */
+  readonly requests: readonly Period[];
+}
+
+/** An ended run whose load grew. */
+export interface Ramp {
+  readonly plan: JudgedPlan;
+  readonly run: RunReport['run'];
+  readonly load: GrowingLoad;
+  /** The run's loads, if it has several, each with its timeline. */
+  readonly loads: readonly { readonly schedule: Schedule; readonly periods: readonly LoadPeriod[] }[];
+  readonly thresholds: readonly JudgedThreshold[];
+  /** Merges the measurements of some steps within a time. `isChosen` has an element for each step of the plan. */
+  readonly periodOf: (isChosen: readonly boolean[], time: TimeSpan) => Period | null;
+}
+
 interface Judged extends TimeSpan {
   readonly periods: readonly Activity[];
   readonly ratePerSecond: number;
@@ -63,19 +82,17 @@ interface Judged extends TimeSpan {
   readonly overload: Overload | null;
 }
 
-/** Returns the highest rate that held, if the run has ended, its load grew, and it was long enough to tell. */
+/** Returns the highest rate that held, if the run was long enough to tell. */
 export function heldLoadOf(
-  input: ReportInput & { readonly judged: readonly JudgedThreshold[] },
+  input: Ramp,
   timelines: Timelines,
   course: Course,
   changes: readonly ResponseChange[],
 ): Pick<RunReport, 'held'> {
-  // Requests that got no response are the sign of overload.
-  if (!input.settled || !rulesOf(input.run).timesUnanswered) return {};
-  const load = growingLoadOf(input, timelines);
-  if (load === null) return {};
+  const { load } = input;
   const windows = judgeWindows(input, timelines, course, load).map((each) => withDoubt(each, changes, timelines));
-  const unplaced = rulesOf(input.run).failsByDefault && input.judged.find((each) => isUnplaced(each, windows, input));
+  const unplaced =
+    rulesOf(input.run).failsByDefault && input.thresholds.find((each) => isUnplaced(each, windows, input));
   if (unplaced && windows.length > 0) {
     const text = `${unplaced.report.text} failed, and the run does not show at which load`;
     return { held: { ratePerSecond: null, limit: { cause: 'unplaced', text } } };
@@ -96,7 +113,7 @@ export function heldLoadOf(
 }
 
 /** Returns whether a threshold has failed, but in no window that can be told. It may then have failed at any rate. */
-function isUnplaced({ report, threshold }: JudgedThreshold, windows: readonly Judged[], input: ReportInput): boolean {
+function isUnplaced({ report, threshold }: JudgedThreshold, windows: readonly Judged[], input: Ramp): boolean {
   const limitsShare = limitsFailures(threshold) && threshold.statistic === 'share';
   const showsIt = (window: Judged): boolean =>
     (limitsShare && window.overload?.cause === 'failures') || fails(threshold, input, window);
@@ -135,7 +152,7 @@ function usersAfter(window: Judged, { activity }: GrowingLoad): number {
   return usersOf({ periods: during(activity, { fromMs, toMs: fromMs + window.toMs - window.fromMs }) });
 }
 
-function judgeWindows(input: ReportInput, timelines: Timelines, course: Course, load: GrowingLoad): readonly Judged[] {
+function judgeWindows(input: Ramp, timelines: Timelines, course: Course, load: GrowingLoad): readonly Judged[] {
   const whole = course.subjects.find(({ kind, name }) => kind === 'load' && name === load.name) ?? course.subjects[0]!;
   const prove = rateProver(course, whole);
   const stages = (timelines.stages ?? []).filter((each) => each.load === load.name);
@@ -223,18 +240,18 @@ const amountOf = (window: Judged, { isClosed }: GrowingLoad): number =>
   isClosed ? usersOf(window) : window.ratePerSecond;
 
 function overloadIn(
-  input: ReportInput,
+  input: Ramp,
   timelines: Timelines,
   load: GrowingLoad,
   time: TimeSpan,
   growth: Overload | null,
 ): Overload | null {
-  const { plan, timeline, loads = [] } = input;
+  const { plan, loads } = input;
   const allowed = allowedFailedShare(plan.thresholds);
   /** Names the load that shows an overload, unless it is the growing one. */
-  const ofLoads = (judge: (schedule: Schedule) => Overload | null): Overload | undefined =>
-    loads.flatMap(({ schedule }) => {
-      const found = loads.length > 1 ? judge(schedule) : null;
+  const ofLoads = (judge: (each: Ramp['loads'][number]) => Overload | null): Overload | undefined =>
+    loads.flatMap(({ schedule, periods }) => {
+      const found = judge({ schedule, periods });
       return found && schedule.name !== load.name
         ? { ...found, text: `${found.text} in ${scheduleWords(schedule, plan)}` }
         : (found ?? []);
@@ -244,7 +261,7 @@ function overloadIn(
     .find((threshold) => fails(threshold, input, time));
   return (
     failuresIn(within(load.requests, time), allowed, tooMany) ??
-    ofLoads(({ scenarios }) =>
+    ofLoads(({ schedule: { scenarios } }) =>
       failuresIn(
         scenarios.flatMap((at) =>
           isMeasured(plan.scenarios[at]!) ? within(timelines.scenarios[at]!.timeline, time) : [],
@@ -255,15 +272,10 @@ function overloadIn(
     ) ??
     growth ??
     failuresOfSteps(timelines, time, allowed, tooMany) ??
-    ofLoads(({ index }) => dropsIn(within(timeline.loads?.[index]?.map(loadPeriodOf), time), tooMany)) ??
+    ofLoads(({ periods }) => dropsIn(within(periods, time), tooMany)) ??
     dropsIn(within(timelines.timeline, time), tooMany) ??
     (failed ? { cause: 'threshold', text: `${describeThreshold(failed)} failed` } : null)
   );
-}
-
-function merged(series: readonly Series[], { fromMs, toMs }: TimeSpan): Period | null {
-  const spans = series.flatMap((each) => each.filter(({ from, to }) => from * 1_000 >= fromMs && to * 1_000 <= toMs));
-  return spans.length === 0 ? null : periodOf(mergeSpans(spans));
 }
 
 const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
@@ -272,17 +284,14 @@ const statistics = ['mean', 'p50', 'p90', 'p95', 'p99', 'max'] as const;
  * Returns whether a threshold fails in this window. A timeline has the figures only for upper limits on response times
  * and on the share of failed requests, so other thresholds never fail here.
  */
-function fails(threshold: Threshold, { plan, timeline }: ReportInput, window: TimeSpan): boolean {
+function fails(threshold: Threshold, { plan, periodOf }: Ramp, window: TimeSpan): boolean {
   const { metric, statistic, limit, region, status, outcome, fromMs = 0, toMs = Infinity } = threshold;
   if (!isUpperLimit(threshold) || (region ?? status ?? outcome) !== undefined) return false;
   if (window.fromMs < fromMs || window.toMs > toMs) return false;
   const isChosen = plan.scenarios.flatMap((scenario) =>
     scenario.steps.map((each) => choosesScenario(threshold, scenario) && choosesStep(threshold, each)),
   );
-  const period = merged(
-    isChosen.includes(false) ? timeline.steps.filter((_, at) => isChosen[at]) : [timeline.run],
-    window,
-  );
+  const period = periodOf(isChosen, window);
   if (period === null) return false;
   if (metric === 'failedRequests' && statistic === 'share') return period.failed > Math.max(1, period.requests * limit);
   const known = statistics.find((each) => each === statistic);
