@@ -104,7 +104,7 @@ const figuresOf = ({ run, books, totals, verdict }: RunReport): object => ({
 function wholeCluster(deployment: Deployment): Promise<string> {
   return deployment.until(`a cluster of ${deployment.size} nodes`, async () => {
     const health = await deployment.get<ClusterHealth>('/health/cluster');
-    const members = Array<object>(deployment.size).fill({ connected: true, bound: true });
+    const members = Array<object>(deployment.size).fill({ connected: true, role: expect.any(String) as string });
     expect(health, JSON.stringify(health)).toMatchObject({ cluster_formed: true, members });
     return health.cluster_id!;
   });
