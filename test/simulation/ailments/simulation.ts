@@ -4,7 +4,7 @@ import type { ReportInput } from '../../../node/src/load/aggregate/report-input.
 import { createTimes } from '../../../node/src/load/measure/answer-times.ts';
 import { tally } from '../../../node/src/load/measure/during-load.ts';
 import type { StepMeasurements } from '../../../node/src/load/measure/measurements.ts';
-import { recordInBin, sizeClassOf } from '../../../node/src/load/measure/response-bins.ts';
+import { recordInBin, routeOf, sizeClassOf } from '../../../node/src/load/measure/response-bins.ts';
 import { recordAnswer } from '../../../node/src/load/measure/statuses.ts';
 import { gracefulStopMsOf } from '../../../node/src/load/plan/limits.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
@@ -44,6 +44,10 @@ export interface Page {
   readonly isCompressed?: boolean;
   /** What the request asked for, if the requests of its step vary. */
   readonly url?: number;
+  /** The path and the method of the request, if they vary, and the status that the bins get in place of 200. */
+  readonly path?: string;
+  readonly method?: string;
+  readonly status?: number;
 }
 
 /** Returns the plan with these keys, and throws if it is invalid. */
@@ -236,6 +240,9 @@ export class Simulation {
           page.address ?? '',
           serviceUs,
           this.#urlChangesOf(step, page),
+          page.status,
+          page.method,
+          page.path === undefined ? 0 : routeOf(page.path),
         );
       if (status === 200) tally(step, segment, 'succeeded');
       else countFailure(step, segment, status);

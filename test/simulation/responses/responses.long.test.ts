@@ -10,17 +10,17 @@ import { keysOf, runSite, type Site } from './run-site.ts';
 import { drawSound, drawWrong } from './sites.ts';
 
 /** The limits were tuned with seeds below this one. */
-const firstSeed = 100_000;
+const firstSeed = 200_000;
 const seedsOf = (count: number): number[] => Array.from({ length: count }, (_, at) => firstSeed + at);
 
-it('at least 99 of 100 sites whose responses only vary get no finding', () => {
-  const seeds = seedsOf(byDepth({ all: 330, soak: 3_300 }));
+it('fewer than 1 in 500 sites whose responses only vary get a finding', () => {
+  const seeds = seedsOf(byDepth({ all: 550, soak: 5_500 }));
   const alarms = seeds.flatMap((seed) => {
     const { name, site, load } = drawSound(seed);
     return runSite(site, load).responseChanges ? `${seed}: ${name}` : [];
   });
   process.stdout.write(`${alarms.length} false alarms in ${seeds.length} runs\n`);
-  expect(alarms.length, alarms.join('\n')).toBeLessThanOrEqual(seeds.length / 100);
+  expect(alarms.length, alarms.join('\n')).toBeLessThan(seeds.length / 500);
 });
 
 it('at least 95 of 100 wrong pages are told, with their start', () => {
@@ -52,22 +52,24 @@ it('an hour of pages of all sizes keeps its start to within a period', () => {
   expect(responseChanges).toMatchObject([{ fromMs: 1_000_000, bytes: 49 }]);
 });
 
-/** Returns a site for one run that builds 16 pages a second, and apologizes to the rest. */
-function shedding(): Site {
+/** Returns a site for one run that builds 16 pages a second, and apologizes to the rest after `ms`. */
+function shedding(ms: number): Site {
   let [tokens, atMs, url] = [2, 0, 0];
   return ({ nowMs }) => {
     [tokens, atMs] = [Math.min(2, tokens + ((nowMs - atMs) * 16) / 1_000), nowMs];
-    if (tokens < 1) return { bytes: 49, ms: 1, url: url++ };
+    if (tokens < 1) return { bytes: 49, ms, url: url++ };
     tokens--;
     return { bytes: 12_000, ms: 100, url: url++ };
   };
 }
 
-it.for(['/page', '/page/${iteration}'])('a search confirms no rate at which %s gets apologies', async (path) => {
+const searches = ['/page', '/page/${iteration}'].flatMap((path) => [1, 100, 600].map((ms) => [path, ms] as const));
+
+it.for(searches)('a search confirms no rate at which %s gets apologies after %i ms', async ([path, ms]) => {
   const keys = keysOf({ steps: [{ name: 'page', request: { path } }] });
   const loaded = { displayName: 'plan.yaml', text: JSON.stringify(keys), plan: parsed(keys) };
   const capacity = await runSearch(await withRaisedLoad(loaded), limitsOf({ max: 40 }, loaded.plan), {
-    run: ({ plan }) => Promise.resolve(runSite(shedding(), {}, plan)),
+    run: ({ plan }) => Promise.resolve(runSite(shedding(ms), {}, plan)),
     pause: () => Promise.resolve(),
     newLine: () => progressLine({ quiet: true }),
     signal: new AbortController().signal,
@@ -75,5 +77,5 @@ it.for(['/page', '/page/${iteration}'])('a search confirms no rate at which %s g
   expect(capacity.outcome).toBe('found');
   expect(capacity.held!.ratePerSecond).toBeGreaterThan(15);
   expect(capacity.held!.ratePerSecond).toBeLessThan(17);
-  expect(headlineOfCapacity(capacity).reason).toMatch(/far smaller and quicker.*49 B.*response.bodyBytes > 70/);
+  expect(headlineOfCapacity(capacity).reason).toMatch(/far smaller.*49 B.*response.bodyBytes > 70/);
 });

@@ -13,7 +13,7 @@ export interface Visit {
 }
 
 /** Returns a page, and the time that the site takes for it. */
-export type Site = (visit: Visit) => Page & { readonly ms: number; readonly status?: number };
+export type Site = (visit: Visit) => Page & { readonly ms: number };
 
 /** How a site is tested. Each key has a default. */
 export interface Load {
@@ -58,9 +58,9 @@ export function runSite(
     shareAt: (ms: number) => (load.isRamp ? (1 + ((users! - 1) * ms) / (seconds * 1_000)) / users! : 1),
   };
   const input = new Simulation(sending, plan, clock, ({ position, user }, respond) => {
-    const { ms, status = 200, ...page } = site({ nowMs: clock.nowMs, position, user });
+    const { ms, ...page } = site({ nowMs: clock.nowMs, position, user });
     const size = { ...page, bytes: Math.round(page.bytes) };
-    clock.after(roundTripMs + ms, () => respond(status, status === 200 ? size : undefined));
+    clock.after(roundTripMs + ms, () => respond(200, size));
   }).until(untilSecond);
   const measured = input.nodes.map((node) => ({
     ...node,

@@ -5,6 +5,9 @@ import type { Load, Site } from './run-site.ts';
 const scaled = (random: Random, min: number, max: number): number => min * (max / min) ** random.next();
 const normal = (random: Random): number => Math.sqrt(random.exponential(2)) * Math.cos(2 * Math.PI * random.next());
 
+const letters = 'abcdefghiklmnoprstu'.split('');
+const wordOf = (random: Random): string => Array.from({ length: 6 }, () => random.pick(letters)).join('');
+
 interface Sound {
   readonly site: Site;
   readonly load?: Load;
@@ -37,6 +40,12 @@ function catalogueOf(random: Random): () => { bytes: number; ms: number; url: nu
     const url = Math.floor(scaled(random, 1, products.length + 1)) - 1;
     return { bytes: bytes * products[url]!, ms: ms * Math.sqrt(products[url]!), url };
   };
+}
+
+/** Returns which of some equally long phases a time is in, as when a data file is sorted. */
+function phasesOf(random: Random): (nowMs: number) => number {
+  const lengthMs = scaled(random, 4_000, 40_000);
+  return (nowMs) => Math.floor(nowMs / lengthMs);
 }
 
 const soundSites: Readonly<Record<string, (random: Random) => Sound>> = {
@@ -105,9 +114,117 @@ const soundSites: Readonly<Record<string, (random: Random) => Sound>> = {
     const share = random.between(0.02, 0.5);
     const site = () =>
       random.chance(share) ? { bytes: 9_000, ms: 20, address: '/review' } : { bytes: 14_000, ms: 40, address: '/list' };
-    return { site, load: post };
+    return { site: () => ({ ...site(), method: 'POST' }), load: post };
+  },
+  'rows that read, and then write'(random) {
+    const [product, phase] = [catalogueOf(random), phasesOf(random)];
+    const writes = [
+      { method: 'DELETE', status: 204, bytes: 0, ms: 3 },
+      { method: 'HEAD', bytes: 0, ms: 3 },
+      { method: 'PATCH', bytes: 11, ms: 200 },
+      { method: 'POST', status: 201, bytes: 40, ms: 8 },
+      { method: 'POST', address: '/items', bytes: 9_000, ms: 50 },
+    ];
+    const write = random.pick(writes);
+    const site: Site = ({ nowMs }) => ({ ...product(), ...(phase(nowMs) % 2 === 1 && write), path: '/items/1' });
+    const request = { method: '${iteration > 9 ? "DELETE" : "GET"}', path: '/items/${iteration}' };
+    return { site, load: { steps: [{ name: 'call', request }] } };
+  },
+  'a status that says what was done'(random) {
+    const [bytes, phase, share] = [scaled(random, 300, 20_000), phasesOf(random), random.pick([1, 1, 0.3])];
+    const [method, first, later] = random.pick([
+      ['PUT', { status: 201, bytes }, { status: 204, bytes: 0 }],
+      ['PUT', { status: 201, bytes }, { status: 200, bytes: 11 }],
+      ['POST', { status: 200, bytes }, { status: 202, bytes: 40 }],
+      ['DELETE', { status: 200, bytes }, { status: 204, bytes: 0 }],
+      ['GET', { status: 200, bytes }, { status: 204, bytes: 0 }],
+    ] as const);
+    const laterMs = random.pick([2, 40, 900]);
+    const site: Site = ({ nowMs }) =>
+      phase(nowMs) > 0 && random.chance(share) ? { method, ...later, ms: laterMs } : { method, ...first, ms: 40 };
+    return { site, load: { steps: [{ name: 'call', request: { method, path: '/job' } }] } };
+  },
+  'a site map in the order of its sections'(random) {
+    const phase = phasesOf(random);
+    const sections = Array.from({ length: 4 }, () => {
+      const [name, bytes] = [wordOf(random), scaled(random, 100, 200_000)];
+      const address = random.chance(0.1) ? { address: `/${wordOf(random)}/***` } : {};
+      return { name, bytes, ms: scaled(random, 1, 200), spread: random.between(0, 0.4), address };
+    });
+    const site: Site = ({ nowMs }) => {
+      const { name, bytes, ms, spread, address } = sections[phase(nowMs) % sections.length]!;
+      const url = random.next();
+      return {
+        bytes: bytes * Math.exp(spread * normal(random)),
+        ms,
+        url,
+        path: `/${name}/${url * 2 ** 53}`,
+        ...address,
+      };
+    };
+    return { site, load: get('/${iteration}') };
+  },
+  'a header that chooses the format'(random) {
+    const [bytes, share] = [scaled(random, 300, 5_000), random.between(0.1, 0.9)];
+    const site = () => (random.chance(share) ? { bytes, ms: 10 } : { bytes: 12 * bytes, ms: 40 });
+    const request = { path: '/report', headers: { Accept: '${iteration % 2 == 0 ? "text/csv" : "text/html"}' } };
+    return { site, load: { steps: [{ name: 'page', request }] } };
+  },
+  'entrances to one page'(random) {
+    const [address, ...paths] = random.pick([
+      ['/dashboard', '/', '/login'],
+      ['/shop', '/', '/index.html', '/home'],
+      ['/docs/intro', '/', '/docs'],
+      ['/cart', '/cart/add', '/cart/clear'],
+    ]);
+    const steps = paths.map((path) => ({ name: path, request: { path } }));
+    return { site: () => ({ bytes: 9_000, ms: 30, address }), load: { steps } };
+  },
+  'a search that is slow to find nothing'(random) {
+    const [list, emptyShare] = [listOf(random), random.between(0.01, 0.5)];
+    const site = () => ({
+      ...(random.chance(emptyShare) ? { ...list(0), ms: 400 } : list(20)),
+      url: random.next(),
+    });
+    return { site, load: get('/search?q=${iteration}') };
+  },
+  'files that all take the same time'(random) {
+    const [file, repeats] = [catalogueOf(random), random.between(0, 0.9)];
+    let last = file();
+    return { site: () => ({ ...(last = random.chance(repeats) ? last : file()), ms: 2 }), load: get('/${iteration}') };
+  },
+  'a request that waits for news'(random) {
+    const [share, nothing] = [random.between(0.05, 0.6), random.pick([{ bytes: 2 }, { bytes: 0, status: 204 }])];
+    const site = () =>
+      random.chance(share)
+        ? { ...nothing, ms: 5_000 }
+        : { bytes: random.between(400, 500), ms: random.between(0, 5_000) };
+    return { site, load: { ...get('/news'), ...withUsers(random) } };
   },
 };
+
+/** The methods, statuses and routes of these sites must not hide a wrong page. */
+const apis: typeof soundSites = {
+  'orders that are created': (random) => ({
+    site: () => ({ method: 'POST', status: 201, bytes: random.between(2_000, 2_400), ms: 40 }),
+    load: post,
+  }),
+  'calls of all kinds'(random) {
+    const product = catalogueOf(random);
+    const site = () => ({
+      ...product(),
+      path: `/${random.pick(['items', 'users', 'orders'])}/1`,
+      ...(random.chance(0.2) && { method: 'DELETE', status: 204, bytes: 0, ms: 3 }),
+    });
+    return { site, load: get('/${iteration}') };
+  },
+  'pages with a word each'(random) {
+    const product = catalogueOf(random);
+    return { site: () => ({ ...product(), path: `/wiki/${wordOf(random)}` }), load: get('/wiki/${iteration}') };
+  },
+};
+
+const allSites = { ...soundSites, ...apis };
 
 export interface Drawn {
   readonly name: string;
@@ -116,9 +233,9 @@ export interface Drawn {
 }
 
 /** Returns a sound site with noisy times. Some also start cold, or are slow for a while. */
-export function drawSound(seed: number, names = Object.keys(soundSites)): Drawn {
+export function drawSound(seed: number, names = Object.keys(allSites)): Drawn {
   const [random, name] = [new Random(seed, 'site'), names[seed % names.length]!];
-  const { site, load: own } = soundSites[name]!(random);
+  const { site, load: own } = allSites[name]!(random);
   const seconds = Math.round(scaled(random, 20, 180));
   const load = {
     seconds,
@@ -143,6 +260,8 @@ export function drawSound(seed: number, names = Object.keys(soundSites)): Drawn 
 
 const wrongPages = {
   apology: { bytes: 180, ms: 0.5 },
+  'error after a timeout': { bytes: 27, ms: 600 },
+  'error after the usual time': { bytes: 60 },
   'empty page': { bytes: 0, ms: 0.5 },
   'sign-in page': { bytes: 4_000, ms: 30, address: '/login' },
 };
@@ -150,7 +269,7 @@ const wrongPages = {
 /** Returns a site that answers all or a third of its requests with a wrong page, from `fromMs` on. */
 export function drawWrong(seed: number): Drawn & { readonly fromMs: number } {
   const random = new Random(seed, 'wrong');
-  const sound = drawSound(seed, ['one page', 'random products', 'replayed log']);
+  const sound = drawSound(seed, ['one page', 'random products', 'replayed log', ...Object.keys(apis)]);
   const [name, page] = random.pick(Object.entries(wrongPages));
   const [fromMs, share] = [sound.load.seconds * random.between(300, 600), random.pick([1, 1 / 3])];
   return {
@@ -158,8 +277,8 @@ export function drawWrong(seed: number): Drawn & { readonly fromMs: number } {
     load: { ...sound.load, rate: Math.max(10, sound.load.rate!) },
     fromMs,
     site(visit) {
-      const { url = 0, ...right } = sound.site(visit);
-      return { url, ...(visit.nowMs >= fromMs && random.chance(share) ? page : right) };
+      const right = sound.site(visit);
+      return visit.nowMs >= fromMs && random.chance(share) ? { ...right, status: 200, ...page } : right;
     },
   };
 }

@@ -14,7 +14,7 @@ function usualText(change: ResponseChange): string {
   return responseText(change, usualBytes, usualTimeMs, usualAddress) + (isAgainstBaseline ? ' (baseline)' : '');
 }
 
-/** Lists each step whose responses became something else, with the assertion that would fail them. */
+/** Lists each step whose responses became something else, with the assertion for each page that may be the right one. */
 export function responseChangeTable({ responseChanges = [], scenarios }: RunReport): Table {
   return tableOf('Changed responses', responseChanges, [
     text('Step', ({ scenario, step }) => (scenarios.length > 1 ? withoutRepeat(`${scenario} / ${step}`) : step)),
@@ -23,7 +23,8 @@ export function responseChangeTable({ responseChanges = [], scenarios }: RunRepo
     figure('Share', ({ share }) => formatShare(share, 1)),
     text('Response', (change) => responseText(change, change.bytes, change.timeMs, change.address)),
     text('Usually', usualText),
-    // A terminal would cut it off, and the sentences under the headline have it whole.
-    text('Assertion', ({ assertion }) => assertion, { minWidth: Infinity }),
+    // A terminal would cut them off, and the sentences under the headline have them whole.
+    text('If it is wrong, assert', ({ assertion }) => assertion, { minWidth: Infinity }),
+    text('If it is right', ({ otherAssertion = '' }) => otherAssertion, { minWidth: Infinity }),
   ]);
 }

@@ -1,4 +1,5 @@
 import { hidden } from '../../secrets/known-values.ts';
+import { stretchesOf } from '../course/division.ts';
 import { type Bins, largestIn, smallestIn } from './bins.ts';
 
 // Writes the assertions that fail a suspect response, as YAML for a step's `assertions`.
@@ -14,18 +15,21 @@ function rounded(bytes: number, round: (value: number) => number): number {
   return round(bytes / unit) * unit;
 }
 
-/** Returns an assertion that fails the sizes in `odd`, and passes those in `usual` and these statuses. */
-export function sizeAssertion(odd: Bins, usual: Bins, statuses: readonly number[]): string {
-  const [min, max] = [smallestIn(odd), largestIn(odd)];
-  const below = usual.filter(({ meanBytes }) => meanBytes < min);
-  const above = usual.filter(({ meanBytes }) => meanBytes >= min);
-  const [low, high] = [rounded(min / margin, Math.floor), rounded(max * margin, Math.ceil)];
-  const conditions = [
-    ...statuses.map((status) => `response.status == ${status}`),
-    below.length > 0 && `response.bodyBytes < ${low > largestIn(below) ? low : min}`,
-    above.length > 0 && `response.bodyBytes > ${high < smallestIn(above) ? high : max}`,
-  ];
-  return expecting(conditions.filter(Boolean).join(' || '));
+/** Returns an assertion that fails the sizes in `failed`, and passes those in `passed` and these statuses. */
+export function sizeAssertion(failed: Bins, passed: Bins, statuses: readonly number[]): string {
+  const sorted = [...failed, ...passed].sort((one, other) => one.meanBytes - other.meanBytes);
+  const ranges = stretchesOf(sorted, (bin) => passed.includes(bin)).map((range) => {
+    const below = sorted.slice(0, sorted.indexOf(range[0]!)).filter((bin) => failed.includes(bin));
+    const above = failed.filter((bin) => !below.includes(bin));
+    const [max, min] = [largestIn(below), smallestIn(above)];
+    const [high, low] = [rounded(max * margin, Math.ceil), rounded(min / margin, Math.floor)];
+    const limits = [
+      below.length > 0 && `response.bodyBytes > ${high < smallestIn(range) ? high : max}`,
+      above.length > 0 && `response.bodyBytes < ${low > largestIn(range) ? low : min}`,
+    ];
+    return limits.filter(Boolean).join(' && ');
+  });
+  return expecting([...statuses.map((status) => `response.status == ${status}`), ...ranges].join(' || '));
 }
 
 /** Returns the origin of an address, if it has one, and its path. */

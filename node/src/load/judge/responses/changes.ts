@@ -1,27 +1,47 @@
+// Finds the times in which the responses of a step were something else (ADR 162). For example, `GET /list` at 20 a second:
+//
+//   0:00 to 0:11   220 responses of 12 KB in 126 ms
+//   0:11 to 0:20   180 responses of 49 B in 0.5 ms
+//
+// 1. `suspectsIn` makes each address and each size a suspect, so there are two.
+// 2. `differenceOf` holds a suspect against its peers, the other responses to that method and route with that status.
+//    12 KB is larger but no quicker, and is cleared. 49 B is far smaller and quicker.
+// 3. `presenceIn` finds when it showed: its share jumped from none to all at 0:11.
+// 4. The rest rules out what sound targets do: a page that each user gets once, a size that moves gradually, a short burst.
+//
+// The result is one change from 0:11 to 0:20 with a share of 1, and an assertion for each of the two pages.
+
 import type { TimeSpan } from '../../result/rates.ts';
 import type { ResponseBin, ResponseChange } from '../../result/schema/report.ts';
 import { isMost, type Range, secondsIn, slices, timeOf } from '../course/division.ts';
 import { minResponses, minSeconds } from '../course/episode.ts';
 import { minBad, raisedRanges, type Share, sumOfShares, valueOf } from '../course/shares.ts';
-import { type Bins, countIn, largestIn, shareIn, typicalBytes, urlChangesIn } from './bins.ts';
+import {
+  type Bins,
+  countIn,
+  isOfOldRun,
+  isOnePage,
+  largestIn,
+  shareIn,
+  typicalBytes,
+  urlChangesIn,
+  usualShare,
+} from './bins.ts';
 import {
   type Difference,
   differenceOf,
+  differsOnItsRoutes,
   hasJumped,
   isNewSince,
   type JudgedStep,
   minShare,
-  samePageFactor,
   shareOf,
   sizeFactor,
   type Suspect,
   suspectsIn,
   takeoverShare,
-  usualShare,
 } from './suspects.ts';
 import type { WrittenStep } from './written-step.ts';
-
-// Finds the times in which the responses of a step were something else (ADR 162).
 
 /** The successful responses of a step in one span of its timeline. */
 export interface BinPeriod extends TimeSpan {
@@ -33,7 +53,7 @@ export interface ObservedStep extends WrittenStep, JudgedStep {
   readonly periods: readonly BinPeriod[];
   /** Whether all its requests were equal, including their cookies and credentials. */
   readonly isAlwaysSame: boolean;
-  /** Whether some of its responses had status 204. */
+  /** Whether some of its responses had status 204, which the bins of 0.9.0 do not say. */
   readonly hasNoContent: boolean;
   /** The most virtual users of its load. Zero for a rate. */
   readonly users: number;
@@ -49,6 +69,8 @@ const maxTimes = 20;
 const burst = { requests: 15, share: 0.05 };
 /** A list without items is shorter than this, and an error page longer. */
 const minPageBytes = 100;
+/** `[]`, `{}` and `null` are no longer. A request that waits for news ends with one of them if there is none. */
+const maxNothingBytes = 4;
 /** A page that each user gets once comes about as often as there are users. Some never reach it, and some move. */
 const oncePerUser = { min: 0.8, max: 1.25 };
 /** Matches the usual paths of sign-in pages. */
@@ -62,40 +84,59 @@ export function changesOf(step: ObservedStep, most = maxChanges): readonly StepC
     const change = changeOf(suspect, step);
     if (change === null) continue;
     // Other responses must not be judged against those that were just found.
-    const rest = (bins: Bins): Bins => bins.filter((bin) => !suspect.has(bin));
-    const periods = step.periods
-      .map((period) => ({ ...period, bins: rest(period.bins) }))
-      .filter(({ bins }) => bins.length > 0);
-    return [change, ...changesOf({ ...step, bins: rest(step.bins), periods }, most - 1)];
+    const rest = withOnly(step, (bin) => !suspect.has(bin));
+    return [change, ...changesOf(rest, most - 1)];
   }
   return [];
 }
 
-function changeOf(suspect: Suspect, step: ObservedStep): StepChange | null {
-  const { bins, periods, baseline = [] } = step;
-  const isNew = isNewSince(baseline, suspect, bins) && differenceOf(suspect, bins, baseline, step) !== null;
+function withOnly(step: ObservedStep, isKept: (bin: ResponseBin) => boolean): ObservedStep {
+  if (step.bins.every(isKept)) return step;
+  const periods = step.periods
+    .map((period) => ({ ...period, bins: period.bins.filter(isKept) }))
+    .filter(({ bins }) => bins.length > 0);
+  return { ...step, bins: step.bins.filter(isKept), periods };
+}
+
+function changeOf(suspect: Suspect, whole: ObservedStep): StepChange | null {
+  const { bins, baseline = [] } = whole;
+  const isNew = isNewSince(baseline, suspect, bins) && differenceOf(suspect, bins, baseline, whole) !== null;
   // Nearly all suspects end here, before the costly search of the timeline. Only an address may need its time first.
-  const overall = differenceOf(suspect, bins, bins, step);
+  const overall = differenceOf(suspect, bins, bins, whole);
   if (!isNew && overall === null && (suspect.code === 'response_size_changed' || bins.every(suspect.has))) return null;
-  const shares = periods.map((period) => shareOf(suspect, period.bins));
+  const step = withOnly(whole, suspect.isPeer);
+  const shares = step.periods.map((period) => shareOf(suspect, period.bins));
   const presence = presenceIn(shares);
-  const during = (ranges: readonly Range[], reference: Bins): StepChange | null => {
-    const stretches = slices(periods, ranges);
-    const own = stretches.flat().flatMap((period) => period.bins);
-    const difference = differenceOf(suspect, own, reference, step);
-    return difference && { ...difference, ...timesOf(stretches.map(timeOf)) };
+  /** `isWanted` sees the share among the peers, and the result has that of the whole step. */
+  const during = (
+    ranges: readonly Range[],
+    reference: Bins,
+    isWanted?: (change: StepChange) => boolean,
+  ): StepChange | null => {
+    const times = slices(step.periods, ranges).map(timeOf);
+    const own = whole.periods.flatMap((period) => (times.some((time) => isWithin(period, time)) ? period.bins : []));
+    const difference = differenceOf(suspect, own, reference, whole);
+    const change = difference && { ...difference, ...timesOf(times) };
+    return change && isWanted?.(change) !== false ? { ...change, share: shareIn(own, suspect.has) } : null;
   };
   if (isNew) {
     const since = during(presence.everywhere, baseline);
     if (since) return { ...since, isAgainstBaseline: true };
   }
+  if (suspect.isSlow && overall !== null && overall.bytes > 0 && overall.bytes <= maxNothingBytes) return null;
   if (isOfFirstVisits(shares, step.users, overall)) return null;
   if (suspect.code === 'response_size_changed' && isGradual(suspect, step, presence.raised)) return null;
   if (overall !== null && isOneOfTwoPages(suspect, step, overall, presence)) return during(presence.everywhere, bins);
-  const change = presence.hasJumped ? during(presence.raised, bins) : null;
-  if (change === null || !isOddOneOut(change, step)) return null;
-  return change.code !== 'response_size_changed' || isMoreThanABurst(suspect, step, presence.raised) ? change : null;
+  if (!presence.hasJumped) return null;
+  if (suspect.code === 'response_size_changed' && !isMoreThanABurst(suspect, step, presence.raised)) return null;
+  const binsIn = (periods: readonly BinPeriod[]): Bins => periods.flatMap((period) => period.bins);
+  const odd = binsIn(slices(step.periods, presence.raised).flat()).filter(suspect.has);
+  if (odd[0]?.routes && !differsOnItsRoutes(suspect, odd, binsIn(step.periods), step)) return null;
+  return during(presence.raised, bins, (change) => isOddOneOut(suspect, change, step));
 }
+
+const isWithin = (period: TimeSpan, { fromMs, toMs }: TimeSpan): boolean =>
+  period.fromMs >= fromMs && period.toMs <= toMs;
 
 /** When a suspect showed, as positions of a step's periods. */
 interface Presence {
@@ -147,14 +188,15 @@ function timesOf(times: readonly TimeSpan[]): Pick<StepChange, 'fromMs' | 'toMs'
 
 /**
  * What a step gets at first is usually what its author has seen, so the later responses are the odd ones. The
- * exceptions must take over: a far smaller page, or a redirect away from a page that the step otherwise gets directly.
+ * exceptions must take over: one far smaller page, or a redirect away from a page that the step otherwise gets directly.
  */
-function isOddOneOut(change: StepChange, { periods, isSubmission }: ObservedStep): boolean {
+function isOddOneOut({ has, isSubmission }: Suspect, change: StepChange, { bins, periods }: ObservedStep): boolean {
   const secondsBefore = secondsIn(periods.filter(({ toMs }) => toMs <= change.fromMs));
   if (secondsBefore >= minSeconds) return true;
   if (change.share < takeoverShare) return false;
   if (secondsBefore > 0) return true;
-  if (change.code === 'response_size_changed') return change.bytes < change.usualBytes!;
+  if (change.code === 'response_size_changed')
+    return change.bytes < change.usualBytes! && (isOnePage(bins.filter(has)) || isOfOldRun(bins));
   return change.usualAddress === undefined && !isSubmission;
 }
 
@@ -208,11 +250,4 @@ function isOneOfTwoPages({ has }: Suspect, step: ObservedStep, difference: Diffe
   // Different users may have empty lists, and status 204 says that a queue is empty.
   const isNoList = bytes === 0 ? !step.hasNoContent : step.isAlwaysSame || Math.min(bytes, usualBytes) >= minPageBytes;
   return isOdd && isApart && isNoList && isOnePage(others);
-}
-
-function isOnePage(bins: Bins): boolean {
-  const bytes = typicalBytes(bins);
-  const isNear = ({ minBytes, maxBytes }: ResponseBin): boolean =>
-    maxBytes <= bytes * samePageFactor && minBytes >= bytes / samePageFactor;
-  return shareIn(bins, isNear) >= usualShare;
 }

@@ -23,3 +23,7 @@ export const wrongPageText = (changes: readonly Changed[], run: Scenarios): stri
 /** Returns the doubt about a run as a clause, or null if there is none. */
 export const doubtText = (report: Pick<RunReport, 'responseChanges' | 'scenarios'>): string | null =>
   report.responseChanges ? wrongPageText(report.responseChanges, report) : null;
+
+/** Returns whether an address has a word that only sign-in pages have. */
+export const isSignInPage = (address: string): boolean =>
+  /(?<![a-z])(?:log.?[io]n|sign.?[io]n|o?auth(?:orize|enticate)?|sso)(?![a-z])/i.test(address);

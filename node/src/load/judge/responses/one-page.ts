@@ -3,7 +3,18 @@ import type { Scenario } from '../../plan/plan.ts';
 import { otherAddresses, type StepResponses } from '../../result/schema/report.ts';
 import { stretchesOf } from '../course/division.ts';
 import { addressAssertion, isWhollyMasked } from './assertions.ts';
-import { addressOf, type Bins, largestIn, readBins, shareIn, smallestIn, typicalBytes, typicalMs } from './bins.ts';
+import {
+  addressOf,
+  type Bins,
+  isOfOldRun,
+  largestIn,
+  readBins,
+  shareIn,
+  smallestIn,
+  typicalBytes,
+  typicalMs,
+} from './bins.ts';
+import { isSignInPage } from './names.ts';
 import type { Difference } from './suspects.ts';
 import { doubtTexts } from './sentences.ts';
 import { type WrittenStep, writtenStepsOf } from './written-step.ts';
@@ -19,6 +30,10 @@ const minPagesInPart = 3;
 /** A sign-in page repeats the address that was asked for, so its size varies a little. */
 const samePage = { factor: 1.2, plusBytes: 256 };
 
+const troubleWord = /error|maint|sorry|denied|unavailable|expire|session|block|queue|wait|\b[45]\d\d\b/i;
+/** Matches the paths that a sound site sends on to its start page. */
+const entrance = /\/(?:index|default|home|start)(?:\.\w+)?\/$/i;
+
 /** Returns the steps that were led to one page, and have no assertion about that. Pass only steps with responses. */
 export function stepsAtOnePage<Step extends JourneyStep>(steps: readonly Step[]): ReadonlyMap<Step, Difference> {
   const found = new Map<Step, Difference>();
@@ -32,9 +47,10 @@ export function stepsAtOnePage<Step extends JourneyStep>(steps: readonly Step[])
     for (const stretch of stretchesOf(steps, (step) => isLed(step) || staysThere(step))) {
       // Forms lead back to a list all the time, so only the steps that asked for another page are evidence.
       const pages = stretch.filter((step) => isLed(step) && !step.isSubmission);
-      const asked = new Set(pages.map((step) => step.path ?? step)).size;
+      const evidence = pages.filter((step) => isOfOldRun(step.bins) || !leadsOnTo(step, address));
+      const asked = new Set(evidence.map((step) => step.path ?? step)).size;
       const refusedAt = stretch.findIndex((step) => step.isSubmission && step.path !== null && !isLed(step));
-      const followsRefusal = refusedAt >= 0 && pages.some((step) => stretch.indexOf(step) > refusedAt);
+      const followsRefusal = refusedAt >= 0 && evidence.some((step) => stretch.indexOf(step) > refusedAt);
       const isSuspect = stretch.length === steps.length ? asked > 1 || followsRefusal : asked >= minPagesInPart;
       const all = pages.flatMap(there);
       if (!isSuspect || largestIn(all) > samePage.factor * smallestIn(all) + samePage.plusBytes) continue;
@@ -46,6 +62,8 @@ export function stepsAtOnePage<Step extends JourneyStep>(steps: readonly Step[])
           bytes: typicalBytes(there(step)),
           timeMs: typicalMs(there(step)),
           assertion: addressAssertion(address, false),
+          // Even a sign-in page is the right one for a journey's first step and for its logout.
+          otherAssertion: addressAssertion(address, true),
         });
     }
   }
@@ -67,6 +85,16 @@ export function doubtsAboutTrial(
     step: name,
   }));
   return doubtTexts(found, { scenarios: [scenario] });
+}
+
+/**
+ * Returns whether a sound site leads from a step's path to an address: from `/` or `/login` to `/dashboard`, from `/docs` to
+ * `/docs/intro`, or from `/cart/add` back to `/cart`.
+ */
+function leadsOnTo({ path }: JourneyStep, address: string): boolean {
+  if (path === null || !address.startsWith('/') || isSignInPage(address) || troubleWord.test(address)) return false;
+  const [from, to] = [path, address].map((each) => each.replace(/\/?$/, '/')) as [string, string];
+  return to.startsWith(from) || (to !== '/' && from.startsWith(to)) || entrance.test(from) || isSignInPage(from);
 }
 
 /** The base URL may add a prefix to a step's path. A form often takes its address from the page before it. */

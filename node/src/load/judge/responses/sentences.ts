@@ -2,10 +2,10 @@ import { groupBy } from '../../../lib/collections.ts';
 import { sumBy } from '../../../lib/sum.ts';
 import { clockTime, formatBytes, formatCounted, formatMs, formatShare } from '../../../lib/text/format-number.ts';
 import type { FindingCodes } from '../../result/findings.ts';
-import type { Finding, ResponseChange } from '../../result/schema/report.ts';
+import { type Finding, otherAddresses, type ResponseChange } from '../../result/schema/report.ts';
 import { addressWords, type Scenarios } from '../../figures/names.ts';
 import { stepsWords } from './names.ts';
-import type { Difference } from './suspects.ts';
+import { type Difference, saving, slowerFactor } from './suspects.ts';
 
 const common = ['steps', 'share', 'bytes', 'timeMs', 'spoiledRequests'] as const;
 const usual = ['usualBytes', 'usualTimeMs'] as const;
@@ -17,7 +17,7 @@ export const responseCodes = {
     figures: [...common, ...usual],
   },
   response_size_changed: {
-    meaning: 'Responses had a very different size from the rest of the run, or from the baseline, and were quicker.',
+    meaning: 'Responses were far smaller, or far larger and quicker, than in the rest of the run, or in the baseline.',
     figures: [...common, ...usual],
   },
   steps_end_at_one_page: {
@@ -34,7 +34,7 @@ const maxFindings = 3;
 /** Groups the steps that got the same page. The page that took the largest share comes first, and so does that step. */
 function byPage<Change extends StepDifference>(changes: readonly Change[]): readonly (readonly Change[])[] {
   const sorted = changes.toSorted((one, other) => other.share - one.share);
-  return [...groupBy(sorted, ({ code, assertion }) => `${code} ${assertion}`).values()];
+  return [...groupBy(sorted, (each) => `${each.code} ${each.assertion} ${'otherAssertion' in each}`).values()];
 }
 
 /** Says how some steps' responses differed, with the figures of the first. `reference` names an earlier run. */
@@ -53,19 +53,34 @@ function differenceText(group: readonly StepDifference[], run: Scenarios, refere
     return `${amount} requests of ${steps} ended at ${places}`;
   }
   const figures = `${size} in ${formatMs(timeMs)} instead of ${usualSize} in ${formatMs(usualTimeMs)}`;
-  const how = `far ${bytes < usualBytes ? 'smaller' : 'larger'} and quicker${earlier && ` than${earlier}`}`;
+  const pace =
+    usualTimeMs - timeMs >= saving.ms ? ' and quicker' : timeMs >= slowerFactor * usualTimeMs ? ' and slower' : '';
+  const how = `far ${bytes < usualBytes ? 'smaller' : 'larger'}${pace}${earlier && ` than${earlier}`}`;
   return `${amount} responses of ${steps} were ${how}: ${figures}`;
 }
 
-/** Says what settles the doubt. */
-const remedyText = (group: readonly StepDifference[]): string =>
-  `to fail such responses, give ${group.length > 1 ? 'each of these steps' : 'the step'} the assertion ${group[0]!.assertion}`;
+/** Says what settles the doubt. Unless tutti knows the right page, the reader chooses it. */
+function remedyText(group: readonly StepDifference[], run: Scenarios): string {
+  const { code, assertion, otherAssertion, address, usualAddress, bytes, usualBytes = 0 } = group[0]!;
+  const give = `give ${group.length > 1 ? 'each of these steps' : 'the step'} the assertion ${assertion}`;
+  if (otherAssertion === undefined) return `to fail such responses, ${give}`;
+  if (code === 'steps_end_at_one_page')
+    return `give a step that must not end there the assertion ${assertion}, and one that must, ${otherAssertion}`;
+  const [usual, odd] =
+    code === 'response_size_changed'
+      ? [`the page of ${formatBytes(usualBytes)}`, `that of ${formatBytes(bytes)}`]
+      : [usualAddress === otherAddresses ? 'any other address' : addressWords(usualAddress), addressWords(address)];
+  // Steps that got one wrong page may each have another right one.
+  const isShared = group.every((each) => each.otherAssertion === otherAssertion);
+  const other = `${isShared ? '' : `give ${stepsWords(group.slice(0, 1), run)} `}${otherAssertion}`;
+  return `if ${usual} is right, ${give}; if ${odd} is, ${other}; if both are, assert what they have in common`;
+}
 
 /** Returns a sentence without a time for each of the pages that replaced most responses. */
 export const doubtTexts = (changes: readonly StepDifference[], run: Scenarios, reference?: string): readonly string[] =>
   byPage(changes)
     .slice(0, maxFindings)
-    .map((group) => `${differenceText(group, run, reference)}; ${remedyText(group)}`);
+    .map((group) => `${differenceText(group, run, reference)}; ${remedyText(group, run)}`);
 
 /**
  * Returns a finding for each of the pages that replaced most responses. `endMs` is the end of the load, or the present,
@@ -91,7 +106,7 @@ export function responseFindings(
       code,
       subject: group.length > 1 ? 'run' : `step:${scenario}/${step}`,
       effect: 'note',
-      text: `${when}, ${differenceText(group, run)}${more}; ${remedyText(group)}`,
+      text: `${when}, ${differenceText(group, run)}${more}; ${remedyText(group, run)}`,
       figures: { steps: group.length, share, bytes, timeMs, usualBytes, usualTimeMs, spoiledRequests },
       fromMs,
       toMs,

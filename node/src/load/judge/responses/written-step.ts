@@ -1,5 +1,5 @@
 import { iterationFlowOf, nodesOf, rowsIn, wholeFlowOf } from '../../plan/flow.ts';
-import type { Assertion, Scenario } from '../../plan/plan.ts';
+import type { Assertion, NameValue, Scenario } from '../../plan/plan.ts';
 import { bodyFields, responseFieldsIn } from '../../syntax/expression-text.ts';
 import { sentFields } from '../../plan/steps.ts';
 import { hasVariableMethod, isRead } from '../../syntax/values/methods.ts';
@@ -10,7 +10,7 @@ import { maskPath } from '../../secrets/mask-path.ts';
 export interface WrittenStep extends Omit<StepResponses, 'bins'> {
   /** The masked path that it asks for, without an origin. Null if the path has variables. */
   readonly path: string | null;
-  /** Whether its URL and its body have no variables. */
+  /** Whether its URL, its body and the headers that choose a page have no variables. */
   readonly isFixed: boolean;
   /** False for a step of `onStart` or `onStop`. */
   readonly isOfIteration: boolean;
@@ -36,11 +36,19 @@ export function writtenStepsOf(scenario: Scenario): readonly (WrittenStep | null
       ...(checked && { checked }),
       ...(!isRead(step) && !hasVariableMethod(step) && { isSubmission: true }),
       path: path.includes('${') ? null : maskPath(path),
-      isFixed: step.bodyBytes === null && varying.every(({ place }) => place === 'header'),
+      isFixed:
+        step.bodyBytes === null && varying.every(({ place }) => place === 'header') && !choosesByHeader(step.headers),
       isOfIteration: ofIteration.includes(row),
     };
   });
 }
+
+/** With another value in one of these headers, a sound target gives another page. */
+const choosingHeader =
+  /^(?:accept(?:-encoding)?|user-agent|(?:x-forwarded-)?host|prefer|soapaction|x-amz-target)$|tenant|method|fields/i;
+
+const choosesByHeader = (headers: readonly NameValue[]): boolean =>
+  headers.some(({ name, value }) => choosingHeader.test(name) && value.includes('${'));
 
 function checksOf(assertion: Assertion): readonly NonNullable<StepResponses['checked']>[] {
   switch (assertion.type) {

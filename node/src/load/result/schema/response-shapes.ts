@@ -4,6 +4,10 @@ import { amount, each, list, object, openEnum, optional, span, text, type TypeOf
 // The parts of a result that say what answered a step (docs/reference/responses.md).
 
 export const responseBin = object({
+  /** The method of the requests, or `OTHER` for a rare one. Results of 0.9.0 have no method and no status. */
+  method: optional(text),
+  /** 201, 202, 204, 205 or 207. 200 stands for all others. */
+  status: optional(amount),
   /**
    * Where redirects led: a path in which `***` hides ids and tokens, after its origin if that is not the request's.
    * `*` stands for all rare addresses. Omitted if the responses came from the requested address.
@@ -16,8 +20,13 @@ export const responseBin = object({
   timeMs: amount,
   /** How many of them answered another URL than their generator's previous response of that size. */
   urlChanges: amount,
+  /**
+   * A Bloom filter of the routes that they answered, which are the paths without their ids. Two bins have a route in common
+   * only if each of their two numbers have a bit in common. Omitted if the path of the step has no variables.
+   */
+  routes: optional(list(amount)),
 });
-/** The successful responses from one address whose sizes are within the same power of two. */
+/** The successful responses of one method, status and address whose sizes are within the same power of two. */
 export type ResponseBin = TypeOf<typeof responseBin>;
 
 export const stepResponses = object({
@@ -48,6 +57,8 @@ export const responseChange = object({
   isAgainstBaseline: optional(z.literal(true)),
   /** An assertion that fails such responses, in YAML. */
   assertion: text,
+  /** The assertion for the case that such responses are the right ones. Omitted if `assertion` is the only one. */
+  otherAssertion: optional(text),
 });
 /** A time in which the responses of a step were something else than usual, although they succeeded. */
 export type ResponseChange = TypeOf<typeof responseChange>;

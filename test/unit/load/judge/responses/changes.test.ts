@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { exitCodeOf } from '../../../../../node/src/load/judge/exit-code.ts';
 import { courseTexts, headlineOf } from '../../../../../node/src/load/judge/findings/headline.ts';
 import { resultShape } from '../../../../../node/src/load/result/schema/result-shape.ts';
@@ -79,10 +80,36 @@ describe('responses that become something else', () => {
       [get('/')],
       /49 B/,
     ],
-    'status 204 in place of a page': [
-      from(8_000, { status: 204, ms: 1, isWrong: true }),
+    'an error that takes the usual time': [from(8_000, { ...apology, ms: 40 }), [byId], /were far smaller: 49 B in 4/],
+    'an error after a timeout, for a steady share': [
+      ({ number }) => (number % 5 < 2 ? { ...apology, bytes: 3_000, ms: 600 } : page),
       [get('/')],
-      /^from 0:08, .* 0 B /,
+      /^from the start, 4[\d.]+ % of the responses .* far smaller and slower: 3.00 KB in 600 ms instead of 12.0 KB/,
+    ],
+    'an apology in place of status 201': [
+      from(8_000, apology, { ...page, status: 201 }),
+      [post('/orders')],
+      /^from 0:08, .* 49 B .*'response.bodyBytes > 70'/,
+    ],
+    'empty pages among the answers to DELETE': [
+      (request) => (request.method === 'GET' ? from(8_000, { ...apology, bytes: 0 })(request) : { status: 204, ms: 1 }),
+      [get('/item/${iteration}', { method: '${iteration % 2 == 0 ? "GET" : "DELETE"}' })],
+      /^from 0:08, (49|50|51)[\d.]* % .*'response.status == 204 \|\| response.bodyBytes > 0'/,
+    ],
+    'an apology for one of two routes': [
+      (request) => (request.path.startsWith('/cart') ? from(8_000, apology)(request) : page),
+      [get('/${iteration % 3 == 0 ? "cart" : "item"}/${iteration}')],
+      /^from 0:08, .* 49 B /,
+    ],
+    'a sign-in page for the later rows of a file': [
+      ({ path }) => (path === '/login' ? signInPage : path.startsWith('/account') ? redirect('/login') : page),
+      [get('/${iteration > 80 ? "account" : "item"}/${iteration}')],
+      /ended at \/login .*; to fail such responses, give/,
+    ],
+    'pages that all lead to the start page': [
+      ({ path }) => (path === '/' ? signInPage : redirect('/')),
+      [get('/orders'), get('/account')],
+      /same page, \/; give a step that must not end there .* != "\/"' }, and one that must, .* == "\/"' }$/,
     ],
     'a larger page from one server of three': [
       ({ number }) => (number % 3 === 1 ? { ...apology, bytes: 6_000 } : { bytes: 400, ms: 100 }),
@@ -162,8 +189,8 @@ describe('responses that become something else', () => {
     ([, [site, steps, text]]) => {
       const { report } = runText(site, planText(steps));
       expect(courseTexts(report)).toEqual([expect.stringMatching(text)]);
-      expect(headlineOf(report)).toMatchObject({ outcome: 'Completed with doubts', tone: 'warning' });
-      expect([report.verdict.kind, exitCodeOf(report), report.totals.failedRequests]).toEqual(['valid', 0, 0]);
+      expect(headlineOf(report)).toMatchObject({ outcome: 'Failed', tone: 'bad' });
+      expect([report.verdict.kind, exitCodeOf(report), report.totals.failedRequests]).toEqual(['valid', 99, 0]);
       expect(JSON.stringify(report)).not.toMatch(/[/=]9f[a-z\d]{8}/);
       expect(resultShape.parse(JSON.parse(JSON.stringify(report))).responseChanges).toEqual(report.responseChanges);
 
@@ -174,6 +201,24 @@ describe('responses that become something else', () => {
       expect(JSON.stringify(checked.report)).not.toMatch(/[/=]9f[a-z\d]{8}/);
     },
   );
+
+  it.for([
+    'an apology',
+    'a page in place of a small document',
+    'an error after a timeout, for a steady share',
+    'a form that is refused',
+    'the same path on another origin',
+  ])('cannot know that %s is wrong, and also prints the assertion that passes only those', (name) => {
+    const [site, [step]] = cases[name]!;
+    const report = reportOf(site, [step!]);
+    const { assertion, otherAssertion } = report.responseChanges![0]!;
+    const [text] = courseTexts(report);
+    expect(text).toMatch(/; if .* is right, give the step the assertion .*; if .* is, .*; if both are, /);
+    expect([text!.includes(assertion), text!.includes(otherAssertion!)]).toEqual([true, true]);
+    const checked = runText(site, planText([{ ...step, assertions: [parse(otherAssertion!)] }]));
+    expect(checked.report.totals.errors).toEqual({ assertion_failed: checked.report.totals.requests - checked.wrong });
+    expect(checked.report.responseChanges).toBeUndefined();
+  });
 
   it('tells two different pages of one step', () => {
     const site: Answers = ({ atMs }) => (atMs < 8_000 ? page : atMs < 14_000 ? apology : { ...apology, bytes: 700 });
@@ -207,7 +252,7 @@ describe('responses that become something else', () => {
 
   it('is not misled by a long round trip', () => {
     const changesWith = (ms: number) =>
-      runText(from(8_000, { ...apology, ms }, { ...page, ms: 20 }), planText([get('/')]), 250).report.responseChanges;
+      runText(from(8_000, { bytes: 2_000, ms }, { ...page, ms: 20 }), planText([get('/')]), 250).report.responseChanges;
     expect(changesWith(1)).toHaveLength(1);
     expect(changesWith(19)).toBeUndefined();
   });

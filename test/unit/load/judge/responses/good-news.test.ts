@@ -71,16 +71,16 @@ describe('a time with other responses', () => {
     );
   });
 
-  it('leaves thresholds and the exit code alone, but is in no trend', () => {
+  it('fails a run whose thresholds pass, which is in no trend', () => {
     const thresholds = [{ metric: 'responseTime', expect: 'p95 < 1s' }];
     const report = reportOf(({ atMs }) => (atMs < 6_000 ? page : apology), [get('/')], { thresholds });
-    expect([exitCodeOf(report), report.thresholds![0]!.passed]).toEqual([0, true]);
+    expect([exitCodeOf(report), report.thresholds![0]!.passed]).toEqual([99, true]);
     expect(summarize(report, 'key', new Date(0).toISOString())).toMatchObject({
       series: null,
       headline: {
-        outcome: 'Passed with doubts',
-        tone: 'warning',
-        reason: expect.stringContaining('but step "/" may have got the wrong page') as string,
+        outcome: 'Failed',
+        tone: 'bad',
+        reason: expect.stringContaining('step "/" may have got the wrong page') as string,
       },
     });
   });
@@ -103,6 +103,14 @@ describe('a revision that serves empty pages', () => {
     scenarios: mapSteps(report.scenarios, ({ responses: _responses, ...step }) => step),
   });
 
+  const withOldBins = (report: RunReport): RunReport => ({
+    ...report,
+    scenarios: mapSteps(report.scenarios, (step) => ({
+      ...step,
+      responses: { bins: step.responses!.bins.map(({ method: _method, status: _status, ...bin }) => bin) },
+    })),
+  });
+
   it('is not better, in any step', () => {
     expect(compareRuns(sound, quicker)).toMatchObject({ outcome: 'better' });
     const comparison = compareRuns(sound, empty);
@@ -112,7 +120,9 @@ describe('a revision that serves empty pages', () => {
       outcome: 'In doubt',
       tone: 'warning',
       notes: [
-        expect.stringMatching(/step "\/a" were far smaller and quicker than in the first run: 0 B .* > 0' }$/),
+        expect.stringMatching(
+          /step "\/a" were far smaller and quicker than in the first run: 0 B .* > 0' }; if that of 0 B is, /,
+        ),
         'both results are of the same run',
       ],
     });
@@ -132,6 +142,20 @@ describe('a revision that serves empty pages', () => {
     expect(compareRuns(halfway, sound).notes).toContainEqual(expect.stringContaining('its times may be too good'));
   });
 
+  it('is in doubt if its errors are slow, unless 0.9.0 has recorded them', () => {
+    const late = reportOf(() => ({ ...apology, ms: 600 }), steps);
+    expect(compareRuns(sound, late).doubts).toEqual([expect.stringContaining('far smaller and slower')]);
+    expect(compareRuns(withOldBins(sound), late).doubts).toHaveLength(1);
+    expect(compareRuns(withOldBins(sound), withOldBins(late)).doubts).toBeUndefined();
+    expect(compareRuns(withOldBins(sound), withOldBins(empty)).doubts).toHaveLength(1);
+  });
+
+  it('is in doubt although its paths have another prefix', () => {
+    const at = (prefix: string, answer: Answer) =>
+      reportOf(() => answer, [{ name: 'item', request: { path: `/${prefix}/\${iteration}` } }]);
+    expect(compareRuns(at('blue', page), at('green', apology)).doubts).toHaveLength(1);
+  });
+
   it('compares as before between results of earlier releases', () => {
     expect(compareRuns(ofEarlierRelease(sound), ofEarlierRelease(empty)).outcome).toBe('better');
     expect(compareRuns(ofEarlierRelease(sound), empty).outcome).toBe('better');
@@ -149,14 +173,14 @@ describe('a revision that serves empty pages', () => {
 
   it('is told against its baseline, by the result and by a stack', async () => {
     const { report, plan } = await against(sound, () => ({ bytes: 0, ms: 4 }));
-    expect(exitCodeOf(report)).toBe(0);
+    expect(exitCodeOf(report)).toBe(99);
     expect(courseTexts(report)).toEqual([
       expect.stringMatching(
         /^from the start, all responses of steps .* than in the baseline: 0 B in 4.* instead of 12.0 KB/,
       ),
     ]);
     const version = { test: { comparison: { kind: 'first' } } } as never;
-    expect(testHeadline(report, { exitCode: 0 })).toMatch(/^Passed with doubts: /);
+    expect(testHeadline(report, { exitCode: 99 })).toMatch(/^Failed: steps .* wrong page/);
     expect(comparisonLines(report, version, { exitCode: 0 })).toContainEqual(
       expect.stringMatching(/^WARNING: steps .* wrong page/),
     );

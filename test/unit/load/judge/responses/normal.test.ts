@@ -5,8 +5,40 @@ import { type Answers, get, page, post, redirect, reportOf, from, token, users, 
 describe('normal responses', () => {
   const html = ['Content-Type: text/html'];
   const cases: Record<string, readonly [Answers, readonly object[], object?]> = {
-    'a smaller page that is no quicker': [from(8_000, { bytes: 49, ms: 40 }), [get('/')]],
-    'a smaller page that is slower': [from(8_000, { bytes: 49, ms: 120 }), [get('/')]],
+    'a somewhat smaller page that is no quicker': [from(8_000, { bytes: 2_000, ms: 40 }), [get('/')]],
+    'rows that read items, and then ask for their headers': [
+      ({ method }) => (method === 'GET' ? page : { bytes: 0, ms: 1 }),
+      [get('/items/${iteration}', { method: '${iteration > 80 ? "HEAD" : "GET"}' })],
+    ],
+    'rows that read items, and then send forms that lead to a list': [
+      ({ method, path }) => (method === 'POST' ? redirect('/list') : path === '/list' ? { bytes: 5_000 } : page),
+      [get('/items/${iteration}', { method: '${iteration > 80 ? "POST" : "GET"}' })],
+    ],
+    'a queue that runs empty': [from(8_000, { status: 204, ms: 1 }), [get('/next')]],
+    'items that are created, and then replaced': [
+      from(8_000, { bytes: 11, ms: 1 }, { ...page, status: 201 }),
+      [get('/items/${iteration % 80}', { method: 'PUT' })],
+    ],
+    'rows with articles, and then with icons': [
+      ({ path }) => (path.startsWith('/icons') ? { bytes: 300, ms: 1 } : page),
+      [get('/${iteration > 80 ? "icons" : "articles"}/${iteration}')],
+    ],
+    'a header that chooses the format': [
+      ({ text }) => (text.includes('text/csv') ? { bytes: 900, ms: 1 } : page),
+      [get('/report', { headers: { Accept: 'text/${iteration % 3 == 0 ? "csv" : "html"}' } })],
+    ],
+    'a request that waits for news, and often gets none': [
+      ({ number }) => (number % 3 === 0 ? { bytes: 2, ms: 900 } : { bytes: 400, ms: 300 }),
+      [get('/news')],
+    ],
+    'entrances to one page': [
+      ({ path }) => (path === '/dashboard' ? page : redirect('/dashboard')),
+      [get('/'), get('/login'), get('/index.html')],
+    ],
+    'links that change a cart, and lead back to it': [
+      ({ path }) => (path === '/cart' ? page : redirect('/cart')),
+      [get('/cart/add'), get('/cart/clear')],
+    ],
     'searches, a third of which find nothing': [
       ({ number }) => (number % 3 === 0 ? { bytes: 400, ms: 1 } : page),
       [get('/search?q=${iteration}')],

@@ -3,6 +3,7 @@ import {
   ownAddress,
   partialStatuses,
   recordInBin,
+  routeOf,
   sizeClassOf,
 } from '../../../measure/response-bins.ts';
 import { otherAddresses } from '../../../result/schema/report.ts';
@@ -32,6 +33,7 @@ export const binHeaders = {
 /** Records where the successful responses of one step ended, and how large they were. It reads no body. */
 export class BinRecorder {
   readonly #countsRedirects: boolean;
+  readonly #hasRoutes: boolean;
   /** For each class of sizes, what the latest request with such a response asked for. */
   readonly #paths: string[] = [];
   /** The most frequent of the latest addresses, by the algorithm of Misra and Gries. */
@@ -40,8 +42,12 @@ export class BinRecorder {
   /** The addresses without the secrets of the run. Finding those takes too long to repeat it for each request. */
   readonly #names = new Map<string, string>();
 
-  /** With `countsRedirects`, a redirect that is not followed counts as a response of its own size. */
-  constructor(countsRedirects: boolean) {
+  /**
+   * With `countsRedirects`, a redirect that is not followed counts as a response of its own size. `hasRoutes` says that
+   * the path has variables.
+   */
+  constructor(countsRedirects: boolean, hasRoutes: boolean) {
+    this.#hasRoutes = hasRoutes;
     this.#countsRedirects = countsRedirects;
   }
 
@@ -56,7 +62,9 @@ export class BinRecorder {
     const sizeClass = sizeClassOf(bodyBytes);
     const urlChanges = (this.#paths[sizeClass] ?? first.path) === first.path ? 0 : 1;
     this.#paths[sizeClass] = first.path;
-    recordInBin((context.measured.responseBins ??= []), bodyBytes, isCompressed, address, timeUs, urlChanges);
+    const route = this.#hasRoutes ? routeOf(first.path) : 0;
+    const bins = (context.measured.responseBins ??= []);
+    recordInBin(bins, bodyBytes, isCompressed, address, timeUs, urlChanges, status, first.method, route);
   }
 
   #nameOf(context: StepContext, first: HttpRequest, { origin, path }: HttpRequest): string {

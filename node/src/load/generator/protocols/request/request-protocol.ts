@@ -82,7 +82,7 @@ export class RequestProtocol implements Protocol {
     const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
     const resendsAfter417 = !checker.expects(417);
     const iap = { readsSignIn: extractor.takesLocation || (followsRedirects && !extractor.isEmpty), checker };
-    const bins = readerFor === null ? new BinRecorder(!isAboutRedirect) : undefined;
+    const bins = readerFor === null ? new BinRecorder(!isAboutRedirect, /^[^?]*\$\{/.test(step.path)) : undefined;
     const { timeoutMs } = needs;
     const send = this.#sender.compile(step, { timeoutMs, followsRedirects, resendsAfter417, iap, bins });
     const countsSubmissions = hasVariableMethod(step);
