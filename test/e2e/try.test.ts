@@ -106,7 +106,7 @@ scenarios:
        <
        < {"token":"***","renewalToken":"***"}
     - if 1 > 2: false
-    2. Step 2   302 → 200 …  GET …/moved
+    2. Step 2   302 → 200 …  GET …/moved  ended at /
     3. comment  409 …
        > POST …/locked
        >

@@ -15,4 +15,4 @@ export { teardownFailure } from './judge/findings/remarks.ts';
 export { eventsOf, stalledMs, type TimelineEvent } from './judge/findings/stalls.ts';
 export { outageAlert } from './judge/findings/outages.ts';
 export { ownDelayNote, timeNotes } from './judge/findings/time-notes.ts';
-export { doubtText } from './judge/responses/names.ts';
+export { doubtText, isSignInPage, stepsWords } from './judge/responses/names.ts';

@@ -3,6 +3,7 @@ import { visibleText } from '../../lib/escape/terminal.ts';
 import { sum } from '../../lib/sum.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { withStatuses } from '../../load/figures/errors.ts';
+import { addressWords } from '../../load/figures/names.ts';
 import type { StepWords } from '../../load/measure/kinds/kind.ts';
 import { reportedKind, wordsOfKind } from '../../load/measure/kinds/kinds.ts';
 import { phases } from '../../load/measure/phases.ts';
@@ -56,7 +57,7 @@ export const describeStep = (
 ): readonly string[] => [
   colors.bold(visibleText(`${step.row + 1}. ${mask.text(step.name)}`)),
   ...describeTraffic(step, mask, hasProblem(step) ? shownCharacters.atLength : shownCharacters.brief),
-  ...indented(describePhases(step)),
+  ...indented([...endOf(step), ...describePhases(step)]),
   ...indented(step.extracted.map((each) => extractedText(each, mask, maxValueLength.verbose))),
   ...describeMetrics(step, colors),
   ...indented(describeFailure(step, scenario, mask)).map(colors.red),
@@ -94,6 +95,7 @@ export function summarizeStep(
     colors[failure ? 'red' : 'green'](result),
     (ms === undefined ? '' : formatMs(ms)).padStart(7),
     ...(showsUrl ? [colors.dim(clip(`${first.request.method} ${mask.sent(first.request.url)}`, 100))] : []),
+    ...endOf(step),
     ...step.extracted.map((each) => {
       const text = visibleText(extractedText(each, mask, maxValueLength.brief));
       return each.value === null ? colors.yellow(text) : text;
@@ -107,6 +109,12 @@ export function summarizeStep(
     ...describeTraffic(step, mask),
     ...indented(describeFailure(step, scenario, mask)).map(colors.red),
   ];
+}
+
+/** Names the page that has answered, if redirects led to another one than the step asked for. */
+function endOf({ bins: [bin] = [] }: TriedStep): readonly string[] {
+  const address = bin?.[7];
+  return address ? [`ended at ${visibleText(addressWords(address))}`] : [];
 }
 
 /** Describes what a step sent and received. */
