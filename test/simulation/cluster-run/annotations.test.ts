@@ -35,11 +35,11 @@ describe('the label, the expected regions and the skipped thresholds', () => {
     const report = await run(sim, all);
     expect(report).toMatchObject({
       run: { label: 'v2' },
-      verdict: { kind: 'valid' },
+      verdict: { kind: 'degraded' },
       missingRegions: ['west'],
       skippedThresholds: [{ text: 'responseTime p95 < baseline + 10%' }],
     });
-    expect(exitCodeOf(report)).toBe(0);
+    expect(exitCodeOf(report)).toBe(121);
   });
 });
 

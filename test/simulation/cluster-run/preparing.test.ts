@@ -92,7 +92,8 @@ describe('the preparation of a run', () => {
     const { report } = checkFinished(sim);
     expect(report.nodes.map((node) => node.node)).toEqual(['n0', 'n1']);
     expect(report.missing).toEqual(['n2']);
-    expect(report.verdict.kind).toBe('valid');
+    // It was the only node of its region.
+    expect(report.verdict.reasons).toEqual([expect.stringMatching(/^no load came from region/)]);
     const lines = sim.lines.filter((line) => line.message.startsWith('starting without'));
     expect(lines[0]!.fields).toMatchObject({ nodes: ['n2'] });
   });
@@ -129,6 +130,7 @@ describe('the preparation of a run', () => {
     expect(await sim.untilOver()).toBe(true);
     const { report } = checkFinished(sim);
     expect(report.missing).toEqual(['n2']);
-    expect(report.verdict.kind).toBe('valid');
+    // It was the only node of its region.
+    expect(report.verdict.reasons).toEqual([expect.stringMatching(/^no load came from region/)]);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fixedConditions, isBroken, judgeTest } from '../../../infra/src/cloud/gate/judge-test.ts';
+import { changedPages, fixedConditions, isBroken, judgeTest } from '../../../infra/src/cloud/gate/judge-test.ts';
 import { hasStrictBaseline, labelOf, triggersOf } from '../../../infra/src/config/gate.ts';
 import { parseStackConfig } from '../../../infra/src/config/parse.ts';
 import { loadDigest, loadObstacle, mixDigest, regionChange } from '../../../infra/src/stack-test/same-load.ts';
@@ -102,6 +102,26 @@ describe("a stack's test", () => {
     expect(judged(report, comparison, accepted).exitCode).toBe(0);
     expect(judged(report, { ...comparison, isStrict: false })).toEqual({ exitCode: 0 });
     expect(judged(report, { ...comparison, kind: 'first' })).toEqual({ exitCode: 0 });
+  });
+
+  it('fails if it may have got wrong pages, until that run or an earlier one with such pages is accepted', () => {
+    const doubt = (step: string, bytes: number) => ({
+      responseChanges: [{ code: 'size', scenario: 'a', step, bytes }],
+    });
+    const acceptedPages = changedPages(doubt('home', 1_000) as never);
+    expect(judged(doubt('home', 1_000))).toEqual({ exitCode: 99 });
+    expect(judged(doubt('home', 1_000), {}, accepted)).toEqual({ exitCode: 0, acceptedAt: 'today' });
+    expect(judged(doubt('home', 1_010), { acceptedPages })).toEqual({ exitCode: 0, hasAcceptedPages: true });
+    expect(judged(doubt('home', 90), { acceptedPages })).toEqual({ exitCode: 99 });
+    expect(judged(doubt('cart', 1_000), { acceptedPages })).toEqual({ exitCode: 99 });
+  });
+
+  it('cannot be accepted if more requests failed than the default allows', () => {
+    const defaultThresholds = [{ text: 'failedRequests share <= 1%', passed: false }];
+    expect(judged({ defaultThresholds }, {}, accepted)).toMatchObject({
+      exitCode: 99,
+      unacceptable: 'it fails the fixed limit failedRequests share <= 1%',
+    });
   });
 
   it('passes although a fixed limit had nothing to judge', () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../node/src/load/generator/scenario/values/random.ts';
 import { headlineOf } from '../../../node/src/load/judge/findings/headline.ts';
+import { overviewOf } from '../../../node/src/load/judge/findings/overview.ts';
 import { decodeMeasurements } from '../../../node/src/load/measure/encoding/encoding.ts';
 import { emptyTimeline, withSecond } from '../../../node/src/load/measure/timeline/timeline.ts';
 import { parsePlan } from '../../../node/src/load/plan/parse.ts';
@@ -79,7 +80,7 @@ describe('a region that fails while the others are served', () => {
     expect(report.outages).toEqual([
       { region: 'asia', kind: 'unanswered', fromMs: near(5_000), toMs: near(13_000), served: ['eu', 'us'] },
     ]);
-    expect(headlineOf(report).tone).toBe('warning');
+    expect(headlineOf(report).tone).toBe(options.config?.includes('timeout') ? 'bad' : 'warning');
     for (const text of documentsOf(report)) {
       expect(text).toMatch(/region asia got no responses from .*, while the target served eu and us/i);
       expect(text).not.toMatch(blame);
@@ -122,7 +123,7 @@ describe('a region that fails while the others are served', () => {
 
   it('may be one that the target refuses', () => {
     const report = reportOf({ asia: failing(() => true), us: healthy });
-    expect(headlineOf(report).reason).toMatch(/^the requests of region asia failed from .* blocks its addresses$/);
+    expect(overviewOf(report).why[0]).toMatch(/^the requests of region asia failed from .* blocks its addresses$/);
   });
 
   it('may have lost all of its nodes, but not just one', () => {

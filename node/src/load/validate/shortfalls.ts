@@ -43,7 +43,7 @@ const missedPacing = (plan: Plan): readonly Shortfall[] =>
     return tooLong.map((scenario) => {
       const think = formatDurationMs(journeyMs(scenario));
       const problem = `an iteration of "${scenario.name}" has ${think} of think time, so its users cannot start one every ${formatDurationMs(pacingMs)}`;
-      const message = `${problem}; raise the pacing to more than ${think}, or shorten thinkTime`;
+      const message = `${problem}; raise load.pacing to more than ${think}, or shorten thinkTime`;
       return { scenario: scenario.name, key: ['load', 'pacing'], message };
     });
   });

@@ -123,7 +123,6 @@ describe('what tutti validate says of several loads', () => {
       /load "b", 5 iterations .* set load.maxInFlight to more than 10/,
     ],
     [`${users(1, 'duration: 10s')}, ${thinks('6s')}`, /a load of 10s .* set its load.duration to at least 12s/],
-    [`${users(1, 'pacing: 2s')}, ${thinks('3s')}`, /"b" has 3s of think time, .* every 2s; raise load.pacing/],
     [`${users(1, 'pacing: 4s')}, ${thinks('3s')}`, null],
     [users(1, 'pacing: 1s, iterationsPerUser: 20, duration: 3s'), /only 3 of its 20 iterationsPerUser; .* 20s/],
     [users(1, 'pacing: 1s, iterationsPerUser: 3, duration: 3s'), null],

@@ -139,6 +139,7 @@ describe('the report of a replicated run', () => {
         'node a: no measurements from 0:01 to 0:06 (83 planned iterations)',
         'node b: no measurements from 0:00 to 0:06 (100 planned iterations)',
         'node c: no measurements from 0:00 to 0:06 (100 planned iterations)',
+        'no load came from region us',
       ],
     });
     expect(exitCodeOf(report)).toBe(123);

@@ -319,7 +319,7 @@ describe('quick errors', () => {
       [true, near(600)],
       [true, near(600)],
       [true, near(600)],
-      ...[true, false, true, true, false, true].map((passed) => [passed, undefined]),
+      ...[true, false, true, null, false, true].map((passed) => [passed, undefined]),
     ]);
   });
 
@@ -370,7 +370,7 @@ it('phases tell a slow handshake from a slow first byte and a slow download, and
     download: { p50: near(200) },
   });
   expect(Object.values(phases!).reduce((sum, { perRequest }) => sum + perRequest, 0)).toEqual(near(service.mean, 0));
-  expect(report.thresholds!.map(({ passed }) => passed)).toEqual([false, true, true]);
+  expect(report.thresholds!.map(({ passed }) => passed)).toEqual([false, true, null]);
 });
 
 describe('examples', () => {

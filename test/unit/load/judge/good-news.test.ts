@@ -299,7 +299,8 @@ describe('the account of a run', () => {
       (atMs) => isBetween(atMs, from, to),
       (atMs) => 50 + lockedMs(atMs, 4, 8),
     );
-    const { notes } = overviewOf(reportOf(site, 'target: 30, duration: 20s')).headline;
+    const thresholds = '{ metric: failedRequests, expect: share < 100% }';
+    const { notes } = overviewOf(reportOf(site, 'target: 30, duration: 20s', { thresholds })).headline;
     expect(notes.join('. ')).toMatch(expected);
   });
 });

@@ -34,7 +34,6 @@ const oauth = (value: string): Parts => ({
 });
 const create = "{request: {method: POST, path: /orders, json: {id: '${uuid}'}}}";
 const noRedirect = 'assertions: [{type: statusCode, expected: 302, not: true}]';
-const quickSuccess = '{metric: responseTime, outcome: succeeded, expect: p95 < 1s}';
 const posting = (keys: string): string => `{request: {method: POST, path: /, ${keys}}}`;
 const withIds = (keys: string): Parts => ({
   steps: `${get('/', 'extract: [{type: css, name: ids, css: a, pick: all}]')}, ${posting(keys)}`,
@@ -448,11 +447,6 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { config: 'connections: perRequest, httpVersion: 2' },
   ],
   ['no step uses https', { top: 'thresholds: [{metric: tls, expect: p95 < 1s}]' }],
-  [
-    'add a threshold on failedRequests',
-    { top: `thresholds: [${quickSuccess}]` },
-    { top: `thresholds: [${quickSuccess}, {metric: failedRequests, expect: share < 1%}]` },
-  ],
 ];
 
 it.for(mistakes)('warns only of the mistake, and quotes no value: %s', ([warning, plan, ...remedies]) => {

@@ -62,16 +62,25 @@ it('refuses runs that are no longer than the window of a judged query', async ()
   await expect(searchAgainst(quick, { min: 5, max: 40, plan })).rejects.toThrow('add --duration 10m');
 });
 
-it('runs without a source whose values come late, and says which thresholds it skips', async () => {
-  const read = (): never => expect.unreachable('no run has monitoring');
+it('waits for a source whose values come late if a threshold needs them', async () => {
+  const read = (plan: Plan, endMs: number): Reading[] => [cpuOf(plan, endMs)];
   const capacity = await searchAgainst(quick, { min: 20, max: 20, plan: planOf('91s'), read });
   expect(capacity).toMatchObject({
+    outcome: 'none',
+    limit: { reason: expect.stringMatching(/^cpu max < 0.8/) as string },
+  });
+});
+
+it('runs without such a source if no threshold needs it, and says so', async () => {
+  const read = (): never => expect.unreachable('no run has monitoring');
+  const plan = { ...planOf('91s'), thresholds: '[{ metric: responseTime, expect: p95 < 9s }]' };
+  const capacity = await searchAgainst(quick, { min: 20, max: 20, plan, read });
+  expect(capacity).toMatchObject({
     outcome: 'max',
-    thresholds: ['responseTime p95 < 9s'],
-    skippedMonitoring: { delayMs: 91_000, thresholds: ['cpu max < 0.8'] },
+    skippedMonitoring: { delayMs: 91_000 },
     held: { gauges: [{ name: 'status' }] },
   });
-  for (const text of mediaOf(capacity)) expect(text).toMatch(/wait up to 91 s.*skips the threshold cpu max < 0.8/);
+  for (const text of mediaOf(capacity)) expect(text).toMatch(/wait up to 91 s/);
 });
 
 it.for([
@@ -86,11 +95,11 @@ it.for([
   expect(capacity.runs.at(-1)!.reason).toMatch(reason);
 });
 
-it('says that the rate that held on a ramp ignores a failed threshold on a gauge', async () => {
+it('states no rate that held on a ramp if a threshold on a gauge failed', async () => {
   const { plan } = await planWith({ ...planOf(), load: '{ model: rps, stages: [{ target: 20, duration: 60s }] }' });
   const input = runAgainst(quick, plan).reportInput();
   const textWith = (value: number): string | null =>
     heldText(buildReport({ ...input, readings: [{ name: 'cpu', series: [{ labels: '', samples: [[9, value]] }] }] }));
-  expect(textWith(0.9)).toMatch(/^the highest sustained rate .*; this ignores the failed threshold cpu max < 0.8$/);
-  expect(textWith(0.7)).not.toContain('ignores');
+  expect(textWith(0.9)).toMatch(/^no sustained rate can be given, because cpu max < 0.8 failed/);
+  expect(textWith(0.7)).toMatch(/^the (highest sustained rate|target sustained)/);
 });
