@@ -16,7 +16,7 @@ import {
 import { episodesOf } from '../judge/course/find-episodes.ts';
 import { inOrderOfTelling } from '../judge/course/order.ts';
 import { findingOf, reportedEpisode } from '../judge/course/sentences.ts';
-import { incidentsOf } from '../judge/course/told.ts';
+import { episodesToTell } from '../judge/course/told.ts';
 import { responseFindings } from '../judge/responses/sentences.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { withFindings } from '../result/findings.ts';
@@ -57,13 +57,11 @@ export function buildCourse(input: ReportInput, subjects: readonly Subject[], un
 export function withCourse(report: RunReport, { subjects, episodes, outages }: Course): RunReport {
   // The mildest slowdowns show only in the server's timings.
   const slowdowns = (report.slowdowns ?? []).filter((each) => !episodes.some((episode) => overlap(episode, each)));
-  const incidents = incidentsOf(episodes, subjects, [...outages.filter(({ kind }) => kind !== 'lost'), ...slowdowns]);
-  const gravest = new Set(
-    [...gravestFirst(episodes).slice(0, maxEpisodesListed), ...incidents].map(({ worst }) => worst),
-  );
+  const chosen = episodesToTell(episodes, subjects, [...outages.filter(({ kind }) => kind !== 'lost'), ...slowdowns]);
+  const gravest = new Set([...gravestFirst(episodes).slice(0, maxEpisodesListed), ...chosen].map(({ worst }) => worst));
   const listed = episodes.filter(({ worst }) => gravest.has(worst));
   const stalls = joined(episodes.filter(isStall), subjects);
-  const told = incidents.map((incident) => findingOf(incident, report));
+  const told = chosen.map((episode) => findingOf(episode, report));
   const { responseChanges = [] } = report;
   const countOf = (change: ResponseChange): number => changedResponses(change, subjects);
   for (const finding of responseFindings(responseChanges, report, subjects[0]?.endMs ?? 0, countOf)) {

@@ -1,11 +1,23 @@
+// Joins what the timelines of the run, its loads, steps and regions show into one list of episodes
+// (docs/adr/0154-the-course-of-a-run.md).
+//
+// For example, a plan has the steps "search" and "home", and runs in eu and us. From 0:20 to 0:30, "search" takes
+// 900 ms instead of 40 ms.
+//
+// 1. `episodesOf` searches each timeline alone. It finds `target_slow` in "search", and a slow tail or a slow median in
+//    the run, in eu and in us, since half of their requests are searches. "home" shows nothing.
+// 2. `isChangeOfMix` drops an episode if each step kept its speed, and only the slow ones were called more often. Here
+//    "search" did change, so all four stay.
+// 3. `isOfParts` drops the episodes of the run and of both regions, because one of their steps explains them.
+// 4. `withoutRepeats` does the opposite if all parts suffer alike: had "home" been slow too, only the run would stay.
+//
+// One episode is left. told.ts chooses it for a sentence, and sentences.ts makes the finding "from 0:20 to 0:30, only in
+// the step "search", p50 was 900 ms instead of 40 ms; then the target recovered".
 import { groupBy } from '../../../lib/collections.ts';
 import { type Episode, gravestFirst, isStall, periodMsOf, type Subject } from './episode.ts';
 import { episodesOf } from './find-episodes.ts';
 import { addsTo, isAlike, isChangeOfMix, isCovered, isOfParts, maxStepsNamed } from './attribution.ts';
 import { afterFirst, brokeFirst, isBlendWith } from './first-step.ts';
-
-// Joins what the timelines of the run, its loads, steps and regions show into one list of episodes
-// (docs/adr/0154-the-course-of-a-run.md).
 
 /** Bounds the work if a thousand steps show the same trouble. */
 const maxCandidates = 400;

@@ -33,8 +33,8 @@ export interface Doubt extends TimeSpan {
 }
 
 /** A time in which the target behaved unusually, as one timeline shows it. */
-export interface Episode extends TimeSpan {
-  readonly code: CourseCode;
+export interface Episode<Code extends CourseCode = CourseCode> extends TimeSpan {
+  readonly code: Code;
   readonly subject: Subject;
   readonly figures: CourseFigures;
   /** The points that show the trouble best, and those that they were compared with, if there are any. */
@@ -51,7 +51,15 @@ export interface Episode extends TimeSpan {
   readonly isFirst?: boolean;
   /** Whether other steps had the same trouble, without an episode of their own in the list. */
   readonly isShared?: boolean;
+  /** Whether the other parts of the same kind were seen to be well. Like the next two, it is set only for a sentence. */
+  readonly isAlone?: boolean;
+  /** Whether the trouble went on until the end of the load, or until now. */
+  readonly isOpen?: boolean;
+  /** The step that it slowed far more than the others. */
+  readonly hardestHit?: Subject | undefined;
 }
+
+export type Episodes = readonly Episode[];
 
 /** The one account of a run. Its sentences, stalls, slowdowns, stages and held rate all follow from it. */
 export interface Course {

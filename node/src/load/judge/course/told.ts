@@ -6,6 +6,7 @@ import type { FindingCode } from './codes.ts';
 import { isMost, secondsOf, widened } from './division.ts';
 import {
   type Episode,
+  type Episodes,
   gravestFirst,
   harmOf,
   hasThroughput,
@@ -24,43 +25,31 @@ import { ledUpTo } from './order.ts';
 import { slowestMs } from './points.ts';
 import { minWaves, periodOf, startsOf } from './waves.ts';
 
-/** An episode that gets a sentence. It stands for all recurrences of its trouble. */
-export interface Incident extends Episode {
-  readonly code: FindingCode;
-  /** Whether the other parts of the same kind were seen to be well. */
-  readonly isAlone: boolean;
-  /** Whether the trouble went on until the end of the load, or until now. */
-  readonly isOpen: boolean;
-  /** The step that it slowed far more than the others. */
-  readonly hardestHit: Subject | undefined;
-}
-
-/** The episodes of one trouble, in the order in which they began. */
-type Trouble = readonly Episode[];
+// A "trouble" is a list of episodes that are recurrences of each other, in the order in which they began.
 
 /** Enough for three troubles and a consequence. The table of episodes has the rest. */
-const maxIncidents = 4;
+const maxTold = 4;
 const gradual: readonly Episode['code'][] = ['target_slowing', 'target_saturated', 'target_overloaded'];
 
 const extentOf = (times: readonly TimeSpan[]): TimeSpan => ({
   fromMs: Math.min(...times.map(({ fromMs }) => fromMs)),
   toMs: Math.max(...times.map(({ toMs }) => toMs)),
 });
-const worstOf = (trouble: Trouble): Episode => gravestFirst(trouble)[0]!;
+const worstOf = (trouble: Episodes): Episode => gravestFirst(trouble)[0]!;
 
 /**
- * Chooses the gravest troubles, and returns them in the order in which they began. Stalls have a sentence of their
- * own, and so do the `others`, which limit a recovery all the same.
+ * Chooses the gravest troubles, and returns the worst episode of each, in the order in which they began. Stalls have
+ * a sentence of their own, and so do the `others`, which limit a recovery all the same.
  */
-export function incidentsOf(
-  episodes: readonly Episode[],
+export function episodesToTell(
+  episodes: Episodes,
   subjects: readonly Subject[],
   others: readonly TimeSpan[],
-): readonly Incident[] {
-  const positionOf = ([first]: Trouble): number => episodes.indexOf(first!);
-  const byStart = (troubles: readonly Trouble[]): readonly Trouble[] =>
+): readonly Episode<FindingCode>[] {
+  const positionOf = ([first]: Episodes): number => episodes.indexOf(first!);
+  const byStart = (troubles: readonly Episodes[]): readonly Episodes[] =>
     troubles.toSorted((one, other) => positionOf(one) - positionOf(other));
-  const needsSentence = (trouble: Trouble): boolean =>
+  const needsSentence = (trouble: Episodes): boolean =>
     isMost(trouble.length - trouble.filter(isStall).length, trouble.length);
   const all = troublesIn(episodes);
   const ranked = all.filter(needsSentence);
@@ -69,7 +58,7 @@ export function incidentsOf(
   // What led up to the gravest trouble may be its cause, however little harm it did itself.
   const earlier = byStart(ranked).filter((trouble) => positionOf(trouble) < positionOf(gravest));
   const cause = earlier.find((trouble) => ledUpTo(worstOf(trouble), worstOf(gravest))) ?? gravest;
-  const chosen = byStart([...new Set([cause, ...ranked])].slice(0, maxIncidents));
+  const chosen = byStart([...new Set([cause, ...ranked])].slice(0, maxTold));
   const mentioned = all.filter((trouble) => chosen.includes(trouble) || trouble.some(isStall));
   return chosen.map((trouble) => {
     const rest = mentioned.filter((each) => each !== trouble).map((each) => extentOf(each.map(reachOf)));
@@ -98,12 +87,12 @@ export function incidentsOf(
 }
 
 /** Returns the start of the first of the `others` that outlasts a trouble, or Infinity. */
-function nextTroubleMs(trouble: Trouble, others: readonly TimeSpan[]): number {
+function nextTroubleMs(trouble: Episodes, others: readonly TimeSpan[]): number {
   const endMs = extentOf(trouble.map(reachOf)).toMs;
   return Math.min(...others.filter(({ toMs }) => toMs > endMs).map(({ fromMs }) => fromMs));
 }
 
-function recurrenceOf(trouble: Trouble): Episode['figures'] {
+function recurrenceOf(trouble: Episodes): Episode['figures'] {
   if (trouble.length === 1) return {};
   const { fromMs: firstFromMs, toMs: lastToMs } = extentOf(trouble);
   const periodMs = periodOf(trouble, Math.max(...trouble.map(periodMsOf)));
@@ -121,17 +110,17 @@ function recurrenceOf(trouble: Trouble): Episode['figures'] {
 }
 
 /** Groups the episodes that are recurrences of each other. The trouble that did most harm comes first. */
-function troublesIn(episodes: readonly Episode[]): readonly Trouble[] {
+function troublesIn(episodes: Episodes): readonly Episodes[] {
   const kindOf = ({ code, worst }: Episode): string =>
     code === 'target_slow' && isBrief(worst) ? 'target_slow_tail' : code;
   const keyOf = (each: Episode): string => `${kindOf(each)} ${statusOf(each)} ${idOf(each.subject)}`;
   const groups = [...groupBy(episodes, keyOf).values()].flatMap(byPhase);
-  const inOrder = (some: readonly Trouble[]): Trouble => {
+  const inOrder = (some: readonly Episodes[]): Episodes => {
     const members = new Set(some.flat());
     return episodes.filter((each) => members.has(each));
   };
   const worst = new Map(groups.map((group) => [group, worstOf(group)]));
-  const troubles: Trouble[] = [];
+  const troubles: Episodes[] = [];
   let left = byHarm(groups);
   while (left[0] !== undefined) {
     const [first, ...others] = left;
@@ -154,7 +143,7 @@ function troublesIn(episodes: readonly Episode[]): readonly Trouble[] {
 const isEdgeOf = (wave: Episode, other: Episode): boolean =>
   isBrief(other.worst) && isFailure(other) === isFailure(wave) && overlap(widened(wave, periodMsOf(wave)), other);
 
-const byHarm = (troubles: readonly Trouble[]): readonly Trouble[] =>
+const byHarm = (troubles: readonly Episodes[]): readonly Episodes[] =>
   troubles
     .map((trouble) => ({ trouble, harm: sumBy(trouble, harmOf) }))
     .sort((one, other) => other.harm - one.harm)
@@ -178,7 +167,7 @@ function mayBeSameWave(one: Episode, other: Episode): boolean {
 const maxPhases = 3;
 
 /** A few adjoining episodes are phases, such as an outage and a partial recovery, and each needs its own sentence. */
-function byPhase(group: Trouble): readonly Trouble[] {
+function byPhase(group: Episodes): readonly Episodes[] {
   const adjoins = group.some((each, at) => each.fromMs === group[at - 1]?.toMs);
   // A drift that begins anew after a restart is no wave.
   const arePhases = adjoins || group[0]!.code === 'target_slowing';
