@@ -1,7 +1,6 @@
 import type { RunReport } from '../load/result/schema/report.ts';
 import { lossList, lostRowList, warningList } from './content/problems.ts';
 import { queryList } from './content/queries.ts';
-import { redirectList } from './content/redirects.ts';
 import { episodeTable } from './tables/episodes.ts';
 import { episodeGaugeTable } from './tables/gauges.ts';
 import { assertionTable, classTable } from './tables/requests.ts';
@@ -42,7 +41,7 @@ const sections = {
   queries:    [77,        103,          null,      152,        null,      82,        queryList],
   loads:      [78,        104,          70,        20,         10,        'metrics'],
   steps:      [50,        50,           110,       160,        'fixed',   40],
-  endings:    [52,        52,           115,       163,        null,      null,      redirectList],
+  endings:    [52,        52,           115,       163,        null,      null],
   responses:  [53,        53,           null,      165,        null,      43,        responseChangeTable],
   classes:    [55,        55,           'steps',   'steps',    null,      45,        classTable],
   stages:     [57,        60,           75,        135,        null,      47,        stageTable],

@@ -1,6 +1,7 @@
 import { type Markup, markup } from '../../lib/escape/markup.ts';
 import { capitalized, formatCounted } from '../../lib/text/format-number.ts';
 import type { ShownPlan } from '../formats.ts';
+import { redirectList } from '../content/redirects.ts';
 import { storyOf } from '../content/story.ts';
 import { factsOf, keyFigures } from '../content/summary.ts';
 import { titleOf } from '../title.ts';
@@ -108,6 +109,7 @@ function partsOf(report: RunReport, steps: readonly StepRow[], plan: ShownPlan):
         stages && markup`${stages}${gaugeTables(stageGaugeTitle, gaugedStages(report)).map((each) => table(each))}`,
       isOpen: (report.stages?.length ?? 0) <= maxOpenStages,
     },
+    endings: draw(redirectList(report)),
     errors: draw(errorTable(report)),
     slowest: { title: slowest.title, content: run.traceUrl ? shortTable(slowest, 2 * rowsShown) : null },
     charts: { title: 'Charts', content: sections.charts(report, axis) },

@@ -14,6 +14,7 @@ import {
   sentenceOf,
 } from './markdown-blocks.ts';
 import { queryList } from '../content/queries.ts';
+import { redirectList } from '../content/redirects.ts';
 import { storyOf } from '../content/story.ts';
 import { factsOf, keyFigures } from '../content/summary.ts';
 import { titleOf } from '../title.ts';
@@ -76,6 +77,7 @@ function body(report: RunReport, rows: number): readonly string[] {
     steps: section('Steps', stepTable(report, rows)),
     metrics: [...open(metricTable(report)), ...listOf(metricProblems(report).map(inLine), rows)],
     queries: folded('Queries', listOf(queryList(report).items.map(inLine), rows)),
+    endings: open(redirectList(report)),
     kinds: featureTables(report).flatMap(open),
     outcomes: open(outcomeTable(report)),
     errors: open(errorTable(report)),

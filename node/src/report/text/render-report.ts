@@ -27,6 +27,7 @@ import { headingOf, tableLines, withoutMinorColumns, withTitle } from './table.t
 import { compactLoadTable } from './load-table.ts';
 import { labelledId, profileText } from '../title.ts';
 import { regionSection } from './region-section.ts';
+import { redirectList } from '../content/redirects.ts';
 import { arrange, type Content } from '../sections.ts';
 import { usageTable } from '../tables/usage.ts';
 import { stageSection } from './stage-section.ts';
@@ -127,6 +128,7 @@ const contentSection =
 const allSections = (report: RunReport): readonly Section[] =>
   arrange<'verbose', Section | Section[]>('verbose', report, contentSection, {
     charts: timeline,
+    endings: contentSection(redirectList(report)),
     loads: tableSection(compactLoadTable(report)),
     accounting: iterationCounts,
     majority: majorityGaps,
@@ -158,6 +160,7 @@ function summarySections(report: RunReport, detail: Detail): readonly Section[] 
   return arrange<'summary', Section | false>('summary', report, contentSection, {
     accounting: isDoubtful(verdict) && iterationCounts,
     majority: isDegraded && majorityGaps,
+    endings: contentSection(redirectList(report)),
     nodes: (lacksNodes || (isDegraded && report.nodes.length > 1)) && nodes,
     usage:
       isLimited && verdict.limitedBy === undefined && !isLimitedByTarget(report) && contentSection(usageTable(report)),
