@@ -4,7 +4,6 @@ import { DatabaseSync } from 'node:sqlite';
 import { expect, it, onTestFinished, type TestContext } from 'vitest';
 import { headlineOf } from '../../node/src/load/judge/findings/headline.ts';
 import type { ResponseBin, RunReport } from '../../node/src/load/result/schema/report.ts';
-import { expectCompleted } from '../e2e/support/completed-run.ts';
 import { clusterForTest } from '../e2e/support/for-test.ts';
 import { planFile } from '../e2e/support/plan-file.ts';
 import { tutti } from '../e2e/support/tutti.ts';
@@ -99,8 +98,11 @@ it.for(['alone', 'on three nodes'])(
     async function run(name: string, keys: object): Promise<RunReport> {
       const plan = JSON.stringify({ config: { baseUrl, customHeaders: `User-Agent:${name}` }, ...keys });
       const options = ['--json', '--generators=1', '--metrics-addr=none'];
-      if (cluster === null)
-        return expectCompleted(await tutti(['run', planFile(sandbox.folder, plan), ...options], environment));
+      if (cluster === null) {
+        const { code, stdout, stderr } = await tutti(['run', planFile(sandbox.folder, plan), ...options], environment);
+        expect(code, stderr).toBe(99);
+        return JSON.parse(stdout) as RunReport;
+      }
       await cluster.submit(plan, name);
       return cluster.reportAfter(lastRunId);
     }
@@ -112,7 +114,7 @@ it.for(['alone', 'on three nodes'])(
       ]);
       lastRunId = report.run.id;
       expect(report.totals.failedRequests).toBe(0);
-      expect(headlineOf(report).tone).not.toBe('good');
+      expect(headlineOf(report).outcome).toBe('Failed');
       expect(report.responseChanges?.[0]?.fromMs, JSON.stringify(report.scenarios[0]!.steps)).toBeGreaterThan(0);
       return report;
     }
@@ -160,5 +162,6 @@ it('tutti try tells a login that Django refuses with status 200', { timeout: bui
   expect([wrong.code, right.code]).toEqual([0, 0]);
   expect(wrong.stdout).toContain('librarian: succeeded, but may have got the wrong page');
   expect(wrong.stderr).toMatch(/same page, \/admin\/login\/; .*'response.path != "\/admin\/login\/"'/);
+  expect(wrong.stdout).toMatch(/\/admin\/auth\/user\/ .* ended at \/admin\/login\//);
   expect(right.stdout + right.stderr).not.toMatch(/wrong page|same page/);
 });
