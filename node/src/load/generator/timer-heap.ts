@@ -7,6 +7,14 @@ export class TimerHeap<Item> {
     return this.#instants[0] ?? Infinity;
   }
 
+  get first(): Item | undefined {
+    return this.#items[0];
+  }
+
+  get size(): number {
+    return this.#items.length;
+  }
+
   add(atMs: number, item: Item): void {
     let at = this.#items.length;
     this.#instants.push(atMs);

@@ -53,6 +53,10 @@ export class ArrivalRateLoad implements LoadModel {
     this.#missedUntilMs = joinedMs;
   }
 
+  get maxInFlight(): number {
+    return this.#maxInFlight;
+  }
+
   setTables(tables: readonly ScheduleTable[]): void {
     // If a hand-over arrives late, skip the inherited arrivals that are past. The node counts them as not fired.
     this.#index = Math.max(this.#index, arrivalsBefore(this.#load, this.#decidedMs));

@@ -5,6 +5,7 @@ import type { ScheduleTable } from '../../schedule/types.ts';
 import { sliceMs } from '../event-loop.ts';
 import { Queue } from '../queue.ts';
 import type { IterationStart } from '../scenario/runner-interface.ts';
+import { UserRotation } from '../user-rotation.ts';
 import type { LoadRecorder } from './interval-recorder.ts';
 import type { EngineContext, LoadModel, TimeLimits } from './load-model.ts';
 import { RowPicker } from './rows/row-picker.ts';
@@ -58,8 +59,8 @@ export class IterationStarter {
   readonly #counters: (((iteration: number, user: number) => number) | undefined)[] = [];
   readonly #numberStocks: readonly (NumberStock | undefined)[];
   readonly #hasLastingUsers: boolean;
-  /** Under a rate: the lasting users of each scenario that are between iterations, the latest last. */
-  readonly #free = new Map<number, number[]>();
+  /** Under a rate: the lasting users of each scenario. */
+  readonly #rotations = new Map<number, UserRotation<number>>();
   #nextYieldMs = 0;
   /** Under a rate: the scenario of each lasting user that is in an iteration. */
   readonly #busy = new Map<number, number>();
@@ -85,7 +86,7 @@ export class IterationStarter {
     }
     const lasting = schedule.scenarios.filter((at) => hasLastingUsers(plan, plan.scenarios[at]!));
     this.#hasLastingUsers = lasting.length > 0;
-    if (!schedule.isClosed) for (const scenario of lasting) this.#free.set(scenario, []);
+    if (!schedule.isClosed) for (const scenario of lasting) this.#rotations.set(scenario, new UserRotation());
   }
 
   /** Whether this round may start another iteration before responses are read again. */
@@ -102,7 +103,7 @@ export class IterationStarter {
   get isBusy(): boolean {
     if (this.#recorder.inFlight + this.stopping > 0) return true;
     return (
-      this.#hasLastingUsers && (this.#recorder.users > 0 || [...this.#free.values()].some(({ length }) => length > 0))
+      this.#hasLastingUsers && (this.#recorder.users > 0 || [...this.#rotations.values()].some(({ free }) => free > 0))
     );
   }
 
@@ -128,29 +129,35 @@ export class IterationStarter {
   fire(due: Due): void {
     this.#recorder.fired();
     const scenario = this.#dealer.deal(due.iteration, due.user);
-    // Under a rate, the user that was active last comes first, so that spare users stay idle.
-    const free = this.#free.size === 0 ? undefined : this.#free.get(scenario)?.pop();
-    this.#start(scenario, free === undefined ? due : { ...due, user: free });
+    const rotation = this.#rotations.size === 0 ? undefined : this.#rotations.get(scenario);
+    if (rotation === undefined) return this.#start(scenario, due);
+    const { runMs } = this.#context.round;
+    const isNew =
+      rotation.free === 0 || (rotation.wantsUser(this.#load.model.maxInFlight!) && this.#rows.canSpare(scenario, due));
+    if (isNew) rotation.add(due.user, runMs);
+    this.#start(scenario, isNew ? due : { ...due, user: rotation.take(runMs) });
   }
 
-  iterationEnded(user: number): void {
+  iterationEnded(user: number, hasFailed: boolean, runMs: number): void {
     this.#rows.iterationEnded(user);
-    const scenario = this.#free.size === 0 ? undefined : this.#busy.get(user);
+    const scenario = this.#rotations.size === 0 ? undefined : this.#busy.get(user);
     if (scenario === undefined) return;
     this.#busy.delete(user);
-    if (this.#rows.isComplete(scenario, user)) this.#free.get(scenario)!.push(user);
-    else this.dismiss(user);
+    const rotation = this.#rotations.get(scenario)!;
+    if (this.#rows.isComplete(scenario, user)) return rotation.giveBack(user, runMs, hasFailed);
+    rotation.remove(user);
+    this.dismiss(user);
   }
 
   /** Starts the iterations whose rows have come, and dismisses the free users that are no longer needed. */
   review(hasEnded: boolean): void {
     const { runMs } = this.#context.round;
     for (const [stock, queue] of this.#waiting) this.#reviewWaiting(stock, queue, runMs);
-    for (const [scenario, free] of this.#free) {
-      if (hasEnded) for (const user of free.splice(0)) this.dismiss(user);
-      if (free.length === 0 || runMs < this.#nextYieldMs || !this.#rows.holdsWantedRows(scenario)) continue;
+    for (const [scenario, rotation] of this.#rotations) {
+      if (hasEnded) for (const user of rotation.removeFree(rotation.free)) this.dismiss(user);
+      if (rotation.free === 0 || runMs < this.#nextYieldMs || !this.#rows.holdsWantedRows(scenario)) continue;
       this.#nextYieldMs = runMs + yieldEveryMs;
-      for (const user of free.splice(0, Math.ceil(free.length / 10))) this.dismiss(user);
+      for (const user of rotation.removeFree(Math.ceil(rotation.free / 10))) this.dismiss(user);
     }
   }
 
@@ -198,7 +205,8 @@ export class IterationStarter {
   #withdraw({ scenario, user }: Waiting, runMs: number): void {
     this.#recorder.withdrawn(scenario);
     this.#load.model.iterationEnded(user, runMs, 0, 0);
-    if (this.#free.has(scenario)) this.dismiss(user);
+    this.#rotations.get(scenario)?.remove(user);
+    if (this.#rotations.has(scenario)) this.dismiss(user);
   }
 
   #awaited(scenario: number, start: Due): Stock | null {
@@ -216,7 +224,7 @@ export class IterationStarter {
       for (const stock of stocks) this.#demand.set(stock, this.waitingFor(stock) + 1);
       return this.#waiting.get(awaited)!.push({ trustedUntilMs, ...start, scenario, stocks });
     }
-    if (this.#free.has(scenario)) this.#busy.set(start.user, scenario);
+    if (this.#rotations.has(scenario)) this.#busy.set(start.user, scenario);
     const scenarioIteration = this.#counters[scenario]?.(start.iteration, start.user);
     const picked = this.#rows.pick(scenario, start);
     runner.start({

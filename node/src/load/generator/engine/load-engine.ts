@@ -181,6 +181,10 @@ export class LoadEngine implements RunnerHost {
       : this.#recorder.segmentAt(runMs);
   }
 
+  maxUsers(scenario: number): number {
+    return this.#loadsByScenario[scenario]!.model.maxInFlight ?? Infinity;
+  }
+
   wakeSooner(atMs: number): void {
     if (atMs >= this.#armedMs || this.#isOver) return;
     // A response that another thread has read arrived a while ago, which is no delay of this event loop.

@@ -58,6 +58,8 @@ export interface LoadModel {
   readonly isBehind: boolean;
   /** The virtual users that are due, but that the generator has not been able to start. */
   readonly usersNotStarted: number;
+  /** Under a rate: this generator's limit of iterations in flight, as of the latest arrival. */
+  readonly maxInFlight?: number;
   /** Handles the end of an iteration of this user. Returns whether its next one is due now. */
   iterationEnded(user: number, runMs: number, pauseMs: number, pacingMs: number): boolean;
   /** Only a load with a rate knows when its iterations will start. */

@@ -114,7 +114,7 @@ export class RunningLoad implements LoadModelHost {
     const within = this.context.numbers.userWithin(this.schedule.index, user);
     this.recorder.ended(succeeded);
     this.stock?.ended(runMs);
-    this.starter.iterationEnded(within);
+    this.starter.iterationEnded(within, succeeded === false, runMs);
     return this.model.iterationEnded(within, runMs, pauseMs, pacingMs);
   }
 

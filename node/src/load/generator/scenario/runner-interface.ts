@@ -78,6 +78,8 @@ export interface RunnerHost {
   iterationEnded(user: number, succeeded: boolean | null, nowMs: number, pauseMs?: number, pacingMs?: number): void;
   /** Reports that `nextWakeMs` may have become earlier. */
   wakeSooner(atMs: number): void;
+  /** Returns how many users a scenario with a rate may have on this generator. Absent outside the load. */
+  maxUsers?(scenario: number): number;
   /** Returns the load segment of a request or an iteration that begins now. Absent outside the load, as in a setup. */
   segmentOf?(plannedMs: number, nowMs: number, scenario?: number): Segment;
 }

@@ -84,13 +84,14 @@ export class ScenarioRunner implements Runner, IterationOwner {
     }));
     this.#protocols = [...new Set(Object.values(parts.protocols))].filter((each) => each !== undefined);
     this.#host = host;
-    this.#users = new UserStates(this.#scenarios);
+    this.#users = new UserStates(this.#scenarios, (scenario) => host.maxUsers?.(scenario) ?? 0);
   }
 
   start(start: IterationStart): void {
     const scenario = this.#scenarios[start.scenario]!;
     const iteration = this.#free.pop() ?? this.#createIteration();
-    iteration.begin(scenario, start, this.#users.take(scenario, start.user), this.nowMs());
+    const nowMs = this.nowMs();
+    iteration.begin(scenario, start, this.#users.take(scenario, start, nowMs), nowMs);
   }
 
   #createIteration(): Iteration {
@@ -205,7 +206,7 @@ export class ScenarioRunner implements Runner, IterationOwner {
     const { user, scenario, state } = iteration;
     this.#onFinished?.(failure, iteration);
     if (scenario.hasConnectionsPerIteration) state.disconnect();
-    this.#users.release(scenario, state);
+    this.#users.release(scenario, state, nowMs, failure !== null);
     this.#free.push(iteration);
     const succeeded = failure === null && (iteration.isCutShort ? null : true);
     this.#host.iterationEnded(user, succeeded, nowMs, pauseMs, pacingMs);

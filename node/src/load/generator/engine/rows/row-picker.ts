@@ -32,6 +32,8 @@ export class RowPicker {
   /** For each scenario of the load that has data: its `dataFile` if any, and then its sets. */
   readonly #feeds = new Map<number, readonly Feed[]>();
   readonly #withNextRow = new Set<number>();
+  /** The scenarios whose `dataFile` has no row left. */
+  readonly #usedUp = new Set<number>();
   readonly #round: EngineContext['round'];
   readonly #onWaited: (ms: number) => void;
   readonly #plan: Plan;
@@ -100,14 +102,25 @@ export class RowPicker {
     );
   }
 
+  /** Returns whether a new user would get its rows at once, and take them from nobody who needs them. */
+  canSpare(scenario: number, start: IterationOfUser): boolean {
+    return (
+      !this.#usedUp.has(scenario) && this.stocksOf(scenario, start).every(({ size, isWanted }) => size > 0 && !isWanted)
+    );
+  }
+
   /** Returns the rows of an iteration, or null if its scenario has no data. */
   pick(scenario: number, start: IterationOfUser): Pick<IterationStart, 'row' | 'rows' | 'nextRow'> | null {
     const feeds = this.#feeds.get(scenario);
     if (feeds === undefined) return null;
     const { data, sets } = this.#plan.scenarios[scenario]!;
-    if (sets === undefined) return { row: takeRow(feeds[0]!, start, scenario) };
-    const rows = feeds.map((feed) => takeRow(feed, start, scenario));
-    const picked = data === undefined ? { rows } : { row: rows[0] ?? null, rows: rows.slice(1) };
+    const row = data === undefined ? undefined : takeRow(feeds[0]!, start, scenario);
+    if (row === null) this.#usedUp.add(scenario);
+    if (sets === undefined) return { row };
+    const picked = {
+      row,
+      rows: (data === undefined ? feeds : feeds.slice(1)).map((feed) => takeRow(feed, start, scenario)),
+    };
     if (!this.#withNextRow.has(scenario)) return picked;
     return { ...picked, nextRow: this.#furtherRows(scenario, start, picked.rows) };
   }

@@ -4,6 +4,8 @@ import type { Value, Variables } from '../values/variables.ts';
 import type { Account } from './account.ts';
 import { Session, type StepCache } from './session.ts';
 import { HttpCache } from '../../http/http-cache.ts';
+import { UserRotation } from '../../user-rotation.ts';
+import type { IterationStart } from '../runner-interface.ts';
 
 /** How a scenario treats its users. */
 export interface UserRules {
@@ -22,8 +24,8 @@ export interface UserRules {
 export class ScenarioMemory {
   session: Session | null = null;
   stepKeys: Account['stepKeys'] | null = null;
-  /** Under a rate, the row of `dataFile` that a cached step has used. */
-  row: number | null = null;
+  /** Under a rate, the row of `dataFile` that a cached step has used. Null if none was left. */
+  row: number | null | undefined;
   /** The values of `userVariables`. Null until `onStart` has succeeded. */
   values: Map<string, Value> | null = null;
   /** The cookies of `onStart`, if each iteration starts with them. */
@@ -140,30 +142,43 @@ export class UserState {
 
 /**
  * Holds the state of a generator's users. Virtual users and lasting users are kept by their number. Any other arrival is
- * a new user, except that a scenario with a cached step reuses a user that has finished an iteration. So there are as
- * many users as iterations in flight, as with the workers of the Rust tool.
+ * a new user, except that the users of a scenario with a cached step return, and take turns.
  */
 export class UserStates {
   readonly #byNumber = new Map<number, UserState>();
-  readonly #returning: ReadonlyMap<UserRules, UserState[]>;
+  readonly #returning: ReadonlyMap<UserRules, { readonly index: number; readonly users: UserRotation<UserState> }>;
+  readonly #maxUsers: (scenario: number) => number;
   /** Cleared states, for reuse. */
   readonly #blank: UserState[] = [];
 
-  constructor(scenarios: readonly UserRules[]) {
-    this.#returning = new Map(scenarios.filter(({ hasCache }) => hasCache).map((scenario) => [scenario, []]));
+  constructor(scenarios: readonly UserRules[], maxUsers: (scenario: number) => number) {
+    this.#returning = new Map(
+      scenarios.flatMap((each, index) => (each.hasCache ? [[each, { index, users: new UserRotation() }]] : [])),
+    );
+    this.#maxUsers = maxUsers;
   }
 
-  take(scenario: UserRules, user: number): UserState {
-    if (!scenario.keepsUsers) return (this.#returning.get(scenario) ?? this.#blank).pop() ?? new UserState();
-    let state = this.#byNumber.get(user);
-    if (state === undefined) this.#byNumber.set(user, (state = new UserState()));
+  take(scenario: UserRules, { user, row }: IterationStart, nowMs: number): UserState {
+    if (scenario.keepsUsers) {
+      let state = this.#byNumber.get(user);
+      if (state === undefined) this.#byNumber.set(user, (state = new UserState()));
+      return state;
+    }
+    const users = this.#returning.get(scenario)?.users;
+    if (users === undefined) return this.#blank.pop() ?? new UserState();
+    // When the rows are used up, only the users that already have one can go on.
+    if (row === null ? users.free > 0 : !this.isNew(scenario, user)) return users.take(nowMs);
+    const state = this.#blank.pop() ?? new UserState();
+    users.add(state, nowMs);
     return state;
   }
 
   /** Returns whether `take` would return a user that has yet to start the scenario. */
   isNew(scenario: UserRules, user: number): boolean {
     if (scenario.keepsUsers) return this.#byNumber.get(user)?.hasStarted(scenario) !== true;
-    return (this.#returning.get(scenario)?.length ?? 0) === 0;
+    const returning = this.#returning.get(scenario);
+    if (returning === undefined) return true;
+    return returning.users.free === 0 || returning.users.wantsUser(this.#maxUsers(returning.index));
   }
 
   /** Closes the connections of a virtual user that this generator no longer runs. */
@@ -186,10 +201,13 @@ export class UserStates {
   }
 
   /** Takes back the state of an iteration that has ended. */
-  release(scenario: UserRules, state: UserState): void {
+  release(scenario: UserRules, state: UserState, nowMs: number, hasFailed: boolean): void {
     if (scenario.keepsUsers) return;
-    const returning = this.#returning.get(scenario);
-    if (returning === undefined) state.clear();
-    (returning ?? this.#blank).push(state);
+    const users = this.#returning.get(scenario)?.users;
+    // A user without a row could only fail in each of its turns.
+    if (users !== undefined && state.memoryOf(scenario)!.row !== null) return users.giveBack(state, nowMs, hasFailed);
+    users?.remove(state);
+    state.clear();
+    this.#blank.push(state);
   }
 }
