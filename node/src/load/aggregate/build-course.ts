@@ -82,7 +82,7 @@ function changedResponses(change: ResponseChange, subjects: readonly Subject[]):
   return change.share * sumBy(change.times ?? [change], (time) => total(during(own?.points ?? [], time), 'succeeded'));
 }
 
-/** Users that all wait in one step silence the whole run, but only once can it be chance that they were in that step. */
+/** Users may be too few for a stall of their step, but only once can it be chance that they all waited in it. */
 function stepOfAll(stalls: readonly Episode[], subjects: readonly Subject[]): Subject | undefined {
   const stepOf = (stall: Episode): Subject | undefined =>
     stall.subject.kind === 'step' ? stall.subject : hardestHit(stall, subjects);

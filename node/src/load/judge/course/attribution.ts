@@ -57,7 +57,7 @@ export function addsTo(episode: Episode, other: Episode): boolean {
   return slowMsOf(episode) > clearFactor * slowMsOf(other) && slowdownOf(episode) > clearFactor * slowdownOf(other);
 }
 
-/** Returns whether a few parts show the trouble themselves, while the others got requests and were spared. */
+/** Returns whether a few parts show the trouble themselves, while the others were spared. */
 export function isOfParts(episode: Episode, parts: readonly Subject[], found: readonly Episode[]): boolean {
   const own = found.filter((each) => parts.includes(each.subject) && isAlike(each, episode) && !addsTo(episode, each));
   const suffering = new Set(own.map(({ subject }) => subject));
@@ -95,7 +95,11 @@ export function isOfParts(episode: Episode, parts: readonly Subject[], found: re
     const usual = victims(some.flatMap((part) => pointsAt(part, episode.usual)));
     return worst.count < minBad ? NaN : valueOf(worst) - (valueOf(usual) || 0);
   };
-  const ofOthers = riseIn(parts.filter((each) => !suffering.has(each)));
+  const others = parts.filter((each) => !suffering.has(each));
+  const ofOthers = riseIn(others);
+  // Users that all wait in one step send nothing to the others.
+  if (Number.isNaN(ofOthers) && kind === 'step' && isStall(episode) && episode.subject.isClosed)
+    return suffering.size === 1 && own.some(isStall) && !others.some((step) => waitedLong(step, episode));
   // The rates of the run would include those of a load that has nothing to do with the trouble.
   return Number.isNaN(ofOthers) ? kind === 'load' : ofOthers < maxSparedShare * (riseIn([...suffering]) || 1);
 }

@@ -23,6 +23,7 @@ import { beside, type Episode, isBrief, minResponses, ordinaryFactor, slowMsOf, 
 import {
   medianMs,
   percentileMs,
+  type Point,
   type Points,
   quickMs,
   slowerThan,
@@ -189,13 +190,20 @@ function candidatesIn(points: Points, all: Points, usualMs: number): readonly Sp
   const whole: SpanStall[] = [];
   for (const each of stalls) {
     const [stall, last] = [{ ...each, longestWaitMs: longestWaitOf(each, all) }, whole.at(-1)];
-    const gap =
-      last && stall.fromMs - last.toMs < maxGapMs ? during(points, { fromMs: last.toMs, toMs: stall.fromMs }) : [];
-    const goesOn =
-      gap.length > 0 && gap.every(({ span }) => (span.longWaitsUs?.max ?? 0) / 1_000 > span.to * 1_000 - last!.toMs);
-    whole.push(goesOn ? joinStalls(whole.pop()!, stall) : stall);
+    whole.push(last && goesOn(last, stall.fromMs, points) ? joinStalls(whole.pop()!, stall) : stall);
   }
   return whole;
+}
+
+/** Returns whether a stall lasts through the gap before the next one. */
+function goesOn({ toMs, longestWaitMs }: SpanStall, nextMs: number, points: Points): boolean {
+  const [gap, gapMs] = [during(points, { fromMs: toMs, toMs: nextMs }), nextMs - toMs];
+  const stillWaits = ({ span }: Point): boolean => (span.longWaitsUs?.max ?? 0) / 1_000 > span.to * 1_000 - toMs;
+  if (gap.length > 0 && gapMs < maxGapMs && gap.every(stillWaits)) return true;
+  // After their timeouts, users pause before they try again. Nothing waits then, but nothing shows a recovery either.
+  const isUnanswered = ({ succeeded, span: { responseUs } }: Point): boolean =>
+    succeeded === 0 && (responseUs.counts.length === 0 || isMost(responseUs.min / 1_000, longestWaitMs));
+  return gapMs < maxGapMs + longestWaitMs && total(gap, 'failed') > 0 && gap.every(isUnanswered);
 }
 
 /** The requests of a stall may go on waiting long after it. */
