@@ -74,6 +74,7 @@ export class SimulatedCluster {
   provideFiles: ProvideFiles = () => Promise.reject(new Error('these plans have no large files'));
   /** Replaces the fake generators of the node that has this clock. */
   realGenerators: ((clock: MachineClock) => CreateGenerators) | null = null;
+  checkPlan = checkPlanHere;
   #sessions = 0;
   readonly #resumeWithinMs: number;
   readonly #savesAtShutdown: boolean;
@@ -100,7 +101,7 @@ export class SimulatedCluster {
       checkPlan: (text, name, files) =>
         this.notSetUp.has(id)
           ? Promise.reject(new TuttiError('NOT_SET_UP', 'a secret is missing'))
-          : checkPlanHere(text, name, files),
+          : this.checkPlan(text, name, files),
       rememberedFormat: () => null,
       consensus,
       state: () => consensus.replicated.state(),

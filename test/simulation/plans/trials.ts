@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { exitCodeOf } from '../../../node/src/load/judgement.ts';
 import { findRelease, previousRelease } from '../../support/releases.ts';
 import { corrections, differenceOf } from './checks/releases.ts';
 import { compareReadings } from './checks/readings.ts';
@@ -54,7 +55,13 @@ export class Runs {
 }
 
 async function alone(runs: Runs): Promise<string[]> {
-  const { hasSetupFailed } = checkRun(runs.plan, await runs.on(1), 1, toleranceMs);
+  const outcome = await runs.on(1);
+  const { hasSetupFailed } = checkRun(runs.plan, outcome, 1, toleranceMs);
+  const { shortfall } = await runs.accept(true);
+  if (shortfall !== undefined) {
+    check(exitCodeOf(outcome.report) !== 0, 'a plan that is refused for its load could not have passed', shortfall);
+    return ['was rightly refused'];
+  }
   return [hasSetupFailed ? 'the setup failed' : 'ran'];
 }
 

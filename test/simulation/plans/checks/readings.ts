@@ -20,14 +20,20 @@ const inPlaceholders = (text: string, random: Random, change: (name: string) => 
  * Removes what differs from 0.9.0 on purpose:
  * - An assertion no longer says which key had its path.
  * - `$scenarioIteration` is a foreign placeholder, even if the plan reads that variable nowhere.
+ * - `too_few_unique_rows` has a third remedy.
+ * - Two warnings are gone: one is a refusal, and a default replaces the other.
  * - `spelling_lost` no longer mentions a function of `True`, which is refused.
  */
 function withoutIntendedChanges(accepted: Accepted['plan']): Accepted['plan'] {
   const json = JSON.stringify(accepted)
     .replaceAll(',"hasKeyOfType":true', '')
-    .replaceAll('1.1, and True becomes true', '1.1');
+    .replaceAll('1.1, and True becomes true', '1.1')
+    .replace(/add rows, (write \\"strategy: cycle\\"), or end the load[^}]*?rows\\"/g, 'add rows, or $1');
   const { warnings: all = [], ...plan } = JSON.parse(json) as Accepted['plan'];
-  const warnings = all.filter(({ subject }) => !subject.includes('scenarioIteration'));
+  const warnings = all.filter(
+    ({ code, subject }) =>
+      !subject.includes('scenarioIteration') && !/^(pacing_too_short|failures_not_judged)$/.test(code),
+  );
   return warnings.length === 0 ? plan : { ...plan, warnings };
 }
 

@@ -200,9 +200,10 @@ export class Strand {
       let isLast = round === max;
       if (until !== undefined && typeof answer.status === 'number') {
         const isMet = attempt(() => holds(until, withResponse(answer, this.lookup))) === true;
-        // Only the last response is checked.
+        // Before the last response, only a server error counts.
         if (isMet) isLast = true;
-        else sent.hasFailed = isLast;
+        else
+          sent.hasFailed = isLast || (answer.status >= 500 && !succeeds({ ...step, assertions }, answer, this.lookup));
       }
       if (isLast && sent.hasFailed) throw new Failure('the request has failed');
       if (isLast) return step.request!.resources && this.#fetchImages(step, sent.chain.at(-1)!);

@@ -10,6 +10,8 @@ import { createGeneratorPool } from '../../../../node/src/load/run/generators/ge
 import type { GeneratorProcessEvents } from '../../../../node/src/load/run/generators/generator-process.ts';
 import type * as Standalone from '../../../../node/src/load/run/standalone.ts';
 import type * as Check from '../../../../node/src/load/validate/check-plan.ts';
+import type * as Warnings from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
+import type * as Parse from '../../../../node/src/load/plan/parse.ts';
 import type * as Traffic from '../../../../node/src/load/generator/traffic/plan-traffic.ts';
 import type * as Stored from '../../../../node/src/load/plan/stored.ts';
 import type * as MaskPlan from '../../../../node/src/load/secrets/mask-plan.ts';
@@ -22,8 +24,11 @@ import type { WrittenPlan } from '../write.ts';
 import { enter, idleLoop, leave, type Server } from './machine.ts';
 
 export type Build = typeof Overrides & typeof EventLoop & typeof Handler & typeof Standalone & typeof Check & Readers;
-type Readers = typeof Secrets & typeof MaskPlan & typeof Traffic & typeof Stored;
-export type Accepted = Required<Pick<Standalone.StandaloneOptions, 'plan' | 'planText' | 'files'>>;
+type Readers = typeof Secrets & typeof MaskPlan & typeof Traffic & typeof Stored & typeof Parse & typeof Warnings;
+export type Accepted = Required<Pick<Standalone.StandaloneOptions, 'plan' | 'planText' | 'files'>> & {
+  /** Why the build refuses the plan, which runs all the same. */
+  readonly shortfall?: string;
+};
 
 const longestRunMs = 3_600_000;
 const nothing = (): void => undefined;
@@ -37,6 +42,8 @@ export async function loadBuild(program: string): Promise<Build> {
     'load/generator/message-handler',
     'load/run/standalone',
     'load/validate/check-plan',
+    'load/validate/warnings/plan-warnings',
+    'load/plan/parse',
     'load/edit/apply-overrides',
     'load/generator/traffic/plan-traffic',
     'load/plan/stored',
@@ -50,13 +57,18 @@ export async function loadBuild(program: string): Promise<Build> {
   return build;
 }
 
-/** Returns the plan as the command would run it, or why the build refuses it. */
+/**
+ * Returns the plan as the command would run it, or why the build refuses it. A plan that is refused only because its load
+ * cannot be sent is returned too, so that a run can show whether that is true.
+ */
 export async function accept(build: Build, written: WrittenPlan): Promise<Accepted | string> {
   const files = mapValues(written.files, (content) => Buffer.from(content).toString('base64'));
   try {
     const { text } =
       written.overrides.length > 0 ? build.applyOverrides(written.text, { var: written.overrides }, files) : written;
-    return { plan: await build.checkPlanHere(text, 'plan', files), planText: text, files };
+    const plan = build.withWarnings(build.planOrThrow(build.parsePlan(text, files)));
+    const shortfall = await build.checkPlanHere(text, 'plan', files).then(nothing, String);
+    return { plan, planText: text, files, ...(shortfall && { shortfall }) };
   } catch (error) {
     return (error as Error).message;
   }
@@ -116,13 +128,14 @@ export function runAlone(
 /** Runs the plan on three nodes with the real coordinator, agents and generators. Only the consensus is a fake. */
 export async function runOnCluster(
   build: Build,
-  { planText, files }: Accepted,
+  { plan, planText, files }: Accepted,
   target: Server,
   seed: number,
 ): Promise<RunReport> {
   const cluster = new SimulatedCluster(seed, 3);
   const { world } = cluster;
   enter(world, target, seed);
+  cluster.checkPlan = () => Promise.resolve(plan);
   cluster.realGenerators = (clock) =>
     createGeneratorPool({
       count: world.random.pick([1, 1, 2]),

@@ -122,8 +122,8 @@ export function rowShortages(plan: Plan): readonly RowShortage[] {
         plan,
         keepers.filter((at) => scheduleOf(plan, at).isClosed),
       ) + iterationsOf(plan, others, rowsEach);
-    // Weights are met only to within an iteration, and random arrivals vary.
-    const isRandom = others.some((at) => 'random' in scheduleOf(plan, at).load);
+    // Weights are met only to within an iteration, and random arrivals and pauses vary.
+    const isRandom = others.some((at) => isLeftToChance(scheduleOf(plan, at)));
     const isShared = others.some((at) => scheduleOf(plan, at).scenarios.some((each) => !others.includes(each)));
     const slack = (isRandom ? 4 * Math.sqrt(certain) : 0) + (isShared ? others.length : 0);
     const about = { scenario: scenarios[takers[0]!]!.name, set: set?.name, isCertain: rowCount < certain - slack };
@@ -147,6 +147,9 @@ export function rowShortages(plan: Plan): readonly RowShortage[] {
     );
   });
 }
+
+const isLeftToChance = ({ load }: Schedule): boolean =>
+  load.model === 'rps' ? 'random' in load : load.pacing?.minMs !== load.pacing?.maxMs;
 
 /** Counts the most users of the loads of some scenarios. Under a rate, it counts those that the think times alone need. */
 export function usersOf(plan: Plan, takers: readonly number[]): number {
