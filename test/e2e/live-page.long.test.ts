@@ -112,9 +112,9 @@ it(
     expect(target.paths).toContain('/users/from-file');
     expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(markup);
     expect(await page.locator('.heading p').textContent()).toMatch(/run-\w+ \(<i>nightly\)/);
-    expect(await region(page, 'Thresholds').getByRole('listitem').last().textContent()).toMatch(
-      /^Skipped.*no baseline/,
-    );
+    const thresholds = await region(page, 'Thresholds').getByRole('listitem').allTextContents();
+    expect(thresholds).toContainEqual(expect.stringMatching(/^Skipped.*no baseline/));
+    expect(thresholds).toContainEqual(expect.stringMatching(/^Failed.*default/));
     const names = (table: string): Promise<string[]> =>
       page.getByRole('table', { name: table }).getByRole('rowheader').allTextContents();
     expect(await names('Steps')).toEqual([markup, 'left\\u202eright', 'All steps']);
@@ -166,7 +166,7 @@ it(
     const listed = (await events.getByRole('listitem').allTextContents()).join('\n');
     for (const { text } of report.events!) expect(listed).toContain(text);
     const verdict = await region(page, 'Outcome').textContent();
-    expect(verdict).toContain('1 of 2 thresholds failed, 1 skipped');
+    expect(verdict).toContain('2 of 3 thresholds failed, 1 skipped');
     expect(verdict).toContain('part of the load or of the measurements is missing');
     expect(await region(page, 'Figures').textContent()).toContain(
       `Requests${report.totals.requests.toLocaleString('en-US')}`,

@@ -49,8 +49,9 @@ export const planText = ({
   each,
   allowLost,
   thinkTime,
+  isBroken,
   threshold = 'metric: responseTime, expect: p50 < baseline + 50%',
-}: PlanChoice): string => `variables: { site: 'https://production.example' }
+}: PlanChoice & Pick<Checkout, 'isBroken'>): string => `variables: { site: 'https://production.example' }
 config: { baseUrl: '\${site}', duration: ${seconds}s${allowLost ? `, allowLost: ${allowLost}` : ''} }
 load: { model: rps, target: ${rate} }
 scenarios:
@@ -58,7 +59,7 @@ scenarios:
 thresholds:
   - { metric: responseTime, expect: p50 < ${limitMs}ms }
   - { ${threshold}${each ? `, each: ${each}` : ''} }
-`;
+${isBroken ? '  - { metric: failedRequests, expect: share <= 100% }\n' : ''}`;
 
 export const rowsOf = (page: string): string => `name\n${page}\n`;
 

@@ -45,7 +45,7 @@ const past = 'infra/src/stack-test/past-tests.ts';
 
 /** The faults of the comparison with a baseline, which the histories of revisions find. */
 export const undoneInGate: Faults = {
-  'uncompared-test-passes': fault(/false pass/, judge, 'return reason === null', 'return true'),
+  'uncompared-test-passes': fault(/false pass/, judge, 'if (reason !== null) return', 'if (false) return'),
   'plain-up-sets-baseline': fault(/false pass|wrong baseline/, past, 'isAccepted || !isSinceStrict(version)', 'true'),
   'broken-run-sets-baseline': fault(/needless failure|wrong baseline/, past, 'isBroken(report, version)', 'false'),
   'last-run-is-baseline': fault(
