@@ -65,14 +65,19 @@ async function alone(runs: Runs): Promise<string[]> {
   return [hasSetupFailed ? 'the setup failed' : 'ran'];
 }
 
+const usersTakeTurns = (plan: Plan): boolean =>
+  runningScenarios(plan).some(
+    (each) => loadOf(plan, each).model !== 'concurrent' && (hasLastingUsers(plan, each) || renumbersUsers(plan, each)),
+  );
+
 /** Returns whether chance or timing may decide which user runs an iteration, or with which row. */
 function leavesChoices(plan: Plan): boolean {
   if (/(?<!"arrivals":")random|unique|nextRow|700ms|stopsAtRequest|thresholds|"parallel":2/.test(JSON.stringify(plan)))
     return true;
+  if (usersTakeTurns(plan)) return true;
   return runningScenarios(plan).some((each) => {
     const { model, users, iterations, iterationsPerUser } = loadOf(plan, each);
-    if (model !== 'concurrent') return hasLastingUsers(plan, each) || renumbersUsers(plan, each);
-    return iterationsPerUser === undefined && (users !== 1 || iterations === undefined);
+    return model === 'concurrent' && iterationsPerUser === undefined && (users !== 1 || iterations === undefined);
   });
 }
 
@@ -121,6 +126,8 @@ async function release(runs: Runs): Promise<string[]> {
   let { plan } = runs;
   let difference = await compareRequests(runs);
   if (typeof difference !== 'string') return [difference === null ? 'sends the same' : 'refuses the plan'];
+  // The previous release took the user that was free last, and no edit of the plan avoids that choice.
+  if (usersTakeTurns(plan)) return ['corrected: the users of a rate take turns'];
   for (const { reason, avoid } of corrections) {
     if (isDeepStrictEqual(avoid(plan), plan)) continue;
     plan = avoid(plan);
