@@ -150,9 +150,9 @@ describe('a node that does not come', () => {
     await stack.deploy();
     const late = await stack.deploy({ revision: 2, regions: 4 }, { bootMs: 900_000 });
     expect(late).toMatchObject({
-      verdict: 'valid',
+      verdict: 'degraded',
       exitCode: 121,
-      summary: expect.stringContaining('no load came from us-west1') as unknown,
+      summary: expect.stringContaining('no load came from region us-west1') as unknown,
     });
     expect(late.printed).toContain('waiting for nodes in us-west1');
     await stack.upload();
@@ -165,7 +165,7 @@ describe('a node that does not come', () => {
     });
     expect(await settled(stack.sim, asked, Infinity)).toBe(121);
     expect(stack.records().at(-1)).toMatchObject({
-      exitCode: 0,
+      exitCode: 121,
       message: expect.stringMatching(/^.*us-west1/) as unknown,
     });
   });
