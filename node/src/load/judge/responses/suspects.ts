@@ -192,10 +192,11 @@ export function differenceOf(suspect: Suspect, bins: Bins, reference: Bins, step
     const isEnough = factor >= (isCompressed(smaller) && !isCompressed(larger) ? compressionFactor : sizeFactor);
     return isEnough ? { ...figures, ...sizeAssertions(suspect, odd, usual, reference, step) } : null;
   }
-  // A page of the very same size has only moved. Two short texts may have the same length by chance.
-  if (factor <= moved.factor && figures.bytes >= moved.minBytes && !suspect.isSubmission) return null;
   const [main] = byAddress(usual);
   const [address, mainAddress] = [addressOf(odd[0]!), addressOf(main![0]!)];
+  // A page of the very same size has only moved. Two short texts, or a sign-in page, may have that length by chance.
+  const isSignedOut = isSignInPage(address) && mainAddress === ownAddress && !isOfOldRun(odd);
+  if (factor <= moved.factor && figures.bytes >= moved.minBytes && !suspect.isSubmission && !isSignedOut) return null;
   const usualAddress = countIn(main!) >= usualShare * countIn(usual) ? mainAddress : otherAddresses;
   if (usualAddress === otherAddresses) {
     const hasTakenOver = figures.share >= takeoverShare && factor >= samePageFactor;

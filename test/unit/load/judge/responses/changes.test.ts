@@ -142,6 +142,15 @@ describe('responses that become something else', () => {
       [get('/orders')],
       /^from 0:08, .* of step "\/orders" ended at \/login \(3.00 KB\) instead of the requested address \(12.0 KB\); /,
     ],
+    'a sign-in page as large as the right one': [
+      signedOut(
+        8_000,
+        () => '/login',
+        () => ({ ...page, bytes: 3_000 }),
+      ),
+      [get('/orders')],
+      /ended at \/login \(3.00 KB\) instead of the requested address \(3.00 KB\)/,
+    ],
     'a sign-in page with a token in its path': [
       signedOut(8_000, () => `/login/${token()};jsessionid=${token()}`),
       [get('/orders')],
