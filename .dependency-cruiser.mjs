@@ -66,6 +66,11 @@ export default {
     enteredThrough('load', '[^/]+', `${pureFolders}/.+`, 'run/generators/generator-launcher'),
     enteredThrough('load/plan', ...planEntries),
     {
+      ...enteredThrough('load/judge', 'index', '(course|responses|thresholds)/index'),
+      // The entry files of load/ offer the judge to the other parts.
+      from: { pathNot: `${ours}load/(judge/|[^/]+$)` },
+    },
+    {
       name: 'the-parser-is-loaded-on-demand',
       comment: 'it takes long to load, so use load/parsing.ts or load/editing.ts, and never in a generator',
       severity: 'error',
@@ -106,7 +111,7 @@ export default {
     // Scenarios know protocols only by their interface, and the HTTP client knows nothing of scenarios.
     only(
       'load/generator/scenario',
-      'load/generator/(timer-heap|event-loop|response|http/cookie-jar|http/http-cache)',
+      'load/generator/(timer-heap|user-rotation|event-loop|response|http/cookie-jar|http/http-cache)',
       'load/(syntax|plan|measure|secrets)/',
       'lib/',
     ),

@@ -34,14 +34,14 @@ function draw(seed: number) {
     time: random.pick(times),
     share: random.pick([0.004, 0.02, 0.1, 0.4, 1]),
   }));
-  const limit = random.pick([
+  const limit = random.pick<{ readonly step?: Step; readonly window?: typeof window } | null>([
     null,
     null,
     {},
     { step: random.pick(steps) },
     { window },
     { window, step: random.pick(steps) },
-  ] as const) as { readonly step?: Step; readonly window?: typeof window } | null;
+  ]);
   const request = (name: Step, rest = {}) => ({ name, request: { path: `/${name}` }, onFailure: 'continue', ...rest });
   const plan = {
     config: { baseUrl: 'http://127.0.0.1:8001', duration: `${durationSecs}s` },

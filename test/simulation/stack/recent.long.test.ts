@@ -111,13 +111,15 @@ it.for([undefined, 'metric: failedRequests, expect: share < 1%'])(
   },
 );
 
-it('under the older keys, empty pages pass with a warning', async () => {
+it('under the older keys, empty pages fail too, until the run is accepted', async () => {
   const stack = new Stack({ keys: older, seconds: 8 });
   stack.sim.target.bodyBytes = 12_000;
   await stack.deploy();
   stack.sim.target.bodyBytes = 0;
-  const { exitCode, printed } = await stack.deploy({ revision: 2, responseMs: 4 });
-  expect([exitCode, printed]).toEqual([0, expect.stringContaining('WARNING: step "page" may have got')]);
+  const failed = await stack.deploy({ revision: 2, responseMs: 4 });
+  expect([failed.exitCode, failed.printed]).toEqual([99, expect.stringContaining('step "page" may have got')]);
+  stack.accept(failed);
+  expect((await stack.deploy()).exitCode).toBe(0);
 });
 
 it('an update that fails as not compared has one outcome and one next step', async () => {

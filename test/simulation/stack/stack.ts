@@ -59,7 +59,7 @@ scenarios:
 thresholds:
   - { metric: responseTime, expect: p50 < ${limitMs}ms }
   - { ${threshold}${each ? `, each: ${each}` : ''} }
-${isBroken ? '  - { metric: failedRequests, expect: share <= 100% }\n' : ''}`;
+${isBroken ? '  - { metric: failedRequests, step: page, expect: share <= 100% }\n' : ''}`;
 
 export const rowsOf = (page: string): string => `name\n${page}\n`;
 

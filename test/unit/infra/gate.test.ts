@@ -106,6 +106,7 @@ describe("a stack's test", () => {
 
   it('fails if it may have got wrong pages, until that run or an earlier one with such pages is accepted', () => {
     const doubt = (step: string, bytes: number) => ({
+      run: { ...sound.run, rules: 6 },
       responseChanges: [{ code: 'size', scenario: 'a', step, bytes }],
     });
     const acceptedPages = changedPages(doubt('home', 1_000) as never);

@@ -27,7 +27,10 @@ export async function reload(options: ClusterOptions & { readonly wait?: true })
   await checkOutputFiles(options.out);
   const client = clientOf(options);
   await refuseOutdatedNodes(client);
-  if (options.wait) return void (await reportRun(client, await reloadedRun(client, printNote), options));
+  if (options.wait) {
+    await reportRun(client, await reloadedRun(client, printNote), options);
+    return;
+  }
   const answer = await client.post<ReloadAnswer>('/reload', {}, null);
   if (options.json) return printJson(answer);
   for (const line of describe(answer)) printLine(line);

@@ -1,4 +1,4 @@
-import { placeAmong } from '../judge/course/order.ts';
+import { placeAmong } from '../judge/course/index.ts';
 import { gaugesIn } from '../figures/gauges.ts';
 import { findingsOf } from '../result/findings.ts';
 import type { TimeSpan } from '../result/rates.ts';

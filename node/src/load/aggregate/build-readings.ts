@@ -1,5 +1,5 @@
 import { groupBy } from '../../lib/collections.ts';
-import { readingOf } from '../judge/thresholds/measure-reading.ts';
+import { readingOf } from '../judge/thresholds/index.ts';
 import { figuresOfSamples, type MetricSample, type Reading } from '../measure/metrics/readings.ts';
 import { queryOf } from '../plan/monitoring.ts';
 import type { MetricPeriod, MetricReport, RunPeriod, RunReport } from '../result/schema/report.ts';

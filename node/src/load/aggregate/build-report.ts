@@ -1,6 +1,6 @@
 import type { Threshold } from '../plan/thresholds.ts';
 import { describeStatus } from '../plan/steps.ts';
-import { heldLoadOf } from '../judge/capacity/held-load.ts';
+import { flawsBeyondLostNodes, heldLoadOf, slowdownsOf } from '../judge/index.ts';
 import { rampOf } from './growing-load.ts';
 import type { Finding, RunReport, ThresholdCondition, Verdict } from '../result/schema/report.ts';
 import { connectionsOf, nodesOf, roundTripOf } from './build-nodes.ts';
@@ -8,29 +8,23 @@ import { neverRan, tooShortFor, withLoadTimes } from './build-rates.ts';
 import { totalsOf } from './build-steps.ts';
 import { prepareSummary, summaryOf } from './report-summary.ts';
 import type { ReportInput } from './report-input.ts';
-import { partsWithoutLimit } from '../judge/thresholds/applied-baseline.ts';
-import { judgeDefaults } from '../judge/thresholds/defaults.ts';
-import { judgeIncomplete, judgeThresholds } from '../judge/thresholds/judge.ts';
+import { judgeDefaults, judgeIncomplete, judgeThresholds, partsWithoutLimit } from '../judge/thresholds/index.ts';
 import { withBatches, withTimelines } from './periods.ts';
-import { buildCourse, withCourse } from './build-course.ts';
+import { buildCourse, type Course, examine, risesOf, type Subject, withCourse } from '../judge/course/index.ts';
+import { outagesIn } from './build-outages.ts';
 import { examineResponses, responsesOf, withResponses } from './build-responses.ts';
 import { subjectsOf } from './course-subjects.ts';
-import type { Subject } from '../judge/course/episode.ts';
-import { risesOf } from '../judge/course/backlogs.ts';
-import { examine } from '../judge/course/find-episodes.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import { verdictsOf } from './build-verdicts.ts';
 import { isMeasured, choosesScenario } from '../plan/metrics.ts';
 import { withGauges } from './build-gauges.ts';
 import { withMetrics } from './build-metrics.ts';
 import { withReadings } from './build-readings.ts';
-import { slowdownsOf } from '../judge/slowdowns.ts';
 import { withWarnings } from './warnings/result-warnings.ts';
 import { choosesStep } from '../plan/step-classes.ts';
 import { withFindings } from '../result/findings.ts';
 import { withSent } from './build-sent.ts';
 import { stagesOf } from './stages/build-stages.ts';
-import { flawsBeyondLostNodes } from '../judge/blame.ts';
 
 export type { ReportInput, ReportNode } from './report-input.ts';
 
@@ -43,7 +37,7 @@ export function buildReport(input: ReportInput): RunReport {
   const timed = withReadings({ ...withTimelines(rated, input.timeline, seconds), ...recorded }, input);
   const figures = { totals: rated.totals, scenarios: timed.scenarios };
   const responses = input.responses ?? responsesOf(input, seconds);
-  const course = input.course ?? buildCourse(input, [...subjectsOf(input, rated, seconds, responses)], seconds);
+  const course = input.course ?? courseUntil(input, [...subjectsOf(input, rated, seconds, responses)], seconds);
   const judge = input.run.incomplete ? judgeIncomplete : judgeThresholds;
   const thresholds = judge(input.plan, samples, { ...input, durationMs: input.run.durationMs });
   const nodes = nodesOf(input);
@@ -175,7 +169,7 @@ export async function prepareReport(input: ReportInput, pause: () => Promise<unk
     while (!passes.next().done);
     risesOf(subject);
   }
-  const course = buildCourse(input, subjects, seconds);
+  const course = courseUntil(input, subjects, seconds);
   if (course.episodes.length > 0) await pause();
   return { ...input, course, responses };
 }
@@ -209,3 +203,8 @@ function shownSeconds({ reportedSeconds, run, settled, timeline }: ReportInput):
   );
   return last?.to ?? 0;
 }
+
+const courseUntil = (input: ReportInput, subjects: readonly Subject[], until: number): Course =>
+  rulesOf(input.run).hasDetails
+    ? buildCourse(subjects, (stalls) => outagesIn(input, stalls, until))
+    : { subjects: [], episodes: [], outages: [] };

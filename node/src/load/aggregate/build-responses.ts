@@ -1,11 +1,15 @@
 import { getOrAdd } from '../../lib/collections.ts';
-import { timeOf } from '../judge/course/division.ts';
+import { timeOf } from '../judge/course/index.ts';
 import { loadOf, mapSteps, type ReportInput, type RunResponses } from './report-input.ts';
-import { baselineBinsOf } from '../judge/responses/baseline-bins.ts';
-import { byAddress, readBins } from '../judge/responses/bins.ts';
-import { changesOf, type ObservedStep } from '../judge/responses/changes.ts';
-import { stepsAtOnePage } from '../judge/responses/one-page.ts';
-import { writtenStepsOf } from '../judge/responses/written-step.ts';
+import {
+  baselineBinsOf,
+  byAddress,
+  changesOf,
+  type ObservedStep,
+  readBins,
+  stepsAtOnePage,
+  writtenStepsOf,
+} from '../judge/responses/index.ts';
 import { partialStatuses, sumOfBins } from '../measure/response-bins.ts';
 import { distinctCount, sentCount } from '../measure/sent.ts';
 import type { Series } from '../measure/timeline/timeline.ts';

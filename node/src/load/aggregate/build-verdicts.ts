@@ -1,9 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
-import { readerCostsOf } from '../judge/reading-limit.ts';
-import { covers } from '../judge/thresholds/each.ts';
-import type { JudgedThreshold } from '../judge/thresholds/judge.ts';
-import type { JudgedLoad, VerdictInput } from '../judge/verdict-input.ts';
-import { judgeMeasurement } from '../judge/verdict.ts';
+import { type JudgedLoad, judgeMeasurement, readerCostsOf, type VerdictInput } from '../judge/index.ts';
+import { covers, type JudgedThreshold } from '../judge/thresholds/index.ts';
 import { zeroCounts, type StepMeasurements } from '../measure/measurements.ts';
 import { lateAboveMs } from '../measure/usage.ts';
 import { describeIntensity } from '../plan/describe-load.ts';

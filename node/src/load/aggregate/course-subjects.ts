@@ -1,8 +1,15 @@
 import { sumBy } from '../../lib/sum.ts';
-import { mayIdle, workOf } from '../judge/course/open-work.ts';
-import type { Doubt, Subject } from '../judge/course/episode.ts';
+import {
+  type Doubt,
+  mayIdle,
+  minProxyTimeoutUs,
+  type Point,
+  type Points,
+  responsesOf,
+  type Subject,
+  workOf,
+} from '../judge/course/index.ts';
 import { countOf } from '../measure/histogram/log-histogram.ts';
-import { minProxyTimeoutUs, type Point, type Points, responsesOf } from '../judge/course/points.ts';
 import { type NamedStep, stepsOf } from '../figures/steps.ts';
 import { type LoadSpan, mergeSpans, type Series, type Span } from '../measure/timeline/timeline.ts';
 import { isFailedKind } from '../measure/answer-times.ts';

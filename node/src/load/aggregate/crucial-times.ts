@@ -1,5 +1,5 @@
 import { sum } from '../../lib/sum.ts';
-import { covers, splitByPlan } from '../judge/thresholds/each.ts';
+import { covers, splitByPlan } from '../judge/thresholds/index.ts';
 import type { Plan, TimestampCurve } from '../plan/plan.ts';
 import { activeMs, commonTimes, type TimeSpan, unitedTimes } from '../result/rates.ts';
 import type { LostLoad } from '../result/schema/verdict-shapes.ts';

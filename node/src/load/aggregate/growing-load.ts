@@ -4,11 +4,10 @@ import type { Plan } from '../plan/plan.ts';
 import { loadPeriodOf, periodOf } from './periods.ts';
 import { mergeSpans } from '../measure/timeline/timeline.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
-import type { GrowingLoad, Ramp } from '../judge/capacity/held-load.ts';
+import type { GrowingLoad, Ramp, Timelines } from '../judge/index.ts';
 import type { ReportedLoad, ReportInput } from './report-input.ts';
 import type { Period, RunReport } from '../result/schema/report.ts';
-import type { Timelines } from '../judge/capacity/rule.ts';
-import { during, rateOf as rateIn, secondsOf } from '../judge/course/division.ts';
+import { during, rateOf as rateIn, secondsOf } from '../judge/course/index.ts';
 import { surplusOf } from './expected-arrivals.ts';
 
 /** Returns what the judge needs to find the highest sustained rate, or null unless the run has ended and its load grew. */

@@ -1,5 +1,13 @@
-import { addSample, decodeSample, type EncodedSample, type JudgedPlan } from '../judge/thresholds/sample.ts';
-import { addToWindows, createWindows, isWindowCountOf, type MeasuredRegion } from '../judge/thresholds/windows.ts';
+import {
+  addSample,
+  addToWindows,
+  createWindows,
+  decodeSample,
+  type EncodedSample,
+  isWindowCountOf,
+  type JudgedPlan,
+  type MeasuredRegion,
+} from '../judge/thresholds/index.ts';
 import { decodeMeasurements } from '../measure/encoding/encoding.ts';
 import type { EncodedMeasurements, Measurements } from '../measure/measurements.ts';
 import { addMeasurements, createMeasurements, sameShape } from '../measure/merge.ts';

@@ -1,7 +1,6 @@
-import type { Course } from '../judge/course/episode.ts';
-import type { JudgedPlan } from '../judge/thresholds/sample.ts';
-import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
-import type { RunState } from '../judge/verdict-input.ts';
+import type { Course } from '../judge/course/index.ts';
+import type { JudgedPlan, MeasuredRegion } from '../judge/thresholds/index.ts';
+import type { RunState } from '../judge/index.ts';
 import type { LoadCounts } from '../measure/measurements.ts';
 import type { Reading } from '../measure/metrics/readings.ts';
 import type { UsageSoFar } from '../measure/node-usage.ts';

@@ -1,6 +1,6 @@
 import { sumBy } from '../../lib/sum.ts';
-import { codeUsageOf } from '../judge/code-limit.ts';
-import { samplesOf } from '../judge/thresholds/windows.ts';
+import { codeUsageOf } from '../judge/index.ts';
+import { samplesOf } from '../judge/thresholds/index.ts';
 import type { Measurements, StepMeasurements } from '../measure/measurements.ts';
 import { addMeasurements, createMeasurements, createScenario, sumOfSteps } from '../measure/merge.ts';
 import { isMeasured } from '../plan/metrics.ts';

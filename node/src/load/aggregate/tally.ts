@@ -1,6 +1,5 @@
 import { sumBy, sumOfKnown } from '../../lib/sum.ts';
-import { baselineTag, unresolvedThresholds, valueOfTag } from '../judge/thresholds/applied-baseline.ts';
-import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
+import { baselineTag, type MeasuredRegion, unresolvedThresholds, valueOfTag } from '../judge/thresholds/index.ts';
 import { zeroCounts, type IterationCounts } from '../measure/measurements.ts';
 import { addCounts } from '../measure/merge.ts';
 import type { Timeline } from '../measure/timeline/timeline.ts';

@@ -1,14 +1,18 @@
 import { type Document, isAlias, isSeq, type Node, parseDocument, type YAMLMap } from 'yaml';
 import type { Progress } from '../../lib/progress.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
-import { doubtAbout } from '../judge/compare/obstacles.ts';
+import { doubtAbout } from '../judge/index.ts';
 import { describeActual } from '../figures/thresholds.ts';
-import { responsesTagOf } from '../judge/responses/baseline-bins.ts';
-import { doubtText } from '../judge/responses/names.ts';
-import { baselineTag, originTagOf } from '../judge/thresholds/applied-baseline.ts';
-import { limitFrom } from '../judge/thresholds/baseline.ts';
-import { splitByPlan, splitByRegion } from '../judge/thresholds/each.ts';
-import { shortTestWarning, typicalValue } from '../judge/thresholds/margin.ts';
+import { doubtText, responsesTagOf } from '../judge/responses/index.ts';
+import {
+  baselineTag,
+  limitFrom,
+  originTagOf,
+  shortTestWarning,
+  splitByPlan,
+  splitByRegion,
+  typicalValue,
+} from '../judge/thresholds/index.ts';
 import { describeLoad } from '../plan/describe-load.ts';
 import { planLimits } from '../plan/limits.ts';
 import { isMeasured } from '../plan/metrics.ts';

@@ -1,7 +1,7 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { clip } from '../../lib/text/clip.ts';
 import { formatCounted } from '../../lib/text/format-number.ts';
-import type { Capacity } from '../judge/capacity/capacity.ts';
+import type { Capacity } from '../judge/index.ts';
 import { describeIntensity } from '../plan/describe-load.ts';
 import type { Plan } from '../plan/plan.ts';
 import { at } from '../plan/raw-values.ts';

@@ -1,8 +1,8 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { sumBy } from '../../lib/sum.ts';
 import { formatDurationMs } from '../../lib/text/units.ts';
-import type { Capacity, PlannedRun } from '../judge/capacity/capacity.ts';
-import { covers } from '../judge/thresholds/each.ts';
+import type { Capacity, PlannedRun } from '../judge/index.ts';
+import { covers } from '../judge/thresholds/index.ts';
 import { rateOf } from '../plan/estimates.ts';
 import { planLimits } from '../plan/limits.ts';
 import { monitoringLimits, queryOf } from '../plan/monitoring.ts';

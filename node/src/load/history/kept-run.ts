@@ -1,11 +1,10 @@
 import { TuttiError } from '../../lib/errors.ts';
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { clip } from '../../lib/text/clip.ts';
-import { doubtAbout } from '../judge/compare/obstacles.ts';
+import { doubtAbout, headlineOf } from '../judge/index.ts';
 import { shortName } from '../plan/limits.ts';
 import type { RunReport } from '../result/schema/report.ts';
 import { deviationText } from '../figures/run.ts';
-import { headlineOf } from '../judge/findings/headline.ts';
 import { stepsOf } from '../figures/steps.ts';
 import { attemptsOf } from '../figures/times.ts';
 import type { KeptRun } from '../result/schema/kept-run-shape.ts';

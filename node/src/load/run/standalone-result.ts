@@ -9,8 +9,7 @@ import {
   noIntervals,
 } from '../aggregate/counting.ts';
 import { addToRegion, createRegion, mergeRegions } from '../aggregate/regions.ts';
-import { thresholdToStopAfter, thresholdToStopAt } from '../judge/thresholds/abort.ts';
-import type { MeasuredRegion } from '../judge/thresholds/windows.ts';
+import { type MeasuredRegion, thresholdToStopAfter, thresholdToStopAt } from '../judge/thresholds/index.ts';
 import { withConnectWaits, type ConnectWaits } from '../measure/connect-waits.ts';
 import { intervalFromJson } from '../measure/encoding/encoding.ts';
 import type { EncodedInterval, LoadCounts } from '../measure/measurements.ts';

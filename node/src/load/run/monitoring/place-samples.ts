@@ -1,7 +1,7 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { clockTime, formatCount, formatCounted, formatRunTime } from '../../../lib/text/format-number.ts';
 import { formatDurationMs } from '../../../lib/text/units.ts';
-import { medianOf, stretchesOf } from '../../judge/course/division.ts';
+import { medianOf, stretchesOf } from '../../judge/course/index.ts';
 import type { MetricSample, Reading } from '../../measure/metrics/readings.ts';
 import { planLimits } from '../../plan/limits.ts';
 import type { AnsweredSeries } from './query-range.ts';

@@ -1,37 +1,27 @@
-import { sumBy } from '../../lib/sum.ts';
-import { hardestHit } from '../judge/course/attribution.ts';
-import { courseOf } from '../judge/course/course.ts';
-import { overlap } from '../result/rates.ts';
-import { during, secondsOf, sharedSeconds, total, widened } from '../judge/course/division.ts';
-import {
-  type Course,
-  type Episode,
-  gravestFirst,
-  harmOf,
-  idOf,
-  isStall,
-  slowMsOf,
-  type Subject,
-} from '../judge/course/episode.ts';
-import { episodesOf } from '../judge/course/find-episodes.ts';
-import { inOrderOfTelling } from '../judge/course/order.ts';
-import { findingOf, reportedEpisode } from '../judge/course/sentences.ts';
-import { episodesToTell } from '../judge/course/told.ts';
-import { responseFindings } from '../judge/responses/sentences.ts';
-import { rulesOf } from '../result/compat/counting-rules.ts';
-import { withFindings } from '../result/findings.ts';
-import type { ResponseChange, RunReport, Stall } from '../result/schema/report.ts';
-import { outagesIn } from './build-outages.ts';
-import type { ReportInput } from './report-input.ts';
+import { sumBy } from '../../../lib/sum.ts';
+import { hardestHit } from './attribution.ts';
+import { courseOf } from './course.ts';
+import { overlap, type TimeSpan } from '../../result/rates.ts';
+import { during, secondsOf, sharedSeconds, total, widened } from './division.ts';
+import { type Course, type Episode, gravestFirst, harmOf, idOf, isStall, slowMsOf, type Subject } from './episode.ts';
+import { episodesOf } from './find-episodes.ts';
+import { inOrderOfTelling } from './order.ts';
+import { findingOf, reportedEpisode } from './sentences.ts';
+import { episodesToTell } from './told.ts';
+import { responseFindings } from '../responses/sentences.ts';
+import { withFindings } from '../../result/findings.ts';
+import type { Outage, ResponseChange, RunReport, Stall } from '../../result/schema/report.ts';
 
 /** A stall is timed by when its requests were sent, and an outage by whole seconds without a response. */
 const marginMs = 2_000;
 /** Keeps a result small. The episodes that have a sentence are always listed. */
 const maxEpisodesListed = 30;
 
-/** Returns what happened to the target before the second `until`. */
-export function buildCourse(input: ReportInput, subjects: readonly Subject[], until: number): Course {
-  if (!rulesOf(input.run).hasDetails) return { subjects: [], episodes: [], outages: [] };
+/** Returns what happened to the target. `findOutages` gets the stalls of all regions together. */
+export function buildCourse(
+  subjects: readonly Subject[],
+  findOutages: (stalls: readonly TimeSpan[]) => readonly Outage[],
+): Course {
   const found = courseOf(subjects);
   const stallsOf = (id: string): readonly Episode[] =>
     subjects
@@ -39,7 +29,7 @@ export function buildCourse(input: ReportInput, subjects: readonly Subject[], un
       .flatMap(episodesOf)
       .filter(isStall);
   const ofRun = stallsOf('run').filter((stall) => found.some((each) => isStall(each) && overlap(each, stall)));
-  const outages = outagesIn(input, ofRun, until);
+  const outages = findOutages(ofRun);
   const episodes = found.flatMap((episode) => {
     const near = outages.filter((outage) => outage.kind !== 'lost' && overlap(widened(outage, marginMs), episode));
     if (!isStall(episode) || near.every(({ kind }) => kind === 'failed'))

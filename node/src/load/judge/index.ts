@@ -1,0 +1,13 @@
+/** The verdict of a run, and what else the other folders of `load` ask of the judge as a whole. */
+
+export { flawsBeyondLostNodes } from './blame.ts';
+export type { Capacity, PlannedRun } from './capacity/capacity.ts';
+export { type GrowingLoad, heldLoadOf, type Ramp } from './capacity/held-load.ts';
+export type { Timelines } from './capacity/rule.ts';
+export { codeUsageOf } from './code-limit.ts';
+export { doubtAbout } from './compare/obstacles.ts';
+export { headlineOf } from './findings/headline.ts';
+export { readerCostsOf } from './reading-limit.ts';
+export { slowdownsOf } from './slowdowns.ts';
+export type { JudgedLoad, RunState, VerdictInput } from './verdict-input.ts';
+export { judgeMeasurement } from './verdict.ts';
