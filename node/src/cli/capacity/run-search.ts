@@ -20,6 +20,7 @@ import {
   warmUpMs,
 } from '../../load/editing.ts';
 import { shortRate } from '../../load/figures/run.ts';
+import { InvalidPlanError } from '../../load/parsing.ts';
 import { planOf } from '../../load/plan/schedules.ts';
 import { describeThreshold, type Threshold } from '../../load/plan/thresholds.ts';
 import { resultText } from '../../report/capacity/words.ts';
@@ -115,7 +116,9 @@ export async function runSearch(loaded: SearchedPlan, limits: SearchLimits, effe
     } catch (thrown) {
       const { code, message } = TuttiError.from(thrown);
       if (runs.length === 0 || code === 'INTERNAL') throw thrown;
-      return resultOf(concluded(runs, 'aborted', message.replaceAll(/\s*\n\s*/g, ' ')));
+      // A plan is refused at a higher rate if its rows would run out, but earlier runs have sent load.
+      const reason = thrown instanceof InvalidPlanError ? thrown.problems[0]!.message : message;
+      return resultOf(concluded(runs, 'aborted', reason.replaceAll(/\s*\n\s*/g, ' ')));
     } finally {
       line.end();
     }

@@ -78,7 +78,8 @@ it.each([
   [null, 'before it was read'],
 ])('fails without all values, with the reason, and leaves the verdict alone', (reading, reason) => {
   const [report, whole] = [reportOf(reading, 'max < 100'), reportOf(one, 'max < 100')];
-  expect([exitCodeOf(report), exitCodeOf(whole)]).toEqual([99, 0]);
+  // The sample has failed requests, which are not the point here.
+  expect([report, whole].map((each) => exitCodeOf({ ...each, defaultThresholds: [] }))).toEqual([99, 0]);
   expect(headlineOf(report).reason).toContain(reason);
   expect([report.verdict, report.totals]).toEqual([whole.verdict, whole.totals]);
 });

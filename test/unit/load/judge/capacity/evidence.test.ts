@@ -77,16 +77,20 @@ describe('when all accounts are in use', () => {
     expect([capacity.outcome, capacity.limit!.result]).toEqual(['none', 'failed']);
   });
 
-  it.for([
-    ['the users think for long', planOf(20, ', thinkTime: 4s'), 'add rows, or lower the load'],
-    ['each iteration uses up a row', planOf(100, '', ''), 'add rows, or run fewer iterations'],
-  ] as const)('the data is at fault if %s', async ([, plan, remedy]) => {
+  it('a rate is not tried if it would certainly use up the rows', async () => {
+    const capacity = await searchAgainst({ responseMs: () => 50 }, { min: 4, max: 40, plan: planOf(100, '', '') });
+    expect([capacity.outcome, capacity.held?.ratePerSecond, capacity.runs.length]).toEqual(['aborted', 4, 1]);
+    expect(capacity.reason).toMatch(/^the set "account" has 100 rows, but "shop" needs about 160/);
+  });
+
+  it('the data is at fault if the users think for long', async () => {
+    const plan = planOf(20, ', thinkTime: 4s');
     // The times double at the second rate, but that is not why the rows run out.
     let runs = 1;
     const alter = <Report>(report: Report): Report => (runs++, report);
     const capacity = await searchAgainst({ responseMs: () => 50 * runs }, { min: 4, max: 40, plan, alter });
     expect([capacity.outcome, capacity.held?.ratePerSecond]).toEqual(['aborted', 4]);
-    expect(capacity.reason).toContain(remedy);
+    expect(capacity.reason).toContain('add rows, or lower the load');
     expect(capacity.reason).toMatch(/also slowed down in that run: p50 was 10\d ms, and 5\d\.\d ms at first$/);
     expect(plotOf(capacity, 'p95')!.runs.map(({ result }) => result)).toEqual(['held', 'aborted']);
     expect(renderCapacityText(capacity, { color: false, width: 80 })).toContain('○ aborted');
