@@ -20,7 +20,7 @@ it.each(flowCases)('tutti run $name', async (each) => {
   const { code, stdout, stderr } = await tutti(['run', file, '--json', '--metrics-addr', 'none'], { GENERATORS: '2' });
   expect(stdout, stderr).not.toBe('');
   const report = JSON.parse(stdout) as RunReport;
-  expectEndedAsJudged(code, report);
+  expectEndedAsJudged(code, report, report.totals.failedRequests > 0 ? 99 : 0);
   target.check(report, { nodes: 1, wasKilled: false });
 });
 

@@ -24,7 +24,7 @@ export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
 /** For `--help` and docs/reference/errors.md. */
 export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
-  0: 'the load was sent as planned, or lacks no more than `allowLost` permits, and no threshold failed; requests may still have failed',
+  0: 'the load was sent as planned, or lacks no more than `allowLost` permits, no threshold failed, and no more requests failed than the plan or the default allows',
   1: 'tutti could not do what you asked, or a step failed in the teardown, `tutti try` or `tutti import --replay`; the message says why',
   99: 'a threshold failed, too many requests failed, or a step may have got the wrong page',
   104: 'the plan or a setting is invalid, or a port or folder that it names cannot be used; no load was sent',
@@ -41,7 +41,7 @@ export const exitCodeMeanings: Readonly<Record<ExitCode, string>> = {
 
 /** What to do after each exit code, for the same places. */
 export const exitCodeAdvice: Readonly<Record<ExitCode, string>> = {
-  0: 'If failed requests should fail the run, add a threshold on `failedRequests`.',
+  0: 'If slow responses should fail the run, add a threshold on `responseTime`.',
   1: 'Remove the cause that the message names, and repeat the command.',
   99: 'Read the failed thresholds and the errors in the summary, and fix the server or the limit. A stack also gives 99 to a run that you must accept, and then says so.',
   104: 'Correct what the message names. `tutti validate` checks a plan without sending anything.',

@@ -2,7 +2,8 @@
 
 // Whether the run passed.
 export { isLimitedByTarget } from './judge/blame.ts';
-export { exitCodeOf, isTotalFailure } from './judge/exit-code.ts';
+export { isTotalFailure } from './figures/total-failure.ts';
+export { exitCodeOf } from './judge/exit-code.ts';
 export { isDoubtful, verdictText } from './judge/findings/verdict-text.ts';
 
 // What a reader is told first: a headline, and the notes below it.

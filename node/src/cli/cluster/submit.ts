@@ -5,7 +5,7 @@ import type { PlanFiles } from '../../load/plan/plan-files.ts';
 import type { ClusterClient } from './client.ts';
 import { clientOf, type ClusterOptions, nodesOf } from './connect.ts';
 import { checkOutputFiles, printJson, printLine, printNote } from '../output.ts';
-import { adviseOnDoubt } from '../url/doubt-advice.ts';
+import { adviseWithoutPlan } from '../url/advice.ts';
 import { isUrl } from '../url/request-options.ts';
 import { loadPlanOrUrl } from '../plan/plan-file.ts';
 import { type BaselineOptions, withBaseline } from '../results/baseline-option.ts';
@@ -45,7 +45,7 @@ export async function submit(
     return printLine(`${accepted.created ? 'accepted as' : 'already accepted as'} ${accepted.run_id}`);
   }
   const report = await reportRun(client, accepted.run_id, { ...options, plan: { text: loaded.text } }, cancellation);
-  if (isUrl(file)) adviseOnDoubt(report);
+  if (isUrl(file)) adviseWithoutPlan(report);
 }
 
 /** Throws SETTINGS_INVALID if an option asks for a result for which the command does not wait. */

@@ -13,7 +13,7 @@ import { readingToken, readSettings } from '../../settings/read.ts';
 import { addSummaryOptions, checkOutputFiles, type OutputFlags, printNote, printReport } from '../output.ts';
 import { urlExamples } from '../help/overview.ts';
 import { addPassEnvOption, localSecretReader, type PassEnvOptions, readPassedEnv } from '../plan/pass-env.ts';
-import { adviseOnDoubt } from '../url/doubt-advice.ts';
+import { adviseWithoutPlan } from '../url/advice.ts';
 import { isUrl } from '../url/request-options.ts';
 import { loadPlanFromEnv, loadPlanOrUrl } from '../plan/plan-file.ts';
 import { progressLine, type ProgressLine } from '../terminal/progress-line.ts';
@@ -204,7 +204,7 @@ async function run(file: string | undefined, options: RunOptions, command: Comma
       // Save to the history last, so that the files of --out get the disk space first.
       await saving?.end(report);
     }
-    if (file === undefined || isUrl(file)) adviseOnDoubt(report);
+    if (file === undefined || isUrl(file)) adviseWithoutPlan(report);
     process.exitCode = exitCodeOf(report);
   };
   if (options.open !== true) return execute(loaded, stop.signal);

@@ -1,6 +1,7 @@
 import { sumBy } from '../../lib/sum.ts';
 import { type JudgedLoad, judgeMeasurement, readerCostsOf, type VerdictInput } from '../judge/index.ts';
 import { covers, type JudgedThreshold } from '../judge/thresholds/index.ts';
+import { extraCount } from '../measure/extras.ts';
 import { zeroCounts, type StepMeasurements } from '../measure/measurements.ts';
 import { lateAboveMs } from '../measure/usage.ts';
 import { describeIntensity } from '../plan/describe-load.ts';
@@ -56,6 +57,7 @@ export function verdictsOf(
       scenarioNames: load.schedule.scenarios.map((each) => input.plan.scenarios[each]!.name),
     }),
     overruns: sumBy(input.nodes, (node) => node.loads?.[at]?.overruns ?? 0),
+    ...('pacing' in load.schedule.load && { minPacingMs: load.schedule.load.pacing.minMs }),
     ...(input.run.ended === 'completed' && { schedule: load.schedule }),
   }));
   const loads = input.loads.map((load, at): LoadReport => {
@@ -152,7 +154,9 @@ function verdictInputOf(input: ReportInput, scenarios: readonly number[], measur
       scenarios.some((at) => covers(threshold, input.plan.scenarios[at]!)),
     ),
     isUnpaced: scenarios.some((at) => isUnpaced(input, at)),
-    hasUniqueData: scenarios.some((at) => uniqueDataOf(input.plan, input.plan.scenarios[at]!).length > 0),
+    withoutRow: sumBy(input.regions, ({ measurements }) =>
+      sumBy(measurements.scenarios, (scenario) => extraCount(scenario, 'withoutRow')),
+    ),
     unsent: sumBy(scenarios, (at) => unsentIterations(input, at, measured)),
   };
 }

@@ -9,12 +9,21 @@ import {
 } from '../../lib/text/format-number.ts';
 import type { MetricReport, RunReport, ThresholdCondition, ThresholdReport } from '../result/schema/report.ts';
 import { formatBound } from './times.ts';
+import { isTotalFailure } from './total-failure.ts';
 
 /** A line in a list of thresholds. A skipped threshold has neither a limit nor a value. */
-export type ListedThreshold = ThresholdReport & { readonly isSkipped?: true; readonly isDefault?: true };
+export type ListedThreshold = ThresholdReport & {
+  readonly isSkipped?: true;
+  readonly isDefault?: true;
+  /** Marks a default whose run could not pass with any threshold in its place. */
+  readonly isBeyondAllowing?: boolean;
+};
 
-const defaultsOf = ({ defaultThresholds = [] }: RunReport): readonly ListedThreshold[] =>
-  defaultThresholds.map((each) => ({ ...each, isDefault: true }));
+function defaultsOf(report: RunReport): readonly ListedThreshold[] {
+  const isBeyondAllowing =
+    isTotalFailure(report) || report.findings?.some(({ code }) => code === 'rows_used_up') === true;
+  return (report.defaultThresholds ?? []).map((each) => ({ ...each, isDefault: true, isBeyondAllowing }));
+}
 
 /** Lists all thresholds for a reader: those of the plan, with the skipped ones last, and then the defaults. */
 export const listedThresholds = (report: RunReport): readonly ListedThreshold[] => [
@@ -233,8 +242,9 @@ export function caveatOf(threshold: ListedThreshold): string | null {
   return `only because failed requests are included: ${withoutFailed === null ? 'none succeeded' : `${alone} without them`}`;
 }
 
-function defaultCaveat({ actual, condition, limit, passed }: ThresholdReport): string | null {
+function defaultCaveat({ actual, condition, limit, passed, isBeyondAllowing }: ListedThreshold): string | null {
   if (passed !== false) return passed && actual! > limit ? 'because a single failure does not decide' : null;
+  if (isBeyondAllowing) return 'and no threshold could let this run pass';
   const { step, only } = condition!;
   const scope = step === undefined ? (only ? `only: ${only}, ` : '') : `step: ${JSON.stringify(step)}, `;
   const share = condition!.metric === 'failedRequests' ? actual! : 1;

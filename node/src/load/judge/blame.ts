@@ -14,7 +14,7 @@ export const hasCode =
 
 const isAtLimit = hasCode('dropped_by_target', 'dropped_by_pauses', 'dropped_by_outage', 'dropped_at_limit');
 const isAfterStall = hasCode('delayed_by_target');
-const isOverrun = hasCode('pacing_overrun');
+const isOverrun = hasCode('pacing_overrun', 'pacing_too_short');
 const isOfGenerators = (finding: Finding): boolean =>
   finding.effect === 'limited' && !isAtLimit(finding) && !isAfterStall(finding) && !isOverrun(finding);
 

@@ -1,4 +1,5 @@
 import { exitCodes, type ExitCode } from '../../lib/exit-codes.ts';
+import { isTotalFailure } from '../figures/total-failure.ts';
 import { rulesOf } from '../result/compat/counting-rules.ts';
 import type { RunReport, Verdict } from '../result/schema/report.ts';
 
@@ -38,15 +39,4 @@ export function exitCodeOf(
     case 'running':
       return exitCodes.unexpected;
   }
-}
-
-/**
- * With fewer successes than this, a run says nothing about the load that the target can take: the plan or its address
- * is wrong, or the target is down. A target that is merely overloaded still serves more.
- */
-const minSucceededShare = 0.01;
-
-/** Returns whether almost all finished iterations failed. The verdict ignores this, because it judges only the load. */
-export function isTotalFailure({ totals: { iterations, failedIterations } }: Pick<RunReport, 'totals'>): boolean {
-  return iterations - failedIterations < iterations * minSucceededShare;
 }

@@ -167,8 +167,13 @@ function briefCauses(judged: VerdictInput, wasPaused: boolean): readonly Finding
 }
 
 /** Users that overrun their pacing start fewer iterations than the plan asks for. */
-function overrunReason({ run, counts: { fired }, overruns = 0 }: JudgedLoad): Finding | false {
-  if (!rulesOf(run).failsByDefault || overruns <= fired * maxLateShare) return false;
-  const text = `${ofAll(overruns, fired)} iterations took longer than the pacing, so the users sent less load than planned`;
-  return found('pacing_overrun', text, { overruns, started: fired });
+function overrunReason(load: JudgedLoad): Finding | false {
+  const { run, counts, overruns = 0, minPacingMs = 0, pausesMs } = load;
+  if (!rulesOf(run).failsByDefault || overruns <= counts.fired * maxLateShare) return false;
+  const text = `${ofAll(overruns, counts.fired)} iterations took longer than the pacing`;
+  const figures = { overruns, started: counts.fired };
+  if (pausesMs === undefined || minPacingMs === 0 || pausesMs.most < minPacingMs)
+    return found('pacing_overrun', `${text}, so the users fell behind their planned pace`, figures);
+  const remedy = `the plan's own pauses take up to ${formatMs(pausesMs.most)}, so raise load.pacing above that`;
+  return found('pacing_too_short', `${text}; ${remedy}`, figures);
 }

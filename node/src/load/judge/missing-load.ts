@@ -130,7 +130,7 @@ function missingRegionReasons({ run, missingRegions = [] }: VerdictInput): reado
 }
 
 function missingIterationReasons(judged: VerdictInput): readonly Finding[] {
-  const { run, settled, counts, nodes, unsent = 0 } = judged;
+  const { run, settled, counts, nodes, unsent = 0, withoutRow = 0 } = judged;
   const reasons: Finding[] = [];
   const byNodes = sumBy(nodes, ({ lost }) => lost?.arrivals ?? 0);
   const byGenerators = counts.lost - byNodes;
@@ -145,12 +145,16 @@ function missingIterationReasons(judged: VerdictInput): readonly Finding[] {
     );
   }
   if (!isHeldByOverload(judged)) reasons.push(...heldReasons(judged));
-  if (unsent > counts.fired * maxMissingShare) {
+  // A virtual user waits for seconds before it gives up, so one failure stands for many iterations that it did not start.
+  if (withoutRow > (counts.planned === null ? 0 : counts.fired * maxMissingShare)) {
+    const text = `${ofAll(withoutRow, counts.fired)} iterations found no unused row of unique data; the errors of the step say which rows to add`;
+    reasons.push(found('rows_used_up', text, { iterations: withoutRow, started: counts.fired }));
+  } else if (unsent > counts.fired * maxMissingShare) {
     reasons.push(
       found(
         'iterations_unsent',
         `${ofAll(unsent, counts.fired)} iterations sent nothing, because their first request had a missing or invalid value ` +
-          `(template_error)${judged.hasUniqueData && rulesOf(run).failsByDefault ? ', as when unique rows have run out' : ''}; the errors of the step say which`,
+          '(template_error); the errors of the step say which',
         { iterations: unsent, started: counts.fired },
       ),
     );

@@ -73,7 +73,8 @@ export interface VerdictInput extends RunState, Pick<RunReport, 'code'> {
   readonly thresholds: readonly JudgedThreshold[];
   /** Iterations whose first request could not be built. The target cannot have caused that. */
   readonly unsent?: number;
-  readonly hasUniqueData?: boolean;
+  /** How often an iteration found no unused row. */
+  readonly withoutRow?: number;
   /** The regions that should have sent load, and sent none. */
   readonly missingRegions?: readonly string[];
   readonly nodes: readonly (Pick<NodeReport, 'node' | 'region' | 'state' | 'lost' | 'books'> & {
@@ -89,6 +90,8 @@ export interface JudgedLoad extends VerdictInput {
   readonly scenarioNames?: readonly string[];
   /** The iterations that took longer than their pacing. */
   readonly overruns?: number;
+  /** Zero if an expression gives the pacing. */
+  readonly minPacingMs?: number;
   /** The times that the load got. Present if the run has completed. */
   readonly schedule?: Schedule;
 }

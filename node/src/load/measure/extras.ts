@@ -11,10 +11,10 @@ import { MetricValues, type EncodedMetric } from './metrics/metric-values.ts';
 const timeNames = ['succeededGroups', 'failedGroups', ...kindTimes] as const;
 
 /**
- * `timingsLeftOut` counts the server's timings that were not kept (metrics/series.ts), and `failedAsLogged` the failures of
- * requests that an access log shows with a 5xx.
+ * `timingsLeftOut` counts the server's timings that were not kept (metrics/series.ts), `failedAsLogged` the failures of
+ * requests that an access log shows with a 5xx, and `withoutRow` how often a scenario found no unused row.
  */
-const counterNames = [...kindCounters, 'timingsLeftOut', 'failedAsLogged'] as const;
+const counterNames = [...kindCounters, 'timingsLeftOut', 'failedAsLogged', 'withoutRow'] as const;
 
 export type ExtraCounter = (typeof counterNames)[number];
 export type ExtraTime = (typeof timeNames)[number];

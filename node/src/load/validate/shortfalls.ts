@@ -1,6 +1,6 @@
 import { formatDurationMs } from '../../lib/text/units.ts';
 import { readDocument } from '../plan/document.ts';
-import { journeyMs, meanPacingMs } from '../plan/estimates.ts';
+import { journeyMs } from '../plan/estimates.ts';
 import type { Plan, PlanProblem } from '../plan/plan.ts';
 import { at, listAt } from '../plan/raw-values.ts';
 import { planOf, schedulesOf } from '../plan/schedules.ts';
@@ -36,13 +36,17 @@ const missingRows = (plan: Plan): readonly Shortfall[] =>
       message: warning.text,
     }));
 
+/** If the mean think time exceeds this share of a random pacing's draws, far more than 1 % of the iterations overrun. */
+const certainShare = 0.1;
+
 const missedPacing = (plan: Plan): readonly Shortfall[] =>
   schedulesOf(plan).flatMap((schedule) => {
-    const pacingMs = Math.round(meanPacingMs(schedule));
+    const { minMs = 0, maxMs = 0 } = 'pacing' in schedule.load ? schedule.load.pacing : {};
+    const pacingMs = minMs + certainShare * (maxMs - minMs);
     const tooLong = planOf(plan, schedule).scenarios.filter((each) => pacingMs > 0 && journeyMs(each) >= pacingMs);
     return tooLong.map((scenario) => {
       const think = formatDurationMs(journeyMs(scenario));
-      const problem = `an iteration of "${scenario.name}" has ${think} of think time, so its users cannot start one every ${formatDurationMs(pacingMs)}`;
+      const problem = `an iteration of "${scenario.name}" has ${think} of think time, so its users cannot start one every ${formatDurationMs(minMs || Math.round(pacingMs))}`;
       const message = `${problem}; raise load.pacing to more than ${think}, or shorten thinkTime`;
       return { scenario: scenario.name, key: ['load', 'pacing'], message };
     });

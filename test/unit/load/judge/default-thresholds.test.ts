@@ -6,6 +6,7 @@ import { parseAndWarn } from '../../../../node/src/load/validate/check-plan.ts';
 import { renderAs } from '../../../../node/src/report/render.ts';
 import { renderReport } from '../../../../node/src/report/text/render-report.ts';
 import { runAgainst } from '../generator/simulated-site.ts';
+import { searchAgainst } from './capacity/simulated-search.ts';
 import { planOf } from '../plan/a-plan.ts';
 
 type Status = (path: string, count: number, atMs: number) => number;
@@ -83,6 +84,16 @@ describe('by default', () => {
     const [, advice] = /to allow this, add the threshold (\{.*\})/.exec(shown)!;
     const allowed = run(textOf(one(step('a'), `thresholds: [${advice!}]`)), failing('a', 30));
     expect([exitCodeOf(allowed), allowed.defaultThresholds]).toEqual([0, undefined]);
+  });
+
+  it('the advice names a dead step at once, and promises nothing if no iteration succeeds', () => {
+    const shownOf = (steps: string) =>
+      renderReport(run(textOf(one(steps)), failing('b')), { color: false, width: 200 });
+    const steps = `${step('a')}, ${step('b', 'onFailure: continue')}`;
+    const advice = [...shownOf(steps).matchAll(/add the threshold (\{.*\})/g)].map(([, each]) => each);
+    expect(exitCodeOf(run(textOf(one(steps, `thresholds: [${advice.join()}]`)), failing('b')))).toBe(0);
+    expect(shownOf(step('b'))).toContain('no threshold could let this run pass');
+    expect(shownOf(step('b'))).not.toContain('add the threshold');
   });
 
   it('one case of JUnit fails, and a result of an earlier release does not', () => {
@@ -170,12 +181,32 @@ describe('load that is not sent', () => {
     ]);
     expect(problemsOf(coupons('{ model: rps, target: 1, iterations: 2 }'))).toEqual([]);
     expect(problemsOf(paced('thinkTime: 500ms'))).toEqual([expect.stringMatching(/^load\.pacing: .* one every 500ms/)]);
+    const random = (think: string) => paced(think).replace('pacing: 500ms', 'pacing: { min: 300ms, max: 1500ms }');
+    expect(['thinkTime: 600ms', 'thinkTime: 200ms'].map((each) => problemsOf(random(each)).length)).toEqual([1, 0]);
   });
 
   it('degrades a run whose rows run out, even if the plan allows the failures', () => {
     const allowed = '\nthresholds: [{ metric: failedRequests, expect: share <= 100% }]';
     const report = run(coupons('{ model: concurrent, users: 1 }') + allowed);
-    expect([exitCodeOf(report), report.verdict.reasons]).toEqual([121, [expect.stringContaining('rows have run out')]]);
+    expect([exitCodeOf(report), report.verdict.reasons]).toEqual([
+      121,
+      [expect.stringContaining('found no unused row')],
+    ]);
+  });
+
+  it('degrades a run whose user waits for a further row, although hardly any step fails', () => {
+    const rows = Array.from({ length: 600 }, (_, code) => `{ code: ${code} }`).join();
+    const steps = `${step('a')}, { nextRow: c }, { request: { path: '/\${c.code}' } }`;
+    const report = run(
+      textOf(one(steps, `data: { c: { strategy: unique, rows: [${rows}] } }`), '{ model: concurrent, users: 1 }'),
+    );
+    expect([failedOf(report), exitCodeOf(report)]).toEqual([[], 121]);
+  });
+
+  it('does not blame the target for think times that overrun the pacing', () => {
+    const report = run(paced('thinkTime: { min: 100ms, max: 800ms }'));
+    expect([exitCodeOf(report), headlineOf(report).outcome]).toEqual([120, 'Inconclusive']);
+    expect(report.verdict.reasons).toEqual([expect.stringContaining('own pauses take up to 800 ms')]);
   });
 
   it.each([
@@ -198,4 +229,29 @@ it.each([
   const report = run(textOf(one(step('a'), `thresholds: [{ metric: responseTime, expect: ${condition} }]`), ramp));
   expect(report.held!.ratePerSecond !== null).toBe(hasRate);
   expect(headlineOf(report).notes.join().includes('no sustained rate can be given')).toBe(!hasRate);
+});
+
+it.each([
+  ['failedRequests, expect: share < 60%', 1, 'none'],
+  ['failedRequests, expect: share < 60%', 2, 'max'],
+  ['failedRequests, step: b, expect: share <= 100%', 1, 'max'],
+  ['failedRequests, step: a, expect: share <= 100%', 2, 'none'],
+  ['failedRequests, expect: count < 100000', 2, 'max'],
+  ['failedIterations, expect: share < 1%', 2, 'max'],
+])('a search judges %s as a run does, if a step fails once in %i', async (limit, every, outcome) => {
+  let count = 0;
+  const answer = (_: number, request: string) => ({
+    status: request.includes('/b ') && ++count % every === 0 ? 500 : 200,
+  });
+  const site = { responseMs: () => 5, answer };
+  const plan = {
+    scenarios: `[{ name: s, steps: [${step('a')}, ${step('b', 'onFailure: continue')}] }]`,
+    thresholds: `[{ metric: ${limit} }]`,
+  };
+  const alone = runAgainst(
+    site,
+    planOf(textOf(`scenarios: ${plan.scenarios}\nthresholds: ${plan.thresholds}`)),
+  ).report();
+  expect(exitCodeOf(alone)).toBe(outcome === 'max' ? 0 : 99);
+  expect((await searchAgainst(site, { min: 10, max: 10, plan })).outcome).toBe(outcome);
 });

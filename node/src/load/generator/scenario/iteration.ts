@@ -1,4 +1,5 @@
 import { type Segment, tally } from '../../measure/during-load.ts';
+import { countExtra } from '../../measure/extras.ts';
 import { Histogram } from '../../measure/histogram/histogram.ts';
 import type { FlowKey } from '../../plan/plan.ts';
 import type { TrafficMask } from '../../secrets/traffic-mask.ts';
@@ -131,6 +132,7 @@ export class Iteration implements IterationState {
   }
 
   #endWithoutData(reason: string, nowMs: number): void {
+    countExtra(this.scenario.measured, 'withoutRow');
     const resume = (atMs: number): void => {
       this.#fail(reason, atMs);
       this.#skipSteps(atMs);

@@ -4,8 +4,9 @@ import type { Threshold } from '../../plan/thresholds.ts';
 import type { DataUse, Overload, Period, RunReport } from '../../result/schema/report.ts';
 import { clip } from '../../../lib/text/clip.ts';
 import { formatCount, formatMs, formatShare } from '../../../lib/text/format-number.ts';
+import { totalFailure } from '../findings/failed-requests.ts';
 import { teardownFailure } from '../findings/remarks.ts';
-import { describeActual, onlyLacksValues } from '../../figures/thresholds.ts';
+import { describeActual, failedThresholds, onlyLacksValues, thresholdSentence } from '../../figures/thresholds.ts';
 import { gaugesIn } from '../../figures/gauges.ts';
 import { worstFailures } from '../../figures/undiluted.ts';
 import type { PlannedRun, SearchRun } from './capacity.ts';
@@ -15,7 +16,15 @@ import { loadWords } from '../../figures/names.ts';
 import { measuredSteps } from '../../figures/steps.ts';
 import { doubtsSince } from '../responses/between-runs.ts';
 import { keepingUp, workIn } from './keeping-up.ts';
-import { allowedFailedShare, dropsIn, failuresIn, failuresOfSteps, growthOf, isSlowerThan } from './rule.ts';
+import {
+  allowedFailedShare,
+  allowedInSearch,
+  dropsIn,
+  failuresIn,
+  failuresOfSteps,
+  growthOf,
+  isSlowerThan,
+} from './rule.ts';
 
 /** The criteria by which a search judges the reports of its runs. */
 export interface Criteria {
@@ -69,6 +78,12 @@ function failuresOfLoads(report: RunReport, allowedShare: number): string | unde
   })[0];
 }
 
+/** A rate that would fail as a run of its own does not pass in a search. */
+function failureByDefault(report: RunReport): string | undefined {
+  const failed = failedThresholds(report).find(({ isDefault }) => isDefault);
+  return totalFailure(report) ?? (failed && thresholdSentence(failed, report));
+}
+
 function meanMsOf(periods: readonly Period[]): number {
   const count = sumBy(periods, ({ response }) => response.count);
   return count === 0 ? 0 : sumBy(periods, ({ response }) => response.mean * response.count) / count;
@@ -79,7 +94,7 @@ export function evidentOverload(report: RunReport, { raised, thresholds, usual }
   const periods = periodsOf(report, raised);
   const starts = [...new Set(periods.map(({ fromMs }) => fromMs))].slice(-evidentSeconds);
   const latest = starts.map((ms) => periods.filter(({ fromMs }) => fromMs === ms));
-  const share = Math.max(evidentFailedShare, evidentTimesAllowed * allowedFailedShare(thresholds));
+  const share = Math.max(evidentFailedShare, evidentTimesAllowed * allowedInSearch(thresholds));
   if (latest.length === evidentSeconds && latest.every((second) => failuresIn(second, share) !== null))
     return failuresIn(latest.flat(), share);
   // Also require that the target is slower than usual, because the backlog of a slow target grows at the start of any
@@ -200,7 +215,7 @@ function busyAccounts(report: RunReport, load: number, notBuilt: number, criteri
 /** Judges a probe by its service times, because a late generator does not affect them. */
 function recoveryOf(report: RunReport, criteria: Criteria): Result {
   const { thresholds, usual } = criteria;
-  const failures = failuresOfLoads(report, allowedFailedShare(thresholds));
+  const failures = failuresOfLoads(report, allowedInSearch(thresholds));
   if (failures !== undefined) return ['failed', failures];
   const { p90: ms, p99 } = totalsOf(report, criteria).service;
   // The queue of a rare step shows only in the tail.
@@ -213,7 +228,7 @@ function recoveryOf(report: RunReport, criteria: Criteria): Result {
 
 function resultOf(planned: PlannedRun, report: RunReport, criteria: Criteria, stoppedFor: Overload | null): Result {
   const { run, verdict, totals, thresholds = [] } = report;
-  const allowed = allowedFailedShare(criteria.thresholds);
+  const [allowed, inParts] = [allowedFailedShare(criteria.thresholds), allowedInSearch(criteria.thresholds)];
   const failed = thresholds.find((each) => each.passed === false && !onlyLacksValues(each));
   const isLongest = planned.durationMs >= criteria.longestMs;
   const kept = keepingUp(report, stoppedFor ? 0 : Math.max(criteria.warmUpMs, run.durationMs * warmUpShare), allowed);
@@ -223,9 +238,10 @@ function resultOf(planned: PlannedRun, report: RunReport, criteria: Criteria, st
     // The whole result can name the step, which a run in progress cannot.
     (stoppedFor?.cause === 'growth' ? (growth ?? stoppedFor) : stoppedFor)?.text ??
     (failed && `${failed.text} failed with ${describeActual(failed)}${failed.series ? ` in ${failed.series}` : ''}`) ??
-    failuresOfLoads(report, allowed) ??
+    failuresOfLoads(report, inParts) ??
     (kept.state === 'behind' || isLongest || drops ? growth?.text : undefined) ??
-    failuresOfSteps(report, { fromMs: 0, toMs: Infinity }, allowed)?.text ??
+    failuresOfSteps(report, { fromMs: 0, toMs: Infinity }, inParts)?.text ??
+    failureByDefault(report) ??
     drops?.text;
   if (verdict.kind !== 'generator-limited') {
     if (reason !== undefined) return ['failed', reason];

@@ -19,17 +19,25 @@ const maxDroppedShare = 0.01;
 
 export type Timelines = Pick<RunReport, 'scenarios' | 'timeline' | 'loads' | 'stages'>;
 
+const limitsShareOfAll = (each: Threshold): boolean =>
+  each.statistic === 'share' &&
+  (each.only ?? 'requests') === 'requests' &&
+  (each.scenario ?? each.step ?? each.region) === undefined;
+
 /** Returns the share of requests that may fail: what a threshold on all failures allows, or else 1 %. */
 export function allowedFailedShare(thresholds: readonly Threshold[] = []): number {
-  const own = thresholds.filter(
-    (each) =>
-      limitsFailures(each) &&
-      each.statistic === 'share' &&
-      (each.only ?? 'requests') === 'requests' &&
-      (each.scenario ?? each.step ?? each.region) === undefined,
-  );
+  const own = thresholds.filter((each) => limitsFailures(each) && limitsShareOfAll(each));
   return own.length === 0 ? defaultFailedShare : Math.min(...own.map(({ limit }) => limit));
 }
+
+/**
+ * Returns the share that a search allows each load and each few seconds. If no one share says what the plan allows, that
+ * is all, and the thresholds and defaults of the whole run decide alone.
+ */
+export const allowedInSearch = (thresholds: readonly Threshold[]): number =>
+  thresholds.filter(limitsFailures).every((each) => each.metric === 'failedRequests' && limitsShareOfAll(each))
+    ? allowedFailedShare(thresholds)
+    : 1;
 
 const failuresOver = (periods: readonly Period[]): Failures => ({
   failed: sumBy(periods, ({ failed }) => failed),

@@ -3,7 +3,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import { withDetail } from '../../../lib/text/with-detail.ts';
 import { isResources } from '../../plan/step-classes.ts';
 import type { RunReport } from '../../result/schema/report.ts';
-import { isTotalFailure } from '../exit-code.ts';
+import { isTotalFailure } from '../../figures/total-failure.ts';
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { causesOf, mainCause } from '../../figures/causes.ts';
 import { type Note, noteOf } from './note.ts';

@@ -1,7 +1,7 @@
 import { overlap } from '../../result/rates.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { flawsOf, hasCode, hasOwnDelays, isLimitedByTarget, isOverloaded } from '../blame.ts';
-import { isTotalFailure } from '../exit-code.ts';
+import { isTotalFailure } from '../../figures/total-failure.ts';
 import { mainCause } from '../../figures/causes.ts';
 import { failedRequests } from './failed-requests.ts';
 import { failureNotes, type Headline, notedHeadlineOf } from './headline.ts';

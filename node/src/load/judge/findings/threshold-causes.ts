@@ -12,7 +12,7 @@ import { outageNotes } from './outages.ts';
 import { slowdownNotes } from './slowdown-text.ts';
 import { failedThresholds } from '../../figures/thresholds.ts';
 import { stallNote } from './stalls.ts';
-import { isTotalFailure } from '../exit-code.ts';
+import { isTotalFailure } from '../../figures/total-failure.ts';
 import { hasOwnDelays, longestOwnDelayMs } from '../blame.ts';
 
 /** A plan may have a thousand thresholds, and the live page explains them every second. */

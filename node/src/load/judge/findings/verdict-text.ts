@@ -42,6 +42,7 @@ function meaningOf(report: RunReport): string {
   const { kind, limitedBy, regions } = report.verdict;
   if (regions) return `${unansweredText(regions)}, which kept the load from being sent as planned`;
   if (isLimitedByTarget(report)) return 'the slow target held back the load, so the times are lower bounds';
+  if (limitedBy === 'pacing') return 'the users could not keep the pacing';
   return limitedBy === 'inFlight' ? 'the limit of iterations in flight held back the load' : meanings[kind];
 }
 

@@ -39,7 +39,15 @@ export function judgeDefaults(plan: JudgedPlan, regions: readonly MeasuredRegion
   });
   const isTold = ({ only, rest }: CountedStep): boolean =>
     rest.failed > 0 && ofClasses.some((each) => each.only === only && each.report.passed === false);
-  const ofSteps = steps.filter((step) => !isTold(step)).flatMap((step) => stepReport(step, plan) ?? []);
+  // A limit on its class would not excuse a dead step, so the reader must learn of it at once.
+  const isAnyAlive = steps.some(({ all }) => all.failed < all.attempts);
+  const ofSteps = steps.flatMap((step) => {
+    const scope = { ...(plan.scenarios.length > 1 && { scenario: step.scenario }), step: step.step };
+    if (isTold(step)) return (isAnyAlive ? deadStepReport(step, scope, plan) : null) ?? [];
+    return breaksStep(step.rest, defaultFailedShare)
+      ? shareReport(scope, defaultFailedShare * stepFactor, step.rest, true, step.limits.length > 0)
+      : (deadStepReport(step, scope, plan) ?? []);
+  });
   return [...ofClasses.map(({ report }) => report), ...ofSteps.slice(0, maxStepsListed)];
 }
 
@@ -76,10 +84,11 @@ function counted(step: JudgedStep, plan: JudgedPlan, regions: readonly MeasuredR
   return { ...step, all: sumOf(parts.map(({ all }) => all)), rest: sumOf(parts.map(({ rest }) => rest)) };
 }
 
-function stepReport({ all, limits, rest, scenario, step }: CountedStep, plan: JudgedPlan): ThresholdReport | null {
-  const scope = { ...(plan.scenarios.length > 1 && { scenario }), step };
-  if (breaksStep(rest, defaultFailedShare))
-    return shareReport(scope, defaultFailedShare * stepFactor, rest, true, limits.length > 0);
+function deadStepReport(
+  { all, scenario, step }: CountedStep,
+  scope: Pick<Threshold, 'scenario' | 'step'>,
+  plan: JudgedPlan,
+): ThresholdReport | null {
   // A limit on times says nothing about failures, and a baseline gives one to each step.
   const namesIt = (each: Threshold): boolean =>
     each.step === step &&

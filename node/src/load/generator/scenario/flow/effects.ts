@@ -1,3 +1,4 @@
+import { countExtra, type HasExtras } from '../../../measure/extras.ts';
 import type { EffectNode } from '../../../plan/steps.ts';
 import type { NameValue, Scenario } from '../../../plan/plan.ts';
 import { Records } from '../metrics/records.ts';
@@ -13,7 +14,10 @@ import type { Decision, Failure } from './observer.ts';
 /** What an effect may use of the strand that runs it. */
 export interface EffectHost extends Pick<StepContext, 'variables' | 'metricSink'> {
   readonly state: UserState;
-  readonly iteration: { readonly scenario: { readonly data: ScenarioData }; readonly nextRow: NextRow | undefined };
+  readonly iteration: {
+    readonly scenario: { readonly data: ScenarioData; readonly measured: HasExtras };
+    readonly nextRow: NextRow | undefined;
+  };
   decided(decision: Decision): void;
   /** Calls `resume` on the runner's next turn, and leaves the wait out of all measured times. */
   endWait(sinceMs: number, resume: (nowMs: number) => void): void;
@@ -59,6 +63,7 @@ function takeRow(position: number, step: number): Effect {
     const { iteration, variables } = strand;
     const set = iteration.scenario.data.sets[position]!;
     if (row === null) {
+      countExtra(iteration.scenario.measured, 'withoutRow');
       const failure = { row: step, category: 'template_error', reason: set.noRow } as const;
       return strand.failBetweenSteps(failure, pauseBeforeGivingUpMs, nowMs);
     }
