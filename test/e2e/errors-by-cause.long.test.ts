@@ -48,6 +48,8 @@ describe('a machine that is too small for the plan', () => {
 config: { baseUrl: "http://127.0.0.1:${port}", duration: 1s, timeout: 1s, workers: 200 }
 load: { model: rps, target: 200 }
 scenarios: [{ name: s, steps: [{ name: get, request: { method: GET, path: / } }] }]
+# The target keeps the sockets busy by never answering.
+thresholds: [{ metric: failedRequests, step: get, expect: share <= 100% }]
 `,
     );
     const command = [

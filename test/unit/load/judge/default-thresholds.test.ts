@@ -103,6 +103,14 @@ describe('by default', () => {
     expect([exitCodeOf(earlier), headlineOf(earlier).outcome]).toEqual([0, 'Completed with failures']);
   });
 
+  it("the generators' own errors make a run generator-limited, and do not fail the target", () => {
+    const input = inputOf(textOf(one(step('a'))), failing('a', 30));
+    const { errors } = input.regions[0]!.measurements.scenarios[0]!.steps[0]!;
+    errors.clear();
+    errors.set('local_error', 30);
+    expect(exitCodeOf(buildReport(input))).toBe(120);
+  });
+
   it('a scenario that is not measured may fail', () => {
     const scenarios = `scenarios: [{ name: s, steps: [${step('a')}] }, { name: t, measured: false, load: { model: rps, target: 5 }, steps: [${step('b')}] }]`;
     expect(exitCodeOf(run(textOf(scenarios), failing('b')))).toBe(0);

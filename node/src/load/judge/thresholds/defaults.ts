@@ -21,8 +21,8 @@ interface CountedStep extends JudgedStep {
 const maxStepsListed = 5;
 
 /**
- * Returns a threshold for each class of step that the plan's limits do not wholly cover, and one for each step that fails
- * the run by itself.
+ * Returns a threshold for each class of step that the plan's limits do not wholly cover, and one for each step whose
+ * own failures are enough to fail the run.
  */
 export function judgeDefaults(plan: JudgedPlan, regions: readonly MeasuredRegion[]): readonly ThresholdReport[] {
   const steps = judgedStepsOf(plan).map((step) => counted(step, plan, regions));
@@ -67,11 +67,11 @@ const without = (whole: Failures, part: Failures): Failures => {
 function counted(step: JudgedStep, plan: JudgedPlan, regions: readonly MeasuredRegion[]): CountedStep {
   const parts = regions.map((region) => {
     const rows = step.rows.map((row) => region.measurements.scenarios[step.at]!.steps[row]!);
-    // Production could not serve these rows of a log either.
-    const asLogged = sumBy(rows, (row) => extraCount(row, 'failedAsLogged'));
+    // Production could not serve some rows of a log either, and the verdict answers for the generators' own errors.
+    const excused = sumBy(rows, (row) => extraCount(row, 'failedAsLogged') + (row.errors.get('local_error') ?? 0));
     const all = {
-      failed: sumBy(rows, ({ failed }) => failed) - asLogged,
-      attempts: sumBy(rows, (row) => row.requests + row.notBuilt - extraCount(row, 'failedByClose')) - asLogged,
+      failed: sumBy(rows, ({ failed }) => failed) - excused,
+      attempts: sumBy(rows, (row) => row.requests + row.notBuilt - extraCount(row, 'failedByClose')) - excused,
     };
     if (isWhollyCovered(step, region.region)) return { all, rest: sumOf([]) };
     const key = step.limits.some((limit) => limit.region === region.region) ? region.region : undefined;

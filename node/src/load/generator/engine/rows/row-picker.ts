@@ -102,7 +102,7 @@ export class RowPicker {
     );
   }
 
-  /** Returns whether a new user would get its rows at once, and take them from nobody who needs them. */
+  /** Returns whether a new user would get its rows at once, and nobody else is waiting for them. */
   canSpare(scenario: number, start: IterationOfUser): boolean {
     return (
       !this.#usedUp.has(scenario) && this.stocksOf(scenario, start).every(({ size, isWanted }) => size > 0 && !isWanted)

@@ -138,7 +138,7 @@ export abstract class StepRunner implements StepContext {
     if (this.#hasBegun) tally(this.measured, this.segment, 'ended');
     if (failure === null) tally(this.measured, this.segment, 'succeeded');
     else countFailure(this.iteration, this, failure, wasSent);
-    if (failure !== null && wasSent && step.checker.wasLoggedAsError(this.variables))
+    if (failure !== null && wasSent && category !== 'local_error' && step.checker.wasLoggedAsError(this.variables))
       countExtra(this.measured, 'failedAsLogged');
     this.segment = null;
     observer?.attemptEnded(this, step.row);
