@@ -66,7 +66,7 @@ export const undoneInGate: Faults = {
   'failed-threshold-hides-lost-node': fault(
     /a lost node/,
     judge,
-    'exitCodeOf({ ...report, thresholds })',
+    'exitCodeOf({ ...report, thresholds, responseChanges: [] })',
     'thresholds.every(({ passed }) => passed) ? 0 : 99',
   ),
 };
