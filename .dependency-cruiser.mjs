@@ -111,13 +111,13 @@ export default {
     // Scenarios know protocols only by their interface, and the HTTP client knows nothing of scenarios.
     only(
       'load/generator/scenario',
-      'load/generator/(timer-heap|user-rotation|event-loop|response|http/cookie-jar|http/http-cache)',
+      'load/generator/(timer-heap|user-rotation|usual-time|event-loop|response|http/cookie-jar|http/http-cache)',
       'load/(syntax|plan|measure|secrets)/',
       'lib/',
     ),
     only(
       'load/generator/http',
-      'load/generator/(event-loop|queue|response)',
+      'load/generator/(event-loop|queue|response|usual-time)',
       'load/(syntax|plan|measure|secrets)/',
       'lib/',
     ),

@@ -27,7 +27,7 @@ interface User {
   isAwaited: boolean;
   /** When it moved here, for as long as its visit elsewhere may go on. */
   movedAtMs: number | null;
-  /** The end of its pacing, or of the think times that a failed iteration skipped. */
+  /** The end of its pacing, or of the time that a failed iteration saved. */
   notBeforeMs: number;
   /**
    * The run time at which the user's next iteration is due. If it starts later because of the horizon, the user was

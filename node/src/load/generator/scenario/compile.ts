@@ -19,6 +19,7 @@ import { compileCondition, compileList, prepareExpressions } from './values/expr
 import { compilePause, type Pause } from './values/pause.ts';
 import type { MetricType } from '../../plan/metrics.ts';
 import { queryOf } from '../../plan/monitoring.ts';
+import { UsualTime } from '../usual-time.ts';
 import { compileOnMessage, compileRecords } from './metrics/records.ts';
 import { ServerTimings } from './metrics/server-timings.ts';
 import { withResources } from './flow/resource-step.ts';
@@ -26,6 +27,11 @@ import { withResources } from './flow/resource-step.ts';
 export interface CompiledScenario extends UserRules, Readonly<Record<FlowKey, readonly Action[]>> {
   /** Whether virtual users run the scenario, rather than a rate. */
   readonly isClosedModel: boolean;
+  /**
+   * The time of a successful iteration without its think times, over the whole run, so that a stall does not make failing
+   * users rest for long. Null unless the pace of a virtual user decides its share of the iterations.
+   */
+  readonly usualTime: UsualTime | null;
   readonly pacing: Pause | null;
   readonly hasConnectionsPerIteration: boolean;
   readonly hasScenarioIteration: boolean;
@@ -53,7 +59,8 @@ export function compileScenarios(
   const secrets = options.runSecrets ?? new RunSecrets(plan);
   const logins = options.scenarios === undefined ? findLogins(plan) : new Map<Scenario, Login>();
   return (options.scenarios ?? plan.scenarios).map((scenario, index) => {
-    const load = options.scenarios === undefined ? scheduleOf(plan, index).load : null;
+    const schedule = options.scenarios === undefined ? scheduleOf(plan, index) : null;
+    const load = schedule?.load;
     const isClosedModel = load?.model === 'concurrent';
     const isLasting = hasLastingUsers(plan, scenario);
     const keepsUsers = isClosedModel || isLasting;
@@ -68,6 +75,7 @@ export function compileScenarios(
       onStop: compiler.compile(scenario.onStop ?? []),
       isClosedModel,
       pacing: isClosedModel && load.pacing ? compilePause(load.pacing) : null,
+      usualTime: isClosedModel && !load.pacing && schedule!.workers! > 1 ? new UsualTime(Infinity) : null,
       keepsUsers,
       hasCache: scenario.steps.some(({ cacheMs }) => cacheMs !== undefined),
       hasNewVisitors: keepsUsers && scenario.cookies === 'perIteration',

@@ -14,7 +14,7 @@ import { Variables } from './values/variables.ts';
 import { RowReads } from './sent/scenario-recorder.ts';
 
 export interface IterationOwner extends FlowHost {
-  /** `pauseMs` is the think time that the user still has to wait. */
+  /** `pauseMs` is how long the user still has to wait. */
   finished(iteration: Iteration, failure: Failure | null, nowMs: number, pauseMs: number, pacingMs?: number): void;
 }
 
@@ -41,9 +41,12 @@ export class Iteration implements IterationState {
   #rowReads: RowReads | null = null;
   #leftOutUntilMs = -Infinity;
   #memory: ScenarioMemory | null = null;
-  /** The first failure, and the think times that failures have skipped. */
+  /** The first failure, and the time that failures have saved. */
   #failure: Failure | null = null;
   #skippedMs = 0;
+  /** How long the ended flows took without their think times, and when the current flow began. */
+  #activeMs = 0;
+  #flowBeganMs = 0;
   #onStopped: ((failure: Failure | null) => void) | null = null;
 
   constructor(host: IterationOwner) {
@@ -103,7 +106,7 @@ export class Iteration implements IterationState {
     this.scenario = scenario;
     this.state = state;
     this.startedMs = plannedMs;
-    this.progress.actionsInARow = this.#skippedMs = 0;
+    this.progress.actionsInARow = this.#skippedMs = this.#activeMs = 0;
     this.isCutShort = false;
     this.starts = this.#failure = this.#onStopped = null;
     return (this.#memory = state.memoryOf(scenario));
@@ -161,6 +164,7 @@ export class Iteration implements IterationState {
   #run(key: FlowKey, plannedMs: number, nowMs: number): void {
     const actions = this.scenario[key];
     this.progress.flowKey = key;
+    this.#flowBeganMs = plannedMs;
     if (actions.length > 0) this.host.observer?.decided({ type: 'flow', key }, this.variables);
     this.#strand.begin(actions, plannedMs, nowMs);
   }
@@ -170,6 +174,7 @@ export class Iteration implements IterationState {
     if (this.#onStopped !== null) return this.#onStopped(failure);
     this.#failure ??= failure;
     this.#skippedMs += skippedMs;
+    this.#activeMs += this.#strand.activeMs - this.#flowBeganMs;
     if (cutShort !== null) this.isCutShort = true;
     if (this.progress.flowKey === 'onStart') return this.#onStartEnded(plannedMs, nowMs);
     if (this.progress.flowKey === 'flow' && this.scenario.finally.length > 0)
@@ -207,7 +212,7 @@ export class Iteration implements IterationState {
   }
 
   #finish(nowMs: number): void {
-    const { measured, pacing, isClosedModel } = this.scenario;
+    const { measured, pacing, isClosedModel, usualTime } = this.scenario;
     const pacingMs = pacing?.drawMs(this.#strand);
     if (this.isCutShort && this.#failure === null) {
       measured.cutShort++;
@@ -220,14 +225,16 @@ export class Iteration implements IterationState {
     measured.durationUs.record(durationUs);
     tally(measured, this.segment, 'ended');
     tally(measured, this.segment, failure === null ? 'succeeded' : 'failed');
-    if (failure === null) measured.succeeded++;
-    else {
+    if (failure === null) {
+      measured.succeeded++;
+      usualTime?.add(this.#activeMs);
+    } else {
       measured.failed++;
+      this.#skippedMs += usualTime?.savedMs(this.#activeMs) ?? 0;
       const step = measured.steps[failure.row];
       if (step !== undefined) (step.failedIterationsUs ??= new Histogram()).record(durationUs);
     }
-    // A virtual user still waits for the think times that a failure skips. Otherwise a failing target would get more
-    // load.
+    // A virtual user still waits for the time that a failure saves, or it would send more load than the sound users.
     this.host.finished(this, failure, nowMs, isClosedModel ? this.#skippedMs : 0, pacingMs ?? pacing?.fallbackMs);
   }
 }

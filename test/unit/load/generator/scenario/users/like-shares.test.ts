@@ -153,3 +153,36 @@ describe('under a rate', () => {
     expect(logins).toBeLessThan(155);
   });
 });
+
+describe('among virtual users', () => {
+  it.each(seeds)('one that fails at once gets the share of a sound one (seed %i)', (seed) => {
+    const { random, usualMs, login } = draw(seed);
+    const [instances, brokenFromMs] = [random.pick([2, 3, 4]), random.pick([0, 5_000])];
+    const { from } = visit({
+      load: { model: 'concurrent', users: 12, ...random.pick([{}, { iterations: 400 }]) },
+      login,
+      seconds: 40,
+      thinkMs: random.pick([0, 200]),
+      page: (session, atMs) =>
+        session % instances === 0 && atMs >= brokenFromMs
+          ? { status: 500, ms: 1 }
+          : { ms: usualMs * random.between(0.7, 1.3) },
+    });
+    const broken = from(2).filter(({ session }) => session % instances === 0);
+    expect(Math.abs(broken.length / from(2).length - 1 / instances)).toBeLessThan(0.03);
+  });
+
+  it('an outage gets the load that the sound target got, also after a stall', () => {
+    const page = (_: number, atMs: number): Answer =>
+      atMs < 10_000 ? { ms: 100 } : atMs < 15_000 ? { ms: 5_000 } : { status: 503, ms: 1 };
+    const { from } = visit({ load: { model: 'concurrent', users: 10 }, login: 'onStart', seconds: 26, page });
+    expect(from(16).length).toBeGreaterThan(600);
+    expect(from(16).length).toBeLessThanOrEqual(1_000);
+  });
+
+  it.each([{ users: 1 }, { users: 2, pacing: '20ms' }])('a failure adds no wait with %j', (load) => {
+    const page = (): Answer => ({ status: 500, ms: 19 });
+    const { from } = visit({ load: { model: 'concurrent', ...load }, login: 'onStart', seconds: 2, page });
+    expect(from(0).length).toBeGreaterThan(95 * load.users);
+  });
+});
