@@ -26,10 +26,11 @@ export interface Site {
   /** How long the response to a request at this run time takes. */
   readonly responseMs: (atMs: number, request: string) => number;
   readonly scheme?: string;
-  /** By default 200, without a body. The body follows the head after `downloadMs`. */
+  /** By default 200, without a body. The body follows the head after `downloadMs`. Connections are numbered from 0. */
   readonly answer?: (
     atMs: number,
     request: string,
+    connection: number,
   ) => { readonly status: number; readonly headers?: readonly string[]; readonly body?: string };
   /** Whether the site resets the connection instead of sending the response. */
   readonly resets?: (atMs: number) => boolean;
@@ -85,6 +86,7 @@ class Machine implements EventLoop, Network {
     const { responseMs, answer, downloadMs = 0, roundTripMs = 0.1, handshakeCpuMs = 2, sendCpuMs = 0.02 } = this.#site;
     const buffer = onread.buffer as Buffer;
     const seen: SeenConnection = { port, openedMs: this.nowMs(), requestsMs: [], closedMs: Infinity };
+    const number = this.sockets.length;
     const { limit } = this.#site;
     const rejection =
       limit && this.sockets.filter(({ closedMs }) => closedMs === Infinity).length >= limit.connections
@@ -110,7 +112,7 @@ class Machine implements EventLoop, Network {
           body = '',
         } = rejection === 'status'
           ? { status: 503, headers: ['Connection: close'] }
-          : (answer?.(this.nowMs(), request) ?? {});
+          : (answer?.(this.nowMs(), request, number) ?? {});
         const resets = rejection === 'reset' || this.#site.resets?.(this.nowMs()) === true;
         after(responseMs(this.nowMs(), request), readCpuMs, () => {
           if (resets) return void socket.emit('close');

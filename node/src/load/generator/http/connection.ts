@@ -19,6 +19,10 @@ export interface Connection extends Linked<Connection> {
   isReused: boolean;
   /** Whether it has carried no request yet (pool/spare-rule.ts). */
   readonly isSpare: boolean;
+  /** How many of its latest responses have failed their steps. Only HTTP/1.1 counts them (pool/rests.ts). */
+  readonly failuresInARow: number;
+  /** How long its latest request took. Only HTTP/1.1 measures it. */
+  readonly occupiedMs: number;
   /** Whether it can take another request now. */
   readonly hasRoom: boolean;
   /** Whether a request is under way. Only an HTTP/2 connection can be busy and have room. */

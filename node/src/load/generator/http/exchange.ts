@@ -85,6 +85,8 @@ export class Exchange implements Linked<Exchange> {
   requestId = 0;
   /** The connection or stream in use, or null. `cancel` ends the exchange without calling its handler. */
   connection: { cancel(): void } | null = null;
+  /** The HTTP/1.1 connection that stayed open after the response. Tell it whether the step has failed. */
+  servedBy: { onJudged(hasFailed: boolean): void } | null = null;
   /** The connections of the user. Null unless each user has its own. */
   userConnections: UserConnections | null = null;
   previous: Exchange | null = null;

@@ -58,7 +58,7 @@ export async function searchAgainst(site: Site, options: SearchOptions): Promise
     const shifted: Site = {
       ...site,
       responseMs: (atMs, request) => responseMs(startMs + atMs, request),
-      ...(answer && { answer: (atMs, request) => answer(startMs + atMs, request) }),
+      ...(answer && { answer: (atMs, ...rest) => answer(startMs + atMs, ...rest) }),
     };
     const input = runAgainst(shifted, plan, (soFar) => {
       line.show({ state: 'running' } as RunProgress, () => ({ report: soFar }) as LiveRun);

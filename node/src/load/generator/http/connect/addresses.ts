@@ -1,4 +1,8 @@
 import { isIP } from 'node:net';
+import { UsualTime } from '../../usual-time.ts';
+
+/** Enough to even out quick and slow steps, and few enough to forget a stall soon. */
+const latestResponses = 64;
 
 /** What the HTTP/1.1 connections to an address have done so far. */
 export interface AddressUse {
@@ -20,6 +24,10 @@ export class Address {
   connections = 0;
   /** The number of connections that are being opened. */
   opening = 0;
+  /** The number of connections whose latest response has failed its step, and of those that rest (pool/rests.ts). */
+  failing = 0;
+  resting = 0;
+  readonly usualTime = new UsualTime(latestResponses);
   /** When the latest connection was established. */
   acceptedAtMs = -Infinity;
   readonly use: AddressUse = { sent: 0, freed: 0, busyMs: 0, rejected: 0 };

@@ -24,6 +24,8 @@ export class Http1Connection implements Connection {
   keepAliveMs = Infinity;
   isReused = false;
   isSpare = true;
+  failuresInARow = 0;
+  occupiedMs = 0;
   previous: Connection | null = null;
   next: Connection | null = null;
   readonly #socket: Socket;
@@ -145,6 +147,13 @@ export class Http1Connection implements Connection {
     return true;
   }
 
+  onJudged(hasFailed: boolean): void {
+    if (this.#isClosed) return;
+    this.address.failing += Number(hasFailed) - Math.sign(this.failuresInARow);
+    this.failuresInARow = hasFailed ? this.failuresInARow + 1 : 0;
+    if (!hasFailed) this.address.usualTime.add(this.occupiedMs);
+  }
+
   cancel(): void {
     this.destroy();
   }
@@ -158,6 +167,7 @@ export class Http1Connection implements Connection {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#cancelLinger?.();
+    this.address.failing -= Math.sign(this.failuresInARow);
     if (!this.isSpare && !this.#hasServed) this.address.use.rejected++;
     if (this.#hasServed && this.isBusy) this.origin.backlog.laterEnded(this.#clock.nowMs() - this.#sentAtMs);
     this.origin.backlog.forget(this);
@@ -242,7 +252,8 @@ export class Http1Connection implements Connection {
     const { use } = this.address;
     this.#idleSinceMs = nowMs;
     use.freed++;
-    use.busyMs += nowMs - this.#sentAtMs;
+    use.busyMs += this.occupiedMs = nowMs - this.#sentAtMs;
+    if (exchange !== null) exchange.servedBy = this;
     this.#owner.release(this, exchange?.userConnections ?? null, nowMs);
   }
 

@@ -28,6 +28,8 @@ export class Http2Connection implements Connection, SessionListener, StreamOwner
   readonly origin: Origin;
   readonly address: Address;
   readonly keepAliveMs = Infinity;
+  readonly failuresInARow = 0;
+  readonly occupiedMs = 0;
   readonly parts: ConnectionParts;
   readonly session: Session<Http2Stream>;
   idleUntilMs = 0;

@@ -37,8 +37,9 @@ class Idle {
 
 /**
  * Idle connections by address. The one that was used last is taken first, so that connections that the load no longer
- * needs time out. Spare ones come after all others, oldest first, because a target with a limit has accepted the oldest.
- * The owner must call `remove` for each connection that closes.
+ * needs time out. While one of them fails, they take turns instead, because the order in which they became free would
+ * favour either the sound or the broken instances. Spare ones come after all others, oldest first, because a target with a
+ * limit has accepted the oldest. The owner must call `remove` for each connection that closes.
  */
 export class IdlePool {
   readonly #settings: Plan['pool'];
@@ -52,9 +53,8 @@ export class IdlePool {
   take(address: Address, nowMs: number): Connection | null {
     const idle = this.#byAddress.get(address);
     if (idle === undefined) return null;
-    let connection = idle.used.last;
-    if (connection === null || connection.idleUntilMs <= nowMs) connection = idle.spares.first;
-    while (connection !== null && connection.idleUntilMs <= nowMs) connection = connection.next;
+    const used = address.failing > 0 ? idle.used.first : idle.used.last;
+    const connection = usableFrom(used, nowMs) ?? usableFrom(idle.spares.first, nowMs);
     if (connection === null) return null;
     idle.listOf(connection).remove(connection);
     connection.idleUntilMs = 0;
@@ -118,6 +118,12 @@ export class IdlePool {
   #close(idle: Idle): void {
     while (idle.first !== null) idle.first.destroy();
   }
+}
+
+function usableFrom(first: Connection | null, nowMs: number): Connection | null {
+  let connection = first;
+  while (connection !== null && connection.idleUntilMs <= nowMs) connection = connection.next;
+  return connection;
 }
 
 /**

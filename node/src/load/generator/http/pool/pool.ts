@@ -11,6 +11,7 @@ import { IdlePool } from './idle-pool.ts';
 import { Lifetimes } from './lifetimes.ts';
 import { ConnectionOpener, type OpenerOwner } from './opener.ts';
 import { Reserve, type Forecast, type ReserveOwner } from './reserve.ts';
+import { Rests } from './rests.ts';
 import { WaitingList } from './waiting-list.ts';
 
 export type PoolSettings = Pick<Plan, 'timeoutMs' | 'pool' | 'connections'>;
@@ -39,6 +40,7 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
   readonly #connector: Connector;
   readonly #reserve: Reserve;
   readonly #idle: IdlePool;
+  readonly #rests: Rests;
   readonly #lifetimes: Lifetimes | null;
   /** The shared connections that are busy and had room when they were last seen. */
   readonly #withRoom = new Map<Address, Set<Connection>>();
@@ -59,6 +61,7 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
     this.#idle = new IdlePool(connections === 'perRequest' ? { ...pool, maxIdlePerHost: 0 } : pool);
     this.#connector = connector;
     this.#reserve = new Reserve(pool, this, this.#idle, loop);
+    this.#rests = new Rests(loop, pool.idleTimeoutMs);
     this.#lifetimes = pool.maxLifetimeMs === undefined ? null : new Lifetimes(loop, pool.maxLifetimeMs);
   }
 
@@ -138,9 +141,11 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
 
   release(connection: Connection, user: UserConnections | null, nowMs: number): void {
     connection.isReused = true;
-    if (this.#isClosed || connection.origin.use === 'upgrade') connection.destroy();
-    else if (this.#waiting.size > 0 && this.#waiting.has(connection.address)) this.#freed.push(connection);
-    else this.#keep(connection, user, nowMs);
+    if (this.#isClosed || connection.origin.use === 'upgrade') return connection.destroy();
+    // A rest makes another connection open, which a single user's server may have no worker for.
+    const restMs = this.#reserve.maxInFlight > 1 ? this.#rests.dueMs(connection) : 0;
+    if (restMs > 0) this.#rests.add(connection, restMs, () => this.#offer(connection, user, nowMs));
+    else this.#offer(connection, user, nowMs);
   }
 
   /** Returns whether the exchange waits until a connection can be opened for it. */
@@ -178,6 +183,7 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
     this.opener.close();
     for (const connection of this.#freed.takeAll()) connection.destroy();
     this.#idle.close();
+    this.#rests.close();
     this.#lifetimes?.close();
   }
 
@@ -208,6 +214,7 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
   onClosed(connection: Connection): void {
     this.#idle.remove(connection);
     this.#unlist(connection);
+    this.#rests.remove(connection);
     this.#lifetimes?.remove(connection);
     this.opener.onClosed(connection);
   }
@@ -222,6 +229,11 @@ export class ConnectionPool implements OpenerOwner, ReserveOwner {
     if (waiting.isPatient) this.#reserve.onExhausted(address);
     this.#waiting.set(address, waiting);
     return waiting;
+  }
+
+  #offer(connection: Connection, user: UserConnections | null, idleSinceMs: number): void {
+    if (this.#waiting.size > 0 && this.#waiting.has(connection.address)) this.#freed.push(connection);
+    else this.#keep(connection, user, idleSinceMs);
   }
 
   #handOver(connection: Connection): void {

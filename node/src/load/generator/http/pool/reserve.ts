@@ -88,6 +88,8 @@ class Need {
  * delay uses up the idle connections, and the handshakes that follow cause a longer delay.
  */
 export class Reserve {
+  /** How many iterations could be in flight at the latest review. */
+  maxInFlight = 0;
   readonly #settings: Plan['pool'];
   readonly #owner: ReserveOwner;
   readonly #idle: IdlePool;
@@ -178,6 +180,7 @@ export class Reserve {
     const outlook = forecast(seconds);
     if (outlook === null) return;
     const { rises, maxInFlight } = outlook;
+    this.maxInFlight = maxInFlight;
     const risesPerMs = new Map<Address, number>();
     for (const [origin, rise] of rises) {
       const { addresses } = origin.resolution;

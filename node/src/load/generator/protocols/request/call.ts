@@ -263,6 +263,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     if (isAtSignIn && context.measured.extractionsFailed > missedBefore)
       [failure, reason] = ['client_error', signInReason];
     this.recordResponse(response, failure, nowMs);
+    this.#exchange.servedBy?.onJudged(failure !== null);
     if (failure === null)
       this.#options.bins?.record(context, response, this.#firstRequest, this.#request, this.phases.connectedMs * 1000);
     if (this.#options.countsVersions) countExtra(context.measured, 'httpVersions', 1, this.#exchange.httpVersion);
