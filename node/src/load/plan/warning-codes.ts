@@ -36,7 +36,6 @@ export const warningCodes = [
   'unused_profile_variable',
   'change_forgotten',
   'uuid_changes',
-  'idempotency_key_changes',
   // Values and expressions
   'list_sent_as_text',
   'number_loses_zeros',

@@ -53,10 +53,6 @@ const inSeries = (first: string, later = logIn('${a.name}'), load = once): Parts
 const account = (set: string, iterations: string): Parts => ({
   others: `{name: b, load: {model: concurrent, users: 1, iterations: ${iterations}}, onStart: [${logIn(`\${${set}.name}`)}], steps: [${get(`/\${${set}.name}`)}]}`,
 });
-const withKey = (value: string): Parts => ({
-  scenario: 'config: {retryCount: 1}',
-  steps: posting(`headers: {Idempotency-Key: '${value}'}`),
-});
 const basic = (value: string): Parts => ({ top: `setup: [${posting(`headers: {Authorization: 'Basic ${value}'}`)}]` });
 
 /** Each row has a part of the warning, a plan that gets it, and changes that each make the plan sound. */
@@ -379,17 +375,6 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: `{request: {method: PUT, path: '/\${uuid}'}}, ${get('/${uuid}')}` },
     { scenario: 'dataFile: {rows: [{uuid: a}]}' },
   ],
-  [
-    'a new idempotency key',
-    {
-      scenario: 'config: {retryCount: 1}',
-      steps: "{request: {method: POST, path: /, headers: {Idempotency-Key: '${uuid}'}}}",
-    },
-    { scenario: '' },
-    { steps: `{set: {key: '\${uuid}'}}, ${posting("headers: {Idempotency-Key: '${key}'}")}` },
-  ],
-  ['a new idempotency key', withKey('${"k-" + uuid}'), withKey('${"${uuid}"}'), withKey('$${uuid}')],
-  ['a new idempotency key', withKey('${string(vars.newUuid)}'), withKey('${["a"].map(uuid, uuid)[0]}')],
   ['every request fetches a new token', oauth('${"n-" + uuid}'), oauth('${timestamp / 3600000}')],
   ['every request fetches a new token', oauth('${timestamp}'), oauth('$${timestamp}')],
   [

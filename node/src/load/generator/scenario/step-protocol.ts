@@ -90,6 +90,8 @@ export interface StepContext {
   readonly scope: Scope | null;
   /** The latest request, whose credentials the target may repeat. The protocol sets it. */
   sent: Sent | null;
+  /** What the first attempt has built, in a form that only its protocol knows. The retries send it again. */
+  built: object | null;
   /** Null unless the run writes samples. */
   readonly sample: RequestSample | null;
   /** Returns the mask that every text must pass before it is recorded. It is slow to build, so call this only to record a text. */

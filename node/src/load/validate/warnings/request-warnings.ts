@@ -110,18 +110,10 @@ const withUuidMarks = (template: string): string =>
 export const hasNewUuid = (template: string): boolean => withUuidMarks(template).includes('\0');
 
 /** Warns where two requests are meant to have the same UUID. */
-function changingUuids({ tables }: Plan, { steps, retry, data }: Scenario, step: Step): Warning[] {
+function changingUuids({ tables }: Plan, { steps, data }: Scenario, step: Step): Warning[] {
   if (data !== undefined && tables![data.table]!.columns.includes('uuid')) return [];
-  const { method, path, headers } = requestOf(step)!;
+  const { method, path } = requestOf(step)!;
   const remedy = 'give a variable the UUID with "set", and use that variable';
-  if (retry !== undefined && headers.some(({ name, value }) => /idempoten/i.test(name) && hasNewUuid(value)))
-    return [
-      warning(
-        'idempotency_key_changes',
-        `step:*/${step.name}`,
-        `each retry of "${step.name}" has a new idempotency key, so the target takes it for another request; ${remedy}`,
-      ),
-    ];
   if (!/^[^?]*\0/.test(withUuidMarks(path)) || hasVariableMethod({ method })) return [];
   // PUT and POST may well create another item.
   const creator = /^(?:PUT|POST)$/.test(method)

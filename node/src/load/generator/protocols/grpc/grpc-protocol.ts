@@ -21,6 +21,10 @@ export const createProtocol = (parts: ProtocolParts): Protocol => new GrpcProtoc
 
 const noBytes = Buffer.alloc(0);
 
+interface BuiltCall extends Pick<Payload, 'data'> {
+  readonly request: HttpRequest;
+}
+
 /** Runs the `grpc` steps. A call is an HTTP/2 request, so the request protocol enforces its timeout. */
 class GrpcProtocol extends ConversationProtocol {
   readonly #sender = new RequestSender(this.parts.plan, this.parts.client, this.parts.examples);
@@ -71,13 +75,15 @@ class GrpcProtocol extends ConversationProtocol {
     // A step without variables always renders the same request, which is then encoded only once.
     let last: { readonly rendered: HttpRequest; readonly request: HttpRequest | string } | null = null;
     return (context, nowMs) => {
-      const rendered = template.render(context.variables, context.random, context.recorder);
-      if (rendered === null) return context.end('template_error', context.variables.problem, nowMs);
-      if (last?.rendered !== rendered) last = { rendered, request: toCall(rendered) };
-      const { request } = last;
-      if (typeof request === 'string') return context.end('template_error', request, nowMs);
-      if (!call.takesStream)
-        transcript?.(context, { direction: 'sent', title: 'message', body: message!.data.toString() });
+      if (context.retries === 0) {
+        const rendered = template.render(context.variables, context.random, context.recorder);
+        if (rendered === null) return context.end('template_error', context.variables.problem, nowMs);
+        if (last?.rendered !== rendered) last = { rendered, request: toCall(rendered) };
+        if (typeof last.request === 'string') return context.end('template_error', last.request, nowMs);
+        context.built = { request: last.request, data: message!.data } satisfies BuiltCall;
+      }
+      const { request, data } = context.built as BuiltCall;
+      if (!call.takesStream) transcript?.(context, { direction: 'sent', title: 'message', body: data.toString() });
       const attempt = context.retries === 0 ? request : asRetry(request, context.retries);
       send(context, attempt, step.hasSteps ? openCallReader(call, this.parts, context) : new CallReader(call, context));
     };

@@ -1,7 +1,7 @@
 import { unpack } from '../../../../lib/packed.ts';
 import { convertInPieces, spend, utf8InPieces } from '../../../syntax/expression/budget.ts';
 import type { Field, Part, Plan } from '../../../plan/plan.ts';
-import { parseTemplate, type Template } from '../../../syntax/template.ts';
+import { parseTemplate, solePlaceholder, type Template } from '../../../syntax/template.ts';
 import type { StreamedBody } from '../../http/request.ts';
 import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { JsonTemplate } from '../../scenario/values/json-template.ts';
@@ -17,6 +17,8 @@ export interface RequestBody {
   readonly isFixed: boolean;
   /** Describes the body, unless the step has a Content-Type of its own. */
   readonly contentType: string | null;
+  /** Whether a single `${...}` is the whole body, which can then be null or empty. */
+  readonly isOneValue?: boolean;
   /** Returns null if a value is missing, or if it exceeds a limit. The parameters may be null if `isFixed`. */
   render(variables: Variables | null, random: Random | null): Buffer | StreamedBody | null;
 }
@@ -35,6 +37,7 @@ export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files
       const json = new JsonTemplate(content.text);
       return {
         isFixed: json.isFixed,
+        isOneValue: solePlaceholder(json.pieces.filter((piece) => piece !== '')) !== null,
         contentType: 'application/json',
         render: bounded((variables) => bytesOf(json.render(variables))),
       };
@@ -53,6 +56,7 @@ export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files
 function textBody(template: Template): RequestBody {
   return {
     isFixed: isStatic(template),
+    isOneValue: solePlaceholder(template) !== null,
     contentType: null,
     render: bounded((variables) => renderBytes(variables, template)),
   };

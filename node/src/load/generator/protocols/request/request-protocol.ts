@@ -87,7 +87,7 @@ export class RequestProtocol implements Protocol {
     const send = this.#sender.compile(step, { timeoutMs, followsRedirects, resendsAfter417, iap, bins });
     const countsSubmissions = hasVariableMethod(step);
     return (context, nowMs) => {
-      const request = template.render(context.variables, context.random, context.recorder);
+      const request = template.forAttempt(context);
       if (request === null) return context.end('template_error', context.variables.problem, nowMs);
       if (countsSubmissions && !isRead(request)) context.recorder?.count('submissions');
       send(context, request, readerFor?.(context) ?? null);

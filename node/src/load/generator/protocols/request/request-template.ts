@@ -2,8 +2,9 @@ import type { NameValue, Plan, Step } from '../../../plan/plan.ts';
 import { isClientHeader, withClientBehaviour } from '../../http/client-headers.ts';
 import type { HttpRequest, ParseOptions } from '../../http/request.ts';
 import { renderWith } from '../../scenario/values/field-values.ts';
-import { requestOf, textValuesAt } from '../../../plan/steps.ts';
+import { headerOf, requestOf, textValuesAt } from '../../../plan/steps.ts';
 import type { StepRecorder } from '../../scenario/sent/step-recorder.ts';
+import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, type RequestBody } from './request-body.ts';
 import { compileHeaders, generalHeaders, type HeaderTemplate } from './request-headers.ts';
@@ -21,6 +22,8 @@ export class RequestTemplate {
   readonly #fixedTarget: ReturnType<Target['render']>;
   /** Headers without variables are already rendered. */
   readonly #headers: readonly (HeaderTemplate | NameValue)[];
+  /** The Content-Type that describes the body, unless the plan has its own. */
+  readonly #typeOfBody: HeaderTemplate | NameValue | undefined;
   readonly #hasHost: boolean;
   readonly #hasClientHeader: boolean;
   readonly #body: RequestBody | null;
@@ -40,6 +43,7 @@ export class RequestTemplate {
     this.#fixedTarget = this.#target.isFixed ? this.#target.render(null) : null;
     this.#body = body ?? compileBody(request, plan);
     this.#headers = compileHeaders(plan, step, this.#body).map((header) => renderHeader(header, null) ?? header);
+    this.#typeOfBody = headerOf(plan, step, 'content-type') === '' ? this.#headers.find(isContentType) : undefined;
     this.#hasHost = this.#headers.some(({ name }) => name.toLowerCase() === 'host');
     this.#hasClientHeader = this.#headers.some(isClientHeader);
     const sentNames = new Set(generalHeaders(plan, step).map(({ name }) => name));
@@ -48,6 +52,12 @@ export class RequestTemplate {
     this.#textValues = textValuesAt(step, sentHeaders).map((each) => [numbered.indexOf(each), each]);
     const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);
     this.#fixed = isFixed && !hasVariableMethod(request) ? this.#render(null, null) : null;
+  }
+
+  /** Like `render`, but a retry gets the request of the first attempt, so that the target can recognize it. */
+  forAttempt(context: StepContext): HttpRequest | null {
+    if (context.retries === 0) context.built = this.render(context.variables, context.random, context.recorder);
+    return context.built as HttpRequest | null;
   }
 
   /** Returns null if a value is missing or not allowed in its place, or exceeds a limit. `variables.problem` says why. */
@@ -73,7 +83,7 @@ export class RequestTemplate {
     const target = this.#fixedTarget ?? this.#target.render(variables);
     if (target === null) return null;
     const { origin, path } = target;
-    const headers = this.#hasHost ? [] : [{ name: 'Host', value: origin.authority }];
+    let headers = this.#hasHost ? [] : [{ name: 'Host', value: origin.authority }];
     let length = path.length;
     for (const header of this.#headers) {
       const rendered = isRendered(header) ? header : renderHeader(header, variables);
@@ -81,8 +91,12 @@ export class RequestTemplate {
       checkLength((length += rendered.value.length), maxTextLength);
       headers.push(rendered);
     }
-    const body = this.#body?.render(variables, random) ?? null;
+    let body = this.#body?.render(variables, random) ?? null;
     if (body === null && this.#body !== null) return null;
+    if (this.#body?.isOneValue === true && !expectsBody(method) && isNothing(body)) {
+      body = null;
+      headers = headers.filter((header) => header !== this.#typeOfBody);
+    }
     if (body !== null || expectsBody(method))
       headers.push({ name: 'Content-Length', value: String(body?.length ?? 0) });
     const parseOptions = method === 'HEAD' ? this.#parseOptionsOfHead : this.#parseOptions;
@@ -95,6 +109,12 @@ export class RequestTemplate {
 export const expectsBody = (method: string): boolean => !withoutBody.has(method);
 
 const withoutBody = new Set(['GET', 'HEAD', 'DELETE', 'OPTIONS', 'TRACE']);
+
+/** Recognizes the body that a row without one gives: null, or an empty text with or without the quotes of JSON. */
+const isNothing = (body: HttpRequest['body']): boolean =>
+  Buffer.isBuffer(body) && body.length <= 4 && /^(?:null|""|)$/.test(body.toString());
+
+const isContentType = ({ name }: Pick<NameValue, 'name'>): boolean => name.toLowerCase() === 'content-type';
 
 /** A redirect never changes the method HEAD. */
 const forHead = (options: ParseOptions): ParseOptions => ({

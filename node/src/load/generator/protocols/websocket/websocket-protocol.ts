@@ -56,7 +56,7 @@ class WebSocketProtocol extends ConversationProtocol {
       return { response };
     };
     return (context, nowMs) => {
-      const request = template.render(context.variables, context.random, context.recorder);
+      const request = template.forAttempt(context);
       if (request === null) return context.end('template_error', context.variables.problem, nowMs);
       send(context, withUpgrade(request, step.subprotocols ?? []), {
         finish: (response, atMs, exchange) =>

@@ -31,6 +31,7 @@ export abstract class StepRunner implements StepContext {
   authHeaders: StepContext['authHeaders'] = null;
   scope: Scope | null = null;
   sent: Sent | null = null;
+  built: StepContext['built'] = null;
   sample: RequestSample | null = null;
   readonly iteration: IterationState;
   /** The think times and waits for tokens so far, which the time of a group leaves out. */

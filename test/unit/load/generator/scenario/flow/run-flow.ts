@@ -7,6 +7,8 @@ export const get = (path: string, more: object = {}): object => ({ request: { me
 
 export interface FlowRun extends SimulatedRun {
   readonly paths: readonly string[];
+  /** The head and the body of each request. */
+  readonly requests: readonly string[];
   /** The Cookie header of each request. */
   readonly cookies: readonly string[];
   /** When each request arrived, rounded to 10 ms. */
@@ -35,6 +37,7 @@ export function runFlow(
     scenarios: [{ name: 'only', ...scenario }],
   });
   const paths: string[] = [];
+  const requests: string[] = [];
   const cookies: string[] = [];
   const timesMs: number[] = [];
   const counts = new Map<string, number>();
@@ -45,11 +48,12 @@ export function runFlow(
     answer(atMs, request) {
       const path = request.split(' ')[1]!;
       paths.push(path);
+      requests.push(request);
       cookies.push(/^Cookie: (.*)/m.exec(request)?.[1] ?? '');
       timesMs.push(Math.round(atMs / 10) * 10);
       counts.set(path, (counts.get(path) ?? 0) + 1);
       return (latest = { status: 200, ...answer(path, counts.get(path)!) });
     },
   };
-  return { ...runAgainst(site, planOf(text), stops), paths, cookies, timesMs };
+  return { ...runAgainst(site, planOf(text), stops), paths, requests, cookies, timesMs };
 }
