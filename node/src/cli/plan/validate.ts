@@ -24,7 +24,7 @@ const roomForUnknownEnd = 1.25;
 /** Runs `tutti validate`. Other programs read its first line and its JSON. */
 export async function validate(file: string, options: PlanOverrides & { readonly json?: true }): Promise<void> {
   const { plan } = await loadPlanSilently(file, options);
-  if (options.json) return printJson(toStoredPlan(withWarnings(plan, Infinity)), true);
+  if (options.json) return printJson(toStoredPlan(withWarnings(plan)), true);
   const steps = sumBy(plan.scenarios, (scenario) => scenario.steps.filter(({ kind }) => kind !== 'resources').length);
   printLine(
     `${file}: valid. ${describeLoadAndLength(plan)}, ${formatCounted(plan.scenarios.length, 'scenario')} with ${formatCounted(steps, 'step')}, against ${plan.baseUrl}`,

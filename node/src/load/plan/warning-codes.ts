@@ -17,7 +17,6 @@ export const warningCodes = [
   'cache_keeps_row',
   'cache_with_changing_rows',
   'variable_hidden_by_column',
-  'value_not_encoded',
   'times_out_of_order',
   'fractions_ignored',
   'times_look_like_days',

@@ -4,9 +4,9 @@ import { planLimits } from '../plan/limits.ts';
 
 /**
  * A parsed template such as `/items/${id}`: its text and variables, in order. An empty text has no parts. A `variable`
- * that is not a name is an expression.
+ * that is not a name is an expression. A generator adds `encode` where the place of a value needs that.
  */
-export type Template = readonly (string | { readonly variable: string })[];
+export type Template = readonly (string | { readonly variable: string; readonly encode?: (value: string) => string })[];
 
 /**
  * The variables that every iteration has. `timestamp` is Unix time in milliseconds; the generator supplies the others.

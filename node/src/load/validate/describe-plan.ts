@@ -38,7 +38,7 @@ export function describePlan(plan: Plan): readonly Line[] {
   return [
     ...schedulesOf(plan).flatMap((each) => describeSchedule(plan, each)),
     ...describeExtras(plan),
-    ...planWarnings(plan, Infinity).map(({ text }): Line => ['warning', text]),
+    ...planWarnings(plan).map(({ text }): Line => ['warning', text]),
   ];
 }
 

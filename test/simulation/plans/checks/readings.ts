@@ -16,6 +16,9 @@ const edits: readonly ((text: string, random: Random) => string)[] = [
 const inPlaceholders = (text: string, random: Random, change: (name: string) => string): string =>
   text.replace(/\$\{([\w.]+)\}/g, (found, name: string) => (random.chance(0.3) ? change(name) : found));
 
+/** The warnings of 0.9.0 about requests that are now sent rightly, fail, or are refused. */
+const replacedByRules: readonly string[] = ['idempotency_key_changes', 'value_not_encoded'];
+
 /**
  * Removes what differs from 0.9.0 on purpose:
  * - An assertion no longer says which key had its path.
@@ -32,7 +35,9 @@ function withoutIntendedChanges(accepted: Accepted['plan']): Accepted['plan'] {
   const { warnings: all = [], ...plan } = JSON.parse(json) as Accepted['plan'];
   const warnings = all.filter(
     ({ code, subject }) =>
-      !subject.includes('scenarioIteration') && !/^(pacing_too_short|failures_not_judged)$/.test(code),
+      !subject.includes('scenarioIteration') &&
+      !/^(pacing_too_short|failures_not_judged)$/.test(code) &&
+      !replacedByRules.includes(code),
   );
   return warnings.length === 0 ? plan : { ...plan, warnings };
 }

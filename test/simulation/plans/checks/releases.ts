@@ -1,4 +1,4 @@
-import type { Plan } from '../plan.ts';
+import { flatten, mapValues, Plain, stepsOf, type Plan, type Step } from '../plan.ts';
 import { describe, type Exchange } from '../target.ts';
 
 interface Correction {
@@ -11,7 +11,24 @@ interface Correction {
  * The only reasons for which this build may send something else than the previous release. Plans that this build
  * refuses on purpose are not generated.
  */
-export const corrections: readonly Correction[] = [];
+export const corrections: readonly Correction[] = [
+  {
+    reason: 'a value in a query is encoded',
+    avoid: (plan) => withSteps(plan, ({ request }) => request && (request.path = request.path.replace(/\?q=.*/, ''))),
+  },
+];
+
+/** Returns a copy of the plan in which `change` has been applied to each step. */
+function withSteps(plan: Plan, change: (step: Step) => unknown): Plan {
+  const copy = copyOf(plan);
+  [...flatten(copy.setup), ...copy.scenarios.flatMap(stepsOf), ...flatten(copy.teardown)].forEach(change);
+  return copy;
+}
+
+function copyOf<Part>(part: Part): Part {
+  if (typeof part !== 'object' || part === null || part instanceof Plain) return part;
+  return (Array.isArray(part) ? part.map(copyOf) : mapValues(part as Record<string, unknown>, copyOf)) as Part;
+}
 
 const linesOf = (exchanges: readonly Exchange[]): string[] =>
   exchanges.map(

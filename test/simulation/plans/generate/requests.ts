@@ -43,12 +43,14 @@ export function request(dice: Dice, values: Values, route: string): Request {
   );
   const safe = values.reference('boolean', 'whole', 'decimal', 'word', 'digits');
   const encoded = values.reference('text').replace(/\{(.*)\}/, '{urlEncode($1)}');
+  const ofQuery = dice.apart(`${route} query`);
+  const inQuery = ofQuery.chance(0.5) ? encoded.replace(/urlEncode\((.*)\)/, '$1') : safe;
   const header = dice.pick(['X-Note', 'x-team', 'X-Api-Key', 'Authorization']);
   return {
     ...(dice.chance(0.5)
       ? { method: dice.pick(['POST', 'POST', 'PUT', 'PATCH', 'DELETE']), ...body }
       : !dice.uses('defaults') && { method: 'GET' }),
-    path: `/${route}${dice.pick(['', '', `/${safe}`, `/${encoded}`, `?q=${safe}`])}`,
+    path: `/${route}${dice.pick(['', '', `/${safe}`, `/${encoded}`, `?q=${inQuery}`])}`,
     ...(dice.chance(0.4) && { queryParams: fields() }),
     ...(dice.uses('headers', 0.4) && {
       headers: { [header]: header === 'x-team' && dice.chance(0.5) ? null : values.template() },

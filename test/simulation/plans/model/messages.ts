@@ -28,18 +28,24 @@ export function build(
     );
   for (const [name, value] of Object.entries(request.headers ?? {}))
     headers.set(name.toLowerCase(), value === null ? undefined : render(value, lookup));
-  const [path, query] = render(request.path, lookup).split('?');
+  const [, path, query] = /^(.*?)(?:\?q=(.*))?$/.exec(request.path)!;
   return {
     isAway: false,
     method: methodOf(render(request.method ?? 'GET', lookup)),
-    path: decodeURIComponent(path!),
-    query: [...new URLSearchParams(query), ...fieldsOf(request.queryParams ?? {}, lookup)],
+    path: decodeURIComponent(render(path!, lookup)),
+    query: [
+      ...(query === undefined ? [] : [['q', unescaped(render(query, lookup))]]),
+      ...fieldsOf(request.queryParams ?? {}, lookup),
+    ],
     headers: Object.fromEntries(
       [...headers].flatMap(([name, value]) => (value === undefined ? [] : [[name, value.trim()]])),
     ),
     body,
   };
 }
+
+/** A value after `=` arrives as it is, except that valid escapes are kept, which the target then decodes. */
+const unescaped = (text: string): string => text.replace(/(?:%[\da-f]{2})+/gi, decodeURIComponent);
 
 function methodOf(text: string): string {
   if (!/^[a-z]+$/i.test(text) || /^(?:connect|null)$/i.test(text)) throw new Failure('not a method');

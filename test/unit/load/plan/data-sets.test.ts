@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { JsonTemplate } from '../../../../node/src/load/generator/scenario/values/json-template.ts';
 import { Variables } from '../../../../node/src/load/generator/scenario/values/variables.ts';
 import { dataWarnings } from '../../../../node/src/load/validate/warnings/data-warnings.ts';
-import { urlWarnings } from '../../../../node/src/load/validate/warnings/url-warnings.ts';
 import { schedulesOf } from '../../../../node/src/load/plan/schedules.ts';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { RunSecrets } from '../../../../node/src/load/secrets/run-secrets.ts';
@@ -112,7 +111,6 @@ describe('data sets', () => {
         using(both, users({ users: 1, pacing: 2, after: 6 })),
       ],
     ],
-    ['row 2 of the set "term" has one of the characters &', [using('/${account.name}?q=${term.text}')]],
     [
       'always sends the same ${text}; log in under "onStart"',
       [{ dataFile: term, steps: [login('/${n}'), get('/${n}/${text}')] }],
@@ -135,7 +133,7 @@ describe('data sets', () => {
     ['the set "term" gives each iteration another row', [{ steps: [login(both), get('/')] }]],
   ])('warns: %s', (message, scenarios, more) => {
     const plan = planOf(textOf(scenarios, more));
-    expect([...textsOf(dataWarnings(plan)), ...textsOf(urlWarnings(plan, 10))]).toEqual(
+    expect(textsOf(dataWarnings(plan))).toEqual(
       message === null ? [] : [expect.stringContaining(message)],
     );
   });

@@ -73,7 +73,7 @@ describe('a load that follows timestamps', () => {
   });
 
   it('gets no warning if the steps read no column', () => {
-    expect(planWarnings(planOf(textOf()), Infinity)).toEqual([]);
+    expect(planWarnings(planOf(textOf()))).toEqual([]);
   });
 
   it('ends sooner with a duration but never later, and other loads can wait for it', () => {

@@ -2,7 +2,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import type { Cell } from '../../plan/rows.ts';
 import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
 import { clausesIn } from '../../syntax/expression-text.ts';
-import { rowsOf } from './url-warnings.ts';
+import { rowsOf } from './table-rows.ts';
 import type { SequenceUses } from './variable-uses.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 

@@ -13,7 +13,7 @@ import { scheduleOf, schedulesOf, type Schedule } from '../../plan/schedules.ts'
 import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
 import { cacheWarnings, idleSessionNames } from './cache-warnings.ts';
 import { oddRows } from './odd-rows.ts';
-import { rowsOf } from './url-warnings.ts';
+import { rowsOf } from './table-rows.ts';
 import { looksLikeTemplate } from './variable-warnings.ts';
 import { type Subject, type Warning, warning } from '../../plan/warning.ts';
 import { formatOfPath, headerWarnings, missingFieldWarnings } from '../../plan/text.ts';

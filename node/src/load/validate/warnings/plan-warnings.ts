@@ -11,7 +11,6 @@ import { requestWarnings } from './request-warnings.ts';
 import { sessionWarnings } from './session-warnings.ts';
 import { thresholdWarnings } from './threshold-warnings.ts';
 import { typeWarnings } from './type-warnings.ts';
-import { urlWarnings } from './url-warnings.ts';
 import { valueWarnings } from './value-warnings.ts';
 import { variableUses } from './variable-uses.ts';
 import { variableWarnings } from './variable-warnings.ts';
@@ -20,10 +19,9 @@ import { laterRowWarnings } from './later-rows.ts';
 
 /**
  * Lists warnings about a valid plan that will probably not work as intended, beginning with those that it already has.
- * They end up in logs and reports, so they name steps, variables and files, but quote no value. By default it reads
- * only as many values of each table as take about a second.
+ * They end up in logs and reports, so they name steps, variables and files, but quote no value.
  */
-export function planWarnings(plan: Plan, maxCells = 2_000_000): readonly Warning[] {
+export function planWarnings(plan: Plan): readonly Warning[] {
   const uses = variableUses(plan);
   const all = distinctWarnings([
     ...(plan.warnings ?? []),
@@ -40,7 +38,6 @@ export function planWarnings(plan: Plan, maxCells = 2_000_000): readonly Warning
     ...jsonPathWarnings(plan),
     ...dataWarnings(plan),
     ...laterRowWarnings(plan, uses),
-    ...urlWarnings(plan, maxCells),
   ]);
   if (all.length <= planLimits.problems) return all;
   return [
@@ -50,7 +47,7 @@ export function planWarnings(plan: Plan, maxCells = 2_000_000): readonly Warning
 }
 
 /** Returns the plan with all its warnings, which commands and reports then only have to show. */
-export function withWarnings(plan: Plan, maxCells?: number): Plan {
-  const warnings = planWarnings(plan, maxCells);
+export function withWarnings(plan: Plan): Plan {
+  const warnings = planWarnings(plan);
   return warnings.length === 0 ? plan : { ...plan, warnings };
 }

@@ -6,6 +6,7 @@ import type { StreamedBody } from '../../http/request.ts';
 import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { JsonTemplate } from '../../scenario/values/json-template.ts';
 import { alphanumericBytes, type Random } from '../../scenario/values/random.ts';
+import { withEncodedValues } from './query-values.ts';
 import { joined, streamedFile } from './streamed-body.ts';
 import { checkLength, isStatic, maxBodyLength, type Variables } from '../../scenario/values/variables.ts';
 import type { BodySpec } from '../../../plan/steps.ts';
@@ -25,11 +26,18 @@ export interface RequestBody {
 
 type Files = Pick<Plan, 'files' | 'largeFiles'>;
 
-/** Returns null if the step has no body. Throws if a large file that it sends cannot be opened. */
-export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files = {}): RequestBody | null {
+/**
+ * Returns null if the step has no body. `type` is the Content-Type that the plan gives it. Throws if a large file that it
+ * sends cannot be opened.
+ */
+export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files = {}, type = ''): RequestBody | null {
   if (bodyBytes !== null)
     return { isFixed: false, contentType: null, render: (_variables, random) => alphanumericBytes(bodyBytes, random!) };
-  if (body !== null) return textBody(parseTemplate(body));
+  if (body !== null) {
+    // Some clients, such as curl, give that type to JSON and XML too.
+    const isForm = /^application\/x-www-form-urlencoded/i.test(type) && /^[^\s{<"]*(?:=|\$\{)/.test(body);
+    return textBody(isForm ? withEncodedValues(parseTemplate(body), 'form') : parseTemplate(body));
+  }
   switch (content?.type) {
     case undefined:
       return null;

@@ -41,9 +41,10 @@ export class RequestTemplate {
     this.#parseOptionsOfHead = forHead(parseOptions);
     this.#target = compileTarget(plan.baseUrl, request, originOf);
     this.#fixedTarget = this.#target.isFixed ? this.#target.render(null) : null;
-    this.#body = body ?? compileBody(request, plan);
+    const type = headerOf(plan, step, 'content-type');
+    this.#body = body ?? compileBody(request, plan, type);
     this.#headers = compileHeaders(plan, step, this.#body).map((header) => renderHeader(header, null) ?? header);
-    this.#typeOfBody = headerOf(plan, step, 'content-type') === '' ? this.#headers.find(isContentType) : undefined;
+    this.#typeOfBody = type === '' ? this.#headers.find(isContentType) : undefined;
     this.#hasHost = this.#headers.some(({ name }) => name.toLowerCase() === 'host');
     this.#hasClientHeader = this.#headers.some(isClientHeader);
     const sentNames = new Set(generalHeaders(plan, step).map(({ name }) => name));

@@ -5,6 +5,7 @@ import type { Origin, OriginOf } from '../../http/origin.ts';
 import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { checkLength, isStatic, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
 import type { RequestSpec } from '../../../plan/steps.ts';
+import { withEncodedValues } from './query-values.ts';
 
 /** The destination of a request: its origin, and the path with the query. */
 export interface Target {
@@ -21,7 +22,8 @@ export interface Target {
  * always appended to baseUrl. The query parameters follow, percent-encoded.
  */
 export function compileTarget(baseUrl: string, step: RequestSpec, originOf: OriginOf): Target {
-  const path = parseTemplate(step.path);
+  const written = parseTemplate(step.path);
+  const path = step.rawPath ? written : withEncodedValues(written, 'path');
   const query = step.queryParams.map((field) => ({
     name: encodeURIComponent(field.name.toWellFormed()),
     values: new FieldValues(field),

@@ -189,6 +189,7 @@ export class Variables implements Scope {
         if (value === undefined) return null;
         spend(value.length);
         if (write !== undefined && typeof part !== 'string') value = convertInPieces(value, write);
+        if (typeof part !== 'string' && part.encode !== undefined) value = part.encode(value);
         checkLength(text.length + value.length, maxLength);
         text += value;
       }

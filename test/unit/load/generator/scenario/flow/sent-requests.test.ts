@@ -59,3 +59,45 @@ describe('a row without a body', () => {
     expect(sent('json', 'POST', null)).toMatch(/application\/json.*\r\n\r\nnull$/s);
   });
 });
+
+describe('a value after "="', () => {
+  const sent = (request: object, v: string): string =>
+    runFlow({ steps: [{ set: { v, link: '/s?page=2' } }, { request }] }).requests[0]!;
+  const pathOf = (path: string, v: string, more = {}): string => sent({ path, ...more }, v).split(' ')[1]!;
+  const form = { method: 'POST', path: '/', headers: { 'Content-Type': 'application/x-www-form-urlencoded' } };
+  const values = ['R&D', 'C++', 'a#b', '100%', '%zz', 'a b', 'a=b?c/d', 'a\\b;"c"', 'Zoë 😀'];
+
+  it.each(['/s?q=${v}&x=1', 'https://127.0.0.1/s?x=1&q=${v}', '${link}&q=${v}', '/s?q=${urlEncode(v)}'])(
+    'arrives as it is in %s',
+    (path) => {
+      const arrived = values.map((v) => new URL(pathOf(path, v), 'http://shop').searchParams.get('q'));
+      expect(arrived).toEqual(values);
+    },
+  );
+
+  it('arrives as it is in a body that is a form', () => {
+    const bodies = values.map((v) => sent({ ...form, body: 'q=${v}&x=1' }, v).split('\r\n\r\n')[1]);
+    expect(bodies.map((body) => new URLSearchParams(body).get('q'))).toEqual(values);
+  });
+
+  it.each([
+    ['/s?q=${v}', 'R%26D%2b', '/s?q=R%26D%2b'],
+    ['/s?q=${v}', '1,2:a/b', '/s?q=1,2:a/b'],
+    ['/s?${v}', 'a=1&b=c+d', '/s?a=1&b=c+d'],
+    ['/s?x=1&${v}', 'a=1&b=2', '/s?x=1&a=1&b=2'],
+    ['${v}', '/s?a=1&b=c+d', '/s?a=1&b=c+d'],
+    ['/a=${v}', 'b+c', '/a=b+c'],
+  ])('keeps escapes and parts of a URL: %s with %s', (path, v, expected) => {
+    expect(pathOf(path, v)).toBe(expected);
+  });
+
+  it('keeps the escapes of a long value', () => {
+    expect(pathOf('/s?q=${v}', '%26'.repeat(30_000)) === `/s?q=${'%26'.repeat(30_000)}`).toBe(true);
+  });
+
+  it('stays as it is in a raw path, a whole form, and any other body', () => {
+    expect(pathOf('/s?q=${v}', 'a+b&c', { rawPath: true })).toBe('/s?q=a+b&c');
+    expect(sent({ ...form, body: '${v}' }, 'a=1&b=2')).toMatch(/\na=1&b=2$/);
+    expect(sent({ method: 'POST', path: '/', body: 'q=${v}' }, 'R&D')).toMatch(/\nq=R&D$/);
+  });
+});
