@@ -1,11 +1,12 @@
 import { unpack } from '../../../../lib/packed.ts';
 import { convertInPieces, spend, utf8InPieces } from '../../../syntax/expression/budget.ts';
 import type { Field, Part, Plan } from '../../../plan/plan.ts';
-import { parseTemplate, type Template } from '../../../syntax/template.ts';
+import { parseTemplate, solePlaceholder, type Template } from '../../../syntax/template.ts';
 import type { StreamedBody } from '../../http/request.ts';
 import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { JsonTemplate } from '../../scenario/values/json-template.ts';
 import { alphanumericBytes, type Random } from '../../scenario/values/random.ts';
+import { withEncodedValues } from './query-values.ts';
 import { joined, streamedFile } from './streamed-body.ts';
 import { checkLength, isStatic, maxBodyLength, type Variables } from '../../scenario/values/variables.ts';
 import type { BodySpec } from '../../../plan/steps.ts';
@@ -17,17 +18,26 @@ export interface RequestBody {
   readonly isFixed: boolean;
   /** Describes the body, unless the step has a Content-Type of its own. */
   readonly contentType: string | null;
+  /** Whether a single `${...}` is the whole body, which can then be null or empty. */
+  readonly isOneValue?: boolean;
   /** Returns null if a value is missing, or if it exceeds a limit. The parameters may be null if `isFixed`. */
   render(variables: Variables | null, random: Random | null): Buffer | StreamedBody | null;
 }
 
 type Files = Pick<Plan, 'files' | 'largeFiles'>;
 
-/** Returns null if the step has no body. Throws if a large file that it sends cannot be opened. */
-export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files = {}): RequestBody | null {
+/**
+ * Returns null if the step has no body. `type` is the Content-Type that the plan gives it. Throws if a large file that it
+ * sends cannot be opened.
+ */
+export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files = {}, type = ''): RequestBody | null {
   if (bodyBytes !== null)
     return { isFixed: false, contentType: null, render: (_variables, random) => alphanumericBytes(bodyBytes, random!) };
-  if (body !== null) return textBody(parseTemplate(body));
+  if (body !== null) {
+    // Some clients, such as curl, give that type to JSON and XML too.
+    const isForm = /^application\/x-www-form-urlencoded/i.test(type) && /^[^\s{<"]*(?:=|\$\{)/.test(body);
+    return textBody(isForm ? withEncodedValues(parseTemplate(body), 'form') : parseTemplate(body));
+  }
   switch (content?.type) {
     case undefined:
       return null;
@@ -35,6 +45,7 @@ export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files
       const json = new JsonTemplate(content.text);
       return {
         isFixed: json.isFixed,
+        isOneValue: solePlaceholder(json.pieces.filter((piece) => piece !== '')) !== null,
         contentType: 'application/json',
         render: bounded((variables) => bytesOf(json.render(variables))),
       };
@@ -53,6 +64,7 @@ export function compileBody({ body, bodyBytes, content }: BodySpec, files: Files
 function textBody(template: Template): RequestBody {
   return {
     isFixed: isStatic(template),
+    isOneValue: solePlaceholder(template) !== null,
     contentType: null,
     render: bounded((variables) => renderBytes(variables, template)),
   };
