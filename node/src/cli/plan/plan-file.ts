@@ -27,11 +27,8 @@ const noticeAfterMs = 3_000;
  */
 export async function loadPlan(file: string, overrides: PlanOverrides = {}): Promise<LoadedPlan> {
   const loaded = await loadPlanSilently(file, overrides);
-  const { withWarnings } = await import('../../load/parsing.ts');
-  // The rows of large files can be read only now that their locations are known.
-  const plan = loaded.plan.tables?.some(({ large }) => large) ? withWarnings(loaded.plan) : loaded.plan;
-  printWarnings(plan);
-  return { ...loaded, plan };
+  printWarnings(loaded.plan);
+  return loaded;
 }
 
 function printWarnings({ warnings = [] }: LoadedPlan['plan'], ofOptions: readonly string[] = []): void {
@@ -204,7 +201,7 @@ async function readFiles(
 async function parse(text: string, place: PlanPlace): Promise<LoadedPlan> {
   const { displayName, folder, checker } = place;
   const files = await readFiles(text, place, () => true);
-  const { InvalidPlanError } = await import('../../load/parsing.ts');
+  const { checkLargeFiles, InvalidPlanError } = await import('../../load/parsing.ts');
   const plan = await checker.check(text, displayName, files).catch((thrown: unknown) => {
     if (!(thrown instanceof InvalidPlanError)) throw thrown;
     // The general message tells clients of the API how to send a file.
@@ -216,7 +213,15 @@ async function parse(text: string, place: PlanPlace): Promise<LoadedPlan> {
   });
   if (Object.keys(files).length === 0) return { displayName, text, plan };
   const largeFiles = plan.largeFiles?.map((file) => ({ ...file, location: resolve(folder, file.path) }));
-  return { displayName, text, files, plan: largeFiles === undefined ? plan : { ...plan, largeFiles } };
+  const located = largeFiles === undefined ? plan : { ...plan, largeFiles };
+  // The rows of large files can be read only now that their locations are known.
+  const hasLargeTables = plan.tables?.some(({ large }) => large) === true;
+  return {
+    displayName,
+    text,
+    files,
+    plan: hasLargeTables ? checkLargeFiles(located, text, displayName, files) : located,
+  };
 }
 
 /** Reads each file once, however often the plan is parsed, because a file may be a pipe or very large. */

@@ -1,7 +1,7 @@
 import { visibleText } from '../../lib/escape/terminal.ts';
 import { sumBy } from '../../lib/sum.ts';
 import type { PlanOverrides } from '../../load/editing.ts';
-import { describeLoadAndLength, describePlan, withWarnings } from '../../load/parsing.ts';
+import { describeLoadAndLength, describePlan } from '../../load/parsing.ts';
 import { hasNoTimeLimit } from '../../load/plan/estimates.ts';
 import type { Plan } from '../../load/plan/plan.ts';
 import { type Schedule, schedulesOf } from '../../load/plan/schedules.ts';
@@ -24,7 +24,7 @@ const roomForUnknownEnd = 1.25;
 /** Runs `tutti validate`. Other programs read its first line and its JSON. */
 export async function validate(file: string, options: PlanOverrides & { readonly json?: true }): Promise<void> {
   const { plan } = await loadPlanSilently(file, options);
-  if (options.json) return printJson(toStoredPlan(withWarnings(plan)), true);
+  if (options.json) return printJson(toStoredPlan(plan), true);
   const steps = sumBy(plan.scenarios, (scenario) => scenario.steps.filter(({ kind }) => kind !== 'resources').length);
   printLine(
     `${file}: valid. ${describeLoadAndLength(plan)}, ${formatCounted(plan.scenarios.length, 'scenario')} with ${formatCounted(steps, 'step')}, against ${plan.baseUrl}`,

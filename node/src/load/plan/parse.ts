@@ -1,7 +1,5 @@
 import { buildPlan, withScenarioIteration } from './build/build.ts';
-import { withNumberWarnings } from './build/number-warnings.ts';
 import { otherFormatProblem } from './other-tools/files.ts';
-import { withLiteralText } from './template/literal-text.ts';
 import { readDocument } from './yaml/document.ts';
 import { withoutLookAlikes } from '../syntax/look-alikes.ts';
 import { type Violation, toProblems, atKey } from './problems.ts';
@@ -9,7 +7,7 @@ import { violationsOf, withoutConsequences } from './schema/issues.ts';
 import { filesNamedBy } from './files/named-files.ts';
 import { noFiles, type PlanFiles, withoutNamesakes } from './plan-files.ts';
 import { readPlanData } from './files/read-plan-data.ts';
-import type { Plan, PlanParseResult } from './plan.ts';
+import type { Plan, PlanParseResult, PlanProblem } from './plan.ts';
 import { ResolvedDocument } from './resolve/resolve.ts';
 import { ruleViolations } from './rules/rules.ts';
 import { planSchema } from './schema/schema.ts';
@@ -17,10 +15,12 @@ import { followVariables } from './rules/plan-variables.ts';
 import { withUsedColumns, withUsedRows } from './files/read-tables.ts';
 import { selectScenarios } from './select/select-scenarios.ts';
 import { runningScenarios, withoutTurnedOff } from './select/turned-off.ts';
-import { withHeaderWarnings } from './files/header-row.ts';
 import { readTimestamps } from './files/read-timestamps.ts';
-import { missingFieldWarnings } from './files/missing-fields.ts';
-import { rowSpellingWarnings, spellingWarnings } from './build/spelling-warnings.ts';
+import { type FindMistakes, type Mistake, placeMistakes } from './mistake.ts';
+import { lostSpellings } from './build/lost-spellings.ts';
+import { headersAsData } from './files/header-row.ts';
+import { missingFields } from './files/missing-fields.ts';
+import { durationsWithoutUnit } from './rules/duration-rules.ts';
 
 /**
  * Parses the text of a plan. Files, object stores, HTTP, the command line and the reducer of the replicated state all
@@ -30,10 +30,18 @@ import { rowSpellingWarnings, spellingWarnings } from './build/spelling-warnings
  *
  * An invalid plan may have been copied from a web page or a word processor, so it is parsed again with plain quotes and
  * spaces in place of typographic ones.
+ *
+ * With `findMistakes`, it also refuses a plan that could run but would not do what it says: for what that function
+ * finds in the built plan, and for what only the text shows.
  */
-export function parsePlan(text: string, files: PlanFiles = noFiles): PlanParseResult {
-  const { result, parsedText } = parseWhole(text, files);
-  return result.ok ? withoutTurnedOff(parsedText, result.plan, (rest) => parseWhole(rest, files).result) : result;
+export function parsePlan(text: string, files: PlanFiles = noFiles, findMistakes?: FindMistakes): PlanParseResult {
+  const { result, built, parsedText } = parseWhole(text, files);
+  const running = result.ok
+    ? withoutTurnedOff(parsedText, result.plan, (rest) => parseWhole(rest, files).result)
+    : result;
+  if (findMistakes === undefined || built === undefined || (result.ok && !running.ok)) return running;
+  const problems = built.problemsWith(findMistakes(running.ok ? running.plan : built.plan));
+  return problems.length === 0 ? running : { ok: false, problems };
 }
 
 /** Returns the text of a valid plan without its disabled scenarios, so that its lists match those of the parsed plan. */
@@ -42,19 +50,25 @@ export function runningText(text: string, files: PlanFiles = noFiles): string {
   return result.ok ? selectScenarios(parsedText, result.plan, runningScenarios(result.plan), true) : text;
 }
 
-function parseWhole(text: string, files: PlanFiles): { readonly result: PlanParseResult; readonly parsedText: string } {
-  const { result, hasPastedFiles } = parseAsWritten(text, files, false);
-  if (result.ok) return { result, parsedText: text };
+interface Parsed {
+  readonly result: PlanParseResult;
+  /** Present also if the violations allow a build, so that one check lists the plan's mistakes too. */
+  readonly built?: { readonly plan: Plan; problemsWith(mistakes: readonly Mistake[]): readonly PlanProblem[] };
+}
+
+function parseWhole(text: string, files: PlanFiles): Parsed & { readonly parsedText: string } {
+  const { hasPastedFiles, ...parsed } = parseAsWritten(text, files, false);
+  if (parsed.result.ok) return { ...parsed, parsedText: text };
   const typed = withoutLookAlikes(text);
   const isSame = typed === text && !hasPastedFiles;
-  return { result: isSame ? result : parseAsWritten(typed, files, true).result, parsedText: typed };
+  return { ...(isSame ? parsed : parseAsWritten(typed, files, true)), parsedText: typed };
 }
 
 function parseAsWritten(
   text: string,
   files: PlanFiles,
   isPasted: boolean,
-): { readonly result: PlanParseResult; readonly hasPastedFiles: boolean } {
+): Parsed & { readonly hasPastedFiles: boolean } {
   const { lines, document: written, violations } = readDocument(text);
   const message = otherFormatProblem(text, written?.value);
   if (message !== null)
@@ -67,23 +81,31 @@ function parseAsWritten(
   );
   if (unambiguous !== files) return parseAsWritten(text, unambiguous, isPasted);
   // Without the steps of an included file, the rules would only report what follows from that.
-  const checked =
-    document?.inclusionViolations.length === 0
-      ? check(document, files, violations)
-      : [...violations, ...(document?.inclusionViolations ?? [])];
-  const result: PlanParseResult =
-    'scenarios' in checked
-      ? { ok: true, plan: checked }
-      : { ok: false, problems: toProblems(text, lines, checked, written?.offsetOf ?? (() => 0)) };
-  return { result, hasPastedFiles: document?.files.hasLookAlikes === true };
+  const {
+    plan,
+    wrong,
+    mistaken = () => [],
+  }: Checked = document?.inclusionViolations.length === 0
+    ? check(document, files, violations)
+    : { wrong: [...violations, ...(document?.inclusionViolations ?? [])] };
+  const problemsOf = (all: readonly Violation[]): readonly PlanProblem[] =>
+    toProblems(text, lines, all, written?.offsetOf ?? (() => 0));
+  return {
+    result: plan && wrong.length === 0 ? { ok: true, plan } : { ok: false, problems: problemsOf(wrong) },
+    ...(plan && { built: { plan, problemsWith: (mistakes) => problemsOf([...wrong, ...mistaken(mistakes)]) } }),
+    hasPastedFiles: document?.files.hasLookAlikes === true,
+  };
 }
 
-/** Builds the plan, or returns what is wrong with it, including the violations `ofYaml`. */
-function check(
-  document: ResolvedDocument,
-  files: PlanFiles,
-  ofYaml: readonly Violation[],
-): Plan | readonly Violation[] {
+interface Checked {
+  readonly plan?: Plan;
+  readonly wrong: readonly Violation[];
+  /** Places the mistakes of the built plan, and adds those that only the document shows. */
+  readonly mistaken?: (mistakes: readonly Mistake[]) => readonly Violation[];
+}
+
+/** Builds the plan if that is possible, and lists what is wrong with it, including the violations `ofYaml`. */
+function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Violation[]): Checked {
   const data = readPlanData(document, files);
   const { tables, ofScenario } = data.tables;
   document.fillFigures(ofScenario.flatMap((table) => (typeof table === 'number' ? tables[table]!.columns : [])));
@@ -96,27 +118,31 @@ function check(
   const variables = followVariables(document.draft, data.tables);
   const rules = ruleViolations(document, data.tables, variables);
   const violations = withoutConsequences([...issues, ...data.violations, ...timestamps.violations, ...rules]);
-  const all = [...ofYaml, ...document.place(violations)];
-  if (!parsed.success || all.length > 0) return all;
+  const wrong = [...ofYaml, ...document.place(violations)];
+  if (!parsed.success || !wrong.every(({ allowsBuild }) => allowsBuild)) return { wrong };
   const used = withUsedRows(withUsedColumns(data.tables, variables.usedColumns), variables.usedRows);
   const complete = { ...data, counts: timestamps.counts, tables: used };
   const built = buildPlan(parsed.data, document, complete, variables.setsOfScenario);
   if (runningScenarios(built).length === 0) {
     const message =
       'every scenario has a weight, a rate or a number of users of 0, so nothing would run; raise one of them';
-    return document.place([atKey([parsed.data.load === undefined ? 'scenarios' : 'load'], message)]);
+    return { wrong: document.place([atKey([parsed.data.load === undefined ? 'scenarios' : 'load'], message)]) };
   }
-  const plan = withScenarioIteration(withLiteralText(built));
-  const warned = withNumberWarnings(plan, document);
-  const warnings = (warned.warnings ?? []).concat(
-    timestamps.warnings,
-    spellingWarnings(plan, document),
-    rowSpellingWarnings(plan, used.contents),
-    used.contents.flatMap((content, table) =>
-      content?.gaps?.size ? missingFieldWarnings(plan, table, () => content.gaps) : [],
-    ),
-  );
-  return document.finish(
-    withHeaderWarnings(warnings.length === 0 ? warned : { ...warned, warnings }, document.draft, data.tables),
-  );
+  const plan = withScenarioIteration(built);
+  const { warnings } = timestamps;
+  const mistaken = (mistakes: readonly Mistake[]): readonly Violation[] => {
+    const ofData = [
+      ...timestamps.mistakes,
+      ...lostSpellings(plan, document, used.contents),
+      ...headersAsData(plan, document.draft, data.tables),
+      ...used.contents.flatMap((content, table) =>
+        content?.gaps?.size ? missingFields(plan, table, () => content.gaps) : [],
+      ),
+    ];
+    return document.placeMistakes([
+      ...durationsWithoutUnit(document),
+      ...placeMistakes([...ofData, ...mistakes], document),
+    ]);
+  };
+  return { plan: document.finish(warnings.length === 0 ? plan : { ...plan, warnings }), wrong, mistaken };
 }

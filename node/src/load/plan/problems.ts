@@ -23,6 +23,8 @@ export interface Violation {
    * What to point at: the value (the default), its key, or, for a missing field, the key of the mapping that lacks it.
    */
   readonly at?: 'value' | 'key' | 'parent';
+  /** Whether the plan can still be built, so that the same check finds its mistakes too (mistake.ts). */
+  readonly allowsBuild?: true;
   /** Part of the value's text, to point at it more precisely. */
   readonly fragment?: string;
   /** The position in the text, if known. It takes precedence over the fields above. */

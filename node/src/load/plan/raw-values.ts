@@ -21,7 +21,7 @@ export function entriesAt(value: unknown, key: string): readonly [string, unknow
 }
 
 /** A text of the document that can contain variables. */
-export interface PlacedTemplate extends Partial<Pick<Declaration, 'syntax' | 'lenient'>> {
+export interface PlacedTemplate extends Partial<Pick<Declaration, 'syntax'>> {
   readonly path: Path;
   readonly text: string;
   /** Whether the text is a key or a value of the document. The default is a value. */

@@ -41,7 +41,7 @@ export {
   headerOf,
   inExpression,
   jsonValuesOf,
-  listWarning,
+  listAsText,
   soleValueOf,
   textValuesAt,
   textValuesOf,

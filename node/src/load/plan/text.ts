@@ -1,8 +1,8 @@
 /** Parsing, checking and editing the text of a plan. This loads the whole parser, so no generator may import it. */
 
 export { draftOf } from './draft/read-draft.ts';
-export { headerWarnings, standIn } from './files/header-row.ts';
-export { missingFieldWarnings } from './files/missing-fields.ts';
+export { headerAsData, standIn } from './files/header-row.ts';
+export { missingFields } from './files/missing-fields.ts';
 export { filesNamedIn, mayNameFiles } from './files/named-files.ts';
 export { formatOfPath } from './files/read-tables.ts';
 export { importsOf, isWellKnown, pathsOfImport } from './grpc/imports.ts';

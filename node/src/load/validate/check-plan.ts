@@ -2,8 +2,8 @@ import { TuttiError } from '../../lib/errors.ts';
 import type { PlanFiles } from '../plan/plan-files.ts';
 import { describePlanProblems, parsePlan } from '../plan/text.ts';
 import type { Plan, PlanParseResult, PlanProblem } from '../plan/plan.ts';
-import { shortfallProblems } from './shortfalls.ts';
 import { withWarnings } from './warnings/plan-warnings.ts';
+import { findMistakes } from './mistakes/find-mistakes.ts';
 
 /** Checks the text of a plan and the files that came with it, and adds its warnings. Rejects with PLAN_INVALID; see `planOrThrow`. */
 export type CheckPlan = (planText: string, fileName?: string, files?: PlanFiles) => Promise<Plan>;
@@ -24,12 +24,21 @@ export function planOrThrow(parsed: PlanParseResult, fileName = 'plan'): Plan {
   return parsed.plan;
 }
 
-/** Like `parsePlan`, but also refuses a load that cannot be sent, and adds the warnings that need no text. */
+/** Parses a plan, refuses it if it would not do what it says, and adds its warnings. */
 export function parseAndWarn(text: string, files?: PlanFiles): PlanParseResult {
-  const parsed = parsePlan(text, files);
-  if (!parsed.ok) return parsed;
-  const problems = shortfallProblems(parsed.plan, text);
-  return problems.length > 0 ? { ok: false, problems } : { ok: true, plan: withWarnings(parsed.plan) };
+  const parsed = parsePlan(text, files, findMistakes);
+  return parsed.ok ? { ok: true, plan: withWarnings(parsed.plan) } : parsed;
+}
+
+/** Checks the rows of the large files of a plan, which has their locations by now. Throws `InvalidPlanError`. */
+export function checkLargeFiles(plan: Plan, text: string, fileName: string, files: PlanFiles): Plan {
+  const mistakes = findMistakes(plan);
+  if (mistakes.length > 0)
+    planOrThrow(
+      parsePlan(text, files, () => mistakes),
+      fileName,
+    );
+  return withWarnings(plan);
 }
 
 /** Checks a plan on the thread of the caller, which may take seconds. A node uses a `PlanChecker` instead. */

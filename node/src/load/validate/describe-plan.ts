@@ -10,7 +10,6 @@ import { hasChains, planOf, type Schedule, schedulesOf } from '../plan/schedules
 import { arrivalsBefore } from '../schedule/arrivals.ts';
 import { totalAt } from '../schedule/curve.ts';
 import { meanThinkMs } from './warnings/load-warnings.ts';
-import { planWarnings } from './warnings/plan-warnings.ts';
 
 /** Describes the load of a plan and its length in a few words. */
 export function describeLoadAndLength(plan: Plan): string {
@@ -38,7 +37,7 @@ export function describePlan(plan: Plan): readonly Line[] {
   return [
     ...schedulesOf(plan).flatMap((each) => describeSchedule(plan, each)),
     ...describeExtras(plan),
-    ...planWarnings(plan).map(({ text }): Line => ['warning', text]),
+    ...(plan.warnings ?? []).map(({ text }): Line => ['warning', text]),
   ];
 }
 

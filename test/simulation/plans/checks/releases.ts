@@ -12,11 +12,20 @@ interface Correction {
  * refuses on purpose are not generated.
  */
 export const corrections: readonly Correction[] = [
+  { reason: 'a code keeps its zeros and its plus', avoid: withoutCodes },
   {
     reason: 'a value in a query is encoded',
     avoid: (plan) => withSteps(plan, ({ request }) => request && (request.path = request.path.replace(/\?q=.*/, ''))),
   },
 ];
+
+function withoutCodes<Part>(part: Part): Part {
+  if (part instanceof Plain) return new Plain(part.text.replace(/^(?:00|\+|0x)(\d+)F?$/, '$1')) as Part;
+  if (typeof part !== 'object' || part === null) return part;
+  return (
+    Array.isArray(part) ? part.map(withoutCodes) : mapValues(part as Record<string, unknown>, withoutCodes)
+  ) as Part;
+}
 
 /** Returns a copy of the plan in which `change` has been applied to each step. */
 function withSteps(plan: Plan, change: (step: Step) => unknown): Plan {

@@ -3,7 +3,7 @@ import { Plain, type Written } from '../plan.ts';
 import {
   convert,
   fromJson,
-  fromYaml,
+  fromVariables,
   isScalar,
   jsonOf,
   jsonScalar,
@@ -90,7 +90,7 @@ export const compute = (written: Written, lookup: Lookup): Value =>
     const isPlain = leaf instanceof Plain;
     const text = isPlain ? leaf.text : leaf;
     const source = /^\$\{([^}]+)\}$/.exec(text)?.[1];
-    if (source === undefined) return isPlain ? fromJson(jsonOf(fromYaml(text))) : scalar(render(text, lookup));
+    if (source === undefined) return isPlain ? fromJson(jsonOf(fromVariables(leaf))) : scalar(render(text, lookup));
     const value = evaluate(source, lookup);
     if (isPlain)
       return typeof dataOf(value) === 'string' && jsonScalar.test(textOf(value)) ? fromJson(textOf(value)) : value;

@@ -59,7 +59,7 @@ export function fromOption(text: string, replaced: Value): Value {
 
 export function fromCell(cell: string | Plain, { source }: DataSet): Scalar {
   if (typeof cell === 'string') return scalar(cell);
-  return ['csv', 'content', 'headless'].includes(source) ? scalar(cell.text) : fromYaml(cell.text);
+  return ['csv', 'content', 'headless'].includes(source) ? scalar(cell.text) : (fromVariables(cell) as Scalar);
 }
 
 export function fromJson(text: string): Value {

@@ -212,7 +212,7 @@ it('says only once that a run is too short, and keeps the other warnings in any 
   const other = 'the step "too short to reach a steady load" has a problem';
   const plan = planOf({ ...users, duration: '2s', steps: pages(8) });
   const reworded = planWarnings(plan).map((each) => ({ ...each, text: 'in other words' }));
-  const report = quickly({ ...plan, warnings: [...reworded, warning('unused_set', 'set:a', other)] });
+  const report = quickly({ ...plan, warnings: [...reworded, warning('missing_content_type', 'set:a', other)] });
   expect(report).toMatchObject({ tooShortFor: ['visit'], warnings: [other] });
 });
 

@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import type { PlanFiles } from '../../../../node/src/load/plan/plan-files.ts';
 import { describePlanProblems } from '../../../../node/src/load/plan/problems.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
+import { parseAndWarn } from '../../../../node/src/load/validate/check-plan.ts';
 import type { Plan } from '../../../../node/src/load/plan/plan.ts';
 
 export const example = (name: string): string =>
@@ -32,6 +33,12 @@ export function problemsOf(text: string): readonly string[] {
     .split('\n')
     .slice(0, -1)
     .map((line) => line.replace('plan.yaml:', ''));
+}
+
+/** Lists why the commands refuse a plan. `planOf` and `problemsOf` only check that it could run. */
+export function refusalsOf(text: string, files?: PlanFiles): readonly string[] {
+  const result = parseAndWarn(text, files);
+  return result.ok ? [] : result.problems.map(({ message }) => message);
 }
 
 /** The minimal plan with one line replaced. */

@@ -1,12 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { JsonTemplate } from '../../../../node/src/load/generator/scenario/values/json-template.ts';
 import { Variables } from '../../../../node/src/load/generator/scenario/values/variables.ts';
-import { dataWarnings } from '../../../../node/src/load/validate/warnings/data-warnings.ts';
 import { schedulesOf } from '../../../../node/src/load/plan/schedules.ts';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { RunSecrets } from '../../../../node/src/load/secrets/run-secrets.ts';
-import { minimal, planOf, problemsOf } from './a-plan.ts';
-import { textsOf } from '../../../support/sent-warnings.ts';
+import { minimal, planOf, problemsOf, refusalsOf } from './a-plan.ts';
 
 const account = { content: 'name,first-name\nann,Ann\nbob,Bob', per: 'user', strategy: 'unique' };
 const term = { content: 'text,n\nhat,1\nR&D,2\ncap,3', strategy: 'unique' };
@@ -55,14 +53,6 @@ describe('data sets', () => {
     expect(node?.type === 'set' && new JsonTemplate(node.values[0]!.value).render(variables)).toBe('[7,"7",8]');
   });
 
-  it('replaces only declared sets where unknown names stay text', () => {
-    const text = '${term.text} ${urlEncode(account.name)} ${shop.name} ${base64Url(term.text)}';
-    const plan = planOf(textOf([{ steps: [get('/', { assertions: [{ type: 'bodyContains', text }] })] }]));
-    expect(plan.scenarios[0]!.steps[0]!.assertions).toMatchObject([
-      { text: '${term.text} ${urlEncode(account.name)} $${shop.name} ${base64Url(term.text)}' },
-    ]);
-  });
-
   const rows = users({ iterations: 'rows' });
   it.each<[string, readonly object[], object?]>([
     ['has no column "nme"; did you mean account.name?', [using('/${account.nme}')]],
@@ -102,7 +92,7 @@ describe('data sets', () => {
   const fileOnly = { data: {} };
   it.each<[string | null, readonly object[], object?]>([
     [null, [using(both), using(both)]],
-    ['no scenario uses the set "term"', [using('/${account.name}')]],
+    [null, [using('/${account.name}')]],
     ['has 2 rows, but "s0" and "s1" need about 3, because', [using(both), using(both, users({ users: 2 }))]],
     [
       'has 3 rows, but "s0" and "s1" need about 6 at the planned pace',
@@ -131,11 +121,8 @@ describe('data sets', () => {
       fileOnly,
     ],
     ['the set "term" gives each iteration another row', [{ steps: [login(both), get('/')] }]],
-  ])('warns: %s', (message, scenarios, more) => {
-    const plan = planOf(textOf(scenarios, more));
-    expect(textsOf(dataWarnings(plan))).toEqual(
-      message === null ? [] : [expect.stringContaining(message)],
-    );
+  ])('refuses: %s', (message, scenarios, more) => {
+    expect(refusalsOf(textOf(scenarios, more))).toEqual(message === null ? [] : [expect.stringContaining(message)]);
   });
 
   it('hides the rows of a shared plan, but not how they are used', () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { arrivalTimeMs } from '../../../../node/src/load/schedule/arrivals.ts';
 import { byDepth } from '../../../support/depth.ts';
 import { csvOf, hasLateRow, loggedTimes, timedPlan } from '../../../support/logged-times.ts';
-import { planOf, problemsOf } from './a-plan.ts';
+import { planOf, problemsOf, refusalsOf } from './a-plan.ts';
 
 const textOf = (cells: readonly string[]): string => timedPlan(`{ content: ${JSON.stringify(csvOf(cells))} }`);
 const warningsOf = (cells: readonly string[]) => planOf(textOf(cells)).warnings ?? [];
@@ -22,9 +22,9 @@ describe('the times of a load', () => {
         expect(sorted.map((_, row) => Math.floor(arrivalTimeMs(load, row) / slotMs + 1e-9))).toEqual(
           sorted.map((ms) => Math.floor((ms - zeroMs) / slotMs)),
         );
+        expect(refusalsOf(textOf(log.cells))).toHaveLength(Number(hasLateRow(log)));
         const isRound = (unitMs: number): boolean => sorted.length > 1 && sorted.every((ms) => ms % unitMs === 0);
         expect(warnings.map(({ code }) => code)).toEqual([
-          ...(hasLateRow(log) ? ['times_out_of_order'] : []),
           ...(isRound(60_000) || (isRound(100_000) && log.spelling.startsWith('unix')) ? ['times_look_rounded'] : []),
         ]);
       }),
@@ -32,7 +32,7 @@ describe('the times of a load', () => {
     );
   });
 
-  it('are doubted if a spreadsheet has saved them as days', () => {
+  it('are refused if a spreadsheet has saved them as days', () => {
     const sheet = fc.record({
       startMs: fc.nat(dayMs),
       gapsMs: fc.array(fc.integer({ min: 1_000, max: 1_500_000 }), { minLength: 3, maxLength: 20 }),
@@ -46,7 +46,7 @@ describe('the times of a load', () => {
         const days = [0, ...gapsMs].map((gap) => (startMs += gap) / dayMs).map((each) => (day ? day + each : each % 1));
         const cells = days.map((each) => each.toFixed(decimals).replace('.', point));
         fc.pre(day > 0 || !cells.some((cell) => cell.startsWith('1')));
-        expect(codesOf(cells)).toEqual(['times_look_like_days']);
+        expect(refusalsOf(textOf(cells))).toEqual([expect.stringContaining('days of a spreadsheet')]);
       }),
       runs,
     );
@@ -71,12 +71,18 @@ describe('the times of a load', () => {
   });
 
   it.each([
-    ['times_out_of_order', 'row 2 of', ['5.9', '5.1', '7.0'], ['5.1', '5.9', '7.0']],
-    ['fractions_ignored', 'row 2 of', ['5.3', '5', '5.7'], ['5.0', '5.3', '5.7']],
+    ['row 2 of', ['5.9', '5.1', '7.0'], ['5.1', '5.9', '7.0']],
+    ['row 2 of', ['5.3', '5', '5.7'], ['5.0', '5.3', '5.7']],
+    ['within 1s', ['46082.40', '46082.42'], ['2026-03-01 09:36:00', '2026-03-01 10:04:48']],
+    ['within 3s', ['46082.39583', '46084.5'], ['0', '2.104']],
+  ])('are refused with "%s" for %j, until the advice is followed', (text, cells, mended) => {
+    expect(refusalsOf(textOf(cells))).toEqual([expect.stringContaining(text)]);
+    expect([refusalsOf(textOf(mended)), codesOf(mended)]).toEqual([[], []]);
+  });
+
+  it.each([
     ['fractions_ignored', '2.4 hours', ['5.25', '5.29', '9005.9'], ['5', '5', '9005']],
     ['fractions_ignored', '2.4 hours', ['5.01', '5.02', '9005'], ['5.01', '5.02', '8005']],
-    ['times_look_like_days', 'within 1s', ['46082.40', '46082.42'], ['2026-03-01 09:36:00', '2026-03-01 10:04:48']],
-    ['times_look_like_days', 'within 3s', ['46082.39583', '46084.5'], ['0', '2.104']],
     ['times_look_rounded', 'minutes', ['09:30:00', '09:30:00', '09:31:00'], ['0', '0', '60']],
     ['times_look_rounded', 'minutes', ['1772360000000', '1772360000000'], ['1772360001000', '1772360003000']],
     ['pause_in_times', 'row 3 of', ['0', '2', '86397', '86399'], ['1772323197', '1772323199', '1772323200']],
@@ -100,13 +106,8 @@ describe('the times of a load', () => {
     [['09:00:00', '10:00:00', '11:00:00']],
     [['5.25', '9005.9']],
     [['2026-03-01T09:00:01Z', '2026-03-01T09:00:02Z', '2026-03-01T19:00:00Z']],
-  ])('%j need no warning', (cells) => {
-    expect(codesOf(cells)).toEqual([]);
-  });
-
-  it('are spread over their second if whole seconds mix with fractions out of order', () => {
-    const { load } = planOf(textOf(['5.3', '5', '5.7', '5']));
-    expect([0, 1, 2, 3].map((row) => arrivalTimeMs(load, row))).toEqual([0, 250, 500, 750]);
+  ])('%j raise no doubt', (cells) => {
+    expect([refusalsOf(textOf(cells)), codesOf(cells)]).toEqual([[], []]);
   });
 
   it.each(['1.77239E+12', '2e+09', '1.77239E12'])('%s is refused with advice to go back to the original', (cell) => {

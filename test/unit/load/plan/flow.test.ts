@@ -96,19 +96,23 @@ describe('a plan with flow', () => {
   });
 });
 
-describe('a text in a lenient field', () => {
-  const expressionsIn = (text: string): readonly string[] =>
-    templateExpressions(planOf(withSteps(`{ ${get}, assertions: [{ type: bodyContains, text: '${text}' }] }`)));
+describe('a text that an assertion looks for', () => {
+  const withText = (text: string): string =>
+    withSteps(`{ ${get}, assertions: [{ type: bodyContains, text: '${text}' }] }`);
 
-  it.each(['${7*7}', '${user.name}', '${user + 1}', '${format(user)}', '${size(cart)}', '$${hex(user)}'])(
-    '%s stays text',
+  it.each(['${7*7}', '${user.name}', '${format(user)}', '${size(cart)}'])(
+    '%s is refused, until it is escaped',
     (text) => {
-      expect(expressionsIn(text)).toEqual([]);
+      expect(problemsOf(withText(text))).toEqual([expect.stringContaining('(for text, write $${ instead of ${)')]);
+      expect(templateExpressions(planOf(withText(`$${text}`)))).toEqual([]);
     },
   );
 
-  it('is an expression if it calls a function with what the plan has', () => {
-    expect(expressionsIn('${hex(user)} ${toJson({"a": env.A})}')).toEqual(['hex(user)', 'toJson({"a": env.A})']);
+  it('has expressions like any other', () => {
+    const expressions = ['hex(user)', 'toJson({"a": env.A})', 'user + 1'];
+    expect(templateExpressions(planOf(withText(expressions.map((each) => `\${${each}}`).join(' '))))).toEqual(
+      expressions,
+    );
   });
 });
 

@@ -6,8 +6,7 @@ import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
 import { fromStoredPlan, toStoredPlan } from '../../../../node/src/load/plan/shape/stored-plan.ts';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
 import { metricsText } from '../result/metrics-sample.ts';
-import { planOf } from './a-plan.ts';
-import { textsOf } from '../../../support/sent-warnings.ts';
+import { planOf, refusalsOf } from './a-plan.ts';
 
 const withStep = (step: string): string => metricsText().replace('record: { visits: 1 }', `{ ${step} }`);
 const withMetrics = (...names: string[]): string =>
@@ -40,11 +39,14 @@ it.each([
   expect(parsePlan(text)).toMatchObject({ problems: [{ message: expect.stringContaining(words) as string }] });
 });
 
-it('warns only of metrics that nothing records', () => {
-  const warnings = (text: string): string => textsOf(planWarnings(planOf(text))).join('\n');
-  expect(warnings(metricsText('pool, expect: max < 1'))).toBe('');
-  expect(warnings(withMetrics('idle'))).toContain('no scenario records the metric idle');
-  expect(warnings(metricsText('pool, expect: max < 1, step: order'))).toContain('"order" does not record it');
+it('refuses a threshold on a metric that nothing records', () => {
+  expect([refusalsOf(metricsText('pool, expect: max < 1')), refusalsOf(withMetrics('idle'))]).toEqual([[], []]);
+  expect(
+    refusalsOf(metricsText('idle, expect: count > 1').replace('metrics:\n', 'metrics:\n  idle: { type: count }\n')),
+  ).toEqual([expect.stringContaining('no scenario records it')]);
+  expect(refusalsOf(metricsText('pool, expect: max < 1, step: order'))).toEqual([
+    expect.stringContaining('"order" does not record it'),
+  ]);
 });
 
 it('stores the keys in the log, and masks their credentials', () => {

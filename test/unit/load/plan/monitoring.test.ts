@@ -6,8 +6,7 @@ import { selectScenarios } from '../../../../node/src/load/plan/select/select-sc
 import { planShape } from '../../../../node/src/load/plan/shape/plan-shape.ts';
 import { partsOf } from '../../../../node/src/load/run/monitoring/promql.ts';
 import { maskPlan } from '../../../../node/src/load/secrets/mask-plan.ts';
-import { planWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
-import { minimal, planOf } from './a-plan.ts';
+import { minimal, planOf, refusalsOf } from './a-plan.ts';
 
 const prometheus = "{ prometheus: 'http://prometheus:9090' }";
 const textOf = (monitoring: string | null, metrics: string | null = 'cpu: { query: up }', threshold?: string): string =>
@@ -67,7 +66,7 @@ it('makes a query a gauge that no step has to record, also for one scenario alon
     metrics: [{ name: 'cpu', type: 'gauge' }],
     thresholds: [{ type: 'gauge', limit: 0.8 }],
   });
-  expect(planWarnings(plan).map(({ code }) => code)).not.toContain('metric_never_recorded');
+  expect(refusalsOf(text)).toEqual([]);
   const { monitoring, thresholds } = planOf(selectScenarios(text, plan, ['look'], true));
   expect({ monitoring, thresholds }).toEqual({ monitoring: plan.monitoring, thresholds: plan.thresholds });
 });

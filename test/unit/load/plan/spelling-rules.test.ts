@@ -68,6 +68,7 @@ it.each([
   ['.5', sending('v > user ? v * 2.0 + (v + 1) : 0.0'), 'GET /2.5'],
   ['True', sending('[v]'), 'GET /[true]'],
   ['1.10', guarded('v != other'), 'DELETE /'],
+  ['1', guarded('account.zip == "01234" || account.zip != "1234"'), 'DELETE /'],
   ['007', guarded('v == "007"'), 'DELETE /'],
   ['1', guarded('locked && account.zip != 1 && string(account.zip) != other'), 'DELETE /'],
 ])('accepts the variable "%s" with the steps %s', (value, steps, request) => {
@@ -75,7 +76,6 @@ it.each([
 });
 
 it.each([
-  [guarded('account.zip == "01234"'), /^data\.account\.rows\[1\]: .* account\.zip .* it is a number; write /],
   [`{ set: { a: '\${locked}' } }, ${guarded('a != other')}`, /^scenarios\[0\]\.dataFile\.rows\[0\]: .* write true/],
 ])('refuses a row that %s may compare with text', (steps, problem) => {
   expect(problemsOf(planWith('1', steps))).toEqual([expect.stringMatching(problem)]);

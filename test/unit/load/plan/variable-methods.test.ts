@@ -20,7 +20,7 @@ const textWith = (method: string, keys: object, stepKeys: object = {}) =>
   });
 const planWith = (method: string, keys: object = {}, stepKeys: object = {}) =>
   planOrThrow(parseAndWarn(textWith(method, keys, stepKeys)));
-const rowsWith = (method: string) => ({ data: { call: { rows: [{ method }] } } });
+const rowsWith = (method: string) => ({ data: { call: { rows: [{ method }], per: 'iteration' } } });
 const emptyVariables = () => new Variables({ shared: [], unixMs: () => 0, uuid: () => '' });
 
 it('a method that never changes is stored and checked like a literal', () => {

@@ -7,9 +7,10 @@ import { dataWarnings } from '../../../../node/src/load/validate/warnings/data-w
 import { packTable } from '../../../../node/src/load/plan/files/table.ts';
 import type { DataStrategy, Plan } from '../../../../node/src/load/plan/plan.ts';
 import { aPlan, aStep } from '../generator/fixtures.ts';
-import { planOf } from '../plan/a-plan.ts';
+import { planOf, refusalsOf } from '../plan/a-plan.ts';
 import { textsOf } from '../../../support/sent-warnings.ts';
-import { planWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
+import { rowShortages } from '../../../../node/src/load/validate/row-shortages.ts';
+import { findMistakes } from '../../../../node/src/load/validate/mistakes/find-mistakes.ts';
 
 const warnings = (rowCount: number, strategy: DataStrategy, plan: Partial<Plan> = {}, cacheMs?: number): number => {
   const step = aStep(cacheMs === undefined ? {} : { cacheMs });
@@ -20,10 +21,10 @@ const warnings = (rowCount: number, strategy: DataStrategy, plan: Partial<Plan> 
   ];
   const rows = Array.from({ length: rowCount }, () => [{ text: '1', isJson: false }]);
   const tables = [packTable('users.csv', { columns: ['id'], rows })];
-  return dataWarnings(aPlan({ scenarios, tables, ...plan })).length;
+  return rowShortages(aPlan({ scenarios, tables, ...plan })).length;
 };
 
-it('warns if the rows of a unique file will not suffice', () => {
+it('finds out if the rows of a unique file will not suffice', () => {
   // Half of 1,000 arrivals.
   expect([499, 500].map((rows) => warnings(rows, 'unique'))).toEqual([1, 0]);
   expect(warnings(1, 'cycle')).toBe(0);
@@ -81,10 +82,8 @@ scenarios: [{ name: s, dataFile: { path: d.csv }, steps: [{ request: { method: G
   });
 
   const withColumns = (columns: string): string => text.replace('d.csv', `d.csv, columns: [${columns}]`);
-  const topOf = (plan: Plan): string =>
-    textsOf(planWarnings(plan))
-      .map((each) => /begin with (.*?),/.exec(each)?.[1] ?? each)
-      .join();
+  const topOf = (refusals: readonly string[]): string =>
+    refusals.map((each) => /begin with (.*?),/.exec(each)?.[1] ?? each).join();
   const accounts = 'ann,s3cret / bob,hunter2 / cy,letmein';
 
   it.each([
@@ -121,7 +120,7 @@ scenarios: [{ name: s, dataFile: { path: d.csv }, steps: [{ request: { method: G
   ])('with the columns %s, %j begins with "%s"', (columns, csv, expected) => {
     for (const encoding of ['utf8', 'utf16le'] as const) {
       const saved = Buffer.from(`\ufeff${csv.replaceAll(' / ', '\r\n')}\r\n`, encoding);
-      expect(topOf(planOf(withColumns(columns), { 'd.csv': saved.toString('base64') }))).toBe(expected);
+      expect(topOf(refusalsOf(withColumns(columns), { 'd.csv': saved.toString('base64') }))).toBe(expected);
     }
   });
 
@@ -136,6 +135,7 @@ scenarios: [{ name: s, dataFile: { path: d.csv }, steps: [{ request: { method: G
     const headless = planOf(withColumns('a, b'), {
       'd.csv': summarizeFile(location, [{ format: 'csv', encoding: null, columns: ['a', 'b'] }]),
     });
-    expect(topOf({ ...headless, largeFiles: [{ ...headless.largeFiles![0]!, location }] })).toBe('a header');
+    const located = { ...headless, largeFiles: [{ ...headless.largeFiles![0]!, location }] };
+    expect(topOf(findMistakes(located).map(({ message }) => message))).toBe('a header');
   });
 });

@@ -56,6 +56,13 @@ const setField: Action = (plan, _, field, value) => plan.set(field, parse(value)
 
 /** The first phrase that a message contains says what the reader does. */
 const phrases: readonly (readonly [RegExp, ...Action[]])[] = [
+  [
+    /sends the text (.*?) \(for the text.*\); write (\$\{\w+\}), and give \w+ a value under "variables"/,
+    (plan, _, from, to) => plan.replaceJson(from, to),
+    (plan, _, _from, to) => plan.set(`variables.${to.slice(2, -1)}`, 1),
+  ],
+  [/sends the text (.*?) \(for the text.*\);.* write (\$\{.*\})/, (plan, _, from, to) => plan.replaceJson(from, to)],
+  [/sends the text (.*?) \(for the text.*\);.* leave that text out/, (plan, _, text) => plan.replaceJson(text, '')],
   [/^unknown key.*did you mean "(\w+)"\?$/, (plan, field, key) => plan.move(field, beside(field, key))],
   [/write "(\w+)" instead of "\w+"/, (plan, field, key) => plan.move(field, beside(field, key))],
   [/^unknown key.*did you mean (\S+)\?$/, (plan, field, to) => plan.move(field, to)],
@@ -72,13 +79,6 @@ const phrases: readonly (readonly [RegExp, ...Action[]])[] = [
   [/write "(.*)" instead of "(\w+)"/, addKeys, (plan, field, _, old) => plan.set(beside(field, old), undefined)],
   [/add "(\w+: \w+)"/, addKeys],
   [/write the \w+ as (.*)/, (plan, field, value) => plan.set(beside(field, ''), parse(value))],
-  [
-    /sends the text (.*); write (\$\{\w+\}), and give \w+ a value under "variables"/,
-    (plan, _, from, to) => plan.replaceJson(from, to),
-    (plan, _, _from, to) => plan.set(`variables.${to.slice(2, -1)}`, 1),
-  ],
-  [/sends the text (.*);.* write (\$\{.*\})/, (plan, _, from, to) => plan.replaceJson(from, to)],
-  [/sends the text (.*);.* leave that text out/, (plan, _, text) => plan.replaceJson(text, '')],
   [/(?:write|did you mean) (\$\{.*\})/, (plan, field, to) => plan.replaceIn(field, /[$#{]\{.*\}/, to)],
   [/sets \$\{(\w+)\}; add it to "variables"/, (plan, _, name) => plan.set(`variables.${name}`, 1)],
   [/"\w+: (\d+)" means .* write (\w+)/, (plan, _, from, to) => plan.replaceJson(`:${from}`, `:"${to}"`)],

@@ -93,8 +93,8 @@ const mistakes: readonly (readonly [corrected: string, plan: object, messages?: 
   ),
   ['${env.API_KEY}', config("customHeaders: {X-Key: '{{apiKey}}'}")],
   ['token:${env.TOKEN}', config("auth: {type: bearer, token: '{{token}}'}")],
-  ['a:${uuid}', request("json: {a: '{{$guid}}'}")],
-  ['a:${city}', request("form: {a: '{{city}}'}")],
+  ['a:${uuid}', request("headers: {a: '{{$guid}}'}")],
+  ['a:${city}', request("queryParams: {a: '{{city}}'}")],
   ['/${pet.kind}', top('data: {pet: {rows: [{kind: cat}]}}', path('/{{kind}}'))],
   [
     'variables:{kind',
@@ -109,7 +109,10 @@ const mistakes: readonly (readonly [corrected: string, plan: object, messages?: 
   ['/${user}', path('/${__VU}')],
   ['/${uuid}', path('/${__UUID()}')],
   ['thinkTime:3000ms', load('model: concurrent, duration: 6s', thinking('3000'))],
-  ['thinkTime:3s', load('model: rps, target: 5, duration: 6s', thinking('50m'))],
+  [
+    'thinkTime:3s',
+    load('model: rps, target: 5, duration: 6s', step('steps: [{thinkTime: 50m}, {request: {path: /}}]')),
+  ],
   ['thinkTime:{min', thinking('[1, 2]')],
   ['gracefulStop:50s', load('model: concurrent, duration: 5m', thinking('40s'))],
   ['maxInFlight:501', load('model: rps, target: 50, maxInFlight: 9, duration: 1m', thinking('10s'))],

@@ -10,17 +10,14 @@ import { planOf } from '../plan/a-plan.ts';
 
 const plan = planOf(`config: { baseUrl: 'http://127.0.0.1', duration: 1s }
 load: { model: rps, target: 4 }
-variables: { ids: [1, 2] }
-data: { item: { rows: [{ id: 1 }, { id: 2 }], strategy: unique } }
 scenarios:
-  - { name: a, steps: [&ask { name: ask, request: { queryParams: { q: '\${ids}' }, path: '/\${item.id}/{{x}}/{{y}}' } }] }
+  - { name: a, steps: [&ask { name: ask, request: { method: POST, path: /, body: '[1]' }, thinkTime: 40s }] }
   - { name: b, steps: [*ask] }`);
 const warnings = planWarnings(plan);
 const facts = [
-  { code: 'list_sent_as_text', subject: 'step:*/ask#ids' },
-  { code: 'foreign_placeholder', subject: 'step:*/ask#{{x}}' },
-  { code: 'foreign_placeholder', subject: 'step:*/ask#{{y}}' },
-  { code: 'too_few_unique_rows', subject: 'set:item', figures: { rows: 2, neededRows: 4 } },
+  { code: 'graceful_stop_too_short', subject: 'scenario:a', figures: { thinkMs: 40_000, allowedMs: 30_000 } },
+  { code: 'graceful_stop_too_short', subject: 'scenario:b' },
+  { code: 'missing_content_type', subject: 'step:*/ask' },
 ];
 const reportOf = (given: Plan) => runAgainst({ responseMs: () => 1 }, given).report();
 
@@ -34,7 +31,7 @@ it('states each fact once, whatever its words', () => {
   expect(planWarnings(reworded)).toMatchObject(facts);
   const report = reportOf(reworded);
   expect(findingsOf(report, 'warning')).toMatchObject(facts);
-  expect(report.warnings).toEqual(['alike', 'alike', 'alike', 'alike']);
+  expect(report.warnings).toEqual(['alike', 'alike', 'alike']);
 });
 
 it.each([
@@ -42,14 +39,9 @@ it.each([
   [
     'with a code that tutti no longer gives',
     { warningCodes: facts.map(({ subject }) => ({ code: 'variable_stays_text', subject, figures: {} })) },
-    // The run itself finds the list again.
-    ['list_sent_as_text', ...facts.map(() => 'variable_stays_text')],
+    facts.map(() => 'variable_stays_text'),
   ],
-  [
-    'as text, as up to 0.6.0',
-    { warningCodes: undefined },
-    ['list_sent_as_text', 'unclassified', 'unclassified', 'unclassified'],
-  ],
+  ['as text, as up to 0.6.0', { warningCodes: undefined }, facts.map(() => 'unclassified')],
 ])('warnings that were stored %s reach the result, also after a snapshot', (_, lacking, codes) => {
   const inLog = planShape.parse(JSON.parse(JSON.stringify({ ...toStoredPlan({ ...plan, warnings }), ...lacking })));
   const stored = planShape.parse(toStoredPlan(fromStoredPlan(inLog)));
@@ -62,16 +54,6 @@ it.each([
     'an iteration of "a" has 8s of think time, so a run of 2s is too short to reach a steady load; set',
     'load_too_short',
     'scenario:a',
-  ],
-  [
-    '"in" of "a" has a cache, so it suits only data that a user keeps, but the set "item" gives',
-    'cache_with_changing_rows',
-    'set:item#a',
-  ],
-  [
-    '"onStart" of "a" uses only the first row that a user gets of the set "item", but',
-    'row_changes_after_on_start',
-    'set:item#a',
   ],
 ])('recognizes the stored text of version 0.6: %s', (text, code, subject) => {
   expect(fromStoredPlan({ ...toStoredPlan(plan), warnings: [text] }).warnings).toMatchObject([{ code, subject, text }]);

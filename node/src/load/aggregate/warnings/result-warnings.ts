@@ -5,7 +5,7 @@ import { planLimits } from '../../plan/limits.ts';
 import { rowWarnings } from './row-warnings.ts';
 import { stepWarnings } from './step-warnings.ts';
 import { textWarnings } from './text-warnings.ts';
-import { distinctWarnings, identityOf, type Warning, warning } from '../../plan/warning.ts';
+import { distinctWarnings, identityOf, type Warning } from '../../plan/warning.ts';
 import { withFindings } from '../../result/findings.ts';
 
 /** Finds surprising figures in the report of a run that has ended. A warning quotes no value that was sent. */
@@ -22,7 +22,9 @@ export function withWarnings(report: RunReport, input: ReportInput): RunReport {
   const known = new Set(planned.map(identityOf));
   const found = input.settled ? sources.flatMap((source) => source(report, input)) : [];
   const all = [
-    ...shortened(distinctWarnings(found).filter((each) => !known.has(identityOf(each)))),
+    ...distinctWarnings(found)
+      .filter((each) => !known.has(identityOf(each)))
+      .slice(0, planLimits.problems),
     // Once the run has proved too short, the plan's estimate of that would say the same twice.
     ...planned.filter(({ code }) => code !== 'load_too_short' || report.tooShortFor === undefined),
   ];
@@ -33,13 +35,4 @@ export function withWarnings(report: RunReport, input: ReportInput): RunReport {
     'warning',
     all.map(({ code, subject, text, figures }) => ({ code, subject, effect: 'note', text, figures })),
   );
-}
-
-function shortened(all: readonly Warning[]): readonly Warning[] {
-  const omitted = all.length - planLimits.problems;
-  if (omitted <= 0) return all;
-  return [
-    ...all.slice(0, planLimits.problems),
-    warning('more_run_warnings', 'run', `and ${omitted} more`, { omitted }),
-  ];
 }

@@ -7,13 +7,13 @@ import type { FlowNode, Plan } from '../../plan/plan.ts';
 import { isRandom, namesIn } from '../../syntax/expression-text.ts';
 import { hasVariableMethod } from '../../syntax/values/methods.ts';
 import type { RunReport } from '../../result/schema/report.ts';
-import { readersOf, type SequenceUses, type Use, usesOf } from '../../validate/warnings/variable-uses.ts';
+import { readersOf, type SequenceUses, type Use, usesOf } from '../../validate/variable-uses.ts';
 import { type DataUse, dataUsesOf } from '../build-sent.ts';
 import type { ReportInput } from '../report-input.ts';
 import { summaryOf } from '../report-summary.ts';
 import { areTooFew } from './too-few.ts';
-import { type Subject, type Warning, warning, type WarningCode } from '../../plan/warning.ts';
-import { mayBeCounted } from '../../validate/warnings/row-advice.ts';
+import { type Subject, type Warning, warning } from '../../plan/warning.ts';
+import { mayBeCounted } from '../../validate/row-advice.ts';
 
 /** Warns of test data whose rows were repeated while other rows stayed unused. */
 export function rowWarnings(report: RunReport, input: ReportInput): readonly Warning[] {
@@ -30,15 +30,8 @@ const titleOf = ({ isSet, name }: DataUse): string => (isSet ? `the set "${clip(
 /** A run that has used more than this share of the rows it could have used is varied enough. */
 const enoughRows = 0.75;
 
-const causesOfFewRows: readonly WarningCode[] = ['cache_with_changing_rows', 'row_changes_after_on_start'];
-
 function fewRows(use: DataUse, plan: Plan): readonly Warning[] {
   const { source, isSet, rows, users, iterations } = use;
-  // A warning about the plan has already named the cause.
-  if (
-    plan.warnings?.some(({ code, subject }) => causesOfFewRows.includes(code) && subject.startsWith(`set:${use.name}#`))
-  )
-    return [];
   const hasCache = source.scenarios.some((at) =>
     plan.scenarios[at]!.steps.some(({ cacheMs }) => cacheMs !== undefined),
   );

@@ -1,12 +1,13 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { sentCount } from '../../measure/sent.ts';
 import { withWrittenNames } from '../../syntax/local-names.ts';
-import { inExpression, listWarning, textValuesAt } from '../../plan/steps.ts';
+import { inExpression, textValuesAt } from '../../plan/steps.ts';
 import type { RunReport } from '../../result/schema/report.ts';
 import { maskExpression } from '../../secrets/mask-expression.ts';
 import type { ReportInput } from '../report-input.ts';
 import { summaryOf } from '../report-summary.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
+import { listAsText } from '../../plan/template/sent-values.ts';
 
 /** Warns of lists and nulls that went into a URL, a header or a form, where a server sees only their JSON. */
 export function textWarnings(_report: RunReport, input: ReportInput): readonly Warning[] {
@@ -19,7 +20,9 @@ export function textWarnings(_report: RunReport, input: ReportInput): readonly W
       return textValuesAt(step, plan.headers).flatMap((placeholder, at) => {
         const shown = clip(withWrittenNames(maskExpression(placeholder)));
         return [
-          ...(sentCount(sent, `listsAsText${at}`) > 0 ? [listWarning(`step:*/${step.name}`, step.name, shown)] : []),
+          ...(sentCount(sent, `listsAsText${at}`) > 0
+            ? [warning('list_sent_as_text', `step:*/${step.name}#${shown}`, listAsText(step.name, shown))]
+            : []),
           ...(sentCount(sent, `nullsAsText${at}`) > 0 ? [nullWarning(step.name, shown)] : []),
         ];
       });

@@ -9,7 +9,7 @@ import type { PlanDocument } from '../yaml/document.ts';
 
 type Scalar = string | number | boolean;
 
-/** Writes a value of the document as JSON. Numbers keep their digits, and a variable without quotes gets none. */
+/** Writes a value of the document as JSON. Numbers keep their digits, a code such as 007 is text, and a variable without quotes gets none. */
 export function jsonOf(value: unknown, path: Path, document: PlanDocument): string {
   if (typeof value === 'string') {
     const [, name = ''] = /^\$\{([^}]*)\}$/.exec(value) ?? [];
@@ -18,7 +18,7 @@ export function jsonOf(value: unknown, path: Path, document: PlanDocument): stri
       ? value
       : JSON.stringify(value);
   }
-  if (typeof value === 'number') return jsonSpelling(textOf(value, path, document));
+  if (typeof value === 'number') return variableJson(value, path, document);
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   if (Array.isArray(value))
     return `[${value.map((each, index) => jsonOf(each, [...path, index], document)).join(',')}]`;
@@ -39,7 +39,7 @@ export function variableValue(value: unknown, path: Path, document: PlanDocument
   };
 }
 
-/** Unlike in `jsonOf`, the texts in a variable are not templates, and its codes stay text. */
+/** Unlike in `jsonOf`, the texts in a variable are not templates. */
 function variableJson(value: unknown, path: Path, document: PlanDocument): string {
   const jsonAt = (each: unknown, key: string | number): string => variableJson(each, [...path, key], document);
   if (value === null) return 'null';

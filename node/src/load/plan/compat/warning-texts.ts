@@ -4,16 +4,6 @@ import { type Subject, type Warning, warning, type WarningCode } from '../warnin
 const earlierTexts: readonly (readonly [WarningCode, RegExp, (first: string, second: string) => Subject])[] = [
   ['load_too_short', /^an iteration of "(.*)" has .* too short to reach a steady load;/, (name) => `scenario:${name}`],
   ['list_sent_as_text', /^"(.*)" sends the list \$\{(.*?)\} as one text/, (step, list) => `step:*/${step}#${list}`],
-  [
-    'cache_with_changing_rows',
-    /" of "(.*)" has a cache, so it suits .*? the set "(\w+)"/,
-    (name, set) => `set:${set}#${name}`,
-  ],
-  [
-    'row_changes_after_on_start',
-    /^"onStart" of "(.*)" uses only .*? the set "(\w+)"/,
-    (name, set) => `set:${set}#${name}`,
-  ],
 ];
 
 /** Gives a code to a warning that version 0.5 or 0.6 stored as text. */

@@ -1,5 +1,5 @@
 import { baseFields, nodeFields } from '../kinds/common-fields.ts';
-import { type Declaration, type FieldTree, isDeclaration, lenientIn } from '../kinds/declare.ts';
+import { type Declaration, type FieldTree, isDeclaration } from '../kinds/declare.ts';
 import { stepKinds } from '../kinds/kinds.ts';
 import type { Path } from '../problems.ts';
 import { at, type PlacedTemplate, textsIn } from '../raw-values.ts';
@@ -29,5 +29,5 @@ function textsUnder(owner: unknown, path: Path, keys: readonly string[], field: 
   const [key = '', ...rest] = keys;
   if (rest.length > 0) return textsUnder(at(owner, key), [...path, key], rest, field);
   const texts = textsIn(at(owner, key), [...path, key], field.syntax === 'json' || field.place === 'form');
-  return texts.map((text) => ({ ...text, ...field, lenient: lenientIn(owner, field) }));
+  return texts.map((text) => ({ ...text, ...field }));
 }

@@ -1,8 +1,8 @@
 import type { PlanDraft } from '../draft/draft.ts';
-import type { DataTable, Plan } from '../plan.ts';
-import { type Warning, warning } from '../warning.ts';
+import type { Plan } from '../plan.ts';
 import type { PlanTables } from './read-tables.ts';
-import { type IndexedTable, TableRows, tableSubject } from './table.ts';
+import { type IndexedTable, TableRows } from './table.ts';
+import { type Mistake, placeOfTable } from '../mistake.ts';
 
 type Row = readonly string[];
 
@@ -11,26 +11,30 @@ const sampledRows = 50;
 const maxTitleRows = 3;
 
 /** Checks the small files with `columns`. This needs the draft, because a built plan does not say which files have it. */
-export function withHeaderWarnings(plan: Plan, { scenarios }: PlanDraft, { sets, ofScenario }: PlanTables): Plan {
+export function headersAsData(
+  plan: Plan,
+  { scenarios }: PlanDraft,
+  { sets, ofScenario }: PlanTables,
+): readonly Mistake[] {
   const headless = new Set([
     ...sets.filter(({ written }) => written?.columns).map(({ table }) => table),
     ...ofScenario.filter((_, at) => scenarios?.[at]?.dataFile?.columns),
   ]);
-  const found = (plan.tables ?? [])
-    .filter((table, at) => headless.has(at) && table.rows !== '')
-    .flatMap((table) => headerWarnings(plan, table, new TableRows(table)));
-  return found.length === 0 ? plan : { ...plan, warnings: [...(plan.warnings ?? []), ...found] };
+  return (plan.tables ?? []).flatMap((table, at) =>
+    headless.has(at) && table.rows !== '' ? headerAsData(plan, at, new TableRows(table)) : [],
+  );
 }
 
-/** Warns if a file with `columns` begins with a header or a title after all. */
-export function headerWarnings(plan: Plan, table: DataTable, rows: Pick<IndexedTable, 'row'>): readonly Warning[] {
+/** Finds a header or a title at the top of a file with `columns`. `position` is that of its table. */
+export function headerAsData(plan: Plan, position: number, rows: Pick<IndexedTable, 'row'>): readonly Mistake[] {
+  const table = plan.tables![position]!;
   const sample = Array.from({ length: Math.min(table.rowCount, sampledRows) }, (_, at) =>
     rows.row(at).map(({ text }) => text.slice(0, 100).trim()),
   );
   const found = describeTop(sample, table.columns);
   if (found === null) return [];
-  const text = `${table.name} seems to begin with ${found}, but with "columns" every row is sent as data; remove what is not data from the file`;
-  return [warning('row_is_not_data', `${tableSubject(plan, table)}#first`, text, { row: 1 })];
+  const message = `${table.name} seems to begin with ${found}, but with "columns" every row is sent as data; remove what is not data from the file, or, if all of it is data, add a header and remove "columns"`;
+  return [{ ...placeOfTable(plan, position), message }];
 }
 
 function describeTop(rows: readonly Row[], names: Row): string | null {

@@ -1,37 +1,43 @@
 import { clip } from '../../../lib/text/clip.ts';
 import type { Plan } from '../plan.ts';
-import { variablesReadBy } from '../template/used-variables.ts';
-import { type Warning, warning } from '../warning.ts';
-import { type Gaps, tableSubject } from './table.ts';
+import { type Gaps } from './table.ts';
+import { type Mistake, placeOfTable } from '../mistake.ts';
+import { nodesOf, wholeFlowOf } from '../flow.ts';
+import { fieldsOf, generalFields } from '../template/fields.ts';
+import { namesIn } from '../../syntax/expression-text.ts';
+import { inExpression } from '../template/sent-values.ts';
 
 /**
- * Warns of the fields that the plan reads although some rows lack them. `position` is that of their table. `readGaps`
- * takes seconds for a large file, so it is called only if the plan reads a field.
+ * Finds the fields that a step sends as they are, although some rows lack them. A plan that reads such a field in an
+ * expression is prepared for that. `position` is that of their table. `readGaps` takes seconds for a large file, so it
+ * is called only if the plan sends a field.
  */
-export function missingFieldWarnings(
-  plan: Plan,
-  position: number,
-  readGaps: () => Gaps | undefined,
-): readonly Warning[] {
+export function missingFields(plan: Plan, position: number, readGaps: () => Gaps | undefined): readonly Mistake[] {
   const table = plan.tables![position]!;
   const sets = (plan.sets ?? []).filter((set) => set.table === position);
   const ofSets = sets.map(({ name }) => `${name}.`);
   const orWholeRows = sets[0] ? `, or send whole rows with json: '\${${sets[0].name}}'` : '';
-  const readers = plan.scenarios.map((scenario) => ({
-    reads: variablesReadBy(plan, scenario),
-    prefixes: scenario.data?.table === position ? ['', ...ofSets] : ofSets,
-  }));
-  const isRead = (column: string): boolean =>
-    readers.some(({ reads, prefixes }) => prefixes.some((prefix) => reads.has(prefix + column)));
-  if (!table.columns.some(isRead)) return [];
-  return [...(readGaps() ?? [])]
-    .filter(([column]) => isRead(column))
-    .map(([column, row]) =>
-      warning(
-        'field_missing_in_row',
-        `${tableSubject(plan, table)}#${column}`,
-        `row ${row} of ${table.name} has no field "${clip(column)}", so its value is an empty text ("" in JSON); give each row a value, such as null or ""${orWholeRows}`,
-        { row },
-      ),
-    );
+  const readers = plan.scenarios.map((scenario) => {
+    const prefixes = scenario.data?.table === position ? ['', ...ofSets] : ofSets;
+    const columns = new Set(prefixes.flatMap((prefix) => table.columns.map((column) => prefix + column)));
+    const placeholders = nodesOf(wholeFlowOf(scenario))
+      .flatMap((node) => ('step' in node ? fieldsOf(scenario.steps[node.step]!) : fieldsOf(node)))
+      .concat(generalFields(plan, scenario))
+      .flatMap((field) => field.placeholders);
+    const computed = placeholders
+      .filter((each) => !columns.has(each))
+      .flatMap((each) => namesIn(each, columns).variables);
+    return { prefixes, bare: new Set(placeholders), computed: new Set(computed) };
+  });
+  const sentAs = (column: string): string | undefined =>
+    readers.flatMap(({ prefixes, bare, computed }) =>
+      prefixes.map((prefix) => prefix + column).filter((name) => bare.has(name) && !computed.has(name)),
+    )[0];
+  if (!table.columns.some(sentAs)) return [];
+  return [...(readGaps() ?? [])].flatMap(([column, row]) => {
+    const name = sentAs(column);
+    if (name === undefined) return [];
+    const message = `row ${row} of ${table.name} has no field "${clip(column)}"; give each row a value, such as null or "", or write \${string(${clip(inExpression(name))})} for an empty text${orWholeRows}`;
+    return { ...placeOfTable(plan, position), message };
+  });
 }

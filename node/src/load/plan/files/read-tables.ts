@@ -208,8 +208,7 @@ function rowsOf(rows: readonly object[], path: Path, document: PlanDocument): Pa
   if (!columns.ok) return columns;
   const cellOf = (row: object, index: number, name: string): Cell => {
     const value = at(row, name);
-    if (typeof value === 'string' || value === undefined) return { text: value ?? '', isJson: false };
-    return { text: document.sourceOf([...path, index, name]) ?? JSON.stringify(value), isJson: true };
+    return value === undefined ? { text: '', isJson: false } : variableValue(value, [...path, index, name], document);
   };
   return {
     ok: true,

@@ -8,10 +8,11 @@ import { loadsIn } from '../rules/load-rules.ts';
 import { fileAt, type FileSummary, isSameFormat, type PlanFiles } from '../plan-files.ts';
 import type { PlanTables } from './read-tables.ts';
 import { followedCounts, readRowTimes, type RowCounts, type RowTimes } from '../row-times.ts';
-import { timeWarning } from './time-doubts.ts';
 import type { Warning } from '../warning.ts';
 import { TableRows, variableName } from './table.ts';
 import { highestOf } from '../build/build-load.ts';
+import type { Mistake } from '../mistake.ts';
+import { describeDoubt } from './time-doubts.ts';
 
 /** What the loads with `model: timestamps` take from their data. */
 export interface PlanTimestamps {
@@ -20,6 +21,7 @@ export interface PlanTimestamps {
   /** The `duration` of each load that ends with its data. */
   readonly durations: readonly { readonly path: Path; readonly value: string }[];
   readonly violations: readonly Violation[];
+  readonly mistakes: readonly Mistake[];
   readonly warnings: readonly Warning[];
 }
 
@@ -35,6 +37,7 @@ export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFil
   const counts = new Map<string, RowCounts>();
   const durations: PlanTimestamps['durations'][number][] = [];
   const violations: Violation[] = [];
+  const mistakes: Mistake[] = [];
   const warnings: Warning[] = [];
   for (const { load, owner } of loadsIn(plan)) {
     if (load.model !== 'timestamps' || load.times == null) continue;
@@ -46,20 +49,21 @@ export function readTimestamps(plan: PlanDraft, data: PlanTables, files: PlanFil
     if (!read?.ok || speed === null || !(speed >= planLimits.speedMin) || duration === null) continue;
     const { rows, doubts } = read.value;
     counts.set(load.times, rows);
-    warnings.push(...doubts);
+    warnings.push(...doubts.filter((each) => 'code' in each));
+    mistakes.push(...doubts.filter((each) => 'message' in each));
     const lengthMs = Math.ceil((secondsIn(rows) * 1_000) / speed);
     const message = speedProblem(rows, speed, Math.min(duration, lengthMs));
     if (message !== null) violations.push({ path: at('speed'), message });
     else if (lengthMs < duration) durations.push({ path: at('duration'), value: `${lengthMs}ms` });
   }
-  return { counts, durations, violations, warnings };
+  return { counts, durations, violations, mistakes, warnings };
 }
 
 const secondsIn = ({ counts, slotsPerSecond }: RowCounts): number => counts.length / slotsPerSecond;
 
 interface Counted {
   readonly rows: RowCounts;
-  readonly doubts: readonly Warning[];
+  readonly doubts: readonly (Warning | Mistake)[];
 }
 
 /** Returns null if the set cannot be read, which has its own violation. */
@@ -92,7 +96,7 @@ function countsOf(load: LoadDraft, { sets, tables }: PlanTables, files: PlanFile
   const read = times && followedCounts(times);
   if (!read?.ok) return refused(`in ${name}, ${read?.message ?? 'the times were not read; run the command again'}`);
   const doubts = (times!.closerLook?.doubts ?? []).map((each) =>
-    timeWarning(each, set.name, name, secondsIn(read.value)),
+    describeDoubt(each, set.name, name, secondsIn(read.value)),
   );
   return { ok: true, value: { rows: read.value, doubts } };
 }

@@ -1,6 +1,7 @@
 import { formatDurationMs } from '../../../lib/text/units.ts';
 import { type Warning, warning } from '../warning.ts';
 import type { CellTime } from './cell-time.ts';
+import type { Mistake } from '../mistake.ts';
 
 export const timeDoubtKinds = ['late', 'mixed', 'long', 'days', 'rounded', 'pause'] as const;
 
@@ -67,37 +68,35 @@ export class TimeSigns {
   }
 }
 
-/** Words a doubt about the times in `file`, which is the data of `set` and lasts `seconds`. */
-export function timeWarning({ kind, row = 0 }: TimeDoubt, set: string, file: string, seconds: number): Warning {
+/** Words a doubt about the times in `file`, which is the data of `set` and lasts `seconds`. A certain one is a mistake. */
+export function describeDoubt(
+  { kind, row = 0 }: TimeDoubt,
+  set: string,
+  file: string,
+  seconds: number,
+): Warning | Mistake {
   const subject = `set:${set}` as const;
   const length = formatDurationMs(seconds * 1_000);
   const smoothed = 'so the load spreads the rows of each second over that second, which flattens shorter bursts';
+  const mistake = (message: string): Mistake => ({ keys: ['data', set], message });
   switch (kind) {
     case 'late':
-      return warning(
-        'times_out_of_order',
-        subject,
-        `row ${row} of ${file} is earlier than the row before it, within one second; the load keeps its bursts, but sends the rows in the order of the data, so some trade their times; sort the rows by time`,
-        { row },
+      return mistake(
+        `row ${row} of ${file} is earlier than the row before it, within one second, so the two would trade their times; sort the rows by time`,
       );
     case 'mixed':
-      return warning(
-        'fractions_ignored',
-        subject,
-        `row ${row} of ${file} has whole seconds and follows a later time with a fraction, ${smoothed}; give all times a fraction and sort the rows, or remove the fractions`,
-        { row },
+      return mistake(
+        `row ${row} of ${file} has whole seconds and follows a later time with a fraction; give all times a fraction and sort the rows, or remove the fractions`,
+      );
+    case 'days':
+      return mistake(
+        `the times in ${file} look like the days of a spreadsheet, but count as seconds, so all rows would fall within ${length}; save the column with the format yyyy-mm-dd hh:mm:ss, or write seconds from 0 with at most three decimals`,
       );
     case 'long':
       return warning(
         'fractions_ignored',
         subject,
         `the times in ${file} span more than 2.4 hours, ${smoothed}; take a shorter part of the data, or remove the fractions`,
-      );
-    case 'days':
-      return warning(
-        'times_look_like_days',
-        subject,
-        `the times in ${file} look like the days of a spreadsheet, but count as seconds, so all rows fall within ${length}; save the column with the format yyyy-mm-dd hh:mm:ss, or write seconds from 0 with at most three decimals`,
       );
     case 'rounded':
       return warning(

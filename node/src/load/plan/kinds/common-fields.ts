@@ -13,7 +13,7 @@ export const baseFields: Fields<StepBase> = {
   record: records,
   extract: {
     name: variable('result', 'extract.name'),
-    jsonPath: { ...template('search', 'extract.jsonPath'), lenient: 'jsonPath' },
+    jsonPath: template('search', 'extract.jsonPath'),
     regex: regex('search', 'extract.regex'),
     css: template('search', 'extract.css'),
     xpath: template('search', 'extract.xpath'),
@@ -23,9 +23,9 @@ export const baseFields: Fields<StepBase> = {
     default: json('value', 'extract.default'),
   },
   assertions: {
-    path: { ...template('search', 'assertions.path', 'assertions.jsonPath', 'assertions.xpath'), lenient: 'jsonPath' },
-    regex: { ...regex('search', 'assertions.regex'), lenient: 'regex' },
-    text: { ...template('search', 'assertions.text'), lenient: 'text' },
+    path: template('search', 'assertions.path', 'assertions.jsonPath', 'assertions.xpath'),
+    regex: regex('search', 'assertions.regex'),
+    text: template('search', 'assertions.text'),
     header: null,
     expected: template('search', 'assertions.expected'),
     logged: template('search', 'assertions.logged'),

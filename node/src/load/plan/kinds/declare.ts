@@ -1,6 +1,3 @@
-/** See literal-text.ts. */
-export type LenientSyntax = 'text' | 'regex' | 'jsonPath';
-
 /**
  * The parts of a request or a message. `name` is that of a field or a file in a form. In a step, only the list `headers`
  * has the place `header`, because masks and warnings go by a header's name.
@@ -26,8 +23,6 @@ export interface Declaration {
    * because it does not see the variables that its step starts with.
    */
   readonly written: readonly string[];
-  /** Present if a `${` that begins no variable is text here. */
-  readonly lenient?: LenientSyntax | undefined;
 }
 
 const declarer =
@@ -67,9 +62,5 @@ export type Fields<Value> = {
 export interface FieldTree {
   readonly [key: string]: FieldTree | Declaration | null;
 }
-
-/** Returns how a field of `owner` is lenient. An XPath has the key of a JSONPath, but is strict, as the Rust tool has none. */
-export const lenientIn = (owner: object, entry: FieldTree[string] | undefined): LenientSyntax | undefined =>
-  !entry || !isDeclaration(entry) || ('type' in owner && owner.type === 'xpath') ? undefined : entry.lenient;
 
 export const isDeclaration = (entry: FieldTree | Declaration): entry is Declaration => typeof entry.syntax === 'string';

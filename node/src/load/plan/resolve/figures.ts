@@ -1,6 +1,6 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { variableValue } from '../build/values.ts';
-import { fieldOf, type Violation, type Path } from '../problems.ts';
+import { fieldOf, type Violation, type Path, atKey } from '../problems.ts';
 import { allSteps } from '../draft/steps.ts';
 import { resultsIn } from '../draft/written-fields.ts';
 import { valueAt } from '../raw-values.ts';
@@ -15,7 +15,6 @@ import type { DraftedDocument } from '../draft/draft.ts';
 import type { EarlyFields } from './early-fields.ts';
 import { holdsContainer } from '../../syntax/values/spelling.ts';
 import { parseMethodValue } from '../../syntax/values/methods.ts';
-import { type Warning, warning } from '../warning.ts';
 
 /** The texts that are fixed before the run, like figures. Each node adds its own secrets to the addresses. */
 const addresses = [
@@ -34,11 +33,11 @@ const traceId = '${traceId}';
 export class FigureFiller {
   readonly violations: Violation[] = [];
   /** For each field in which a division has dropped a remainder, how to keep it. */
-  readonly remainders = new Map<string, Warning>();
+  readonly remainders = new Map<string, Violation>();
   /** The variables that these fields use, and those that the run itself reads. */
   readonly usedBeforeRun: Set<string>;
   readonly usedInRun = new Set<string>();
-  readonly warnings: readonly Warning[];
+  readonly #changingInPaths: readonly string[];
   readonly #document: PlanDocument;
   readonly #arguments: WeakSet<object>;
   readonly #constants: Constants;
@@ -58,15 +57,18 @@ export class FigureFiller {
       ...(ofWith.has(valueAt(root, [...path, 'set']) as object) ? [] : Object.keys(step.set ?? {})),
     ]);
     this.#changing = new Set([...columns, ...ofSteps]);
-    this.warnings = [...early.usedInPaths]
-      .filter((name) => this.#changing.has(name))
-      .map((name) =>
-        warning(
-          'file_path_is_fixed',
-          `variable:${name}`,
-          `the path of a file has \${${clip(name)}}, which is filled in before the run, so steps and rows do not change the file; choose between files with "if"`,
-        ),
-      );
+    this.#changingInPaths = [...early.usedInPaths].filter((name) => this.#changing.has(name));
+  }
+
+  /** The figures and paths that have a value, but not the one that they seem to have. */
+  get mistakes(): readonly Violation[] {
+    const ofPaths = this.#changingInPaths.map((name) =>
+      atKey(
+        ['variables', name],
+        `the path of a file has \${${clip(name)}}, which is filled in before the run, so steps and rows cannot change the file; choose between files with "if", or give the path a variable of its own`,
+      ),
+    );
+    return [...this.remainders.values(), ...ofPaths];
   }
 
   readonly uses = (variable: string): boolean => this.usedBeforeRun.has(variable) || this.usedInRun.has(variable);
@@ -138,14 +140,10 @@ export class FigureFiller {
       const exact = `\${${replaceTokens(part.variable, asFraction)}}`;
       const [got, meant] = [this.#constants.render(written), this.#constants.render(exact)];
       if (got.ok && meant.ok && Math.abs(Number(got.value.text) - Number(meant.value.text)) > 0)
-        this.remainders.set(
-          fieldOf(path),
-          warning(
-            'remainder_dropped',
-            `expression:${clip(written)}`,
-            `${clip(written)} divides whole numbers, which drops the remainder; write ${clip(exact)} to keep it`,
-          ),
-        );
+        this.remainders.set(fieldOf(path), {
+          path,
+          message: `${clip(written)} divides whole numbers, which drops the remainder; write ${clip(exact)} to keep it, or \${int(${clip(exact.slice(2, -1))})} to drop it`,
+        });
     }
   }
 

@@ -1,11 +1,10 @@
 import { clip, clipWord } from '../../../lib/text/clip.ts';
 import { nearest } from '../../../lib/text/nearest.ts';
 import { planLimits } from '../limits.ts';
-import type { Violation } from '../problems.ts';
+import { type Violation, atKey } from '../problems.ts';
 import { at, entriesAt } from '../raw-values.ts';
 import { type Container, isMapping } from './fields.ts';
 import type { Origins } from './origins.ts';
-import { type Warning, warning } from '../warning.ts';
 
 /** Gives the variables of a plan the values of its `profile`. */
 export function applyProfile(root: Container, origins: Origins): void {
@@ -18,16 +17,14 @@ export function applyProfile(root: Container, origins: Origins): void {
   root['variables'] = variables;
 }
 
-/** Warns of the names in profiles that the plan neither declares nor uses. */
-export function profileWarnings(written: unknown, isUsed: (variable: string) => boolean): readonly Warning[] {
-  return strayNames(written, isUsed).map(({ profile, name }) =>
-    warning(
-      'unused_profile_variable',
-      `profile:${profile}#${clipWord(name)}`,
-      `the profile "${clip(profile)}" sets ${clipWord(name)}, which the plan does not use; check its spelling`,
+/** Finds the names in profiles that the plan neither declares nor uses. */
+export const unusedInProfiles = (written: unknown, isUsed: (variable: string) => boolean): readonly Violation[] =>
+  strayNames(written, isUsed).map(({ profile, name }) =>
+    atKey(
+      ['profiles', profile, name],
+      `the plan does not use ${clipWord(name)}; check its spelling, or declare it under "variables" to keep it`,
     ),
   );
-}
 
 function strayNames(
   written: unknown,

@@ -7,11 +7,10 @@ import { type Container, isContainer, isMapping } from './fields.ts';
 import { FigureFiller } from './figures.ts';
 import { fieldSeenFrom, type Origin, Origins, placedAt } from './origins.ts';
 import { withoutLocalNames, withWrittenNames } from '../../syntax/local-names.ts';
-import { applyProfile, profileViolations, profileWarnings } from './profiles.ts';
+import { applyProfile, profileViolations, unusedInProfiles } from './profiles.ts';
 import { TextFiles } from './text-files.ts';
 import type { PlanDraft, DraftedDocument } from '../draft/draft.ts';
 import { draftOf } from '../draft/read-draft.ts';
-import { distinctWarnings } from '../warning.ts';
 import { valueAt } from '../raw-values.ts';
 
 /**
@@ -75,8 +74,16 @@ export class ResolvedDocument implements DraftedDocument {
     const { remainders } = this.#figures;
     return [...own, ...violations.filter(({ path }) => !explained.has(fieldOf(path)))].map((each) => {
       const hint = remainders.get(fieldOf(each.path));
-      return this.#placed(hint === undefined ? each : { ...each, message: `${each.message}; ${hint.text}` });
+      return this.#placed(hint === undefined ? each : { ...each, message: `${each.message}; ${hint.message}` });
     });
+  }
+
+  /** Does the same for the mistakes of a plan that could run. */
+  placeMistakes(violations: readonly Violation[]): readonly Violation[] {
+    const figures = this.#figures;
+    if (figures === null) return violations;
+    const own = [...unusedInProfiles(this.#written.value, figures.uses), ...figures.mistakes];
+    return [...own, ...violations].map((each) => this.#placed(each));
   }
 
   /**
@@ -87,18 +94,7 @@ export class ResolvedDocument implements DraftedDocument {
     const figures = this.#figures;
     if (figures === null) return built;
     const { profile } = this.draft;
-    const remainders = distinctWarnings([...figures.remainders.values()]);
-    const warnings = [
-      ...(built.warnings ?? []),
-      ...remainders,
-      ...figures.warnings,
-      ...profileWarnings(this.#written.value, figures.uses),
-    ];
-    const plan = {
-      ...built,
-      ...(typeof profile === 'string' && { profile }),
-      ...(warnings.length > 0 && { warnings }),
-    };
+    const plan = { ...built, ...(typeof profile === 'string' && { profile }) };
     const { variables: all = [], ...rest } = plan;
     const variables = all.filter(({ name }) => figures.usedInRun.has(name) || !figures.usedBeforeRun.has(name));
     return variables.length === 0 ? rest : { ...plan, variables };

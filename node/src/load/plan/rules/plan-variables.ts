@@ -171,6 +171,6 @@ function customHeaderTemplates(config: PlanDraft['config']): readonly PlacedTemp
   const path = ['config', 'customHeaders'];
   const isText = Array.isArray(config?.customHeaders);
   return customHeaders(config).flatMap(([name, text]): readonly PlacedTemplate[] =>
-    typeof text === 'string' ? [{ path: isText ? path : [...path, name], text, lenient: 'text' }] : [],
+    typeof text === 'string' ? [{ path: isText ? path : [...path, name], text }] : [],
   );
 }

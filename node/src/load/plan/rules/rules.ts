@@ -4,7 +4,6 @@ import { authHeaderOf, signedAudienceProblem } from '../auth.ts';
 import { contradictions, isReversed } from './contradictions.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { regexProblem } from '../../syntax/values/regex.ts';
-import { withoutStrayOpenings } from '../template/literal-text.ts';
 import { fieldOf, type Violation, type Path, didYouMean, atKey, missing } from '../problems.ts';
 import { planLimits } from '../limits.ts';
 import {
@@ -203,8 +202,7 @@ function generalHeaderNames(config: PlanDraft['config']): readonly string[] {
 function regexViolations(steps: readonly PlacedStep[]): Violation[] {
   const problems = new Map<string, string | null>();
   const regexes = steps.flatMap((each) => writtenFields(each, 'regex'));
-  return regexes.flatMap(({ path, text: written, lenient }): Violation[] => {
-    const text = lenient ? withoutStrayOpenings(written) : written;
+  return regexes.flatMap(({ path, text }): Violation[] => {
     if (!problems.has(text)) {
       if (problems.size > planLimits.regexes) return [];
       problems.set(text, problems.size === planLimits.regexes ? tooManyRegexes : regexProblem(text));

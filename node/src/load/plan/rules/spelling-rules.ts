@@ -23,7 +23,7 @@ export function spellingAdvice(value: Value): string {
   if (spellsBoolean(text)) return `${text} is a boolean; write ${text.toLowerCase()}, or '${text}' in quotes for text`;
   return typedValue(value) === null
     ? "it is null; write null, or '' for an empty text"
-    : 'it is a number; write a plain one, such as 0.5 for .5 and 7 for 007, or put it in quotes for text';
+    : 'it is a number; write a plain one, such as 0.5 for .5, or put it in quotes for text';
 }
 
 /** Refuses the ambiguous values in `variables` and in `rows`. `expressions` are the valid ones of the plan. */
@@ -46,7 +46,6 @@ export function spellingViolations(
         path: ['variables', name],
         message: `an expression may use this value as text, but ${spellingAdvice(value)}`,
       })),
-    // Rows have codes such as 007, which are numbers wherever they are not compared.
     ...cells
       .filter(({ name }) => readingsOf(name).includes('compared'))
       .map(({ name, value, path }) => ({

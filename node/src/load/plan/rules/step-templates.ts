@@ -4,7 +4,6 @@ import type { Reading } from '../../syntax/expression/readings.ts';
 import { namesIn, referencesIn } from '../../syntax/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { expressionAdvice } from '../other-tools/words.ts';
-import { keepOnlyLikelyVariables } from '../template/literal-text.ts';
 import type { Violation, Path } from '../problems.ts';
 import {
   scanRegexTemplate,
@@ -62,17 +61,14 @@ export class TemplateChecker {
   }
 
   template(template: PlacedTemplate, scope: Scope): void {
-    const { path, at = 'value', syntax, lenient } = template;
     if (!template.text.includes('${')) return;
-    const text =
-      lenient === undefined
-        ? template.text
-        : keepOnlyLikelyVariables(
-            template.text,
-            lenient,
-            [...scope.everSet.keys(), ...scope.known],
-            (name) => this.#columnOf(name) !== null,
-          );
+    const before = this.violations.length;
+    this.#template(template, scope);
+    if (mayMeanText(template.path))
+      this.violations.push(...this.violations.splice(before).map((each) => ({ ...each, allowsBuild: true as const })));
+  }
+
+  #template({ path, text, at = 'value', syntax }: PlacedTemplate, scope: Scope): void {
     const { parts, problems } = syntax === 'regex' ? scanRegexTemplate(text) : scanTemplate(text);
     for (const { fragment, message } of problems.slice(0, planLimits.problems))
       this.violations.push({ path, at, fragment, message });
@@ -82,12 +78,20 @@ export class TemplateChecker {
       const before = this.violations.length;
       const named = this.#columnOf(name);
       // A name that is not a column may still be an expression, as `row.count-1` is.
-      if (named !== null && (lenient !== undefined || (named.columns?.includes(named.column) ?? !/-\d+$/.test(name))))
+      if (named !== null && (named.columns?.includes(named.column) ?? !/-\d+$/.test(name)))
         for (const message of this.#useColumn(named.set, named.column, scope))
           this.violations.push({ path, at, fragment: `\${${name}}`, message });
-      else if (isExpression(name) || this.#sets.has(name)) this.expression(name, { path, at }, scope, {}, '}');
-      else if (!scope.known.has(name) && !scope.isOpen && !isSecretName(name)) {
-        const asText = lenient === undefined ? '' : ` (for text, write $\${${clip(name)}})`;
+      else if (isExpression(name) || this.#sets.has(name)) {
+        this.expression(name, { path, at }, scope, {}, '}');
+        if (mayMeanText(path) && /^[\d\s*+-]+$/.test(name)) {
+          const message = `\${${clip(name)}} has no variable; write its result`;
+          this.violations.push({ path, at, fragment: `\${${name}}`, message });
+        }
+        const [first] = mayMeanText(path) ? this.violations.splice(before) : [];
+        if (first)
+          this.violations.push({ ...first, message: `${first.message} (for text, write $\${ instead of \${)` });
+      } else if (!scope.known.has(name) && !scope.isOpen && !isSecretName(name)) {
+        const asText = mayMeanText(path) ? ` (for text, write $\${${clip(name)}})` : '';
         const message = unsetMessage(name, path, scope, this.#sets, (each) => `\${${each}}`, asText);
         this.violations.push({ path, at, fragment: `\${${name}}`, message });
       }
@@ -168,9 +172,10 @@ export class TemplateChecker {
   #useColumn(set: string, column: string | undefined, scope: Scope): readonly string[] {
     const problem = columnProblem(set, column, scope, this.#sets);
     if (scope.part !== 'hook') this.#usedSets.add(set);
+    if (problem !== null) return [problem];
     if (column === undefined) this.usedRows.add(set);
     else this.usedColumns.set(set, (this.usedColumns.get(set) ?? new Set<string>()).add(column));
-    return problem === null ? [] : [problem];
+    return [];
   }
 
   #check(source: string, place: Place): CheckedExpression {
@@ -187,6 +192,11 @@ export class TemplateChecker {
     return checked;
   }
 }
+
+/** Pages are full of texts such as `${user.name}` and `${7*7}`, and rust_loadtest takes these fields as text. */
+const mayMeanText = (path: Path): boolean =>
+  path[1] === 'customHeaders' ||
+  (/^(?:assertions|extract)$/.test(String(path.at(-3))) && /^(?:text|regex|path|jsonPath)$/.test(String(path.at(-1))));
 
 function resultReading({ result }: Place): Reading {
   if (result === undefined) return 'sent';

@@ -2,7 +2,6 @@ import { requestOf } from '../kinds/kinds.ts';
 import type { Field, FlowNode, Plan, Step } from '../plan.ts';
 import { placeholdersOf, scanTemplate, solePlaceholder, type Template } from '../../syntax/template.ts';
 import { fieldsOf, jsonTemplateToken, sentFields } from './fields.ts';
-import { type Subject, type Warning, warning } from '../warning.ts';
 
 /** Finds the places where the type of a value matters: JSON keeps it, while URLs, headers and forms have only text. */
 
@@ -60,10 +59,6 @@ export function headerOf(plan: Pick<Plan, 'headers'>, step: Step, lowerName: str
 /** Spells a variable for an expression, where a hyphen would be a minus. */
 export const inExpression = (name: string): string => (/^\w+-[\w-]*$/.test(name) ? `vars["${name}"]` : name);
 
-/** Both the plan and the run can show this mistake. */
-export const listWarning = (subject: Subject, sender: string, list: string): Warning =>
-  warning(
-    'list_sent_as_text',
-    `${subject}#${list}`,
-    `"${sender}" sends the list \${${list}} as one text in JSON; to repeat a name in a query or a form, write { each: '\${${list}}' }; otherwise write \${${inExpression(list)}.join(",")}, or \${toJson(${inExpression(list)})} if you mean JSON`,
-  );
+/** Describes a list that is sent as one text. Both the plan and the run can show this mistake. */
+export const listAsText = (sender: string, list: string): string =>
+  `"${sender}" sends the list \${${list}} as one text in JSON; to repeat a name in a query or a form, write { each: '\${${list}}' }; otherwise write \${${inExpression(list)}.join(",")}, or \${toJson(${inExpression(list)})} if you mean JSON`;

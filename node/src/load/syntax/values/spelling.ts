@@ -24,12 +24,10 @@ export const spellsQuantity = (text: string): boolean =>
   /^-?(?:(?:0|[1-9]\d*)(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(text);
 
 /**
- * Rewrites a number or a boolean of YAML as JSON, such as `True` as `true` and `007` as `7`. JSON stays as it is, and
- * `.inf` and `.nan` become strings.
+ * Rewrites a number or a boolean of YAML as JSON, such as `True` as `true` and `.5` as `0.5`. JSON stays as it is.
  */
 export function jsonSpelling(text: string): string {
   if (text[0] === '[' || text[0] === '{' || isJsonScalar(text)) return text;
   if (spellsBoolean(text)) return text.toLowerCase();
-  if (/^(?:[+-]?\d{1,100}|0x[\da-fA-F]{1,100}|0o[0-7]{1,100})$/.test(text)) return String(BigInt(text));
   return JSON.stringify(Number.isFinite(Number(text)) ? Number(text) : text);
 }

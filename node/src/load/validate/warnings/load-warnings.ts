@@ -1,22 +1,13 @@
 import { clip } from '../../../lib/text/clip.ts';
 import { formatDurationMs } from '../../../lib/text/units.ts';
-import { inFlightLimit } from '../../generator/in-flight.ts';
 import { awaitedLoads } from '../../schedule/chains.ts';
 import { Deck } from '../../schedule/deck.ts';
-import {
-  gracefulStopFor,
-  hasNoTimeLimit,
-  journeyMs,
-  meanPacingMs,
-  rateOf,
-  weightedMean,
-  withFlow,
-} from '../../plan/estimates.ts';
+import { gracefulStopFor, hasNoTimeLimit, journeyMs, rateOf, weightedMean, withFlow } from '../../plan/estimates.ts';
 import { iterationFlowOf } from '../../plan/flow.ts';
 import { gracefulStopMsOf, planLimits } from '../../plan/limits.ts';
 import type { Plan, Scenario } from '../../plan/plan.ts';
 import { planOf, type Schedule, schedulesOf } from '../../plan/schedules.ts';
-import { formatCount, formatCounted } from '../../../lib/text/format-number.ts';
+import { formatCount } from '../../../lib/text/format-number.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 import { scheduleWords } from '../../figures/names.ts';
 
@@ -25,111 +16,35 @@ export function meanThinkMs(plan: Plan): number {
   return weightedMean(plan, journeyMs);
 }
 
-/** Warns of a load that cannot be reached, or that does not fit its iterations. */
+/** Warns of a load that does not fit its regions or its iterations. */
 export function loadWarnings(whole: Plan, schedule: Schedule): readonly Warning[] {
   const plan = planOf(whole, schedule);
   const isOnlyLoad = schedulesOf(whole).length === 1;
   const which = isOnlyLoad ? '' : `in ${scheduleWords(schedule, whole)}, `;
-  // The other warnings would advise fitting the whole load to what is most likely a slip.
-  const oversized = oversizedJourneys(plan, schedule);
-  if (oversized.length > 0) return oversized;
-  const ofLoad = [
-    ...tooFewWorkers(plan, schedule),
-    ...regionsWithoutUsers(schedule),
-    ...tooManyIterations(plan, schedule, isOnlyLoad),
-  ];
   // The next load waits for all iterations of this one.
   const isAwaited = awaitedLoads(whole, []).includes(schedule);
   const runEndMs = Math.max(...schedulesOf(whole).map(({ endMs }) => endMs));
   return [
-    ...ofLoad.map((each) => ({ ...each, text: which + each.text })),
+    ...regionsWithoutUsers(schedule).map((each) => ({ ...each, text: which + each.text })),
     ...longJourneys(whole, schedule),
     ...(isAwaited ? [] : cutShortJourneys({ ...plan, durationMs: runEndMs }, schedule)),
   ];
 }
 
 /** Returns how long the last iterations have to finish. Those of a load that ends early have the rest of the run too. */
-const finishingMs = (plan: Plan, { endMs }: Schedule): number =>
+export const finishingMs = (plan: Plan, { endMs }: Schedule): number =>
   plan.durationMs - endMs + gracefulStopMsOf(plan, 'completed');
-
-/** A short burst of iterations that think for up to this long is a plausible test. */
-const plausibleJourneyMs = 120_000;
-
-/** Warns of think times that are out of all proportion to their load. */
-function oversizedJourneys(plan: Plan, schedule: Schedule): Warning[] {
-  const lengthMs = schedule.endMs - schedule.startMs;
-  const allowedMs = finishingMs(plan, schedule);
-  const fitting = formatDurationMs(Math.min(Math.floor(lengthMs / 2), allowedMs));
-  return plan.scenarios
-    .filter((scenario) => journeyMs(scenario) > Math.max(10 * lengthMs, plausibleJourneyMs, allowedMs))
-    .map((scenario) =>
-      warning(
-        'think_time_exceeds_load',
-        `scenario:${scenario.name}`,
-        `an iteration of "${scenario.name}" has ${formatDurationMs(journeyMs(scenario))} of think time, but its load lasts only ` +
-          `${formatDurationMs(lengthMs)}; shorten the think time to ${fitting} or less in all, or let the load last much longer`,
-        { thinkMs: journeyMs(scenario), loadMs: lengthMs },
-      ),
-    );
-}
 
 /**
  * Says how a load with stages gets this much time at its peak, or returns null for any other load. A longer duration
  * would only hold the last stage, which often has no load at all.
  */
-function stageAdvice(schedule: Schedule, neededMs: number): string | null {
+export function stageAdvice(schedule: Schedule, neededMs: number): string | null {
   const { load, workers, startMs, endMs } = schedule;
   if (load.curve?.model !== 'stages') return null;
   const stage = `{ target: ${rateOf(schedule) ?? workers!}, duration: ${formatDurationMs(neededMs)} }`;
   const hasDuration = endMs - startMs > load.curve.points.at(-1)!.atMs;
   return `add the stage ${stage} at the peak of the load${hasDuration ? ', and raise the duration by as much' : ''}`;
-}
-
-function tooFewWorkers(plan: Plan, schedule: Schedule): Warning[] {
-  const { index, workers } = schedule;
-  const rate = rateOf(schedule);
-  const thinkSeconds = meanThinkMs(plan) / 1000;
-  if (rate === null || thinkSeconds === 0) return [];
-  const limit = inFlightLimit(plan);
-  const possible = limit / thinkSeconds;
-  if (possible >= rate) return [];
-  const who = `${formatCounted(limit, 'iteration')} at a time${workers === null ? ', the default,' : ''}`;
-  // A parsed plan does not say which of the two keys set the limit of its first load.
-  const key = index === 0 && workers !== null ? 'load.maxInFlight or config.workers' : 'load.maxInFlight';
-  const needed = Math.ceil(rate * thinkSeconds);
-  const remedy =
-    needed < planLimits.workers
-      ? `set ${key} to more than ${formatCount(needed)}, or shorten thinkTime`
-      : 'shorten thinkTime or reduce the load';
-  return [
-    warning(
-      'in_flight_limit_too_low',
-      `load:${schedule.name}`,
-      `${who} with ${formatDurationMs(Math.round(thinkSeconds * 1000))} of think time allow ${Number(possible.toFixed(1))} iterations/s, not ${rate}; ${remedy}`,
-      { limit, needed, possiblePerSecond: possible },
-    ),
-  ];
-}
-
-function tooManyIterations(plan: Plan, schedule: Schedule, isOnlyLoad: boolean): Warning[] {
-  const { load, startMs, endMs } = schedule;
-  if (!('iterationsPerUser' in load) || hasNoTimeLimit(schedule)) return [];
-  const everyMs = Math.round(Math.max(meanThinkMs(plan), meanPacingMs(schedule)));
-  const possible = Math.ceil((endMs - startMs) / everyMs);
-  if (possible >= load.iterationsPerUser) return [];
-  const neededMs = load.iterationsPerUser * everyMs;
-  // Other loads may depend on the duration of the run.
-  const byDuration = `raise the duration to at least ${formatDurationMs(startMs + neededMs)}${isOnlyLoad ? ', or remove the duration' : ''}`;
-  return [
-    warning(
-      'iterations_do_not_fit',
-      `load:${schedule.name}`,
-      `a user starts an iteration every ${formatDurationMs(everyMs)}, so ${formatDurationMs(endMs - startMs)} is enough for only ` +
-        `${formatCount(possible)} of its ${formatCount(load.iterationsPerUser)} iterationsPerUser; ` +
-        (stageAdvice(schedule, neededMs) ?? byDuration),
-      { possible, neededMs },
-    ),
-  ];
 }
 
 function regionsWithoutUsers({ name: load, isClosed, load: { regions }, workers }: Schedule): Warning[] {
@@ -198,7 +113,7 @@ function cutShortJourneys(plan: Plan, schedule: Schedule): Warning[] {
 }
 
 /** Returns the mean think time with which an iteration ends. */
-function lastThinkMs(scenario: Scenario): number {
+export function lastThinkMs(scenario: Scenario): number {
   let last = iterationFlowOf(scenario).at(-1);
   while (last?.type === 'group') last = last.steps.at(-1);
   const time = last?.type === 'step' ? scenario.steps[last.step]!.thinkTime : last?.type === 'pause' ? last : null;

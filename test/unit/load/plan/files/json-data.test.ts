@@ -7,9 +7,9 @@ import { compileData } from '../../../../../node/src/load/generator/scenario/val
 import { JsonTemplate } from '../../../../../node/src/load/generator/scenario/values/json-template.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { summarizeFile } from '../../../../../node/src/load/validate/summarize-file.ts';
-import { planWarnings } from '../../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { someVariables } from '../../generator/scenario/a-response.ts';
-import { minimal, planOf } from '../a-plan.ts';
+import { minimal, planOf, refusalsOf } from '../a-plan.ts';
+import { checkLargeFiles } from '../../../../../node/src/load/validate/check-plan.ts';
 
 const rows = ['{"id":8412345678901234567,"a b":"x\\ty"}', '{"id":1.50}'];
 const list = `[${rows.join()}]`;
@@ -51,15 +51,14 @@ it('keys that would share a column are sent in whole rows, and each has its own 
 });
 
 it.each([
-  ['v${order.api.v}', [{ code: 'spelling_lost', subject: 'set:order#api.v', figures: { row: 2 } }]],
-  ['v${order.api.n} ${order.api.text} ${order.v}', []],
+  ['v${order.api.v}', [expect.stringContaining('order.api.v in row 2')]],
+  ['v${double(order.api.v)} ${order.api.n} ${order.api.text} ${order.v}', []],
   ['${order}', []],
-  ['v${toJson(order.api)}', [{ code: 'spelling_lost', subject: 'set:order#api', figures: { row: 2 } }]],
-  ['v${toJson(order)}', [{ subject: 'set:order#v', figures: { row: 1 } }, { subject: 'set:order#api' }]],
-  ['v${toJson(order.api.n)} ${toJson(order.api.text)}', []],
-])('%s gets a warning only if a nested number loses its spelling', (json, warnings) => {
+  ['v${toJson(order)}', []],
+])('%s is refused only if a nested number is sent as a text in another spelling', (json, refusals) => {
   const lines = '{"v":1.10,"api":{"v":1}}\n{"v":1,"api":{"v":1.10,"n":1.5,"text":"1.10"}}';
-  expect(withFile('a.jsonl', lines, json).warnings ?? []).toMatchObject(warnings);
+  const files = { 'a.jsonl': Buffer.from(lines).toString('base64') };
+  expect(refusalsOf(textOf('path: a.jsonl', json), files)).toEqual(refusals);
 });
 
 it('a gzipped file is refused with that cause', () => {
@@ -71,14 +70,14 @@ it('a large file of JSON Lines works like a small one', () => {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const location = join(folder, 'a.jsonl');
   writeFileSync(location, rows.join('\n'));
+  const files = { 'a.jsonl': summarizeFile(location, [{ format: 'jsonl', encoding: null }]) };
   const large = (json: string): Plan => {
-    const plan = planOf(textOf('path: a.jsonl', json), {
-      'a.jsonl': summarizeFile(location, [{ format: 'jsonl', encoding: null }]),
-    });
-    return { ...plan, largeFiles: [{ ...plan.largeFiles![0]!, location }] };
+    const text = textOf('path: a.jsonl', json);
+    const plan = planOf(text, files);
+    return checkLargeFiles({ ...plan, largeFiles: [{ ...plan.largeFiles![0]!, location }] }, text, 'plan', files);
   };
   expect(bodiesOf(large('${order}'))).toEqual(rows);
-  expect(planWarnings(large('${order.a_b}'))).toMatchObject([{ code: 'field_missing_in_row', figures: { row: 2 } }]);
+  expect(() => large('${order.a_b}')).toThrow(/^plan:11:8 data\.order: row 2 of a\.jsonl has no field/);
 });
 
 it.each([

@@ -3,8 +3,7 @@ import { differInLoadAlone } from '../../../../../node/src/cluster/state/reducer
 import { jsonSchema } from '../../../../../node/src/load/plan/schema/json-schema.ts';
 import { withProfile } from '../../../../../node/src/load/plan/yaml/edit.ts';
 import { maskPlan } from '../../../../../node/src/load/secrets/mask-plan.ts';
-import { inStep, planOf, problemsOf } from '../a-plan.ts';
-import { textsOf } from '../../../../support/sent-warnings.ts';
+import { inStep, planOf, problemsOf, refusalsOf } from '../a-plan.ts';
 
 const text = `version: '1.0'
 variables: { site: 'https://staging.example', rate: 20, length: 5m, slow: 800ms, lax: true, shop: 007 }
@@ -63,9 +62,9 @@ test.each([
   ["rps, target: '${rate / 8.0}'", false],
   ["rps, target: '${int(rate / 8)}'", false],
   ["concurrent, users: '${rate / 8}'", false],
-])('the load %s warns of a dropped remainder: %s', (load, warns) => {
-  const { warnings = [] } = planOf(text.replace("rps, target: '${rate * 2}'", load));
-  expect(warnings.some(({ code }) => code === 'remainder_dropped')).toBe(warns);
+])('the load %s is refused for a dropped remainder: %s', (load, isRefused) => {
+  const refusals = refusalsOf(text.replace("rps, target: '${rate * 2}'", load));
+  expect(refusals.some((each) => each.includes('drops the remainder'))).toBe(isRefused);
 });
 
 describe('a think time', () => {
@@ -104,7 +103,7 @@ describe('a profile', () => {
   test('keeps the spelling of its values, and hides them in reports', () => {
     const plan = planOf(withProfile(text, 'production'));
     expect(plan.variables).toContainEqual({ name: 'shop', text: '0815', isJson: false });
-    expect(textsOf(plan.warnings)).toEqual([expect.stringContaining('sets password, which the plan does not use')]);
+    expect(refusalsOf(text)).toContainEqual(expect.stringContaining('the plan does not use password'));
     expect(maskPlan(text)).not.toContain('hunter2');
   });
 

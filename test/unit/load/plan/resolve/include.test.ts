@@ -1,11 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { collectPlanFiles } from '../../../../../node/src/load/validate/collect-files.ts';
-import { requestWarnings } from '../../../../../node/src/load/validate/warnings/request-warnings.ts';
 import { filesNamedIn } from '../../../../../node/src/load/plan/files/named-files.ts';
 import type { Plan } from '../../../../../node/src/load/plan/plan.ts';
 import { renameInCel, renameInTemplate } from '../../../../../node/src/load/syntax/local-names.ts';
-import { minimal, planOf } from '../a-plan.ts';
-import { textsOf } from '../../../../support/sent-warnings.ts';
+import { minimal, planOf, refusalsOf } from '../a-plan.ts';
 
 type Folder = Readonly<Record<string, string | Buffer>>;
 
@@ -180,7 +178,8 @@ test.each([
   ['<a>${uuid}</a>', 1],
   ['${randomInt(1, 2)}', 1],
   ['echo ${HOME}', 0],
-])('a bodyFile with %s gets %i warnings', async (content, count) => {
-  const plan = await load(['request: { method: PUT, path: /, bodyFile: t }'], { t: content });
-  expect(textsOf(requestWarnings(plan)).filter((warning) => warning.includes('"bodyTemplate"'))).toHaveLength(count);
+])('a bodyFile with %s has %i problems', (content, count) => {
+  const text = `${minimal}      - request: { method: PUT, path: /, bodyFile: t }`;
+  const refusals = refusalsOf(text, { t: Buffer.from(content).toString('base64') });
+  expect(refusals.filter((each) => each.includes('"bodyTemplate"'))).toHaveLength(count);
 });

@@ -13,7 +13,6 @@ import {
   termsOf,
   tokensOf,
 } from '../../../../../node/src/load/syntax/expression-text.ts';
-import { keepOnlyLikelyVariables } from '../../../../../node/src/load/plan/template/literal-text.ts';
 import { scanTemplate } from '../../../../../node/src/load/syntax/template.ts';
 import { maskExpression } from '../../../../../node/src/load/secrets/mask-expression.ts';
 import { byDepth } from '../../../../support/depth.ts';
@@ -199,13 +198,6 @@ describe('the reader of expressions', () => {
       ['method map', ['local n'], ['sign ,'], ['call size', ['local n.b']], ['sign +'], ['number 1']],
     ]);
   });
-
-  it.each(["string('id' in vars)", 'string((env).A)', "string(vars[r'id'])"])(
-    'takes ${%s} in a lenient field for an expression',
-    (source) => {
-      expect(keepOnlyLikelyVariables(`\${${source}}`, 'text', ['id'], () => false)).toBe(`\${${source}}`);
-    },
-  );
 
   it('ends a raw string at any quote', () => {
     expect(scanTemplate("${r'\\'}'}").parts).toEqual([{ variable: "r'\\'" }, "'}"]);

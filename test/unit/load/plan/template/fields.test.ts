@@ -5,7 +5,7 @@ import { writtenKeys } from '../../../../../node/src/load/plan/draft/written-fie
 import { annotatedSchema, type JsonSchema } from '../../../../../node/src/load/plan/schema/json-schema.ts';
 import { secretsIn } from '../../../../../node/src/load/plan/secrets.ts';
 import { planOrThrow } from '../../../../../node/src/load/validate/check-plan.ts';
-import { variableUses } from '../../../../../node/src/load/validate/warnings/variable-uses.ts';
+import { variableUses } from '../../../../../node/src/load/validate/variable-uses.ts';
 
 const planWith = (steps: string): string => `config: { baseUrl: 'http://127.0.0.1:1' }
 load: { model: concurrent, users: 1, duration: 1s }

@@ -10,7 +10,6 @@ import { agents } from '../../../cluster/state/reducer/script.ts';
 import { aResponse, someVariables } from '../../generator/scenario/a-response.ts';
 import { inStep, minimal, planOf, problemsOf } from '../a-plan.ts';
 import { toStoredPlan } from '../../../../../node/src/load/plan/shape/stored-plan.ts';
-import { textsOf } from '../../../../support/sent-warnings.ts';
 
 const afterLogin = (assertion: string): string => `${inStep('extract: [{type: jsonPath, name: token, jsonPath: $.a}]')}\
       - request: {method: GET, path: /}
@@ -39,50 +38,36 @@ const submission = ({ warnings: _onlyUnderNewRules, ...plan }: Plan) =>
 describe('in the fields that the Rust tool takes literally', () => {
   it.each([
     ['{type: bodyContains, text: "Dear ${customer}"}', 'Dear ${customer}'],
-    ['{type: bodyContains, text: "${a.b} ${} ${ ${token} $${token}"}', '${a.b} ${} ${ T ${token}'],
+    ['{type: bodyContains, text: "${user.name}"}', '${user.name}'],
+    ['{type: bodyContains, text: "${}"}', '${}'],
     ['{type: bodyMatches, regex: "^[${]+x{2}$"}', '{$xx'],
-    [`{type: bodyMatches, regex: '^\\$\${token}[\${name}]+$'}`, '$T{name}'],
     [`{type: jsonPath, path: "$['\${layout}']", expected: 1}`, '{"${layout}": 1}'],
-    [`{type: jsonPath, path: "$['\${token}'][?@ == '\${layout}']"}`, '{"T": ["x", "${layout}"]}'],
-  ])('what is no variable stays text, with a warning: %s', (assertion, body) => {
-    const plan = planOf(afterLogin(assertion));
-    expect(holds(lastAssertion(plan), body)).toBe(true);
-    expect(holds(lastAssertion(plan), '{}')).toBe(false);
-    expect(textsOf(plan.warnings)).toEqual([
-      expect.stringMatching(/^assertion 1 of "Step 2" has .* stays text; .*write \$\$\{/),
-    ]);
+    [`{type: jsonPath, path: "$.a[?@ == '\${layout}']"}`, '{"a": ["x", "${layout}"]}'],
+  ])('what cannot be evaluated is refused, and $${ is its text: %s', (assertion, body) => {
+    expect(problemsOf(afterLogin(assertion)).join()).toContain('$${');
+    const plan = planOf(afterLogin(assertion.replace('${', '$$${')));
+    expect([holds(lastAssertion(plan), body), holds(lastAssertion(plan), '{}')]).toEqual([true, false]);
   });
 
   it.each([
     ['${base64Url(token)}', 'VA'],
+    ["${token + 'x'}", 'Tx'],
     ["${string('token' in vars)}", 'true'],
     ['${string(bytes(token + "xy").substring(1))}', 'xy'],
   ])('%s is evaluated', (text, body) => {
     const plan = planOf(afterLogin(JSON.stringify({ type: 'bodyContains', text })));
     expect([holds(lastAssertion(plan), body), holds(lastAssertion(plan), '')]).toEqual([true, false]);
-    expect(plan.warnings).toBeUndefined();
-  });
-
-  it.each(['duration', 'guid', 'users', 'en.title', 'tokenized'])('an ordinary word is no near miss: %s', (word) => {
-    expect(planOf(withHeaders(`"A: \${${word}}"`)).warnings).toHaveLength(1);
-  });
-
-  it('the remedy of the warning gives the same plan without it', () => {
-    const { warnings, ...plan } = planOf(withHeaders('"X: ${API_KEY}, Y: ${token}"'));
-    expect(textsOf(warnings)).toEqual([
-      'X in customHeaders has ${API_KEY}, which is not a variable, so it stays text; for an environment variable, write ${env.API_KEY}; if that is intended, write $${API_KEY}',
-    ]);
-    expect(planOf(withHeaders('"X: $${API_KEY}, Y: ${token}"'))).toEqual(plan);
   });
 
   it.each([
     [withHeaders('"A: ${tokn}"'), 'no step sets ${tokn} (for text, write $${tokn}); did you mean ${token}?'],
+    [withHeaders('"A: ${API_KEY}"'), '${env.API_KEY}'],
     [withHeaders('"A: ${token, B: }"'), 'has no closing brace'],
     [withHeaders('"A: ${secrets.key}"'), 'did you mean secret.NAME?'],
     [afterLogin('{type: bodyMatches, regex: "${Token}"}'), 'did you mean ${token}?'],
     [afterLogin('{type: jsonPath, path: "$[${position}]"}'), 'sets ${position}'],
     [afterLogin('{type: jsonPath, path: $.a, expected: "${customer}"}'), 'sets ${customer}; add it to "variables"'],
-  ])('a mistake is still refused: %#', (text, message) => {
+  ])('a mistake is refused: %#', (text, message) => {
     expect(problemsOf(text)).toEqual([expect.stringContaining(message)]);
   });
 });

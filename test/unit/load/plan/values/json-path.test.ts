@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkPlanHere } from '../../../../../node/src/load/validate/check-plan.ts';
 import { parseJsonPath } from '../../../../../node/src/load/syntax/values/json-path.ts';
-import { textsOf } from '../../../../support/sent-warnings.ts';
 
 test.each([
   '$',
@@ -70,12 +69,12 @@ test.each([
   ['$[?@[?length(@.*) > 0]]', 'length() takes one value'],
   ['$[?count(1) > 0]', 'count() takes one query'],
   ['$[:9007199254740992]', 'an index is too large'],
-])('%s runs with a warning: %s', async (path, mistake) => {
-  expect(textsOf((await planWith(path)).warnings)).toEqual([expect.stringContaining(mistake)]);
+])('%s is refused: %s', async (path, mistake) => {
+  await expect(planWith(path)).rejects.toThrow(mistake);
 });
 
 test.each(["$[?match(@.a, 'b')]", "$[?@.a == 'match(' && count(@.*) > length(value(@..b))]"])(
-  '%s has no warning',
+  '%s is accepted',
   async (path) => {
     expect((await planWith(path)).warnings).toBeUndefined();
   },

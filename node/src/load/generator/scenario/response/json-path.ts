@@ -1,6 +1,6 @@
 import { unicodeEscape } from '../../../../lib/escape/terminal.ts';
 import { spendWork, withWorkLimit } from '../../../../lib/work-limit.ts';
-import { parseTemplate, type Template } from '../../../syntax/template.ts';
+import { parseTemplate, type Template, sampleText } from '../../../syntax/template.ts';
 import { JsonPathSyntaxError, parseSegments, type Segment } from '../../../syntax/values/json-path-parser.ts';
 import { jsonSpelling, spellsBoolean, spellsQuantity } from '../../../syntax/values/spelling.ts';
 import { queryJson } from './json-query.ts';
@@ -27,7 +27,7 @@ interface JsonPath {
 export function compileJsonPath(text: string): (variables: Variables) => JsonPath | null {
   const template = parseTemplate(text);
   if (isStatic(template)) {
-    const path = compileFixed(text);
+    const path = compileFixed(sampleText(template));
     return () => path;
   }
   let last: { readonly text: string; readonly path: JsonPath } | null = null;

@@ -1,6 +1,6 @@
-import { childrenOf, columnVariables, iterationFlowOf, sequencesOf } from '../../plan/flow.ts';
-import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
-import { fieldsOf, readsOf, resultsOf } from '../../plan/steps.ts';
+import { childrenOf, columnVariables, iterationFlowOf, sequencesOf } from '../plan/flow.ts';
+import type { FlowNode, Plan, Scenario, Step } from '../plan/plan.ts';
+import { fieldsOf, readsOf, resultsOf } from '../plan/steps.ts';
 
 /** What one node of a flow does with variables. Each value of a `set` counts as a node of its own. */
 export interface Use {

@@ -3,24 +3,24 @@ import { jsonPathsOf, sequencesOf } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type Expression, isSingular } from '../../syntax/values/json-path-parser.ts';
 import { isRegexCall, type PathPart, partsOfPath } from '../../syntax/values/json-path.ts';
-import { type Warning, warning } from '../../plan/warning.ts';
+import type { Mistake } from '../../plan/mistake.ts';
 
-/** Warns of JSONPaths that RFC 9535 forbids, although tutti can evaluate them. */
-export function jsonPathWarnings(plan: Plan): readonly Warning[] {
-  const steps = sequencesOf(plan).flatMap((sequence) => sequence.steps);
-  return steps.flatMap((step) =>
-    jsonPathsOf(step)
-      .flatMap(partsOfPath)
-      .flatMap((part) => mistakeIn(part) ?? [])
-      .map((mistake) =>
-        warning(
-          'invalid_json_path',
-          `step:*/${step.name}`,
-          `a JSONPath of "${step.name}" is not valid (RFC 9535), and may match other values than you mean: ${mistake}`,
-        ),
+/** Finds JSONPaths that RFC 9535 forbids, although tutti can evaluate them. */
+export const jsonPathMistakes = (plan: Plan): readonly Mistake[] =>
+  sequencesOf(plan).flatMap((sequence) =>
+    sequence.steps.flatMap((step) =>
+      jsonPathsOf(step).flatMap((path) =>
+        partsOfPath(path)
+          .flatMap((part) => mistakeIn(part) ?? [])
+          .map((mistake) => ({
+            sequence,
+            step,
+            fragment: path,
+            message: `a JSONPath of "${step.name}" is not valid (RFC 9535): ${mistake}`,
+          })),
       ),
+    ),
   );
-}
 
 function mistakeIn(part: PathPart): string | null {
   switch (part.type) {

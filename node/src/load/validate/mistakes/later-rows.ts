@@ -4,15 +4,15 @@ import { rowsPerIteration } from '../../plan/steps.ts';
 import { columnVariables } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { predecessorsOf, scheduleOf } from '../../plan/schedules.ts';
-import { type Warning, warning } from '../../plan/warning.ts';
 import { sampleText, scanTemplate } from '../../syntax/template.ts';
 import { isOpenEnded } from '../../schedule/choose-scenario.ts';
 import { type RowSource, rowSourcesOf } from '../../schedule/row-sources.ts';
-import { iterationsOf, usersOf } from './data-warnings.ts';
-import { readersOf, type SequenceUses } from './variable-uses.ts';
+import { readersOf, type SequenceUses } from '../variable-uses.ts';
+import type { Mistake } from '../../plan/mistake.ts';
+import { usersOf, iterationsOf } from '../row-shortages.ts';
 
-/** Warns where one load creates something for each of its rows, and a later load looks for it with other rows. */
-export function laterRowWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly Warning[] {
+/** Finds a load that creates something for each of its rows, while a later load looks for it with other rows. */
+export function laterRowMistakes(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {
   const { files, sets } = rowSourcesOf(plan);
   return [...files, ...sets].flatMap((source, id) =>
     source?.id === id && source.schedules.length > 1 && source.strategy !== 'random'
@@ -21,7 +21,7 @@ export function laterRowWarnings(plan: Plan, uses: readonly SequenceUses[]): rea
   );
 }
 
-function otherRows(plan: Plan, source: RowSource, uses: readonly SequenceUses[]): readonly Warning[] {
+function otherRows(plan: Plan, source: RowSource, uses: readonly SequenceUses[]): readonly Mistake[] {
   const position = source.id - plan.scenarios.length;
   const set = plan.sets?.[position];
   const table = plan.tables![(set ?? plan.scenarios[source.id]!.data!).table]!;
@@ -45,18 +45,14 @@ function otherRows(plan: Plan, source: RowSource, uses: readonly SequenceUses[])
       )
     )
       return [];
-    const [subject, title, remedy] = set
-      ? ([`set:${set.name}`, `the set "${clip(set.name)}"`, 'give it a second set with the same data'] as const)
-      : ([
-          `file:${table.name}`,
-          clip(table.name, 200),
-          'replace each "dataFile" with a set of its own under "data"',
-        ] as const);
-    return warning(
-      'later_load_gets_other_rows',
-      `${subject}#${later.name}`,
-      `"${later.name}" runs after "${creators[0]!.name}", but does not get the same rows of ${title}, because loads divide the rows; to begin at the first row again, ${remedy}`,
-    );
+    const [title, remedy] = set
+      ? [`the set "${clip(set.name)}"`, 'give it a second set with the same data']
+      : [clip(table.name, 200), 'replace each "dataFile" with a set of its own under "data"'];
+    return {
+      sequence: plan.scenarios[later.at],
+      keys: ['load'],
+      message: `"${later.name}" runs after "${creators[0]!.name}", but does not get the same rows of ${title}, because loads divide the rows; ${remedy}, or with the rows that it should get`,
+    };
   });
 }
 

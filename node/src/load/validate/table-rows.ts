@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { type IndexedTable, indexTable, TableRows } from '../../plan/rows.ts';
-import type { DataTable, Plan } from '../../plan/plan.ts';
+import { type IndexedTable, indexTable, TableRows } from '../plan/rows.ts';
+import type { DataTable, Plan } from '../plan/plan.ts';
 
 /** Returns null for a large file that is not on this machine. */
 export function rowsOf(table: DataTable, { largeFiles }: Plan): Pick<IndexedTable, 'row' | 'gaps'> | null {

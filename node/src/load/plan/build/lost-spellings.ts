@@ -1,6 +1,6 @@
 import { isLosslessNumber, parse } from 'lossless-json';
 import { orNull } from '../../../lib/or-null.ts';
-import { groupBy, shortList } from '../../../lib/collections.ts';
+import { groupBy } from '../../../lib/collections.ts';
 import { encoders, type Term, termsOf } from '../../syntax/expression-text.ts';
 import { plainValue, typedValue } from '../../syntax/expression/values.ts';
 import type { ReadTable } from '../files/table.ts';
@@ -11,92 +11,76 @@ import { at } from '../raw-values.ts';
 import { isContainer } from '../resolve/fields.ts';
 import { jsonValuesOf, soleValueOf, textValuesAt } from '../template/sent-values.ts';
 import { sentFields } from '../template/fields.ts';
-import { type Warning, warning } from '../warning.ts';
 import type { PlanDocument } from '../yaml/document.ts';
 import { variableValue } from './values.ts';
+import type { Mistake } from '../mistake.ts';
 
 /** The name of a variable, and the keys that lead into it. */
 type Reference = readonly string[];
 const anyKey = '*';
-/** As the last key, this stands for every number at any depth, which `toJson` writes anew. */
-const anyNumber = '**';
-/** A list may have thousands of such values. */
-const maxNamed = 3;
 
-/** Warns of values in list and map variables that are sent as text in another spelling, such as 2.0 as 2. */
-export function spellingWarnings(plan: Plan, document: PlanDocument): readonly Warning[] {
-  const changedPaths = (value: unknown, path: Path, keys: Reference): readonly Path[] => {
-    if (isContainer(value))
-      return childrenAt(value, keys).flatMap(([name, child, rest]) =>
-        changedPaths(child, [...path, Array.isArray(value) ? Number(name) : name], rest),
-      );
-    if (!endsHere(keys) || value == null) return [];
-    const written = variableValue(value, path, document);
-    if (keys[0] === anyNumber && !isRespelledNumber(written.isJson ? written.text : '')) return [];
-    return plainValue(typedValue(written)).text === written.text ? [] : [path];
-  };
-  const variables = at(document.value, 'variables');
-  if (!isContainer(variables)) return [];
-  const paths = distinctReferences(plan)
-    .filter((keys) => keys.length > 1)
-    .flatMap((keys) => changedPaths(variables, ['variables'], keys));
-  return [...groupBy(paths, ([, name]) => String(name))].map(([name, changed]) => {
-    const places = changed.map((path) => fieldOf(path.slice(1)));
-    return warning(
-      'spelling_lost',
-      `variable:${name}`,
-      `the value of ${shortList(places, maxNamed).join(', ')} is sent without its spelling, so 1.10 becomes 1.1, 2.0 becomes 2, and True becomes true; to keep it, put the value in quotes`,
-    );
-  });
+/**
+ * Finds values in lists, maps and rows that would be sent as text in another spelling, such as 2.0 as 2. `contents` has
+ * the tables that travel with the plan.
+ */
+export function lostSpellings(
+  plan: Plan,
+  document: PlanDocument,
+  contents: readonly (ReadTable | undefined)[],
+): readonly Mistake[] {
+  const references = distinctReferences(plan);
+  return [...inVariables(references, document), ...inRows(references, plan, contents)];
 }
 
-/** Likewise for numbers inside the fields of a set. `contents` has the tables that travel with the plan. */
-export function rowSpellingWarnings(plan: Plan, contents: readonly (ReadTable | undefined)[]): readonly Warning[] {
-  if (plan.sets === undefined) return [];
-  const contentOf = (name: string | undefined): ReadTable | undefined =>
-    contents[plan.sets?.find((each) => each.name === name)?.table ?? -1];
-  const nested = distinctReferences(plan)
-    .flatMap((keys) =>
-      keys[1] === anyNumber
-        ? (contentOf(keys[0])?.columns ?? []).map((column) => keys.toSpliced(1, 0, column))
-        : [keys],
-    )
-    .filter((keys) => keys.length > 2);
-  return [...groupBy(nested, (keys) => keys.slice(0, 2).join()).values()].flatMap((references) => {
-    const [name, column = ''] = references[0]!;
-    const content = contentOf(name);
+function inVariables(references: readonly Reference[], document: PlanDocument): readonly Mistake[] {
+  const changedPaths = (value: unknown, path: Path, keys: Reference): readonly Path[] => {
+    if (isContainer(value))
+      return childrenAt(value, keys).flatMap(([name, child]) =>
+        changedPaths(child, [...path, Array.isArray(value) ? Number(name) : name], keys.slice(1)),
+      );
+    if (keys.length > 0 || value == null) return [];
+    const written = variableValue(value, path, document);
+    return plainValue(typedValue(written)).text === written.text ? [] : [path];
+  };
+  return references
+    .filter((keys) => keys.length > 1)
+    .flatMap((keys) => changedPaths(at(document.value, 'variables'), ['variables'], keys))
+    .map((keys) => ({
+      keys,
+      message: `${fieldOf(keys.slice(1))} would be sent without its spelling, so 1.10 becomes 1.1, and True becomes true; put the value in quotes, or write it as it should be sent`,
+    }));
+}
+
+function inRows(
+  references: readonly Reference[],
+  { sets = [] }: Plan,
+  contents: readonly (ReadTable | undefined)[],
+): readonly Mistake[] {
+  const nested = references.filter((keys) => keys.length > 2);
+  return [...groupBy(nested, (keys) => keys.slice(0, 2).join()).values()].flatMap((ofColumn) => {
+    const [name = '', column = ''] = ofColumn[0]!;
+    const content = contents[sets.find((each) => each.name === name)?.table ?? -1];
     if (!content) return [];
     const position = content.columns.indexOf(column);
     const values = content.rows.map(({ [position]: cell }) => (cell?.isJson ? orNull(() => parse(cell.text)) : null));
-    return references.flatMap((keys) => {
+    return ofColumn.flatMap((keys) => {
       const row = values.findIndex((value) => losesSpelling(value, keys.slice(2))) + 1;
       if (row === 0) return [];
-      const shown = keys.filter((key) => key !== anyNumber);
-      return warning(
-        'spelling_lost',
-        `set:${name!}#${fieldOf(shown.slice(1))}`,
-        `the value of ${fieldOf(shown)} in row ${row} is sent without its spelling, so 1.10 becomes 1.1, and 2.0 becomes 2; to keep it, put the value in quotes`,
-        { row },
-      );
+      const message = `${fieldOf(keys)} in row ${row} would be sent without its spelling, so 1.10 becomes 1.1, and 2.0 becomes 2; put the value in quotes, or wrap it in double() where it is sent`;
+      return { keys: ['data', name], message };
     });
   });
 }
 
-const endsHere = ([key = anyNumber]: Reference): boolean => key === anyNumber;
-
 const isRespelledNumber = (text: string): boolean => /^-?\d+[.e]/i.test(text) && String(Number(text)) !== text;
 
-/** Returns the children that the first key selects, each with its name and the keys that remain. */
-function childrenAt(value: object, keys: Reference): readonly (readonly [string, unknown, Reference])[] {
-  const [key, ...rest] = keys;
-  return Object.entries(value)
-    .filter(([name]) => [anyNumber, anyKey, name].includes(key!))
-    .map(([name, child]) => [name, child, key === anyNumber ? keys : rest]);
-}
+/** Returns the children that the first key selects, each with its name. */
+const childrenAt = (value: object, [key]: Reference): readonly (readonly [string, unknown])[] =>
+  Object.entries(value).filter(([name]) => key === anyKey || key === name);
 
 function losesSpelling(value: unknown, keys: Reference): boolean {
-  if (isLosslessNumber(value)) return endsHere(keys) && isRespelledNumber(value.value);
-  return isContainer(value) && childrenAt(value, keys).some(([, child, rest]) => losesSpelling(child, rest));
+  if (isLosslessNumber(value)) return keys.length === 0 && isRespelledNumber(value.value);
+  return isContainer(value) && childrenAt(value, keys).some(([, child]) => losesSpelling(child, keys.slice(1)));
 }
 
 function distinctReferences(plan: Plan): readonly Reference[] {
@@ -135,8 +119,8 @@ function referenceIn(terms: readonly Term[]): Reference {
     if (kind === 'method') return [text === 'join' ? anyKey : undefined];
     if (text === '[' && at > 0) return [literalKeyIn(inside) ?? anyKey];
     const [name, ...rest] = kind === 'call' ? referenceIn(inside) : [];
-    if (text === 'toJson' || text === 'randomElement') return [name, ...rest, text === 'toJson' ? anyNumber : anyKey];
-    return text === 'dyn' || encoders.includes(text) ? [name, ...rest] : [undefined];
+    if (text === 'randomElement') return [name, ...rest, anyKey];
+    return encoders.includes(text) ? [name, ...rest] : [undefined];
   });
   return keys.every((key) => key !== undefined) && terms.every(({ text }) => text !== 'in') ? keys : [];
 }

@@ -5,20 +5,19 @@ import { clearsCookies, iterationFlowOf, nodesOf, rowsIn, wholeFlowOf } from '..
 import { requestOf } from '../../plan/steps.ts';
 import type { FlowNode, Plan, Scenario, Step } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
-import { readsIn, type SequenceUses } from './variable-uses.ts';
-import { type Warning, warning } from '../../plan/warning.ts';
+import { readsIn, type SequenceUses } from '../variable-uses.ts';
+import type { Mistake } from '../../plan/mistake.ts';
 
 /**
- * Warns of steps that run in another session than the plan suggests. Such a run often passes, because a site responds
+ * Finds steps that would run in another session than the plan suggests. Such a run often passes, because a site responds
  * to a stranger with its login page and status 200.
  */
-export function sessionWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly Warning[] {
+export function sessionMistakes(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {
   const sessions = new Map(uses.map((each) => [each.sequence, sessionOf(plan, each)]));
   const ofUsers = schedulesOf(plan)
     .filter(({ isClosed }) => isClosed)
     .map(({ scenarios }) => scenarios.map((at) => sessions.get(plan.scenarios[at]!)!));
   return [
-    ...cookiesOfSetup(plan, sessions),
     ...plan.scenarios.flatMap((each) => clearedLogin(plan, sessions.get(each)!)),
     ...ofUsers.flatMap(borrowedSessions),
     ...ofUsers.flat().flatMap(uncachedForm),
@@ -73,7 +72,7 @@ const tokensOf = (requests: readonly Request[]): Step['extract'] =>
     .filter((each) => !csrfWords.test(JSON.stringify(each)));
 
 /** A scenario that logs in again, or that keeps a token, does not depend on the cookies of its `onStart`. */
-function clearedLogin(plan: Plan, { sequence, requests, hasCredentials, reads }: Session): readonly Warning[] {
+function clearedLogin(plan: Plan, { sequence, requests, hasCredentials, reads }: Session): readonly Mistake[] {
   const { name, steps, onStart = [], cookies, load = plan.load } = sequence;
   const flow = iterationFlowOf(sequence);
   const runsOnce = load.iterations === 1 || (load.model === 'concurrent' && load.iterationsPerUser === 1);
@@ -92,48 +91,18 @@ function clearedLogin(plan: Plan, { sequence, requests, hasCredentials, reads }:
     ? 'move the login after it, or replace "clearCookies" with'
     : 'move the login to "steps", or set';
   return [
-    warning(
-      'login_cleared',
-      `scenario:${name}`,
-      `"${name}" logs in under "onStart", which runs only once, so after "clearCookies" a user stays logged out; ${remedy} "cookies: perIteration" in "config" to begin each iteration with the cookies of "onStart"`,
-    ),
-  ];
-}
-
-function cookiesOfSetup(plan: Plan, sessions: ReadonlyMap<Scenario, Session>): readonly Warning[] {
-  const setup = plan.setup && sessions.get(plan.setup);
-  if (setup?.login === undefined || setup.hasCredentials) return [];
-  const { login, requests } = setup;
-  const later = requests.slice(requests.indexOf(login) + 1);
-  const tokens = tokensOf([login, ...later]);
-  const lacksSession = (sequence: Scenario): boolean => {
-    const session = sessions.get(sequence)!;
-    return isAnonymous(session) && !tokens.some(({ name }) => session.reads.has(name));
-  };
-  // A setup that goes on to write, or a plan of new visitors, logs in only to prepare the data.
-  const isForItself = later.some(({ method }) => method !== 'GET') || plan.scenarios.every(({ cookies }) => cookies);
-  const problem = `the setup logs in with "${login.step.name}", but its cookies do not reach`;
-  const byHeader = 'extract the cookie with "type: cookie" and send it in a Cookie header';
-  return [
-    ...(!isForItself && plan.scenarios.every(lacksSession)
-      ? [
-          warning(
-            'setup_login_misses_scenarios',
-            'run',
-            `${problem} the scenarios, so their users are not logged in; log in under "onStart", or ${byHeader}`,
-          ),
-        ]
-      : []),
-    ...(plan.teardown !== undefined && lacksSession(plan.teardown)
-      ? [warning('setup_login_misses_teardown', 'run', `${problem} the teardown; log in there again, or ${byHeader}`)]
-      : []),
+    {
+      sequence,
+      fragment: 'clearCookies',
+      message: `"${name}" logs in under "onStart", which runs only once, so after "clearCookies" a user stays logged out; ${remedy} "cookies: perIteration" in "config" to begin each iteration with the cookies of "onStart"`,
+    },
   ];
 }
 
 const guestWords = /anonym|guest|(?:logged|signed)[-_ ]?out|unauthenticated/i;
 
 /** A scenario without a login may well be meant to use the only account of its load, unless its name says otherwise. */
-function borrowedSessions(ofLoad: readonly Session[]): readonly Warning[] {
+function borrowedSessions(ofLoad: readonly Session[]): readonly Mistake[] {
   const sharing = ofLoad.filter(({ sequence, hasCredentials }) => sequence.cookies === undefined && !hasCredentials);
   const loggedIn = sharing.filter(({ login }) => login !== undefined);
   if (loggedIn.length === 0) return [];
@@ -145,13 +114,11 @@ function borrowedSessions(ofLoad: readonly Session[]): readonly Warning[] {
       (each) => isAnonymous(each) && each.sequence.onStart === undefined && !clearsCookies(wholeFlowOf(each.sequence)),
     )
     .filter(({ sequence }) => (accounts.size > 1 && owners.length > 1) || guestWords.test(sequence.name))
-    .map(({ sequence }) =>
-      warning(
-        'borrowed_session',
-        `scenario:${sequence.name}`,
-        `"${sequence.name}" has no login, so a user runs it in the session of ${names.join(' or ')} once it has logged in there; give it a login, its own "load", or "cookies: perIteration"`,
-      ),
-    );
+    .map(({ sequence }) => ({
+      sequence,
+      keys: ['name'],
+      message: `"${sequence.name}" has no login, so a user runs it in the session of ${names.join(' or ')} once it has logged in there; give it a login, its own "load", or "cookies: perIteration"`,
+    }));
 }
 
 const accountOf = ({ fields }: Request): string | undefined =>
@@ -160,7 +127,7 @@ const accountOf = ({ fields }: Request): string | undefined =>
 const logsInEachTime = ({ login, sequence: { onStart = [], steps } }: Session): boolean =>
   login!.step.cacheMs === undefined && !rowsIn(onStart).includes(steps.indexOf(login!.step));
 
-function uncachedForm({ sequence, requests, login, hasCredentials }: Session): readonly Warning[] {
+function uncachedForm({ sequence, requests, login, hasCredentials }: Session): readonly Mistake[] {
   if (sequence.cookies === undefined || sequence.onStart || hasCredentials || login?.step.cacheMs === undefined)
     return [];
   const form = requests.slice(0, requests.indexOf(login)).findLast(({ path }) => path === login.path);
@@ -169,10 +136,11 @@ function uncachedForm({ sequence, requests, login, hasCredentials }: Session): r
   const isOnlyUncached = requests.every((each) => each === form || each.step.cacheMs !== undefined);
   const remedy = isOnlyUncached ? 'remove "cache"' : 'give that step the same "cache"';
   return [
-    warning(
-      'login_form_not_cached',
-      `step:*/${login.step.name}#${form.step.name}`,
-      `with "cookies: perIteration", the cached "${login.step.name}" restores only its own cookies, so a session that "${form.step.name}" opens is not logged in after the first iteration; ${remedy}`,
-    ),
+    {
+      sequence,
+      step: login.step,
+      keys: ['cache'],
+      message: `with "cookies: perIteration", the cached "${login.step.name}" restores only its own cookies, so a session that "${form.step.name}" opens is not logged in after the first iteration; ${remedy}`,
+    },
   ];
 }

@@ -11,7 +11,8 @@ import { planLimits } from '../../plan/limits.ts';
 import { environmentAdvice, ourExpressionFor } from '../../plan/text.ts';
 import type { Plan, Scenario, Step } from '../../plan/plan.ts';
 import { isCredentialName } from '../../secrets/traffic-mask.ts';
-import { type Subject, type Warning, warning } from '../../plan/warning.ts';
+import type { Mistake } from '../../plan/mistake.ts';
+import { sampleText, scanTemplate } from '../../syntax/template.ts';
 
 /** `graphql` is a body whose own variables look like `$name`. A value of `auth` counts as one of a `query`. */
 type Place = 'path' | 'query' | 'header' | 'body' | 'graphql';
@@ -26,13 +27,10 @@ interface Syntax {
   readonly isClear?: (match: RegExpExecArray, place: Place) => boolean;
 }
 
-/** A body may well hold a template for the target, as in "Hello {{name}}", so only a whole value counts there. */
-const isOutsideProse = ({ 0: found, index, input }: RegExpExecArray, place: Place): boolean =>
-  (place !== 'body' && place !== 'graphql') ||
-  (/(?:^|["=]|": ?)$/.test(input.slice(Math.max(0, index - 3), index)) &&
-    /^["&,}\n]?$/.test(input.charAt(index + found.length)));
+/** A body may well hold a template for the target, as in "Hello {{name}}". */
+const isOutsideBody = (_match: RegExpExecArray, place: Place): boolean => place !== 'body' && place !== 'graphql';
 
-/** Any other word after a dollar sign may be part of a password, which a warning must not quote. */
+/** Any other word after a dollar sign may be part of a password, which a message must not quote. */
 const isWholeCredential = ({ 0: found, 1: name = '', input }: RegExpExecArray, place: Place): boolean =>
   place === 'header' &&
   input.replace(/^\w+ /, '') === found &&
@@ -46,10 +44,10 @@ const syntaxes: readonly Syntax[] = [
   {
     pattern: /\{\{ ?\.?(\$?[A-Za-z_][\w.-]{0,60})(?:\([\d, ]{0,20}\))? ?\}\}/g,
     places: everywhere,
-    isClear: isOutsideProse,
+    isClear: isOutsideBody,
   },
   // Gatling.
-  { pattern: /#\{([A-Za-z_][\w.-]{0,60})\}/g, places: everywhere, isClear: isOutsideProse },
+  { pattern: /#\{([A-Za-z_][\w.-]{0,60})\}/g, places: everywhere, isClear: isOutsideBody },
   // Shells and rust_loadtest. In OData's `$top=5`, the dollar sign belongs to the name of the parameter.
   {
     pattern: /(?<!\$|\{\{ ?)\$([A-Za-z_]\w{0,60})\b(?!=)/g,
@@ -68,17 +66,17 @@ const syntaxes: readonly Syntax[] = [
   { pattern: /<([A-Za-z_]\w{0,60})>/g, places: ['path', 'header'], isClear: isWholeCredential },
 ];
 
-/** Warns of placeholders in the syntax of other tools, such as `{{token}}` and `$id`, which tutti sends as text. */
-export function placeholderWarnings(plan: Plan): readonly Warning[] {
+/** Finds placeholders in the syntax of other tools, such as `{{token}}` and `$id`, which tutti would send as text. */
+export function placeholderMistakes(plan: Plan): readonly Mistake[] {
   const sequences = sequencesOf(plan);
   const anywhere = variablesOf(plan, sequences);
   return [
-    ...warningsOf('field:customHeaders', 'customHeaders', generalHeaderFields(plan), anywhere),
-    ...warningsOf('field:auth', 'auth', authFieldsOf(plan.auth), anywhere),
+    ...mistakesIn({ keys: ['config', 'customHeaders'] }, 'customHeaders', generalHeaderFields(plan), anywhere),
+    ...mistakesIn({ keys: ['config', 'auth'] }, 'auth', authFieldsOf(plan.auth), anywhere),
     ...sequences.flatMap((sequence) => [
-      ...warningsOf('field:auth', 'auth', authFieldsOf(sequence.auth), variablesOf(plan, [sequence])),
+      ...mistakesIn({ sequence, keys: ['auth'] }, 'auth', authFieldsOf(sequence.auth), variablesOf(plan, [sequence])),
       ...sequence.steps.flatMap((step) =>
-        warningsOf(`step:*/${step.name}`, step.name, fieldsOf(step), variablesOf(plan, [sequence], step)),
+        mistakesIn({ sequence, step }, step.name, fieldsOf(step), variablesOf(plan, [sequence], step)),
       ),
     ]),
   ];
@@ -104,30 +102,33 @@ function placeOf(place: SentPlace, text: string): Place {
   return /"query"|^\s*(?:query|mutation)\b/.test(text) ? 'graphql' : 'body';
 }
 
-function warningsOf(
-  subject: Subject,
+function mistakesIn(
+  where: Omit<Mistake, 'message'>,
   sender: string,
   fields: readonly TextField[],
   find: FindVariable,
-): readonly Warning[] {
-  const warnings = new Map<string, Warning>();
-  const sent = fields.filter(isSent).filter(({ place }) => place !== 'name');
-  for (const [place, text] of sent.map((each) => [placeOf(each.place, each.value), each.value] as const))
+): readonly Mistake[] {
+  const mistakes = new Map<string, Mistake>();
+  for (const field of fields.filter(isSent).filter(({ place }) => place !== 'name')) {
+    const place = placeOf(field.place, field.value);
+    // An expression is the way to send such a text, so only the text around the expressions counts.
+    const text = sampleText(scanTemplate(field.value).parts, '\0');
     for (const { pattern, isClear } of syntaxes.filter(({ places }) => places.includes(place)))
       for (const match of text.matchAll(pattern)) {
-        if (warnings.size === planLimits.problems) return [...warnings.values()];
-        if (find(match[1]!) !== undefined || isClear?.(match, place) === true)
-          warnings.set(
-            match[0],
-            warning(
-              'foreign_placeholder',
-              `${subject}#${match[0]}`,
-              `"${sender}" sends the text ${match[0]}; ${remedyFor(match, place, find)}`,
-            ),
-          );
+        if (mistakes.size === planLimits.problems) return [...mistakes.values()];
+        const { 0: fragment, 1: name = '' } = match;
+        if (!(find(name) === undefined ? isClear?.(match, place) : !isKeyOfJson(match))) continue;
+        const asText = `(for the text, write \${'${fragment}'})`;
+        const message = `"${sender}" sends the text ${fragment} ${asText}; ${remedyFor(match, place, find)}`;
+        mistakes.set(fragment, { ...where, fragment, message });
       }
-  return [...warnings.values()];
+  }
+  return [...mistakes.values()];
 }
+
+/** JSON Schema and MongoDB have keys such as `"$id"`. */
+const isKeyOfJson = ({ 0: found, index, input }: RegExpExecArray): boolean =>
+  found.startsWith('$') && /^" ?:/.test(input.slice(index + found.length, index + found.length + 3));
 
 function remedyFor({ 1: written = '', index }: RegExpExecArray, place: Place, find: FindVariable): string {
   const variable = find(written);

@@ -6,8 +6,8 @@ import { jsonTemplateToken, soleValueOf } from '../../plan/steps.ts';
 import { termsOf } from '../../syntax/expression-text.ts';
 import { isSecretName } from '../../syntax/template.ts';
 import { spellsBoolean } from '../../syntax/values/spelling.ts';
-import { sampleOf } from './column-warnings.ts';
-import { readsIn, type SequenceUses } from './variable-uses.ts';
+import { sampleOf } from './columns.ts';
+import { readsIn, type SequenceUses } from '../variable-uses.ts';
 
 export const builtinNumbers: readonly string[] = ['timestamp', 'iteration', 'scenarioIteration', 'user'];
 

@@ -2,17 +2,17 @@ import { clip } from '../../../lib/text/clip.ts';
 import type { Cell } from '../../plan/rows.ts';
 import type { DataTable, Plan, Scenario } from '../../plan/plan.ts';
 import { clausesIn } from '../../syntax/expression-text.ts';
-import { rowsOf } from './table-rows.ts';
-import type { SequenceUses } from './variable-uses.ts';
-import { type Warning, warning } from '../../plan/warning.ts';
+import { rowsOf } from '../table-rows.ts';
+import type { SequenceUses } from '../variable-uses.ts';
+import type { Mistake } from '../../plan/mistake.ts';
 
 const sampledRows = 100;
 const operators = ['<', '<=', '>', '>=', '+'];
 /** Digits with a leading zero are a code, such as a part of a telephone number. */
 const number = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 
-/** Warns of CSV columns with numbers that are compared or added as text, which is no type error. */
-export function columnWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly Warning[] {
+/** Finds CSV columns with numbers that are compared or added as text, which is no type error. */
+export function columnMistakes(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {
   const holdsNumbers = (sequence: Scenario, name: string): boolean => {
     const cells = sampleOf(plan, sequence, name, { readsLargeFiles: true });
     return cells.length > 0 && cells.every(({ text, isJson }) => !isJson && number.test(text));
@@ -20,19 +20,19 @@ export function columnWarnings(plan: Plan, uses: readonly SequenceUses[]): reado
   return uses.flatMap(({ sequence, all }) => {
     const written = new Set(all.flatMap(({ writes }) => writes));
     return [...new Set(all.flatMap(({ placeholders }) => placeholders))]
-      .flatMap((source) => clausesIn(source, '==', '!=', 'in'))
-      .flatMap((terms) => {
+      .flatMap((source) => clausesIn(source, '==', '!=', 'in').map((terms) => ({ source, terms })))
+      .flatMap(({ source, terms }) => {
         // Only names are compared or added, as in `a < b` or `a + b + c`.
         const names = terms.flatMap(({ kind, text }) => (kind === 'name' ? text : []));
         const signs = terms.filter(({ kind }) => kind !== 'name').map(({ text }) => text);
         if (names.length < 2 || !signs.every((sign) => operators.includes(sign))) return [];
         if (!names.every((name) => !written.has(name) && holdsNumbers(sequence, name))) return [];
         const effect = signs.includes('+') ? '9 + 10 is 910' : '9 is greater than 10';
-        return warning(
-          'columns_computed_as_text',
-          `scenario:${sequence.name}#${names[0]!},${names[1]!}`,
-          `an expression in "${sequence.name}" uses the columns ${clip(names[0]!)} and ${clip(names[1]!)} as text, where ${effect}; put int() or double() around each, or string() if you mean text`,
-        );
+        return {
+          sequence,
+          fragment: source,
+          message: `an expression in "${sequence.name}" uses the columns ${clip(names[0]!)} and ${clip(names[1]!)} as text, where ${effect}; put int() or double() around each, or string() if you mean text`,
+        };
       });
   });
 }

@@ -1,5 +1,5 @@
-import type { Plan } from '../../plan/plan.ts';
-import { type RowSource, rowSourcesOf } from '../../schedule/row-sources.ts';
+import type { Plan } from '../plan/plan.ts';
+import { type RowSource, rowSourcesOf } from '../schedule/row-sources.ts';
 
 /**
  * Returns whether a load may have `iterations: rows` for this data, which rules out `per: user`, `nextRow` and random

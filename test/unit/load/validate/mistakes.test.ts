@@ -4,7 +4,8 @@ import { compileSet } from '../../../../node/src/load/generator/scenario/values/
 import { planWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
 import { parsePlan } from '../../../../node/src/load/plan/parse.ts';
 import { someVariables } from '../generator/scenario/a-response.ts';
-import { minimal, planOf } from '../plan/a-plan.ts';
+import { parseAndWarn } from '../../../../node/src/load/validate/check-plan.ts';
+import { minimal, planOf, refusalsOf } from '../plan/a-plan.ts';
 import { textsOf } from '../../../support/sent-warnings.ts';
 
 const get = (path = '/', more = ''): string => `{request: {method: GET, path: '${path}'}, ${more}}`;
@@ -21,8 +22,6 @@ load: {model: concurrent}
 scenarios: [{name: look, steps: [${steps}], ${scenario}}, ${others}]
 ${top}`;
 
-const warningsOf = (parts: Parts): readonly string[] => textsOf(planWarnings(planOf(textOf(parts))));
-
 const cached = 'cache: {ttl: 5m}';
 const rows = 'rows: [{name: hunter2}, {name: bob}]';
 const member = (name: string, user = name): string => `{name: ${name}, onStart: [${logIn(user)}], steps: [${get()}]}`;
@@ -32,8 +31,6 @@ const computing = (value: string, expression: string): Parts => ({
 const oauth = (value: string): Parts => ({
   config: `auth: {type: oauth2, tokenUrl: 'http://a.example', clientId: a, form: {n: '${value}'}}`,
 });
-const create = "{request: {method: POST, path: /orders, json: {id: '${uuid}'}}}";
-const noRedirect = 'assertions: [{type: statusCode, expected: 302, not: true}]';
 const posting = (keys: string): string => `{request: {method: POST, path: /, ${keys}}}`;
 const withIds = (keys: string): Parts => ({
   steps: `${get('/', 'extract: [{type: css, name: ids, css: a, pick: all}]')}, ${posting(keys)}`,
@@ -55,8 +52,8 @@ const account = (set: string, iterations: string): Parts => ({
 });
 const basic = (value: string): Parts => ({ top: `setup: [${posting(`headers: {Authorization: 'Basic ${value}'}`)}]` });
 
-/** Each row has a part of the warning, a plan that gets it, and changes that each make the plan sound. */
-const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: Parts[]])[] = [
+/** Each row has a part of the message, a plan that is refused with it, and changes that each make the plan sound. */
+const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: Parts[]])[] = [
   [
     'sends the list ${ids} as one text',
     withIds("form: {id: '${ids}'}"),
@@ -85,19 +82,13 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     guarded('yes', 'on == true || on == "yes"'),
   ],
   ['with true or false, but it is a number', guarded('1'), guarded('1', '0 < on == true')],
-  ['with text, but it is true or false', guarded('true', '"true" != vars.on'), guarded('"true"', 'on != "true"')],
+  [
+    'with text, but it is true or false',
+    guarded('true', '"true" != vars.on'),
+    guarded('true', '"true" != string(on)'),
+    guarded('"true"', 'on != "true"'),
+  ],
   ['with text, but it is true or false', guarded('true, other: True', 'other && on == "True"'), guarded('true', 'on')],
-  [
-    '"zip" begins with 0 or +',
-    { steps: posting('json: {zip: [01234]}') },
-    { steps: posting('form: {json: 01234}') },
-    { steps: posting('json: ["01234", 0, 0.5]') },
-  ],
-  [
-    'takes the column zip as a number',
-    { scenario: 'dataFile: {rows: [{zip: 01234}]}', steps: posting("json: ['${zip}']") },
-    { steps: get('/${zip}') },
-  ],
   [
     'without its spelling',
     { top: 'variables: {a: {v: 2.0, n: 2}}', steps: get('/${a.v}') },
@@ -106,17 +97,12 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: posting("json: ['${a.v}']") },
   ],
   [
-    'a.b[1].v is sent without its spelling',
+    'a.b[1].v would be sent without its spelling',
     { top: 'variables: {a: {v: 1.10, b: [{v: 1}, {v: 2.0}]}}', steps: get('/${randomElement(a.b).v}') },
   ],
   [
     "send whole rows with json: '${a}'",
     { top: 'data: {a: {rows: [{n: 1}, {m: 2}]}}', steps: posting("json: ['${a.n}']") },
-  ],
-  [
-    'a.b[1] is sent without its spelling',
-    { top: 'variables: {a: {b: [True, 1.10, 01234]}}', steps: get('/${toJson(a)}') },
-    { top: 'variables: {a: {b: [True, 1.5, "1.10", 01234]}}' },
   ],
   ['without its spelling', { top: 'variables: {a: [True]}', config: "customHeaders: {A: '${a[0]}'}" }],
   [
@@ -128,13 +114,16 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     'names are not templates',
     { steps: get('/${user}', "name: '${user}'") },
     { steps: get('/${user}') },
-    { steps: get('/${user}', "name: 'GET /${user}'") },
+    { steps: get('/${user}', "name: 'GET /{user}'") },
   ],
+  ['such as "GET /{user}"', { steps: get('/${user}', "name: 'GET /${user}', repeat: {times: 2}") }],
   [
     'row 2 of the set "a" has no field "n"',
     { top: 'data: {a: {rows: [{n: 1}, {m: hunter2}]}}', steps: posting("json: ['${a.n}']") },
     { top: 'data: {a: {rows: [{n: 1}, {n: ""}]}}' },
     { steps: posting("json: '${a}'") },
+    { steps: get('/${string(a.n)}') },
+    { steps: get('/${a.n}', `if: 'a.n != ""'`) },
   ],
   [
     'loses the spelling',
@@ -204,23 +193,6 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: get('/?a${urlEncode(user)}=1') },
   ],
   [
-    'cookies do not reach the scenarios',
-    { top: `setup: [${logIn()}]` },
-    { scenario: `onStart: [${logIn()}]` },
-    { config: 'cookies: perIteration' },
-    { top: `setup: [${logIn()}, {request: {method: POST, path: /products}}]` },
-    { top: `setup: [${logIn('ann', extract('token'))}]`, steps: get('/?t=${token}') },
-    {
-      top: `setup: [${logIn('ann', 'extract: [{type: cookie, name: s, cookie: s}]')}]`,
-      config: "customHeaders: {Cookie: 's=${s}'}",
-    },
-  ],
-  [
-    'cookies do not reach the teardown',
-    { steps: logIn(), top: `setup: [${logIn()}]\nteardown: [${get()}]` },
-    { top: `setup: [${logIn()}]\nteardown: [${logIn()}]` },
-  ],
-  [
     'in the session of "ann" or "bob"',
     { others: `${member('ann')}, ${member('bob')}` },
     { scenario: 'config: {cookies: perIteration}' },
@@ -286,15 +258,9 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: '{request: {method: POST, path: /, json: {}, headers: {Content-Encoding: null}}}' },
     { steps: get() },
   ],
-  [
-    'sends in its body',
-    { steps: `${create}, ${get('/orders/${uuid}')}` },
-    { steps: `${create}, ${get('/missing/${uuid}')}` },
-    { steps: `${create}, {request: {method: PUT, path: '/orders/\${uuid}'}}` },
-  ],
-  ['in id stays text', { top: "variables: {id: 'hunter2-${uuid}'}" }, { top: "variables: {id: '${price}'}" }],
+  ['in id would stay text', { top: "variables: {id: 'hunter2-${uuid}'}" }, { top: "variables: {id: '${price}'}" }],
   ['test data are not templates', { scenario: "dataFile: {rows: [{a: '${env.hunter2}'}]}" }],
-  ['so it stays text', { config: "customHeaders: {X-Key: 'a${hunter2}b'}" }],
+  ['no step sets ${hunter}', { config: "customHeaders: {X-Key: 'a${hunter}b'}" }],
   [
     'hides the variable name',
     { top: 'variables: {name: a}', scenario: `dataFile: {${rows}}`, steps: get('/${name}') },
@@ -314,22 +280,12 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     'add "per: user"',
     { top: `data: {a: {${rows}}}`, scenario: `onStart: [${logIn('${a.name}')}]`, steps: get('/${a.name}') },
     { top: `data: {a: {${rows}, per: user}}` },
+    { top: `data: {a: {${rows}, per: iteration}}` },
   ],
   [
     'replace "dataFile"',
     { scenario: `dataFile: {${rows}}, onStart: [${logIn('${name}')}]`, steps: get('/${name}') },
     { steps: get() },
-  ],
-  [
-    'add "pick: first"',
-    { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/${id}', 'if: has(vars.id)')}` },
-    { steps: `${get('/', extract('id, pick: first', '$[*].id'))}, ${get('/${id}', 'if: has(vars.id)')}` },
-  ],
-  [
-    '"auth" of config is never sent',
-    { config: 'auth: {type: bearer, token: hunter2}', steps: get('https://shop.example/') },
-    { steps: get('http://shop.example:80/') },
-    { steps: get('${env.URL}') },
   ],
   [
     'no step sends If-None-Match',
@@ -342,7 +298,7 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { config: oauth('X').config!.replace("'X'", "{each: '${ids}'}") },
   ],
   [
-    'every request fetches a new token',
+    'every request would fetch a new token',
     oauth('${uuid}'),
     oauth('${user}'),
     { ...oauth('${id}'), scenario: "onStart: [{set: {id: '${uuid}'}}]" },
@@ -354,12 +310,6 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: posting('bodySize: 200KB') },
   ],
   ['not valid base64', { steps: "{websocket: {path: /}, steps: [{send: {base64: 'hi!'}}]}" }],
-  [
-    'means HTTP/1.1',
-    { config: 'httpVersion: auto' },
-    { steps: get('https://shop.example/') },
-    { config: "httpVersion: '2'" },
-  ],
   [
     'resolveTargetAddr',
     { config: "resolveTargetAddr: 'www.shop.example:127.0.0.1:80'" },
@@ -375,20 +325,14 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: `{request: {method: PUT, path: '/\${uuid}'}}, ${get('/${uuid}')}` },
     { scenario: 'dataFile: {rows: [{uuid: a}]}' },
   ],
-  ['every request fetches a new token', oauth('${"n-" + uuid}'), oauth('${timestamp / 3600000}')],
-  ['every request fetches a new token', oauth('${timestamp}'), oauth('$${timestamp}')],
+  ['every request would fetch a new token', oauth('${"n-" + uuid}'), oauth('${timestamp / 3600000}')],
+  ['every request would fetch a new token', oauth('${timestamp}'), oauth('$${timestamp}')],
   [
     'a UUID is new at each use',
     { steps: `{request: {method: PUT, path: '/\${user > 0 ? uuid : ""}'}}, ${get('/${user > 0 ? uuid : ""}')}` },
   ],
-  ['sends in its body', { steps: `${create.replace('uuid', '"o-" + uuid')}, ${get('/orders/${"o/" + uuid}')}` }],
   ['use bodySize', { steps: get('/${randomString((200000))}') }, { steps: get('/${"randomString(999999)"}') }],
   ['use bodySize', { steps: get('/${randomString(0x30000, "ab")}') }, { steps: get('/${randomString(200000 / 100)}') }],
-  [
-    'add "pick: first"',
-    { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/', `if: '"id" in vars'`)}` },
-    { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/${"has(vars.id)"}')}` },
-  ],
   [
     'loses the spelling',
     { top: 'variables: {v: 1.10}', steps: get('/${urlEncode(vars.v)}') },
@@ -409,36 +353,56 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     computing('${now()}', '(now() - timestamp(string(t0))).getMilliseconds()'),
     computing('${now()}', '(now() - timestamp(t0) + now()).getMilliseconds()'),
   ],
-  ['drops the remainder', { steps: get('/', `timeout: '\${size("abcde") / 2}s'`) }],
+  [
+    'drops the remainder',
+    { steps: get('/', `timeout: '\${size("abcde") / 2}s'`) },
+    { steps: get('/', `timeout: '\${int(size("abcde") / 2.0)}s'`) },
+  ],
   [
     'every iteration begins with its first value again',
     { ...oauth('${n}'), top: 'variables: {n: a}', steps: get('/', extract('n')) },
     { steps: `${get('/', extract('n'))}, ${get()}` },
   ],
   [
-    'sends the text $verb; for the value of the variable, write ${verb}',
+    "sends the text $verb (for the text, write ${'$verb'}); for the value of the variable, write ${verb}",
     { top: 'variables: {verb: GET}', steps: '{request: {method: $verb, path: /}}' },
     { top: '' },
   ],
-  [
-    'rules out a redirect',
-    { steps: get('/', noRedirect) },
-    { steps: get('/', `${noRedirect}, followRedirects: false`) },
-  ],
-  [
-    'shared connections can open before',
-    { top: 'thresholds: [{metric: connect, expect: p95 < 1s}]' },
-    { config: 'connections: perUser' },
-    { config: 'connections: perRequest, httpVersion: 2' },
-  ],
-  ['no step uses https', { top: 'thresholds: [{metric: tls, expect: p95 < 1s}]' }],
 ];
 
-it.for(mistakes)('warns only of the mistake, and quotes no value: %s', ([warning, plan, ...remedies]) => {
-  const warnings = warningsOf(plan);
-  expect(warnings).toEqual([expect.stringContaining(warning)]);
-  expect(warnings[0]).not.toContain('hunter2');
-  for (const remedy of remedies) expect(warningsOf({ ...plan, ...remedy }), JSON.stringify(remedy)).toEqual([]);
+it.for(mistakes)('refuses only the mistake, and quotes no value: %s', ([message, plan, ...remedies]) => {
+  const refusals = refusalsOf(textOf(plan));
+  expect([...new Set(refusals)]).toEqual([expect.stringContaining(message)]);
+  expect(refusals[0]).not.toContain('hunter2');
+  for (const remedy of remedies) expect(refusalsOf(textOf({ ...plan, ...remedy })), JSON.stringify(remedy)).toEqual([]);
+});
+
+it.for(mistakes)('points at the mistake, not at the top of the plan: %s', ([, plan]) => {
+  const result = parseAndWarn(textOf(plan));
+  expect(result.ok || result.problems.filter(({ line, field }) => line === 1 || field === '')).toEqual([]);
+});
+
+it('lists mistakes of all kinds at once, each at its line, also in an included file and beside a scenario that is off', () => {
+  const plan = `variables: { product: lamp, api: { version: 1.10 } }
+config:
+  baseUrl: http://shop.example
+  duration: 1h
+  customHeaders: { Authorization: 'Bearer \${TOKEN}' }
+load: { model: rps, target: 1 }
+scenarios:
+  - { name: off, weight: 0, steps: [{ request: { path: / } }] }
+  - name: visit
+    steps:
+      - request: { path: '/v\${api.version}' }
+        thinkTime: 300
+      - include: search.yaml
+      - request: { path: / }
+        if: product == true
+`;
+  const search = "- request: { path: / }\n- request:\n    path: '/search?q={{product}}'\n";
+  const result = parseAndWarn(plan, { 'search.yaml': Buffer.from(search).toString('base64') });
+  const places = result.ok ? [] : result.problems.map((each) => each.included ?? each);
+  expect(places.map(({ line, column }) => `${line}:${column}`)).toEqual(['1:36', '5:43', '12:20', '3:22', '15:13']);
 });
 
 it.each([
@@ -449,11 +413,12 @@ it.each([
   ["{order: {at: ['${timestamp}']}}", 'int(t0.order.at[0])', true],
   ["{at: '${int(timestamp)}', by: '${user}'}", 't0.at + t0.by.size()', true],
   ["\n            by: ${user}\n            at: '${timestamp}'", 'vars.t0.at', false],
-])('warns of t0: %s exactly if subtracting %s fails', (value, operand, isNumber) => {
-  const plan = planOf(`${minimal}      - set:\n          t0: ${value}\n          took: '\${timestamp - ${operand}}'\n`);
+])('refuses t0: %s exactly if subtracting %s fails', (value, operand, isNumber) => {
+  const text = `${minimal}      - set:\n          t0: ${value}\n          took: '\${timestamp - ${operand}}'\n`;
+  const plan = planOf(text);
   const values = plan.scenarios[0]!.flow!.flatMap((node) => (node.type === 'set' ? node.values : []));
   expect(compileSet(values)(someVariables({}))).toBe(isNumber);
-  expect(planWarnings(plan)).toHaveLength(isNumber ? 0 : 1);
+  expect(refusalsOf(text)).toHaveLength(isNumber ? 0 : 1);
 });
 
 it.each([
@@ -464,8 +429,9 @@ it.each([
   ['True Smith', '${a}', []],
 ])('checks the CSV values %s in JSON as %s', (values, template, expected) => {
   const data = `    dataFile: {content: "a\\n${values.replaceAll(' ', '\\n')}"}`;
-  const plan = planOf(`${minimal}      - set:\n          b: ${template}\n${data}\n`);
-  expect(textsOf(planWarnings(plan))).toEqual(expected.map((part): unknown => expect.stringContaining(part)));
+  expect(refusalsOf(`${minimal}      - set:\n          b: ${template}\n${data}\n`)).toEqual(
+    expected.map((part): unknown => expect.stringContaining(part)),
+  );
 });
 
 it('has nothing to say against the plans of the manual', () => {
@@ -474,10 +440,11 @@ it('has nothing to say against the plans of the manual', () => {
   );
   const plans = ['README.md', ...pages]
     .flatMap((page) => readFileSync(page, 'utf8').match(/(?<=```yaml.*\n)[^`]+/g) ?? [])
-    .map((block) => parsePlan(block.startsWith('- ') ? minimal + block.replaceAll(/^/gm, '      ') : block))
-    .flatMap((parsed) => (parsed.ok ? [parsed.plan] : []));
+    .map((block) => (block.startsWith('- ') ? minimal + block.replaceAll(/^/gm, '      ') : block))
+    .filter((text) => parsePlan(text).ok);
   expect(plans.length).toBeGreaterThan(10);
+  expect(plans.flatMap((text) => refusalsOf(text))).toEqual([]);
   expect(
-    plans.flatMap((plan) => textsOf(planWarnings(plan))).filter((text) => !/baseline|a run of 10s/.test(text)),
+    plans.flatMap((text) => textsOf(planWarnings(planOf(text)))).filter((text) => !/baseline|a run of 10s/.test(text)),
   ).toEqual([]);
 });

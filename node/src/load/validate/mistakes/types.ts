@@ -6,14 +6,14 @@ import { withWrittenNames } from '../../syntax/local-names.ts';
 import { clausesIn, isIdentifier, namesIn, type Term, termsOf } from '../../syntax/expression-text.ts';
 import { isExpression } from '../../syntax/template.ts';
 import { builtinNumbers, isText, type ValueType, type ValueTypes, valueTypes } from './value-types.ts';
-import type { SequenceUses } from './variable-uses.ts';
-import { type Warning, warning } from '../../plan/warning.ts';
+import type { SequenceUses } from '../variable-uses.ts';
+import type { Mistake } from '../../plan/mistake.ts';
 
 /**
- * Warns of expressions that take text for a number or a time. It follows types through `set` and `variables`, which
+ * Finds expressions that take text for a number or a time. It follows types through `set` and `variables`, which
  * the rules for plans do not.
  */
-export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonly Warning[] {
+export function typeMistakes(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {
   const checked = new Map<string, readonly string[]>();
   return uses.flatMap((each) => {
     const { sequence, all } = each;
@@ -41,21 +41,19 @@ export function typeWarnings(plan: Plan, uses: readonly SequenceUses[]): readonl
       const key = JSON.stringify([source, variables.map((name) => String(origins.get(name)))]);
       if (!checked.has(key) && checked.size < planLimits.expressions)
         checked.set(key, misusedTexts(source, texts, origins));
-      return checked.get(key) ?? [];
+      return (checked.get(key) ?? []).map((name) => ({ name, written }));
     });
     return [
-      ...mistaken.map((name) =>
-        describeMistake(sequence, clip(withWrittenNames(fields.get(name) ?? name)), origins.get(name)!),
-      ),
-      ...(sources.some(dropsSeconds)
-        ? [
-            warning(
-              'whole_seconds_dropped',
-              `scenario:${sequence.name}`,
-              `an expression in "${sequence.name}" calls getMilliseconds() on a duration, which leaves out the whole seconds; compare durations instead, as in now() - timestamp(began) < duration('1500ms')`,
-            ),
-          ]
-        : []),
+      ...mistaken.map(({ name, written }) => ({
+        sequence,
+        fragment: written,
+        message: describeMisuse(sequence, clip(withWrittenNames(fields.get(name) ?? name)), origins.get(name)!),
+      })),
+      ...sources.filter(dropsSeconds).map((fragment) => ({
+        sequence,
+        fragment,
+        message: `an expression in "${sequence.name}" calls getMilliseconds() on a duration, which leaves out the whole seconds; compare durations instead, as in now() - timestamp(began) < duration('1500ms'), or add getSeconds() * 1000`,
+      })),
     ];
   });
 }
@@ -77,21 +75,13 @@ function dropsSeconds(source: string): boolean {
   );
 }
 
-function describeMistake(sequence: Scenario, name: string, origin: ValueType): Warning {
+function describeMisuse(sequence: Scenario, name: string, origin: ValueType): string {
   if (origin === 'time')
-    return warning(
-      'text_used_as_time',
-      `scenario:${sequence.name}#${name}`,
-      `an expression in "${sequence.name}" uses ${name} as a time, but "set" stores a time as text; write timestamp(${name}) there`,
-    );
+    return `an expression in "${sequence.name}" uses ${name} as a time, but "set" stores a time as text; write timestamp(${name}) there`;
   const cause = builtinNumbers.includes(origin)
     ? `'\${${origin}}' in quotes makes it text; set it to '\${int(${origin})}'`
     : `it is text; write int(${name}) or double(${name}) there`;
-  return warning(
-    'text_used_as_number',
-    `scenario:${sequence.name}#${name}`,
-    `an expression in "${sequence.name}" uses ${name} as a number, but ${cause}`,
-  );
+  return `an expression in "${sequence.name}" uses ${name} as a number, but ${cause}`;
 }
 
 /** Returns the variables with which an expression has a type error as long as they are text, and none once converted. */
