@@ -27,7 +27,7 @@ async function checkCommand(command: readonly string[], seed: number, directory:
   const plan = generatePlan(seed, [...dependOnTime, ...needSettings]);
   const target = new Target(plan);
   target.origins = { home: await listen(target), away: await listen(target) };
-  const { text, files, overrides } = write(plan, target.origins.home, true);
+  const { text, files, overrides } = write(plan, target.origins.home, true, target.origins.away);
   const folder = mkdtempSync(join(directory, 'plan-'));
   for (const [name, content] of Object.entries({ ...files, 'plan.yaml': text }))
     writeFileSync(join(folder, name), content);

@@ -130,6 +130,8 @@ export interface Plan {
     gracefulStop: string;
     connections?: string;
     customHeaders?: Record<string, string>;
+    /** Stands for a list with the other origin of the target. */
+    credentialOrigins?: true;
     auth?: Auth;
   };
   variables?: Mapping;

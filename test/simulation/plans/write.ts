@@ -33,7 +33,7 @@ const numericKeys = new Set([
  * Writes the YAML and the files of a plan. A marked plan also sends headers that begin with `mark-`. They tell the model
  * what the manual leaves free: which user runs which iteration, and with which rows.
  */
-export function write(plan: Plan, baseUrl: string, isMarked: boolean): WrittenPlan {
+export function write(plan: Plan, baseUrl: string, isMarked: boolean, away = 'http://127.0.0.1:8002'): WrittenPlan {
   const files: Record<string, string> = {};
   const numbers: Record<string, unknown> = {};
   const { overrides = {}, hasNumbersInVariables, stopsAtRequest: _stop, variables, ...keys } = plan;
@@ -97,7 +97,12 @@ export function write(plan: Plan, baseUrl: string, isMarked: boolean): WrittenPl
   const marks = { 'mark-user': '${user}', 'mark-iteration': '${iteration}' };
   const whole = {
     ...keys,
-    config: { baseUrl, ...plan.config, ...(isMarked && { customHeaders: { ...plan.config.customHeaders, ...marks } }) },
+    config: {
+      baseUrl,
+      ...plan.config,
+      ...(plan.config.credentialOrigins && { credentialOrigins: [away] }),
+      ...(isMarked && { customHeaders: { ...plan.config.customHeaders, ...marks } }),
+    },
     ...(mentions(plan, '"record"') && { metrics: { total: { type: 'count' } } }),
     data: plan.data && mapValues(plan.data, (set, name) => dataSet(set, '', name)),
     setup: steps(plan.setup),

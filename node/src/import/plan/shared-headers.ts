@@ -1,7 +1,8 @@
 import { groupBy, mostFrequent } from '../../lib/collections.ts';
+import { writtenOrigin } from '../../load/plan/steps.ts';
 import type { Field } from '../http/request.ts';
 import { placeholder } from '../text/templates.ts';
-import { basicHeader } from '../values/secrets.ts';
+import { basicHeader, isCredentialHeader } from '../values/secrets.ts';
 import type { Auth, DraftStep } from './draft-plan.ts';
 
 const hasName = (one: Field, other: Field): boolean => one.name.toLowerCase() === other.name.toLowerCase();
@@ -23,15 +24,47 @@ export function sharedHeaders(steps: readonly DraftStep[], base: string): readon
   });
 }
 
+/** What the steps of a scenario share, and so need not repeat. */
+export interface SharedRequest {
+  readonly base: string;
+  readonly headers: readonly Field[];
+  readonly auth: Auth | undefined;
+  readonly credentialOrigins: readonly string[];
+}
+
+/** Lists the other origins whose steps send one of the shared credentials. */
+export function credentialOriginsOf(
+  steps: readonly DraftStep[],
+  base: string,
+  shared: readonly Field[],
+): readonly string[] {
+  const credentials = shared.filter(({ name }) => isCredentialHeader(name));
+  const senders = steps.filter(({ request }) =>
+    request.headers.some((own) => credentials.some((each) => isSame(each, own))),
+  );
+  return [...new Set(senders.map(({ request }) => originOf(request.base)))].filter(
+    (each) => each !== '' && each !== originOf(base),
+  );
+}
+
+const originOf = (base: string): string => writtenOrigin(base) ?? base;
+
 /** Returns how the headers of a step differ from the shared headers. The value null removes a shared header. */
-export function ownHeaders(
-  step: DraftStep,
-  shared: { readonly base: string; readonly headers: readonly Field[]; readonly auth: Auth | undefined },
-): ReadonlyMap<string, string | null> | undefined {
+export function ownHeaders(step: DraftStep, shared: SharedRequest): ReadonlyMap<string, string | null> | undefined {
   const own = headersOf(step, shared.auth, shared.base);
+  const origin = originOf(step.request.base);
+  const isListed = shared.credentialOrigins.includes(origin);
+  // The origin of such a step is a variable, which may stand for any host.
+  const needsOwnCredentials = !isListed && step.request.base !== shared.base;
   const headers = new Map<string, string | null>();
+  if (isListed && shared.auth !== undefined && !own.some(({ name }) => /^authorization$/i.test(name)))
+    headers.set('Authorization', null);
   for (const header of own)
-    if (!shared.headers.some((each) => isSame(each, header))) headers.set(header.name, header.value);
+    if (
+      !shared.headers.some((each) => isSame(each, header)) ||
+      (needsOwnCredentials && isCredentialHeader(header.name))
+    )
+      headers.set(header.name, header.value);
   for (const header of shared.headers) if (!own.some((each) => hasName(each, header))) headers.set(header.name, null);
   return headers.size > 0 ? headers : undefined;
 }

@@ -8,7 +8,6 @@ import { Unquoted } from '../text/json.ts';
 import { Names } from '../text/names.ts';
 import { joined, placeholder } from '../text/templates.ts';
 import {
-  type Auth,
   type Commented,
   type Draft,
   type DraftGroup,
@@ -18,7 +17,7 @@ import {
   isMessage,
   stepsOf,
 } from './draft-plan.ts';
-import { ownHeaders, sharedAuth, sharedHeaders } from './shared-headers.ts';
+import { credentialOriginsOf, ownHeaders, sharedAuth, sharedHeaders, type SharedRequest } from './shared-headers.ts';
 
 /** Writes a JSON number with all its digits, or the variable that replaces the number, without quotes. */
 const unquoted: ScalarTag = {
@@ -29,11 +28,7 @@ const unquoted: ScalarTag = {
   stringify: ({ value }) => (value as Unquoted).text,
 };
 
-/** The values that the steps of a scenario share, and so need not repeat. */
-interface Shared {
-  readonly base: string;
-  readonly headers: readonly Field[];
-  readonly auth: Auth | undefined;
+interface Shared extends SharedRequest {
   readonly names: Names;
 }
 
@@ -52,11 +47,12 @@ export function writePlan(draft: Draft, baseUrl: string | undefined): WrittenPla
   const base = baseOf(draft);
   const headers = sharedHeaders(steps, base);
   const auth = sharedAuth(steps, base);
+  const credentialOrigins = credentialOriginsOf(steps, base, headers);
   const writer = new StepWriter(document);
   const scenarioNames = new Names();
   const scenarios = draft.scenarios.map((scenario, index) => {
     const own = sharedAuth(requestsOf(scenario.steps), base);
-    const shared = { base, headers, auth: own, names: new Names() };
+    const shared = { base, headers, auth: own, credentialOrigins, names: new Names() };
     const list = writer.list(scenario.steps, `scenarios[${index}].steps`, shared, scenario.set);
     const name = scenarioNames.unique(shortName(scenario.name));
     return Object.assign(document.createNode({ name, auth: auth ? undefined : own, steps: list }), {
@@ -66,7 +62,14 @@ export function writePlan(draft: Draft, baseUrl: string | undefined): WrittenPla
   document.contents = document.createNode({
     version: '1.0',
     metadata: { name: shortName(draft.name) },
-    config: { baseUrl: baseUrl ?? base, duration: '30s', ...draft.config, customHeaders: mappingOf(headers), auth },
+    config: {
+      baseUrl: baseUrl ?? base,
+      duration: '30s',
+      ...draft.config,
+      customHeaders: mappingOf(headers),
+      auth,
+      credentialOrigins: unlessEmpty(credentialOrigins),
+    },
     load: {
       model: 'rps',
       target: commented(new Scalar(1), 'iterations per second; raise this once the plan works', 'comment'),

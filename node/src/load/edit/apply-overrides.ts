@@ -1,5 +1,6 @@
 import { TuttiError } from '../../lib/errors.ts';
-import { noFiles } from '../plan/plan-files.ts';
+import { noFiles, type PlanFiles } from '../plan/plan-files.ts';
+import { valueAt } from '../plan/raw-values.ts';
 import type { PlanProblem } from '../plan/plan.ts';
 import {
   assignmentOf,
@@ -10,6 +11,7 @@ import {
   editToPrepend,
   fieldOf,
   LineIndex,
+  movedAddresses,
   type Path,
   ResolvedDocument,
   textsOf,
@@ -38,12 +40,15 @@ export function applyOverrides(
   if (overrides.var !== undefined) checkVariables(new ResolvedDocument(readable.document, files), overrides.var);
   let { text } = readable;
   const edits: (Edit & Pick<Change, 'option' | 'path'>)[] = [];
-  for (const change of changesOf(readable.document, overrides)) {
+  const apply = (change: Change): void => {
     const edit = editFor(text, change);
-    if (edit === null) continue;
+    if (edit === null) return;
     text = edited(text, edit);
     edits.unshift({ ...edit, option: change.option, path: change.path });
-  }
+  };
+  changesOf(readable.document, overrides).forEach(apply);
+  // The profile and the variables decide what the old origin is.
+  if (overrides.baseUrl !== undefined) baseUrlChanges(text, overrides.baseUrl, files).forEach(apply);
   const locate = (problem: PlanProblem): PlanProblem => {
     let offset = new LineIndex(text).starts[problem.line - 1]! + problem.column - 1;
     for (const { start, end, text: written, option, path } of edits) {
@@ -79,9 +84,8 @@ function checkVariables(
 }
 
 function changesOf(document: PlanDocument, overrides: PlanOverrides): readonly Change[] {
-  const { baseUrl, profile, threshold = [], var: variables = [] } = overrides;
+  const { profile, threshold = [], var: variables = [] } = overrides;
   const changes = [...loadChanges(document.value, overrides)];
-  if (baseUrl !== undefined) changes.push({ option: '--base-url', path: ['config', 'baseUrl'], value: baseUrl });
   if (profile !== undefined) changes.push({ option: '--profile', path: ['profile'], value: profile });
   for (const value of threshold.toReversed())
     changes.push({ option: '--threshold', path: ['thresholds'], value, isItem: true });
@@ -90,6 +94,21 @@ function changesOf(document: PlanDocument, overrides: PlanOverrides): readonly C
     changes.push({ option, ...assignmentOf(document, { name, text, profile, setter: option }), isBare: true });
   }
   return changes;
+}
+
+/** Steps that spell out the old origin move too, or a test of a copy would send some of its load to the original. */
+function baseUrlChanges(text: string, baseUrl: string, files: PlanFiles): readonly Change[] {
+  const option = '--base-url';
+  const document = editable(text)?.document;
+  const moved = document === undefined ? [] : movedAddresses(new ResolvedDocument(document, files).draft, baseUrl);
+  const ofSteps = moved.map(({ path, from, to }): Change => {
+    if (valueAt(document!.value, path) === from) return { option, path, value: to };
+    throw new TuttiError(
+      'SETTINGS_INVALID',
+      `${option} cannot move ${fieldOf(path)}, which names the origin of baseUrl in an included file or a template; write only its path there`,
+    );
+  });
+  return [{ option, path: ['config', 'baseUrl'], value: baseUrl }, ...ofSteps];
 }
 
 function editFor(text: string, { option, path, value, isBare = false, isItem = false }: Change): Edit | null {

@@ -1,5 +1,5 @@
 import type { ParseResult } from '../../lib/text/units.ts';
-import { baseUrlProblem, proxyProblem } from '../syntax/values/addresses.ts';
+import { baseUrlProblem, credentialOriginProblem, proxyProblem } from '../syntax/values/addresses.ts';
 import type { Plan } from './plan.ts';
 import { isSecretName, scanTemplate, variablesOf } from '../syntax/template.ts';
 import { variablesIn } from './template/used-variables.ts';
@@ -13,7 +13,13 @@ export type SecretValues = Readonly<Record<string, string>>;
 /** Lists the values that a plan needs from the node that runs it, such as `env.API_TOKEN`. */
 export function secretsIn(plan: Plan): readonly string[] {
   const { prometheus = '', auth = {} } = plan.monitoring ?? {};
-  const fixed = [plan.baseUrl, plan.proxy ?? '', prometheus, ...Object.values<string>(auth)];
+  const fixed = [
+    plan.baseUrl,
+    ...(plan.credentialOrigins ?? []),
+    plan.proxy ?? '',
+    prometheus,
+    ...Object.values<string>(auth),
+  ];
   const ofFixed = fixed.flatMap((text) => variablesOf(scanTemplate(text).parts));
   return [...new Set([...ofFixed, ...variablesIn(plan)])].filter(isSecretName);
 }
@@ -24,7 +30,7 @@ export const withSecrets = (text: string, values: SecretValues): string =>
     .parts.map((part) => (typeof part === 'string' ? part : (values[part.variable] ?? '')))
     .join('');
 
-/** Fills in the base URL and the proxy, the only texts that generators need before the first request. */
+/** Fills in the base URL, the proxy and `credentialOrigins`, the only texts that generators need before the first request. */
 export function withBaseUrl(plan: Plan, values: SecretValues): ParseResult<Plan> {
   let filled = plan;
   for (const [key, problemOf] of [
@@ -38,5 +44,9 @@ export function withBaseUrl(plan: Plan, values: SecretValues): ParseResult<Plan>
     if (problem !== null) return { ok: false, message: `config.${key}, with the values of this machine: ${problem}` };
     filled = { ...filled, [key]: url };
   }
-  return { ok: true, value: filled };
+  const credentialOrigins = plan.credentialOrigins?.map((each) => withSecrets(each, values));
+  const problem = credentialOrigins?.map(credentialOriginProblem).find((each) => each !== null);
+  if (problem !== undefined)
+    return { ok: false, message: `config.credentialOrigins, with the values of this machine: ${problem}` };
+  return { ok: true, value: credentialOrigins === undefined ? filled : { ...filled, credentialOrigins } };
 }

@@ -24,6 +24,7 @@ export type { ReceiveStep, SendStep } from './kinds/message/message-step.ts';
 export { plainGet, type RequestStep } from './kinds/request/request-step.ts';
 export { assumedResources, resourceLimits, resourcesRowOf } from './kinds/request/resources-step.ts';
 export type { WebSocketStep } from './kinds/websocket/websocket-step.ts';
+export { strayCredentials, trustedOrigins, writtenOrigin } from './origins.ts';
 export {
   actionAt,
   authFieldsOf,

@@ -53,8 +53,6 @@ export const warningCodes = [
   'random_string_too_long',
   'invalid_base64',
   // Requests
-  'credentials_to_other_origin',
-  'auth_never_sent',
   'basic_without_base64',
   'token_per_request',
   'header_never_sent',

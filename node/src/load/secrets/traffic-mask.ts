@@ -1,5 +1,8 @@
 import { fromBase64, hidden, hidePlaces, KnownValues, matchesIn, type Place } from './known-values.ts';
 import { credentialField, isSecret as isSecretField } from './secret-fields.ts';
+import { credentialHeader } from '../syntax/values/headers.ts';
+
+export { credentialHeader };
 
 /** A suspected secret that is shorter than this, such as the cookie `theme=dark`, is not hidden in other places. */
 const minGuessedLength = 6;
@@ -7,8 +10,6 @@ const minGuessedLength = 6;
 const excerptLengths = [1_024, 8_192];
 const shownLength = 300;
 
-/** Headers that may identify the user. They are also dropped on a redirect to another origin. */
-export const credentialHeader = /auth|cookie|token|secret|session|password|credential|(^|-)(api-?)?key$/;
 const otherCredential =
   /[cx]srf|jwt|sessid|signature|(?:access|private).?key|(?:^|[_.-])(?:pin|otp|cv[cv]|sid|pwd?|pass)$/i;
 /** Fields such as `token_type` describe a secret, but do not contain it. */

@@ -100,7 +100,6 @@ const claims: Readonly<Record<string, (evidence: Evidence) => boolean | null>> =
       'invalid_json_path',
       'duration_without_unit',
       'text_used_as_number',
-      'auth_never_sent',
       'row_is_not_data',
     ].map((code) => [code, () => false]),
   ),

@@ -32,6 +32,7 @@ export function generatePlan(seed: number, excluded: readonly string[] = []): Pl
   if (dice.uses('connections', 0.5)) config.connections = dice.pick(['perUser', 'perIteration', 'perRequest']);
   if (dice.uses('headers')) config.customHeaders = { 'X-Team': values.reference() };
   if (dice.uses('auth', 0.5)) config.auth = auth(dice, values);
+  if (dice.has('redirects') && dice.apart('origins').chance(0.4)) config.credentialOrigins = true;
   if (dice.uses('numbers', 0.5)) plan.hasNumbersInVariables = true;
   if (dice.chance(0.7))
     plan.data = Object.fromEntries(dice.several(1, 2, (at) => [['account', 'product'][at]!, dataSet(dice, true)]));

@@ -263,7 +263,7 @@ export class Strand {
     for (
       let built: Built | null = this.#build(step.request!);
       built !== null;
-      built = redirected(step, built, chain.at(-1)!.answer)
+      built = redirected(step, built, chain.at(-1)!.answer, 'credentialOrigins' in this.#iteration.plan.config)
     )
       chain.push(this.#expect(built, timeoutMs));
     attempts.push({ step, chain, hasFailed: !succeeds(step, chain.at(-1)!.answer, this.lookup) });

@@ -83,14 +83,19 @@ function textsOf(field: Fields[string], lookup: Lookup): string[] {
 }
 
 /** Returns the next request of a chain, or null if the step ends with this answer. */
-export function redirected(step: Step, sent: Built, { status, headers: { location } }: Answer): Built | null {
+export function redirected(
+  step: Step,
+  sent: Built,
+  { status, headers: { location } }: Answer,
+  trustsAway: boolean,
+): Built | null {
   const checksRedirects = [301, 302, 303, 307, 308].some((each) => expectsStatus(step, each));
   if (location === undefined || step.followRedirects === false || checksRedirects) return null;
   const isAway = !location.startsWith('/');
   const becomesGet = status === 303 || (sent.method === 'POST' && (status === 301 || status === 302));
   const isKept = (name: string): boolean =>
     !(becomesGet && name === 'content-type') &&
-    !(isAway && /auth|cookie|token|secret|session|password|credential|key$/.test(name));
+    !(isAway && !trustsAway && /auth|cookie|token|secret|session|password|credential|key$/.test(name));
   const headers = Object.fromEntries(Object.entries(sent.headers).filter(([name]) => isKept(name)));
   const path = location.slice(location.lastIndexOf('/'));
   return { ...sent, isAway, path, query: [], headers, ...(becomesGet && { method: 'GET', body: '' }) };

@@ -133,9 +133,7 @@ describe('data sets', () => {
     ['the set "term" gives each iteration another row', [{ steps: [login(both), get('/')] }]],
   ])('warns: %s', (message, scenarios, more) => {
     const plan = planOf(textOf(scenarios, more));
-    expect(textsOf(dataWarnings(plan))).toEqual(
-      message === null ? [] : [expect.stringContaining(message)],
-    );
+    expect(textsOf(dataWarnings(plan))).toEqual(message === null ? [] : [expect.stringContaining(message)]);
   });
 
   it('hides the rows of a shared plan, but not how they are used', () => {

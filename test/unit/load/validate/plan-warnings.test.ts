@@ -326,12 +326,6 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: `${get('/', extract('id, pick: first', '$[*].id'))}, ${get('/${id}', 'if: has(vars.id)')}` },
   ],
   [
-    '"auth" of config is never sent',
-    { config: 'auth: {type: bearer, token: hunter2}', steps: get('https://shop.example/') },
-    { steps: get('http://shop.example:80/') },
-    { steps: get('${env.URL}') },
-  ],
-  [
     'no step sends If-None-Match',
     { config: "customHeaders: {If-None-Match: '${tag}'}", steps: get('/', extract('tag')) },
     { scenario: 'onStart: [{set: {tag: none}}]' },

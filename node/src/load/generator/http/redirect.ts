@@ -8,13 +8,14 @@ export const maxRedirects = 10;
 
 /**
  * Returns the request that follows a redirect, or the reason why there is none. `location` is the value of the Location
- * header, one character for each byte.
+ * header, one character for each byte. Credentials may pass from one of the `trusted` origins to another.
  */
 export function followRedirect(
   request: HttpRequest,
   status: number,
   location: string | undefined,
   originOf: OriginOf,
+  trusted: readonly (string | null)[] = [],
 ): HttpRequest | string {
   const { authority, secure } = request.origin;
   const scheme = secure ? 'https' : 'http';
@@ -28,7 +29,10 @@ export function followRedirect(
   // header, and uses it in its redirects.
   const isOwnHost = url.origin === URL.parse(`${scheme}://${host}`)?.origin;
   const origin = isOwnHost ? request.origin : originOf(url, true);
-  const isTrusted = origin === request.origin || isSecureVersion(request.origin, origin);
+  const isTrusted =
+    origin === request.origin ||
+    isSecureVersion(request.origin, origin) ||
+    (trusted.includes(request.origin.id) && trusted.includes(origin.id));
 
   const method = methodAfter(status, request.method);
   const keepsBody = method === request.method && status !== 303;

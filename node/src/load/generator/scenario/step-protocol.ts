@@ -84,7 +84,7 @@ export interface StepContext {
   readonly retries: number;
   /** The segment of the load in which the attempt began. */
   readonly segment: Segment;
-  /** The headers from `auth`, or null. They must go only to the origin of `baseUrl`. */
+  /** The headers from `auth`, or null. They must go only to the origins of `baseUrl` and `credentialOrigins`. */
   readonly authHeaders: readonly NameValue[] | null;
   /** What the nearest enclosing step has opened. Null if there is none. */
   readonly scope: Scope | null;

@@ -1,4 +1,4 @@
-import { requestOf } from '../../plan/steps.ts';
+import { requestOf, trustedOrigins } from '../../plan/steps.ts';
 import type { Plan, Scenario, Step } from '../../plan/plan.ts';
 import { compileAuth } from '../auth/compile-auth.ts';
 import { HeaderSelection } from '../http/header-selection.ts';
@@ -50,7 +50,7 @@ export function compileHead(
     if (body !== null || expectsBody(method)) add('content-length', String(bodyBytes));
     if (plan.traceparent) add('traceparent', variables.standIn(traceparentBytes).text);
     const credentials = variables.attempt(() => auth?.credentials(variables, 0));
-    if (credentials && 'length' in credentials && origin.id === base.id)
+    if (credentials && 'length' in credentials && (origin.id === base.id || trustedOrigins(plan).includes(origin.id)))
       for (const { name, value } of credentials) add(name.toLowerCase(), value);
     return { origin, method, path, headers, body: null, parseOptions, http1: null };
   };

@@ -69,6 +69,7 @@ export function buildPlan(
     workers,
     skipTlsVerify: config.skipTlsVerify,
     headers: buildGeneralHeaders(config.customHeaders, document),
+    ...(config.credentialOrigins !== undefined && { credentialOrigins: config.credentialOrigins }),
     resolve: config.resolveTargetAddr ?? null,
     pool: {
       maxIdlePerHost: config.pool.maxIdlePerHost,

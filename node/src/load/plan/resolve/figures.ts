@@ -20,6 +20,7 @@ import { type Warning, warning } from '../warning.ts';
 /** The texts that are fixed before the run, like figures. Each node adds its own secrets to the addresses. */
 const addresses = [
   'config.baseUrl',
+  'config.credentialOrigins',
   'config.proxy',
   'config.traceUrl',
   ...['prometheus', 'auth.user', 'auth.password', 'auth.token'].map((key) => `monitoring.${key}`),

@@ -26,6 +26,7 @@ import { customHeaders, type PlanVariables } from './plan-variables.ts';
 import { ownMetricViolations } from './metric-rules.ts';
 import { type Absent, type PlanDraft, type ScenarioDraft, type DraftedDocument, notAMapping } from '../draft/draft.ts';
 import { loadViolations } from './load-rules.ts';
+import { originViolations } from './origin-rules.ts';
 import { spellingViolations } from './spelling-rules.ts';
 import { thresholdViolations } from './threshold-rules.ts';
 import { textsIn } from '../raw-values.ts';
@@ -58,6 +59,7 @@ export function ruleViolations(
     ...headerViolations(Array.isArray(config?.customHeaders) ? [] : customHeaders(config), ['config', 'customHeaders']),
     ...authViolations(config?.auth, ['config'], generalHeaders),
     ...scenarios.flatMap(({ auth }, index) => authViolations(auth, ['scenarios', index], generalHeaders)),
+    ...originViolations(plan),
     ...constantViolations(plan),
     ...ownMetricViolations(plan),
     ...dataViolations(plan, data, variables),

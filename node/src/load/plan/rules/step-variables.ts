@@ -32,12 +32,16 @@ export function settersIn(steps: readonly PlacedStep[]): readonly Setter[] {
   return stepsByList(steps).flatMap(([list, ofList]) => settersInList(ofList, list));
 }
 
+/** Lists the variables that a step itself sets, without its inner steps. */
+export const setBy = (placed: PlacedStep): readonly string[] =>
+  [...resultsIn(placed), placed.step.forEach?.as ?? [], ...Object.keys(placed.step.set ?? {})].flat();
+
 function settersInList(steps: readonly PlacedStep[], list: StepListKey): readonly Setter[] {
   let rows = 0;
   return withInnerSteps(steps).flatMap((placed) => {
     const { step } = placed;
     const row = `step ${isRow(step) ? ++rows : rows + 1}${list === 'steps' ? '' : ` of "${list}"`}`;
-    return [...resultsIn(placed), step.forEach?.as ?? [], ...Object.keys(step.set ?? {})].flat().map((name): Setter => {
+    return setBy(placed).map((name): Setter => {
       const extraction = step.extract?.find((each) => each.name === name);
       if (extraction === undefined) return { name, type: null };
       const { type, pick, default: fallback } = extraction;

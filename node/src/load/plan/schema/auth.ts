@@ -66,7 +66,7 @@ export const authSchema = z
   ])
   .meta({
     title: 'a mapping with a type',
-    description: 'The credentials of requests to the origin of `baseUrl`.',
+    description: 'The credentials of requests to the origin of `baseUrl`, and to `credentialOrigins`.',
     mask: 'prose',
   });
 

@@ -1,6 +1,12 @@
 import * as z from 'zod';
 import { formatDurationMs } from '../../../lib/text/units.ts';
-import { baseUrlProblem, parseResolveTarget, proxyProblem, traceUrlProblem } from '../../syntax/values/addresses.ts';
+import {
+  baseUrlProblem,
+  credentialOriginProblem,
+  parseResolveTarget,
+  proxyProblem,
+  traceUrlProblem,
+} from '../../syntax/values/addresses.ts';
 import { parseCustomHeaders } from '../../syntax/values/headers.ts';
 import { defaultGracefulStopMs, planLimits } from '../limits.ts';
 import { authSchema } from './auth.ts';
@@ -72,8 +78,23 @@ export const configSchema = z
       ])
       .meta({
         title: 'a mapping of header names to values, or text such as "Name:Value,Other:Value"',
-        description: 'Headers of every request, to any host. In the text, `\\,` is a comma in a value. Templates.',
+        description:
+          'Headers of every request. Credentials go only to `baseUrl` and `credentialOrigins`. In the text, `\\,` is a comma in a value. Templates.',
         mask: 'headerList',
+      })
+      .optional(),
+    credentialOrigins: z
+      .array(
+        checkedText(
+          { title: 'a URL such as "https://api.shop.example"', description: 'Its path does not matter.', mask: 'url' },
+          credentialOriginProblem,
+        ),
+      )
+      .max(planLimits.itemsPerList)
+      .meta({
+        title: 'a list of URLs',
+        description: 'The origins besides that of `baseUrl` that get `auth` and the credentials of `customHeaders`.',
+        mask: 'url',
       })
       .optional(),
     resolveTargetAddr: parsedText(

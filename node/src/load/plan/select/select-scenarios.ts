@@ -3,6 +3,8 @@ import { TuttiError } from '../../../lib/errors.ts';
 import { visibleText } from '../../../lib/escape/terminal.ts';
 import { sequencesOf, variablesKnownIn } from '../flow.ts';
 import { isMeasured, mayRecord, choosesScenario } from '../metrics.ts';
+import { requestOf } from '../kinds/kinds.ts';
+import { areAllElsewhere } from '../origins.ts';
 import type { Plan } from '../plan.ts';
 import type { Path } from '../problems.ts';
 import { at, listAt, textsIn } from '../raw-values.ts';
@@ -44,6 +46,7 @@ export function selectScenarios(original: string, plan: Plan, names: readonly st
   const lostMetrics = (plan.metrics ?? []).filter(
     ({ name }) => !sequencesOf(rest).some((each) => mayRecord(plan, name, each)),
   );
+  const addresses = sequencesOf(rest).flatMap(({ steps }) => steps.flatMap((step) => requestOf(step)?.path ?? []));
   const selected = without(
     text,
     [
@@ -53,7 +56,7 @@ export function selectScenarios(original: string, plan: Plan, names: readonly st
       ...others.map((index) => ['scenarios', index]),
       ...(isShared ? [] : [['load'], ['config', 'workers']]),
       ...lostSets.map(({ name }) => ['data', name]),
-      ...(needsOthers(plan.auth) ? [['config', 'auth']] : []),
+      ...(needsOthers(plan.auth) || areAllElsewhere(plan, addresses) ? [['config', 'auth']] : []),
       ...idleThresholds(plan, isKept, keepsTimes),
     ],
     newPredecessors(document.value, plan, isKept),

@@ -125,6 +125,8 @@ export const planShape = z.strictObject({
   skipTlsVerify: z.boolean(),
   /** Sent with every request. Values are templates. A header of the step with the same name takes precedence. */
   headers: nameValues,
+  /** The URLs whose origins get credentials as `baseUrl` does. They too may contain secrets such as `${env.NAME}`. */
+  credentialOrigins: z.array(z.string()).exactOptional(),
   /** Requests to this host connect to this address, without a name lookup. */
   resolve: z.strictObject({ host: z.string(), address: z.string(), port: z.number() }).nullable(),
   pool: z.strictObject({

@@ -29,6 +29,11 @@ function portProblem(digits: string): string | null {
 export const baseUrlProblem = (text: string): string | null =>
   serverUrlProblem(text, 'baseUrl', 'https://shop.example');
 
+export const credentialOriginProblem = (text: string): string | null =>
+  text.includes('*')
+    ? 'has a wildcard; list each origin that may get the credentials'
+    : serverUrlProblem(text.replace(/^ws/i, 'http'), 'credentialOrigins', 'https://api.shop.example');
+
 /** Like `baseUrlProblem`, for the address under any key. */
 export function serverUrlProblem(text: string, key: string, sample: string): string | null {
   const example = `write, for example, "${sample}"`;

@@ -7,6 +7,9 @@ export function isHeaderName(name: string): boolean {
   return /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/.test(name);
 }
 
+/** Matches the lower-case names of headers that may identify the user. They stay with their origin. */
+export const credentialHeader = /auth|cookie|token|secret|session|password|credential|(^|-)(api-?)?key$/;
+
 /** The headers that a request has unless the plan sets them or leaves them out, in lower case. */
 export const defaultHeaders: readonly string[] = ['user-agent', 'accept', 'accept-encoding', 'content-type'];
 

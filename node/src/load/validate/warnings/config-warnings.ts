@@ -9,7 +9,6 @@ import { type Warning, warning } from '../../plan/warning.ts';
 
 /** Warns of general settings that reach no request, or that cost more than they seem to. */
 export const configWarnings = (plan: Plan): readonly Warning[] => [
-  ...unsentAuth(plan),
   ...unsentHeaders(plan),
   ...tokenPerRequest(plan),
   ...unusedConnectionKeys(plan),
@@ -25,25 +24,6 @@ export function originsOf({ baseUrl }: Plan, sequences: readonly Scenario[]): re
 function originOf(url: string): URL | null {
   const [start = ''] = /^\w+:\/\/[^/?]*/.exec(url) ?? [];
   return start.includes('${') ? null : URL.parse(start.replace(/^ws/i, 'http'));
-}
-
-function unsentAuth(plan: Plan): readonly Warning[] {
-  const base = originOf(plan.baseUrl);
-  const owners = [
-    ...(plan.auth ? [{ name: 'config', subject: 'run' as const, users: sequencesOf(plan) }] : []),
-    ...plan.scenarios
-      .filter(({ auth }) => auth)
-      .map((each) => ({ name: `"${each.name}"`, subject: `scenario:${each.name}` as const, users: [each] })),
-  ];
-  return owners
-    .filter(({ users }) => base !== null && originsOf(plan, users)?.every(({ origin }) => origin !== base.origin))
-    .map(({ name, subject }) =>
-      warning(
-        'auth_never_sent',
-        subject,
-        `"auth" of ${name} is never sent, because no step goes to the origin of baseUrl; change baseUrl, or give the steps an Authorization header`,
-      ),
-    );
 }
 
 function unsentHeaders(plan: Plan): readonly Warning[] {

@@ -1,7 +1,7 @@
 import { orNull } from '../../../lib/or-null.ts';
 import { unpack } from '../../../lib/packed.ts';
 import { decodeText } from '../../../lib/text/decode-text.ts';
-import { generalHeaders, headerNamesOf } from '../../generator/protocols/request/request-headers.ts';
+import { headerNamesOf } from '../../generator/protocols/request/request-headers.ts';
 import { jsonFields } from '../../generator/scenario/users/request-fields.ts';
 import { sequencesOf, variablesKnownIn } from '../../plan/flow.ts';
 import type { NameValue, Plan, Scenario, Step } from '../../plan/plan.ts';
@@ -9,7 +9,6 @@ import { planLimits } from '../../plan/limits.ts';
 import { functionNames } from '../../syntax/expression-text.ts';
 import { isSecretName, scanTemplate, variablesOf } from '../../syntax/template.ts';
 import { hasVariableMethod } from '../../syntax/values/methods.ts';
-import { credentialHeader } from '../../secrets/traffic-mask.ts';
 import { headerOf, requestOf, type RequestSpec, sentFields } from '../../plan/steps.ts';
 import { placeholderWarnings } from './placeholder-warnings.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
@@ -30,7 +29,6 @@ export function requestWarnings(plan: Plan): readonly Warning[] {
         ...changingUuids(plan, sequence, step),
         ...(hasContentType ? [] : withoutContentType(step.name, request)),
         ...variablesInFile(sequence, step),
-        ...credentialsElsewhere(plan, step),
         ...unencodedBasic(plan, sequence, step.name, request),
       ];
     }),
@@ -205,34 +203,6 @@ function unencodedBasic(plan: Plan, sequence: Scenario, name: string, { headers 
       `"${name}" sends a user and a password after "Basic" without base64; ${remedy}`,
     ),
   ];
-}
-
-/** Warns of credentials sent to another host. Unlike a redirect, a step sends all `customHeaders` there. */
-function credentialsElsewhere(plan: Plan, step: Step): Warning[] {
-  const [own, base] = [originOf(requestOf(step)!.path), originOf(plan.baseUrl)];
-  if (own === null || own === base || !plan.headers.some(isCredential)) return [];
-  const names = generalHeaders(plan, step)
-    .filter(isCredential)
-    .map(({ name }) => name);
-  if (names.length === 0) return [];
-  const verb = `${own}${base}`.includes('${') ? 'may send' : 'sends';
-  const without = names.map((name) => `${name}: null`).join(', ');
-  return [
-    warning(
-      'credentials_to_other_origin',
-      `step:*/${step.name}`,
-      `"${step.name}" ${verb} ${names.join(', ')} of customHeaders to a different origin than baseUrl; write "headers: { ${without} }" in its request, or, if that is intended, repeat the value there`,
-    ),
-  ];
-}
-
-const isCredential = ({ name }: { readonly name: string }): boolean => credentialHeader.test(name.toLowerCase());
-
-/** Returns the origin of a URL, as a template if it has variables. Returns null for a relative path. */
-function originOf(template: string): string | null {
-  const [start, variable = ''] = /^https?:\/\/[^/?]*|^\$\{([^}]*)\}/i.exec(template) ?? [];
-  if (start === undefined || (variable !== '' && !isSecretName(variable))) return null;
-  return start.includes('${') ? start : (URL.parse(start)?.origin ?? start);
 }
 
 function withoutContentType(name: string, { body, headers, withoutHeaders = [] }: RequestSpec): Warning[] {

@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { requestWarnings } from '../../../../../node/src/load/validate/warnings/request-warnings.ts';
 import { compileHeaders } from '../../../../../node/src/load/generator/protocols/request/request-headers.ts';
 import { maskPlan } from '../../../../../node/src/load/secrets/mask-plan.ts';
 import { changed, planOf, problemsOf } from '../a-plan.ts';
-import { textsOf } from '../../../../support/sent-warnings.ts';
 
 const planWith = (general: string, request = 'path: /'): string =>
   changed('10s', '10s\n  customHeaders: GENERAL')
@@ -56,19 +54,5 @@ describe('a step', () => {
   it('is sent without a general header whose column only another scenario has', () => {
     const other = '  - {name: other, dataFile: {rows: [{key: a}]}, steps: [{request: {method: GET, path: /}}]}';
     expect(namesSent(planWith('{X-Key: "${key}"}') + other)).not.toContain('X-Key');
-  });
-
-  it.each([
-    ['path: "https://cdn.example/${user}"', 'sends'],
-    ['path: "http://shop.example:81/"', 'sends'],
-    ['path: "${env.CDN}/a"', 'may send'],
-    ['path: "HTTP://Shop.example:80/a"', null],
-    ['path: "https://cdn.example/", headers: {Authorization: null}', null],
-    ['path: "https://cdn.example/", headers: {Authorization: a}', null],
-  ])('that takes credentials to another origin gets a warning: %s', (request, verb) => {
-    const warning = `"Step 1" ${verb} Authorization of customHeaders to a different origin than baseUrl; write "headers: { Authorization: null }" in its request, or, if that is intended, repeat the value there`;
-    expect(textsOf(requestWarnings(planOf(planWith('{Authorization: a, X: b}', request))))).toEqual(
-      verb === null ? [] : [warning],
-    );
   });
 });

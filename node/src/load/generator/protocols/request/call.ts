@@ -58,8 +58,8 @@ export interface CallOptions {
   readonly picker: ExamplePicker | null;
   /** Only plain requests have one. */
   readonly bins?: BinRecorder | undefined;
-  /** The origin of `baseUrl`, the only one that gets the credentials of `auth`. */
-  readonly baseOrigin: string;
+  /** The origins that get the credentials of `auth` and `customHeaders`. */
+  readonly trusted: readonly (string | null)[];
   /** Whether the plan has `httpVersion`. Other plans do not count the versions of their responses. */
   readonly countsVersions: boolean;
 }
@@ -205,7 +205,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     const { origin, path } = request;
     let complete = request;
     if (state.cookies !== null) complete = withCookies(request, state.cookies.find(origin, path, hostOf(request)));
-    if (authHeaders !== null && origin.id === this.#options.baseOrigin)
+    if (authHeaders !== null && this.#options.trusted.includes(origin.id))
       complete = { ...complete, headers: [...complete.headers, ...authHeaders], http1: null };
     this.context.sent = complete;
     if (isFirst) this.context.recorder?.request(complete);
@@ -223,7 +223,8 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     if (this.#redirects === maxRedirects) return `more than ${maxRedirects} redirects`;
     const [location] = response.headers('location');
     const { use } = this.#request.origin;
-    return followRedirect(this.#request, response.status, location, (url) => this.#client.origin(url, true, use));
+    const originOf = (url: URL): HttpRequest['origin'] => this.#client.origin(url, true, use);
+    return followRedirect(this.#request, response.status, location, originOf, this.#options.trusted);
   }
 
   #redirect(status: number, next: HttpRequest, nowMs: number): void {

@@ -6,7 +6,7 @@ import { Call, type CallOptions, type ResponseReader } from './call.ts';
 import { ExamplePicker, type ExampleSource } from './example-picker.ts';
 import { ThresholdWatch } from './threshold-watch.ts';
 import { withTraceparent } from './traceparent.ts';
-import { requestOf } from '../../../plan/steps.ts';
+import { requestOf, trustedOrigins } from '../../../plan/steps.ts';
 
 /** Sends the request of a step, records it, and ends the step. */
 export type SendRequest = (context: StepContext, request: HttpRequest, reader: ResponseReader | null) => void;
@@ -38,7 +38,7 @@ export class RequestSender {
     const options = {
       ...given,
       picker: this.#examples && new ExamplePicker(this.#examples),
-      baseOrigin: new URL(this.#plan.baseUrl).origin,
+      trusted: trustedOrigins(this.#plan),
       countsVersions: this.#plan.httpVersion !== undefined && step.kind === 'request',
     };
     const isTraced =

@@ -2,15 +2,16 @@ import type { NameValue, Plan, Step } from '../../../plan/plan.ts';
 import { isClientHeader, withClientBehaviour } from '../../http/client-headers.ts';
 import type { HttpRequest, ParseOptions } from '../../http/request.ts';
 import { renderWith } from '../../scenario/values/field-values.ts';
-import { headerOf, requestOf, textValuesAt } from '../../../plan/steps.ts';
+import { headerOf, requestOf, strayCredentials, textValuesAt, trustedOrigins } from '../../../plan/steps.ts';
 import type { StepRecorder } from '../../scenario/sent/step-recorder.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, type RequestBody } from './request-body.ts';
 import { compileHeaders, generalHeaders, type HeaderTemplate } from './request-headers.ts';
 import { compileMethod } from './request-method.ts';
+import { credentialHeader } from '../../../syntax/values/headers.ts';
 import { hasVariableMethod } from '../../../syntax/values/methods.ts';
-import { compileTarget, type Target } from './target.ts';
+import { compileTarget, namesOrigin, type Target } from './target.ts';
 import type { OriginOf } from '../../http/origin.ts';
 import { checkLength, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
 
@@ -24,6 +25,11 @@ export class RequestTemplate {
   readonly #headers: readonly (HeaderTemplate | NameValue)[];
   /** The Content-Type that describes the body, unless the plan has its own. */
   readonly #typeOfBody: HeaderTemplate | NameValue | undefined;
+  readonly #trusted: readonly (string | null)[];
+  /** The credentials that the step has from `customHeaders`, which only the trusted origins get. */
+  readonly #credentials: readonly (HeaderTemplate | NameValue)[];
+  /** Whether the plan or the machine chooses the origin, and not a response or a row. */
+  readonly #namesOrigin: boolean;
   readonly #hasHost: boolean;
   readonly #hasClientHeader: boolean;
   readonly #body: RequestBody | null;
@@ -49,6 +55,11 @@ export class RequestTemplate {
     this.#hasClientHeader = this.#headers.some(isClientHeader);
     const sentNames = new Set(generalHeaders(plan, step).map(({ name }) => name));
     const sentHeaders = plan.headers.filter(({ name }) => sentNames.has(name));
+    this.#trusted = trustedOrigins(plan);
+    this.#credentials = this.#headers.filter(
+      ({ name }) => sentNames.has(name) && credentialHeader.test(name.toLowerCase()),
+    );
+    this.#namesOrigin = this.#credentials.length > 0 && namesOrigin(plan, request.path);
     const numbered = textValuesAt(step, plan.headers);
     this.#textValues = textValuesAt(step, sentHeaders).map((each) => [numbered.indexOf(each), each]);
     const isFixed = this.#target.isFixed && this.#body?.isFixed !== false && this.#headers.every(isRendered);
@@ -86,7 +97,15 @@ export class RequestTemplate {
     const { origin, path } = target;
     let headers = this.#hasHost ? [] : [{ name: 'Host', value: origin.authority }];
     let length = path.length;
+    const withholds = this.#credentials.length > 0 && !this.#trusted.includes(origin.id);
+    if (withholds && this.#namesOrigin) {
+      // Validation refuses such a step, unless only this machine knows its origin.
+      const names = this.#credentials.map(({ name }) => name);
+      if (variables !== null) variables.problem = `it ${strayCredentials(names, origin.id)}`;
+      return null;
+    }
     for (const header of this.#headers) {
+      if (withholds && this.#credentials.includes(header)) continue;
       const rendered = isRendered(header) ? header : renderHeader(header, variables);
       if (rendered === null) return null;
       checkLength((length += rendered.value.length), maxTextLength);

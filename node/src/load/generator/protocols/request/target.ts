@@ -1,9 +1,11 @@
 import { convertInPieces, spend } from '../../../syntax/expression/budget.ts';
-import { parseTemplate } from '../../../syntax/template.ts';
+import { isSecretName, parseTemplate, variablesOf } from '../../../syntax/template.ts';
 import { isSendablePath, rawPathBytes } from '../../../syntax/values/raw-path.ts';
 import type { Origin, OriginOf } from '../../http/origin.ts';
 import { FieldValues, renderWith } from '../../scenario/values/field-values.ts';
 import { checkLength, isStatic, maxTextLength, type Variables } from '../../scenario/values/variables.ts';
+import { sequencesOf, variablesSetIn } from '../../../plan/flow.ts';
+import type { Plan } from '../../../plan/plan.ts';
 import type { RequestSpec } from '../../../plan/steps.ts';
 import { withEncodedValues } from './query-values.ts';
 
@@ -52,6 +54,16 @@ export function compileTarget(baseUrl: string, step: RequestSpec, originOf: Orig
       return { origin: originOf(url, !isFixed), path: url.pathname + url.search };
     },
   };
+}
+
+/** Returns whether the origin of a path depends only on secrets, and on variables of the plan that nothing changes. */
+export function namesOrigin(plan: Plan, path: string): boolean {
+  const parts = parseTemplate(path);
+  const end = parts.findIndex((part) => typeof part === 'string' && /[/?]/.test(part.replace(/^\w*:\/\//, '')));
+  const isConstant = (name: string): boolean =>
+    plan.variables?.some((each) => each.name === name) === true &&
+    !sequencesOf(plan).some((each) => variablesSetIn(plan, each).includes(name));
+  return variablesOf(end === -1 ? parts : parts.slice(0, end)).every((name) => isSecretName(name) || isConstant(name));
 }
 
 const isWholeUrl = (text: string): boolean => /^https?:\/\//i.test(text);

@@ -1,5 +1,5 @@
 import { monotonicMs } from '../../../../../lib/clock.ts';
-import { type GrpcStep, omit, type ReflectedCall } from '../../../../plan/steps.ts';
+import { type GrpcStep, omit, type ReflectedCall, trustedOrigins } from '../../../../plan/steps.ts';
 import type { NameValue, Plan } from '../../../../plan/plan.ts';
 import { parseTemplate } from '../../../../syntax/template.ts';
 import type { TrafficMask } from '../../../../secrets/traffic-mask.ts';
@@ -41,7 +41,7 @@ export async function reflectionRequest(
     const why = maskFor([]).excerpt(variables.problem);
     throw new Error(`reflection comes before the setup and the first iteration, when ${why}; ${addProto}`);
   }
-  const auth = request.origin.id === new URL(plan.baseUrl).origin ? context.authOf(scenario, asking) : null;
+  const auth = trustedOrigins(plan).includes(request.origin.id) ? context.authOf(scenario, asking) : null;
   const credentials = (await auth?.credentials(variables, monotonicMs())) ?? [];
   if (!('reason' in credentials)) request = { ...request, headers: [...request.headers, ...credentials] };
   return {
