@@ -47,7 +47,7 @@ scenarios:
         request: { method: POST, path: /refresh, json: { refreshToken: '${refresh}' } }
         extract:
           - { type: jsonPath, name: token, jsonPath: $.token }
-          - { type: jsonPath, name: refresh, jsonPath: $.refreshToken }
+          - { type: jsonPath, name: refresh, jsonPath: $.refreshToken, keep: false }
       - name: save
         request:
           method: PUT

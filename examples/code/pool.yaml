@@ -11,7 +11,7 @@ scenarios:
       - if: draft == null
         name: create a draft
         request: { method: POST, path: /drafts }
-        extract: [{ type: jsonPath, name: draft, jsonPath: $.id }]
+        extract: [{ type: jsonPath, name: draft, jsonPath: $.id, keep: false }]
       - name: edit the draft
         request: { method: PUT, path: '/drafts/${draft}', json: { text: 'Version ${iteration}' } }
     finally: # also after a failed step

@@ -38,6 +38,7 @@ export interface Extraction extends Partial<Record<Query, string>> {
   attribute?: string;
   pick?: 'first' | 'last' | 'all';
   default?: Written;
+  keep?: boolean;
 }
 
 export interface Assertion extends Partial<

@@ -125,7 +125,8 @@ async function compareRequests(runs: Runs): Promise<string | null | undefined> {
 async function release(runs: Runs): Promise<string[]> {
   let { plan } = runs;
   let difference = await compareRequests(runs);
-  if (typeof difference !== 'string') return [difference === null ? 'sends the same' : 'refuses the plan'];
+  if (difference === null) return ['sends the same'];
+  const isRefused = difference === undefined;
   // The previous release took the user that was free last, and no edit of the plan avoids that choice.
   if (usersTakeTurns(plan)) return ['corrected: the users of a rate take turns'];
   for (const { reason, avoid } of corrections) {
@@ -134,6 +135,7 @@ async function release(runs: Runs): Promise<string[]> {
     difference = await compareRequests(new Runs(plan, runs.seed));
     if (difference === null) return [`corrected: ${reason}`];
   }
+  if (isRefused && difference === undefined) return ['refuses the plan'];
   throw new Difference('this build sends what the release sends', difference ?? 'it refuses the corrected plan');
 }
 

@@ -81,3 +81,14 @@ it('names a variable that one script sets in two scopes', async () => {
   const { omissions } = await importOf('pm.environment.set("v", r.a); pm.globals.set("v", r.b)');
   expect([...omissions.untranslated]).toEqual([[expect.stringContaining('several scopes'), ['v']]]);
 });
+
+it.each([
+  ['pm.environment.set("v", pm.response.json().id)', false],
+  ['const r = pm.response.json(); if (r.id) pm.environment.set("v", r.id)', true],
+])('says what a second extraction by %s does without a value', async (exec, keep) => {
+  const event = [{ listen: 'test', script: { exec } }];
+  const item = ['a', 'b', '{{v}}'].map((path) => ({ name: path, request: `https://shop.example/${path}`, event }));
+  const { steps } = await imported({ info: { name: 'shop' }, item });
+  const extraction = { type: 'jsonPath', name: 'v', jsonPath: '$.id' };
+  expect(steps.slice(0, 2).map(({ extract }) => extract)).toEqual([[extraction], [{ ...extraction, keep }]]);
+});

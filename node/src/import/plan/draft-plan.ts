@@ -75,7 +75,8 @@ export interface DraftStep {
   readonly isListening?: boolean;
   auth?: Auth;
   readonly comments: string[];
-  readonly extract: Commented<Readonly<Record<string, string>>>[];
+  /** A conditional extraction leaves the earlier value of its variable if the response has none. */
+  readonly extract: (Commented<Readonly<Record<string, string>>> & { readonly isConditional?: boolean })[];
   /** The variables that are set before the request, and after it. */
   readonly setBefore: Map<string, string>;
   readonly setAfter: Map<string, string>;

@@ -30,6 +30,8 @@ const unquoted: ScalarTag = {
 
 interface Shared extends SharedRequest {
   readonly names: Names;
+  /** The variables that the plan and the scenario have set so far. */
+  readonly variables: Set<string>;
 }
 
 export interface WrittenPlan {
@@ -52,7 +54,8 @@ export function writePlan(draft: Draft, baseUrl: string | undefined): WrittenPla
   const scenarioNames = new Names();
   const scenarios = draft.scenarios.map((scenario, index) => {
     const own = sharedAuth(requestsOf(scenario.steps), base);
-    const shared = { base, headers, auth: own, credentialOrigins, names: new Names() };
+    const variables = new Set([...(draft.variables?.keys() ?? []), ...(scenario.set?.keys() ?? [])]);
+    const shared = { base, headers, auth: own, credentialOrigins, names: new Names(), variables };
     const list = writer.list(scenario.steps, `scenarios[${index}].steps`, shared, scenario.set);
     const name = scenarioNames.unique(shortName(scenario.name));
     return Object.assign(document.createNode({ name, auth: auth ? undefined : own, steps: list }), {
@@ -161,10 +164,16 @@ class StepWriter {
     // Messages about the step use the name that the plan has.
     step.baseName ??= shortName(step.name);
     step.name = shared.names.unique(shortName(step.name));
+    for (const name of step.setBefore.keys()) shared.variables.add(name);
+    const extract = step.extract.map(({ value, comment, isConditional = false }) =>
+      commented(this.#inline(shared.variables.has(value.name!) ? { ...value, keep: isConditional } : value), comment),
+    );
+    for (const name of [...step.extract.map(({ value }) => value.name!), ...step.setAfter.keys()])
+      shared.variables.add(name);
     const node = this.#node({
       name: step.name,
       ...this.#action(step, shared),
-      extract: unlessEmpty(step.extract.map(({ value, comment }) => commented(this.#inline(value), comment))),
+      extract: unlessEmpty(extract),
       assertions: unlessEmpty([...status, ...(step.assertions ?? [])].map((each) => this.#inline(each))),
       ...step.keys,
       steps: inner.length === 0 ? undefined : this.list(inner, `${field}.steps`, shared),

@@ -86,7 +86,10 @@ function readItem(item: Item, folders: readonly Item[], parts: Parts): DraftStep
   for (const [key, value] of new Map(after.flatMap(({ kept }) => [...kept]))) {
     if ('text' in value) variables.assign(key, value.text, step.setAfter);
     else
-      step.extract.push({ value: { type: value.extraction.type!, name: variables.extract(key), ...value.extraction } });
+      step.extract.push({
+        value: { type: value.extraction.type!, name: variables.extract(key), ...value.extraction },
+        isConditional: after.some(({ guarded }) => guarded.includes(key)),
+      });
   }
   expectStatus(step, after, parts);
   for (const [header, isDisabled] of Object.entries(recordOf(behavior.disabledSystemHeaders)))

@@ -64,7 +64,6 @@ export const warningCodes = [
   'grpc_encoding_unsupported',
   'http2_needs_https',
   'resolved_host_unused',
-  'extraction_needs_pick',
   'invalid_json_path',
   'redirect_not_seen',
   // Load

@@ -36,7 +36,7 @@ scenarios:
           - { type: xpath, name: any, xpath: //@id, pick: random }
           - { type: css, name: title, css: 'item[id="\${wanted}"]' }
           - { type: xpath, name: even, xpath: '//item[\${wanted} mod 2 = 0]/@id', pick: random, default: odd }
-          - { type: regex, name: kept, regex: 'absent (.)' }
+          - { type: regex, name: kept, regex: 'absent (.)', keep: true }
           - { type: cookie, name: visit, cookie: visit }
         record: { wait: 'duration("2s")', unknown: response.json.size }
       - name: wrong

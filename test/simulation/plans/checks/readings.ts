@@ -17,7 +17,7 @@ const inPlaceholders = (text: string, random: Random, change: (name: string) => 
   text.replace(/\$\{([\w.]+)\}/g, (found, name: string) => (random.chance(0.3) ? change(name) : found));
 
 /** The warnings of 0.9.0 about requests that are now sent rightly, fail, or are refused. */
-const replacedByRules: readonly string[] = ['idempotency_key_changes', 'value_not_encoded'];
+const replacedByRules: readonly string[] = ['idempotency_key_changes', 'value_not_encoded', 'extraction_needs_pick'];
 
 /**
  * Removes what differs from 0.9.0 on purpose:

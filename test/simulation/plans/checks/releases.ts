@@ -13,8 +13,23 @@ interface Correction {
  */
 export const corrections: readonly Correction[] = [
   {
+    reason: 'further origins can get credentials',
+    avoid: ({ config: { credentialOrigins: _origins, ...config }, ...plan }) => ({ ...plan, config }),
+  },
+  {
     reason: 'a value in a query is encoded',
     avoid: (plan) => withSteps(plan, ({ request }) => request && (request.path = request.path.replace(/\?q=.*/, ''))),
+  },
+  {
+    reason: 'an extraction that misses leaves no earlier value, and several matches fail the step',
+    avoid: (plan) =>
+      withSteps(plan, ({ extract = [] }) => {
+        for (const each of extract) {
+          if (each.jsonPath?.includes('[')) each.pick ??= 'first';
+          if (each.pick !== 'all') each.default ??= '7';
+          delete each.keep;
+        }
+      }),
   },
 ];
 

@@ -80,7 +80,14 @@ function requestStep(scope: Scope, isCertain = false, extraWords: readonly strin
   }
   if (dice.chance(0.5)) {
     const { kind, mayBeUnset, ...query } = extraction(dice, values, words);
-    step.extract = [{ ...query, name: declare(step.onFailure ? inner(scope) : scope, kind, mayBeUnset) }];
+    const earlier = scope.variables.map((each) => each.name);
+    const variable = declare(step.onFailure ? inner(scope) : scope, kind, mayBeUnset);
+    const mayMiss = query.default === undefined && query.pick !== 'all';
+    // Later steps may rely on the earlier value, so only an extraction that never misses gives it up.
+    const ofKeep = dice.apart(`${name} keep`);
+    const keep = earlier.includes(variable) ? mayBeUnset === true : ofKeep.pick([undefined, undefined, true, false]);
+    const isWritten = mayMiss && keep !== undefined && (mayBeUnset === true || earlier.includes(variable));
+    step.extract = [{ ...query, name: variable, ...(isWritten && { keep }) }];
   }
   const isAtHome =
     !words.includes('away') &&

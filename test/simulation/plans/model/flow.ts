@@ -13,8 +13,8 @@ const timeoutCheckMs = 110;
 
 /** Steps that run one after the other. A method throws a `Failure` if its step fails. */
 export class Strand {
-  /** The variables that steps have set. */
-  variables = new Map<string, Value>();
+  /** The variables that steps have set, with undefined for those that they have unset. */
+  variables = new Map<string, Value | undefined>();
   /** By the prefix of their columns. */
   rows = new Map<string, Take>();
   /** The next request arrives at this time, or up to `slackMs` later. */
@@ -35,7 +35,7 @@ export class Strand {
       // Until a request has shown the row, only a request that cannot be built reads it, so any row will do.
       if (name.startsWith(prefix)) return fromCell(take.set.rows[take.row ?? 0]![name.slice(prefix.length)]!, take.set);
     }
-    return this.variables.get(name) ?? this.#outer(name);
+    return this.variables.has(name) ? this.variables.get(name) : this.#outer(name);
   };
 
   /** Returns whether the steps have succeeded. */
@@ -190,15 +190,18 @@ export class Strand {
 
   #sendRounds(step: Step): void {
     const { times = 1, until, max = times, every } = step.repeat ?? {};
+    let hasExtracted = false;
     for (let round = 1; ; round++) {
       const sent = this.#sendWithRetries(step);
       const { answer } = sent.chain.at(-1)!;
       // `until` may need the values, so they are extracted before the other assertions are checked.
       const assertions = (step.assertions ?? []).filter(({ type }) => type === 'statusCode');
-      if (until ? succeeds({ ...step, assertions }, answer, this.lookup) : !sent.hasFailed)
-        this.#keepValues(step, sent);
+      const extracts = until ? succeeds({ ...step, assertions }, answer, this.lookup) : !sent.hasFailed;
+      const isAmbiguous = extracts && attempt(() => (this.#keepValues(step, sent, hasExtracted), true)) !== true;
+      if (isAmbiguous) sent.hasFailed = true;
+      else hasExtracted ||= extracts;
       let isLast = round === max;
-      if (until !== undefined && typeof answer.status === 'number') {
+      if (until !== undefined && typeof answer.status === 'number' && !isAmbiguous) {
         const isMet = attempt(() => holds(until, withResponse(answer, this.lookup))) === true;
         // Before the last response, only a server error counts.
         if (isMet) isLast = true;
@@ -224,12 +227,13 @@ export class Strand {
     this.#join(branches, false);
   }
 
-  #keepValues(step: Step, { chain }: Attempt): void {
+  #keepValues(step: Step, { chain }: Attempt, isAfterOwnRound: boolean): void {
     const answers = chain.map(({ answer }) => answer);
     const variables = new Map<string, Value>();
     for (const each of step.extract ?? []) {
       const value = extract(each, answers, this.lookup);
-      if (value !== undefined) for (const into of [variables, this.variables]) into.set(each.name, value);
+      if (value !== undefined) variables.set(each.name, value);
+      if (value !== undefined || !(each.keep ?? isAfterOwnRound)) this.variables.set(each.name, value);
     }
     if (step.cache && variables.size === (step.extract?.length ?? 0))
       this.#iteration.session.cache.set(cacheKeyOf(step), {

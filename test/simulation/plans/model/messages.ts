@@ -159,13 +159,13 @@ function isMet(assertion: Assertion, answer: Answer, lookup: Lookup): boolean {
   }
 }
 
-/** Returns undefined if the variable keeps its earlier value. `chain` has the redirects and the last answer. */
+/** Returns undefined for a miss, and throws a `Failure` if it fails the step. `chain` has the redirects and the last answer. */
 export function extract(extraction: Extraction, chain: readonly Answer[], lookup: Lookup): Value | undefined {
   const { type, pick } = extraction;
   const matches = matchesOf(extraction, chain, lookup);
   if (matches.length === 0 && extraction.default !== undefined) return compute(extraction.default, lookup);
   if (pick === 'all') return matches;
-  if (pick === undefined && type === 'jsonPath' && matches.length > 1) return undefined;
+  if (pick === undefined && type === 'jsonPath' && matches.length > 1) throw new Failure('several matches');
   return matches.at(pick === 'last' ? -1 : 0);
 }
 

@@ -28,7 +28,7 @@ interface Circumstances {
 
 /** What a user keeps for a scenario whose `onStart` has succeeded. */
 interface Visit {
-  readonly variables: Map<string, Value>;
+  readonly variables: Strand['variables'];
   readonly cookies: ReadonlyMap<string, string>;
 }
 
@@ -129,7 +129,7 @@ function runHook(run: Replay, name: 'setup' | 'teardown', exchanges: readonly Ex
   const steps = run.plan[name] ?? [];
   const [iteration, strand] = begin(run, { name, steps }, new Session(), exchanges);
   const { hasFailed } = end(iteration, strand, strand.completes(steps));
-  for (const [variable, value] of strand.variables) run.variables.set(variable, value);
+  for (const [variable, value] of strand.variables) if (value !== undefined) run.variables.set(variable, value);
   return !hasFailed;
 }
 

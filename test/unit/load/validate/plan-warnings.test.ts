@@ -307,8 +307,8 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
   ],
   [
     'changes ${next}',
-    { top: 'variables: {next: a}', steps: get('/${next}', extract('next')) },
-    { steps: get('/${next}', `${extract('next')}, repeat: {times: 3}`) },
+    { top: 'variables: {next: a}', steps: get('/${next}', extract('next, keep: true')) },
+    { steps: get('/${next}', `${extract('next, keep: true')}, repeat: {times: 3}`) },
   ],
   [
     'add "per: user"',
@@ -321,13 +321,8 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     { steps: get() },
   ],
   [
-    'add "pick: first"',
-    { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/${id}', 'if: has(vars.id)')}` },
-    { steps: `${get('/', extract('id, pick: first', '$[*].id'))}, ${get('/${id}', 'if: has(vars.id)')}` },
-  ],
-  [
     'no step sends If-None-Match',
-    { config: "customHeaders: {If-None-Match: '${tag}'}", steps: get('/', extract('tag')) },
+    { config: "customHeaders: {If-None-Match: '${tag}'}", steps: get('/', extract('tag, keep: true')) },
     { scenario: 'onStart: [{set: {tag: none}}]' },
   ],
   [
@@ -379,11 +374,6 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
   ['use bodySize', { steps: get('/${randomString((200000))}') }, { steps: get('/${"randomString(999999)"}') }],
   ['use bodySize', { steps: get('/${randomString(0x30000, "ab")}') }, { steps: get('/${randomString(200000 / 100)}') }],
   [
-    'add "pick: first"',
-    { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/', `if: '"id" in vars'`)}` },
-    { steps: `${get('/', extract('id', '$[*].id'))}, ${get('/${"has(vars.id)"}')}` },
-  ],
-  [
     'loses the spelling',
     { top: 'variables: {v: 1.10}', steps: get('/${urlEncode(vars.v)}') },
     { steps: get('/${v}/${"urlEncode(v)"}') },
@@ -406,8 +396,8 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
   ['drops the remainder', { steps: get('/', `timeout: '\${size("abcde") / 2}s'`) }],
   [
     'every iteration begins with its first value again',
-    { ...oauth('${n}'), top: 'variables: {n: a}', steps: get('/', extract('n')) },
-    { steps: `${get('/', extract('n'))}, ${get()}` },
+    { ...oauth('${n}'), top: 'variables: {n: a}', steps: get('/', extract('n, keep: true')) },
+    { steps: `${get('/', extract('n, keep: true'))}, ${get()}` },
   ],
   [
     'sends the text $verb; for the value of the variable, write ${verb}',

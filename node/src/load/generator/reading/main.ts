@@ -22,6 +22,7 @@ function read(job: ReadingJob): ReadingResult {
   const chain = { lastRequest, receivedCookies, cookie: (name: string) => cookies.get(name) ?? null };
   const response = KeptResponse.from(job.response);
   const view = new ResponseView(response, job.responseMs, variables, chain);
+  view.followsExtraction = job.followsExtraction;
   const recorded: ReadingResult['recorded'][number][] = [];
   const sink: RecordSink = {
     record(name, value) {

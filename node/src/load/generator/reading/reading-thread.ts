@@ -87,6 +87,7 @@ export class ReadingThread {
       source: isNew ? source : null,
       response,
       responseMs,
+      followsExtraction: job.followsExtraction,
       variables,
       cookies: new Map(cookies.map((name) => [name, chain.cookie(name)])),
       // An origin also holds connections, which cannot be copied.

@@ -16,6 +16,7 @@ export interface ReadingJob extends Omit<RequestChain, 'cookie'> {
   readonly source: ReaderSource | null;
   readonly response: ResponseCopy;
   readonly responseMs: number;
+  readonly followsExtraction: boolean;
   /** The cookies that the step extracts. */
   readonly cookies: ReadonlyMap<string, string | null>;
   readonly variables: VariablesCopy;

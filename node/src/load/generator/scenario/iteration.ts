@@ -153,7 +153,7 @@ export class Iteration implements IterationState {
     memory.lastIteration = this.variables.iteration;
     memory.lastScenarioIteration = this.variables.scenarioIteration;
     for (const name of this.scenario.userVariables!) {
-      const value = this.variables.own(name);
+      const value = this.variables.changes.get(name);
       if (value !== undefined) memory.values.set(name, value);
     }
   }

@@ -120,6 +120,7 @@ function readOn(thread: Thread, { exercise: source, response }: Reading, variabl
       source,
       response,
       responseMs: 0.5,
+      followsExtraction: false,
       chain,
       variables,
       sink,

@@ -1,4 +1,5 @@
-import type { Path } from '../problems.ts';
+import { clip } from '../../../lib/text/clip.ts';
+import { atKey, type Path, type Violation } from '../problems.ts';
 import {
   isRow,
   stepsAt,
@@ -13,10 +14,11 @@ import { textsIn } from '../raw-values.ts';
 import { branchOf, merge, type Scope } from './scope.ts';
 import type { TemplateChecker } from './step-templates.ts';
 import { resultsIn, writtenFields } from '../draft/written-fields.ts';
+import { variableNameProblem } from '../schema/response.ts';
 import { bindingIn } from '../kinds/step-syntax.ts';
 import type { Binding } from '../../syntax/expression/subject.ts';
 import { messageEntries, recordsAt } from './metric-rules.ts';
-import { type Absent, type StepDraft, type Placed } from '../draft/draft.ts';
+import { type Absent, type AssertionDraft, type StepDraft, type Placed, placedItems } from '../draft/draft.ts';
 
 /** A place that gives a variable a value. */
 export interface Setter {
@@ -123,6 +125,7 @@ function checkAction(placed: PlacedStep, scope: Scope, checker: TemplateChecker)
   }
   const [own, results] = [{ value: step, path }, resultsIn(placed)];
   if (isRow(step)) checkRecords(own, results, scope, checker, step.send ? undefined : binding);
+  checker.violations.push(...unclearMisses(placed, scope));
   const extracted = step.onFailure === 'continue' ? scope.possible : scope.known;
   // The response to a gRPC call arrives after its inner steps.
   const isAnsweredLast = step.grpc !== undefined;
@@ -134,6 +137,31 @@ function checkAction(placed: PlacedStep, scope: Scope, checker: TemplateChecker)
   scope.opener = opener;
   if (isAnsweredLast) for (const name of results) extracted.add(name);
   if (!isRow(step)) checkRecords(own, [], scope, checker, undefined);
+}
+
+/** If a variable may have a value before its extraction, the plan must say what a response without one does to it. */
+function unclearMisses({ step, path }: PlacedStep, { known, possible }: Scope): readonly Violation[] {
+  return placedItems(step.extract, [...path, 'extract']).flatMap(({ value: extraction, path: own }) => {
+    const { type, name, pick, keep, default: fallback } = extraction;
+    if (fallback !== undefined && keep !== undefined)
+      return atKey([...own, 'keep'], 'has no effect beside "default"; remove one of them');
+    if (typeof name !== 'string' || variableNameProblem(name) !== null || !(known.has(name) || possible.has(name)))
+      return [];
+    if (fallback !== undefined || keep !== undefined || pick === 'all' || type === 'url') return [];
+    // With `until`, the extractions run before the assertions.
+    if (step.repeat?.until === undefined && step.assertions?.some((each) => demands(each, extraction))) return [];
+    const message = `\${${clip(name)}} may already have a value here; for a response without a new one, add "keep: true" to keep that value, or "keep: false" to unset it`;
+    return { path: [...own, 'name'], message };
+  });
+}
+
+/** Returns whether an assertion fails for every response in which the extraction finds nothing. */
+function demands(assertion: AssertionDraft, { jsonPath, header }: NonNullable<StepDraft['extract']>[number]): boolean {
+  if (assertion.not === true) return false;
+  if (assertion.type === 'jsonPath') return jsonPath != null && (assertion.path ?? assertion.jsonPath) === jsonPath;
+  return (
+    assertion.type === 'headerExists' && header != null && assertion.header?.toLowerCase() === header.toLowerCase()
+  );
 }
 
 /** Checks the `record` of a step or of an entry of `onMessage`. It sees the variables in `alsoSet` too. */

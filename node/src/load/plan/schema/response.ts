@@ -46,6 +46,13 @@ const name = checkedText(
 
 const withDefault = {
   default: jsonValue('The value if the response has none. Texts in it are templates.').optional(),
+  keep: z
+    .boolean()
+    .meta({
+      title: 'true or false',
+      description: 'Whether the variable keeps its earlier value if the response has none, or becomes unset.',
+    })
+    .optional(),
 };
 
 const withChoice = {

@@ -44,8 +44,8 @@ const assertion = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('expression'), expect: z.string(), ...negatable }),
 ]);
 
-/** The value if the response has none: a template of JSON, like that of a body. */
-const withDefault = { default: z.string().exactOptional() };
+/** If the response has no value, `default` gives one: a template of JSON, like that of a body. Or `keep` leaves the old one. */
+const withDefault = { default: z.string().exactOptional(), keep: z.boolean().exactOptional() };
 /** Which of several matches is taken. */
 const withChoice = { ...withDefault, pick: z.enum(['first', 'last', 'random', 'all']).exactOptional() };
 

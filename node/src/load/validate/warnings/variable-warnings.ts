@@ -2,7 +2,7 @@ import { clip } from '../../../lib/text/clip.ts';
 import { maxRandomLength } from '../../syntax/expression/functions.ts';
 import { columnVariables, sharedVariables, hasNextRow } from '../../plan/flow.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { callsOf, functionNames, referencesIn, termsOf } from '../../syntax/expression-text.ts';
+import { callsOf, functionNames, termsOf } from '../../syntax/expression-text.ts';
 import { generalFields, readsOf } from '../../plan/steps.ts';
 import { builtinVariables } from '../../syntax/template.ts';
 import { readsIn, type SequenceUses, type Use } from './variable-uses.ts';
@@ -17,7 +17,6 @@ export function variableWarnings(plan: Plan, uses: readonly SequenceUses[]): rea
     ...templatesInVariables(plan),
     ...hiddenByColumns(plan, uses),
     ...ofScenarios.flatMap((each) => [...forgottenChanges(plan, each), ...rowsAfterOnStart(plan, each)]),
-    ...uses.flatMap(wildcardsWithoutPick),
     ...uses.flatMap(impossibleValues),
   ];
 }
@@ -148,28 +147,4 @@ function impossibleValues({ sequence, all }: SequenceUses): readonly Warning[] {
         ),
     ].filter((each) => each !== false);
   });
-}
-
-/** Lists the variables that an expression tests for being set, as in `has(vars.id)` or `'id' in vars`. */
-const testedIn = (source: string): readonly string[] => [
-  ...callsOf(['has'], source).map(({ inside }) => inside[0]!.text),
-  ...referencesIn(source).flatMap(({ at, key }) => (key && key.at < at ? key.name : [])),
-];
-
-/** An unset variable usually fails the next step, so only a variable that is tested or has an earlier value gets a warning. */
-function wildcardsWithoutPick({ all }: SequenceUses): readonly Warning[] {
-  const tested = all.flatMap(({ placeholders }) => placeholders.flatMap(testedIn));
-  const optional = new Set([...tested, ...all.flatMap(({ node, writes }) => (node.type === 'set' ? writes : []))]);
-  return all.flatMap(({ step }) =>
-    (step?.extract ?? [])
-      .filter((each) => each.type === 'jsonPath' && each.pick === undefined && /^[^?]*\[\*\][^?]*$/.test(each.jsonPath))
-      .filter(({ name }) => optional.has(name))
-      .map(({ name }) =>
-        warning(
-          'extraction_needs_pick',
-          `step:*/${step!.name}#${name}`,
-          `"${step!.name}" does not set \${${clip(name)}} if its JSONPath finds several values; add "pick: first", "random" or "all"`,
-        ),
-      ),
-  );
 }

@@ -62,7 +62,6 @@ it.each<WithoutName<Extraction>>([
 });
 
 it.each([
-  ['[1, 2, 3, 4, 5]', expect.stringMatching(/^found 5 values instead of one \(narrow the JSONPath/)],
   ['[]', null],
   ['<p>', 'found a body that is not JSON'],
 ])('an extraction says why it takes nothing from %s', (body, reason) => {

@@ -94,7 +94,7 @@ describe('a CSS selector', () => {
     ['Item[Sku="8"]', 'Sku', '8'],
     ['item', 'sku', '7'],
     // Only HTML puts Total inside the empty element.
-    ['Coupon > Total', null, '${v} is not set'],
+    ['Coupon > Total', null, '${v} is not set, because its extraction found nothing'],
   ])('%s with the attribute %s finds "%s" in XML', (css, attribute, value) => {
     expect(extract({ type: 'css', css, attribute })).toBe(value);
   });

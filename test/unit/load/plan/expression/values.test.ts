@@ -80,7 +80,6 @@ describe('a step of a plan', () => {
   it.each([
     ["type: jsonPath, jsonPath: '$.a[*]', pick: all", json, '[9007199254740993,"b"]'],
     ["type: jsonPath, jsonPath: '$.a[*]', pick: last", json, 'b'],
-    ["type: jsonPath, jsonPath: '$.a[*]', default: 0", json, undefined],
     ["type: jsonPath, jsonPath: '$.b[*]', pick: all", json, '[]'],
     ["type: jsonPath, jsonPath: '$.b[*]', pick: all", html, undefined],
     ["type: jsonPath, jsonPath: $.b, default: ['${user + 1}']", json, '[5]'],

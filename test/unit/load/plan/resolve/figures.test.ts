@@ -78,7 +78,7 @@ describe('a think time', () => {
   test.each([
     'thinkTime: ${randomInt(1, pause)}',
     'thinkTime: ${pause + iteration}',
-    'thinkTime: ${pause}\nextract: [{ type: header, name: pause, header: retry-after }]',
+    'thinkTime: ${pause}\nextract: [{ type: header, name: pause, header: retry-after, keep: true }]',
   ])('stays an expression: %s', (lines) => {
     const { scenarios, variables } = planWith(lines);
     expect(JSON.stringify(scenarios[0]!.steps[0]!.thinkTime)).toContain('pause');

@@ -57,10 +57,10 @@ describe('with', () => {
       {
         'a.yaml':
           "- { include: b.yaml, with: { id: '${id}0' }, if: id > 1, repeat: { times: '${n * 2}' } }\n- set: { id: 9 }",
-        'b.yaml': `- { name: 'as \${user}', ${get('/${id}/${user}')}, extract: [{ type: cookie, name: id, cookie: id }] }`,
+        'b.yaml': `- { name: 'as \${user}', ${get('/${id}/${user}')}, extract: [{ type: cookie, name: id, cookie: id, keep: true }] }`,
       },
     );
-    const request = `{ name: as ada, ${get('/${with2_id}/${with1_user}')}, extract: [{ type: cookie, name: with2_id, cookie: id }] }`;
+    const request = `{ name: as ada, ${get('/${with2_id}/${with1_user}')}, extract: [{ type: cookie, name: with2_id, cookie: id, keep: true }] }`;
     const written = await load([
       'set: { id: 1 }',
       "set: { with1_id: '${id + 1}', with1_n: 3, with1_user: ada }",

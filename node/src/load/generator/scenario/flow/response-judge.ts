@@ -23,6 +23,7 @@ export class ResponseJudge {
   readonly #host: FlowHost;
   #step!: CompiledStep;
   #round = 1;
+  #hasExtracted = false;
   /** What `readInBackground` has found, until `judge` takes it. */
   #read: TimedCheck | null = null;
 
@@ -34,6 +35,7 @@ export class ResponseJudge {
   beginAttempt(step: CompiledStep, round: number): void {
     this.#step = step;
     this.#round = round;
+    if (round === 1) this.#hasExtracted = false;
     this.holds = false;
     this.unmet = '';
     this.retryAfterMs = this.resources = null;
@@ -55,6 +57,7 @@ export class ResponseJudge {
       ...arrived,
       source: reading!.source,
       scenario,
+      followsExtraction: this.#hasExtracted,
       expectedUs: () => reading!.cost.expectedUs(arrived.response.body.length),
       variables: this.#context.variables,
       sink: records && this.#context.metricSink(),
@@ -74,6 +77,7 @@ export class ResponseJudge {
     if (byStatus !== null) this.#noteFailure(response);
     if (checker.isEmpty && extractor.isEmpty && (cache ?? repeat ?? records ?? resources) === null) return byStatus;
     const view = new ResponseView(response, responseMs, variables, chain);
+    view.followsExtraction = this.#hasExtracted;
     return this.#judgeContent(view, byStatus, chain, nowMs);
   }
 
@@ -91,6 +95,7 @@ export class ResponseJudge {
     if (findings.cut !== null) this.#context.recorder?.count(findings.cut);
     this.holds = findings.until === true;
     const { failedAssertions, missing, problem } = findings;
+    this.#hasExtracted ||= missing !== null;
     try {
       if (failedAssertions !== null) checker.count(failedAssertions, view, this.#context, read !== null);
       if (problem !== null) return this.#breakOff(problem, byStatus);

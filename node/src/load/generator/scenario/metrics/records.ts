@@ -31,7 +31,7 @@ export class Records {
     this.neededHeaders = this.#entries.flatMap(({ program }) => program.neededHeaders);
   }
 
-  /** Returns the values from before the step's extractions. A failed extraction keeps such a value. */
+  /** Returns the values from before the step's extractions. A failed step, or a miss with `keep`, leaves such a value. */
   earlierValues(variables: Variables): readonly (Value | undefined)[] {
     return this.#extracted.map((name) => variables.own(name));
   }

@@ -20,6 +20,7 @@ export interface BackgroundJob extends ArrivedResponse {
   /** The same step is always the same object. */
   readonly source: ReaderSource;
   readonly scenario: number;
+  readonly followsExtraction: boolean;
   /** The current estimate, which falls while V8 compiles the readers. */
   readonly expectedUs: () => number;
   readonly variables: Variables;

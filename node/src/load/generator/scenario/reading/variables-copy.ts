@@ -43,7 +43,7 @@ export function copyVariables(
     user,
     scenarioIteration,
     problems,
-    own: variables.export().filter(({ name }) => names.includes(name)),
+    own: variables.entries().filter(({ name }) => names.includes(name)),
     shared: [...ofMachine, ...shared].filter(({ name }) => names.includes(name)),
     secretNames: names.filter((name) => runSecrets?.holdsSecret(name)),
     random: Array.from({ length: randomNumbers }, () => variables.random()),

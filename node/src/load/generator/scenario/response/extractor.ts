@@ -28,7 +28,7 @@ export class Extractor {
   readonly needsBody: boolean;
   /** The names of the headers that the extractions look at. */
   readonly neededHeaders: readonly string[];
-  readonly #extractions: readonly { readonly name: string; readonly find: Find }[];
+  readonly #extractions: readonly { readonly name: string; readonly keep: boolean | undefined; readonly find: Find }[];
 
   constructor(extractions: readonly Extraction[]) {
     this.needsBody = extractions.some(({ type }) => bodyTypes.includes(type));
@@ -37,6 +37,7 @@ export class Extractor {
     );
     this.#extractions = extractions.map((each) => ({
       name: each.name,
+      keep: each.keep,
       find: withDefault(each, compileExtraction(each)),
     }));
   }
@@ -51,18 +52,21 @@ export class Extractor {
   }
 
   /**
-   * Returns the number of values that the response does not have. Their variables keep their earlier values. Throws if
-   * an extraction reaches a limit.
+   * Returns the number of values that the response does not have. Their variables become unset, or are kept. Throws
+   * LimitExceeded if an extraction reaches a limit, or finds more values than it can take.
    */
   extract(view: ResponseView, variables: Variables, watch: Stopwatch | null = null): number {
     let failed = 0;
     for (let index = 0; index < this.#extractions.length; index++) {
-      const { name, find } = this.#extractions[index]!;
+      const { name, keep, find } = this.#extractions[index]!;
       watch?.begin(readerKeys.extraction(index));
       const found = find(view);
-      if (typeof found === 'string') variables.noteProblem(name, found);
-      if (found === null || typeof found === 'string') failed++;
-      else variables.assign(name, found);
+      if (found !== null && typeof found !== 'string') variables.assign(name, found);
+      else {
+        failed++;
+        const isKept = (keep ?? view.followsExtraction) && variables.written(name) !== undefined;
+        if (!isKept) variables.unset(name, found ?? 'nothing');
+      }
     }
     return failed;
   }
@@ -83,9 +87,7 @@ export function whyMissing(extraction: Extraction, view: ResponseView): string |
       return limit === null ? null : `found ${limit}`;
     }
     const found = compileJsonSearch(extraction.jsonPath)(view);
-    if (found === null && view.json === null) return `found ${notJson(view)}`;
-    const count = found?.nodes.length ?? 0;
-    return count > 0 ? `found ${describeMatches(count)}` : null;
+    return found === null && view.json === null ? `found ${notJson(view)}` : null;
   } catch (error) {
     return `found that ${whyEvaluationFailed(error)}`;
   }
@@ -136,7 +138,8 @@ function compileExtraction(extraction: Extraction): Find {
         const found = search(view);
         if (found === null) return null;
         const { json, nodes } = found;
-        if (pick === undefined && nodes.length > 1) return describeMatches(nodes.length);
+        if (pick === undefined && nodes.length > 1)
+          throw new LimitExceeded(`the extraction of \${${extraction.name}} found ${describeMatches(nodes.length)}`);
         return choose(
           nodes,
           (node) => ({ text: json.textOf(node), isJson: typeof node.value !== 'string' }),

@@ -26,6 +26,8 @@ export class ResponseView {
   readonly response: Response;
   readonly responseMs: number;
   readonly variables: Variables;
+  /** Whether an earlier round of the same repeated step has run its extractions, whose values then outlast a miss. */
+  followsExtraction = false;
   readonly #chain: RequestChain | null;
   #cookies: ReadonlyMap<string, string> | null = null;
   #body: string | null = null;

@@ -58,7 +58,7 @@ export class Session {
     const all = (this.#cached ??= new Map<StepCache | string, CachedStep>());
     const found = view.variables.fork();
     step.forOthers?.extract(view, found);
-    const values = new Map(found.changes);
+    const values = new Map([...found.changes].filter(([, { isUnset }]) => !isUnset));
     for (const { name, key } of step.values) values.set(key, view.variables.own(name)!);
     const [cookies, isGet] = [[...(chain?.receivedCookies ?? [])], chain?.firstRequest?.method === 'GET'];
     const cached = { step, atMs: nowMs, isGet, values, cookies, isContested: false, givenTo: new Set([step]) };

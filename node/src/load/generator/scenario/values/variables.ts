@@ -12,6 +12,13 @@ import { IterationRandom } from './random.ts';
 
 export type { Value };
 
+/** What an iteration holds under a name. An entry with `isUnset` hides any value from outside a loop, the plan or the setup. */
+export interface Entry extends Value {
+  readonly isUnset?: true;
+}
+
+const valueIn = (entry: Entry | undefined): Value | undefined => (entry?.isUnset ? undefined : entry);
+
 export interface NamedValue extends Value {
   readonly name: string;
 }
@@ -66,7 +73,7 @@ export class Variables implements Scope {
   /** Each `${...}` that was a list or null since the current request began to be rendered. */
   listsAndNulls: Map<string, 'lists' | 'nulls'> | null = null;
   readonly #sources: VariableSources;
-  readonly #values = new Map<string, Value>();
+  readonly #values = new Map<string, Entry>();
   #shared: ReadonlyMap<string, Value> | null = null;
   /** For each variable whose extraction failed, what the extraction found instead, if that is known. */
   readonly #problems = new Map<string, string>();
@@ -117,8 +124,14 @@ export class Variables implements Scope {
     this.#values.set(name, { text, isJson });
   }
 
-  assign(name: string, value: Value): void {
+  assign(name: string, value: Entry): void {
     this.#values.set(name, value);
+  }
+
+  /** `found` says what the extraction of the variable has found instead of a value. */
+  unset(name: string, found: string): void {
+    this.#values.set(name, { text: '', isJson: false, isUnset: true });
+    this.noteProblem(name, found);
   }
 
   /** Like `assign`, but a round that has read the variable from outside its loop changes it there, for all rounds. */
@@ -129,7 +142,7 @@ export class Variables implements Scope {
 
   /** Returns the value of a variable if a step or a data row has set it. */
   own(name: string): Value | undefined {
-    return this.#values.get(name) ?? this.#outer?.variables.own(name);
+    return valueIn(this.#values.get(name) ?? this.#outer?.variables.own(name));
   }
 
   /** Returns a child scope that inherits these variables and their random numbers. Its assignments stay local. */
@@ -144,17 +157,22 @@ export class Variables implements Scope {
     return copy;
   }
 
-  /** The variables that were assigned to this fork. */
-  get changes(): ReadonlyMap<string, Value> {
+  /** The variables that were assigned or unset here, without those around a fork. */
+  get changes(): ReadonlyMap<string, Entry> {
     return this.#values;
   }
 
   /** Returns the variables that steps or a data row have set, as plain data. */
   export(): readonly NamedValue[] {
+    return this.entries().filter(({ isUnset }) => !isUnset);
+  }
+
+  /** Like `export`, but also lists the variables that have been unset. */
+  entries(): readonly (NamedValue & Entry)[] {
     return [...this.#visible()].map(([name, value]) => ({ ...value, name }));
   }
 
-  #visible(): ReadonlyMap<string, Value> {
+  #visible(): ReadonlyMap<string, Entry> {
     return this.#outer === null ? this.#values : new Map([...this.#outer.variables.#visible(), ...this.#values]);
   }
 
@@ -259,7 +277,7 @@ export class Variables implements Scope {
   }
 
   written(name: string): Value | undefined {
-    return this.#inherited(name) ?? this.#shared?.get(name);
+    return valueIn(this.#inherited(name) ?? this.#shared?.get(name));
   }
 
   /** Returns the next number in [0, 1) of this iteration's own sequence. */
@@ -288,7 +306,7 @@ export class Variables implements Scope {
     return value;
   }
 
-  #inherited(name: string): Value | undefined {
+  #inherited(name: string): Entry | undefined {
     const own = this.#values.get(name);
     if (own !== undefined || this.#outer === null) return own;
     this.#outer.read.add(name);

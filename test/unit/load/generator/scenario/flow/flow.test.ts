@@ -23,7 +23,10 @@ describe('a parallel forEach', () => {
   });
 
   it('begins a round when another ends, and gives each round its own variables', () => {
-    const find = get('/find/${n}', { extract: [{ type: 'regex', name: 'id', regex: 'id(.)' }], thinkTime: '150ms' });
+    const find = get('/find/${n}', {
+      extract: [{ type: 'regex', name: 'id', regex: 'id(.)', keep: false }],
+      thinkTime: '150ms',
+    });
     const run = runFlow(
       {
         steps: [{ set: { id: 0 } }, { name: 'all', steps: [loop([find, get('/use/${n}/${id}')])] }, get('/last/${id}')],
@@ -120,7 +123,7 @@ describe('conditions and loops', () => {
   });
 
   it('give each round the values of the round before', () => {
-    const extract = ['page', 'next'].map((name) => ({ type: 'jsonPath', name, jsonPath: '$.next' }));
+    const extract = ['page', 'next'].map((name) => ({ type: 'jsonPath', name, jsonPath: '$.next', keep: false }));
     const steps = [{ set: { page: 1 } }, get('/${page}', { extract, repeat: { until: 'next == 4', max: 9 } })];
     const run = runFlow({ steps }, (path) => ({ body: `{"next":${Number(path.slice(1)) + 1}}` }));
     expect(run.paths).toEqual(['/1', '/2', '/3']);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { headlineOf } from '../../../../../../node/src/load/judge/findings/headline.ts';
 import { get, runFlow } from '../flow/run-flow.ts';
 
-const extract = [{ type: 'regex', name: 'token', regex: '(.+)' }];
+const extract = [{ type: 'regex', name: 'token', regex: '(.+)', keep: true }];
 const oneUser = (duration: string, load: object = {}) => ({
   config: { duration },
   load: { model: 'concurrent', users: 1, ...load },
