@@ -49,9 +49,7 @@ export function stepsOfChain(
     hop !== last && hop.step.extract.some(({ value }) => value.type !== 'cookie');
   // A rejected form comes back at the same path, so only the redirect shows that the form was accepted.
   const returnsToForm =
-    hops.length > 1 &&
-    changesSomething(first.entry.request) &&
-    first.entry.response.url.pathname === last.entry.response.url.pathname;
+    hops.length > 1 && changesSomething(first.entry.request) && withoutSlash(first) === withoutSlash(last);
   const [count, reason] =
     locationOf(last.entry.response) !== '' && hops.length > 1
       ? [hops.length, leavesSite(last.entry) ? 'A later redirect leaves the site' : 'A later redirect is not followed']
@@ -71,6 +69,9 @@ export function stepsOfChain(
   }
   return [...hops.slice(0, count - 1).map((hop) => [hop]), hops.slice(count - 1)];
 }
+
+/** A step would fail if it followed a redirect of its POST that only adds or removes the slash. */
+const withoutSlash = ({ entry }: Hop): string => entry.response.url.pathname.replace(/\/$/, '');
 
 /** Returns the request that follows a redirect whose `Location` is in `variable`. */
 function redirected(request: Request, from: Entry, to: Entry, variable: string, base: string | undefined): Request {

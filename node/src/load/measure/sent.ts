@@ -24,8 +24,6 @@ export type SentCount =
   /** The requests other than GET and HEAD, of a step whose method has variables. */
   | 'submissions'
   | 'redirectedToGet'
-  /** The part of `redirectedToGet` in which the target only corrected the address. */
-  | 'movedToGet'
   /** The lists that were longer than the `max` of a `forEach`, and the part of them in which that was the default. */
   | 'cutLists'
   | 'cutListsByDefault'

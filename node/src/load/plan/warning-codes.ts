@@ -65,7 +65,6 @@ export const warningCodes = [
   'http2_needs_https',
   'resolved_host_unused',
   'invalid_json_path',
-  'redirect_not_seen',
   // Load
   'duration_without_unit',
   'think_time_exceeds_load',
@@ -89,7 +88,6 @@ export const warningCodes = [
   'request_never_changed',
   'branch_never_taken',
   'list_always_empty',
-  'redirected_to_get',
   'null_sent_as_text',
   'list_cut_off',
   'body_cut_off',

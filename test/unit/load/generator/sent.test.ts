@@ -185,19 +185,48 @@ it.each<[string, string | null, ...Parameters<typeof planWith>]>([
   expectWarning(reportOf(planWith(...plan)), expected);
 });
 
-it.each([
-  [301, '/v2/orders', true],
-  [302, '/orders/', true],
-  [302, 'https://127.0.0.1:8443/orders', true],
-  [302, '/orders?saved', false],
-  [302, '/orders/7', false],
-  [303, '/orders/', false],
-])('a POST that gets %i to %s counts as redirected, with a warning: %s', (status, location, warns) => {
-  const report = reportOf(planWith(post, '', 2), (_, request) =>
+const redirectedPost = (status: number, location: string, step = post): RunReport =>
+  reportOf(planWith(step, '', 2), (_, request) =>
     request.startsWith('POST') ? { status, headers: [`Location: ${location}`] } : { status: 200 },
   );
+
+it.each([
+  [301, '/thanks'],
+  [302, '/orders'],
+  [302, '/orders?saved'],
+  [302, '/orders/?saved'],
+  [302, '/orders/7'],
+  [303, '/orders/'],
+])('a POST that gets %i to %s counts as redirected, and succeeds', (status, location) => {
+  const report = redirectedPost(status, location);
   expect(sentTable(report).rows[0]!.cells).toEqual(['ask', '2', '1', '2 redirected to GET']);
-  expectWarning(report, warns ? 'turned 2 requests of "ask" of "visit" into a GET' : null);
+  expect(report.totals.failedRequests).toBe(0);
+});
+
+it.each([
+  [301, '/orders/', 'https://127.0.0.1/orders/'],
+  [302, '/orders/', 'https://127.0.0.1/orders/'],
+  [302, 'https://127.0.0.1:8443/orders', 'https://127.0.0.1:8443/orders'],
+])('a POST that gets %i to %s fails, and names the address', (status, location, address) => {
+  const report = redirectedPost(status, location);
+  expect(report.totals.failedRequests).toBe(2);
+  expect(JSON.stringify(report.scenarios)).toContain(`redirects to ${address}, which would get a GET`);
+  const unfollowed = post.replace('name: ask', 'name: ask, followRedirects: false');
+  expect(redirectedPost(status, location, unfollowed).totals.failedRequests).toBe(0);
+});
+
+it.each([
+  ['type: statusCode, expected: 302, not: true', 302, 2],
+  ['type: statusCode, expected: 3xx, not: true', 301, 2],
+  ['type: expression, expect: "response.status != 302"', 302, 2],
+  ['type: expression, expect: "response.status == 302", not: true', 302, 2],
+  ['type: statusCode, expected: 302, not: true }, { type: statusCode, expected: 200', 301, 0],
+  ['type: expression, expect: "response.status != 302 && response.status == 200"', 301, 0],
+])('the assertion { %s } sees only the redirects that it rules out: %i', (assertion, status, failed) => {
+  const report = reportOf(planWith(get('/account', `assertions: [{ ${assertion} }]`), '', 2), (_, request) =>
+    request.startsWith('GET /account') ? { status, headers: ['Location: /login'] } : { status: 200 },
+  );
+  expect(report.totals.failedRequests).toBe(failed);
 });
 
 it('tables and CSV show the figures, which stop at 100', () => {

@@ -33,7 +33,6 @@ const oauth = (value: string): Parts => ({
   config: `auth: {type: oauth2, tokenUrl: 'http://a.example', clientId: a, form: {n: '${value}'}}`,
 });
 const create = "{request: {method: POST, path: /orders, json: {id: '${uuid}'}}}";
-const noRedirect = 'assertions: [{type: statusCode, expected: 302, not: true}]';
 const posting = (keys: string): string => `{request: {method: POST, path: /, ${keys}}}`;
 const withIds = (keys: string): Parts => ({
   steps: `${get('/', 'extract: [{type: css, name: ids, css: a, pick: all}]')}, ${posting(keys)}`,
@@ -403,11 +402,6 @@ const mistakes: readonly (readonly [warning: string, plan: Parts, ...remedies: P
     'sends the text $verb; for the value of the variable, write ${verb}',
     { top: 'variables: {verb: GET}', steps: '{request: {method: $verb, path: /}}' },
     { top: '' },
-  ],
-  [
-    'rules out a redirect',
-    { steps: get('/', noRedirect) },
-    { steps: get('/', `${noRedirect}, followRedirects: false`) },
   ],
   [
     'shared connections can open before',

@@ -84,7 +84,6 @@ function lostParts(
   sent: SentValues | null,
 ): readonly Warning[] {
   const [title, subject] = [titleOf(report, row), subjectOf(report, row)];
-  const moved = sentCount(sent, 'movedToGet');
   const lists = sentCount(sent, 'cutListsByDefault');
   const bodies = sentCount(sent, 'cutBodies');
   const pages = sentCount(sent, 'cutPages');
@@ -93,13 +92,6 @@ function lostParts(
     (each) => each.type === 'css' && ((each.pick ?? 'first') !== 'first' || each.default !== undefined),
   );
   return [
-    moved > 0 &&
-      warning(
-        'redirected_to_get',
-        subject,
-        `a redirect turned ${formatCounted(moved, 'request')} of ${title} into a GET, so the new address never got the body; use that address, which "tutti try --verbose" shows`,
-        { requests: moved },
-      ),
     lists > 0 &&
       warning(
         'list_cut_off',

@@ -49,6 +49,8 @@ export function followRedirect(
     parseOptions: request.parseOptions.afterRedirect ?? request.parseOptions,
     http1: null,
   };
+  if (method !== request.method && status !== 303 && correctsAddress(request, next))
+    return `status ${status} redirects to ${origin.id}${url.pathname}, which would get a GET without the body; send the POST there, or write followRedirects: false`;
   return request.closesConnection === true || request.expectsContinue === true ? withClientBehaviour(next) : next;
 }
 
@@ -61,14 +63,16 @@ export function redirectTarget(from: string, status: number, location: string | 
 }
 
 /**
- * Returns whether a redirect only corrects the address, so that the target has probably not acted on the request. A
- * site that has handled a form also redirects, but to another page or to the very same one.
+ * Returns whether a redirect only corrects the slash, the scheme or the host, so that the target has not acted on the
+ * request. A site that has handled a form redirects to another page, to the very same one, or with a message in the query.
  */
-export function correctsAddress(status: number, from: HttpRequest, to: HttpRequest): boolean {
-  if (status !== 302) return status === 301;
+function correctsAddress(from: HttpRequest, to: HttpRequest): boolean {
   const [before, after] = [pathOf(from), pathOf(to)];
-  if (before === after) return from.origin !== to.origin && siteOf(from) === siteOf(to);
-  return `${before}/` === after || before === `${after}/`;
+  const query = to.path.slice(after.length);
+  if (query !== '' && query !== from.path.slice(before.length)) return false;
+  if (before !== after) return `${before}/` === after || before === `${after}/`;
+  // A login at the root of one site often leads to the root of another.
+  return from.origin !== to.origin && (before !== '/' || siteOf(from) === siteOf(to));
 }
 
 export const pathOf = ({ path }: HttpRequest): string => path.split('?', 1)[0]!;

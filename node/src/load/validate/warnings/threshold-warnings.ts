@@ -1,18 +1,16 @@
 import { sequencesOf } from '../../plan/flow.ts';
-import type { Assertion, Plan, Step } from '../../plan/plan.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { schedulesOf } from '../../plan/schedules.ts';
 import { type Threshold } from '../../plan/thresholds.ts';
-import { acceptsStatus } from '../../plan/steps.ts';
 import { originsOf } from './config-warnings.ts';
 import { isMeasured, isServerTiming, mayRecord, metricsRecordedIn } from '../../plan/metrics.ts';
 import { type Warning, warning } from '../../plan/warning.ts';
 
-/** Warns of thresholds and assertions that pass although the target does what they are meant to catch. */
+/** Warns of thresholds that pass although the target does what they are meant to catch. */
 export const thresholdWarnings = (plan: Plan): readonly Warning[] => [
   ...unmeasuredHandshakes(plan),
 
   ...unrecordedMetrics(plan),
-  ...sequencesOf(plan).flatMap(({ steps }) => steps.flatMap(unseenRedirects)),
 ];
 
 function unrecordedMetrics(plan: Plan): readonly Warning[] {
@@ -85,28 +83,3 @@ function unmeasuredHandshakes(plan: Plan): readonly Warning[] {
     );
   });
 }
-
-function unseenRedirects(step: Step): readonly Warning[] {
-  if (step.kind !== 'request' || step.followRedirects === false || step.extract.some(isOnLocation)) return [];
-  // An assertion that accepts a redirect makes the step see it.
-  if (step.assertions.some((each) => !each.not && isOnRedirect(each))) return [];
-  const position = step.assertions.findIndex((each) =>
-    each.type === 'expression'
-      ? !each.not && /response\.status\s*!=\s*30[12378]\b/.test(each.expect)
-      : each.not && isOnRedirect(each),
-  );
-  if (position === -1) return [];
-  return [
-    warning(
-      'redirect_not_seen',
-      `step:*/${step.name}`,
-      `assertion ${position + 1} of "${step.name}" rules out a redirect, but sees only the response at its end; add "followRedirects: false" to the step`,
-    ),
-  ];
-}
-
-const isOnLocation = (each: Step['extract'][number]): boolean =>
-  each.type === 'header' && /^location$/i.test(each.header);
-
-const isOnRedirect = (each: Assertion): boolean =>
-  each.type === 'statusCode' && [301, 302, 303, 307, 308].some((status) => acceptsStatus(each.expected, status));

@@ -71,7 +71,7 @@ class GrpcProtocol extends ConversationProtocol {
       const body = call.takesStream ? message!.data : call.encode(message!, request);
       return typeof body === 'string' ? body : { ...asCall(request, step, needs.timeoutMs), body };
     };
-    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false, iap: null });
+    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followedStatuses: [], iap: null });
     // A step without variables always renders the same request, which is then encoded only once.
     let last: { readonly rendered: HttpRequest; readonly request: HttpRequest | string } | null = null;
     return (context, nowMs) => {

@@ -15,8 +15,7 @@ import type { ResponseChecker } from '../../scenario/response/response-checker.t
 import type { BinRecorder } from './bin-recorder.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import { owesFirstEvent } from '../stream/first-events.ts';
-import { correctsAddress, followRedirect, maxRedirects } from '../../http/redirect.ts';
-import { redirectStatuses } from '../../../plan/statuses.ts';
+import { followRedirect, maxRedirects } from '../../http/redirect.ts';
 import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { TimedStep } from './timed-step.ts';
@@ -50,7 +49,8 @@ export interface ResponseReader extends Partial<BodyReader> {
 /** What all calls of a step have in common. */
 export interface CallOptions {
   readonly timeoutMs: number;
-  readonly followsRedirects: boolean;
+  /** The redirects that the step follows. Any other ends it. */
+  readonly followedStatuses: readonly number[];
   /** Whether a request is sent again without `Expect: 100-continue` if the target refuses that header. */
   readonly resendsAfter417?: boolean;
   /** Decides whether a response of IAP fails the step. Null if the protocol's reader recognizes IAP itself. */
@@ -151,11 +151,11 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
       this.#reader?.finish(response, nowMs, exchange, true);
       // A 401 or 403 is judged like any other, so that a refused token is replaced.
       this.#complete(response, status < 400 ? 'client_error' : undefined, refusal, nowMs);
-    } else if (status >= 300 && this.#options.followsRedirects && redirectStatuses.includes(status)) {
+    } else if (status >= 300 && this.#options.followedStatuses.includes(status)) {
       this.#hasFollowedIap ||= isFromIap(response);
       const next = this.#afterRedirect(response);
       if (typeof next === 'string') this.#complete(response, 'protocol_error', next, nowMs);
-      else this.#redirect(status, next, nowMs);
+      else this.#redirect(next, nowMs);
     } else if (status === 417 && this.#request.expectsContinue === true && this.#options.resendsAfter417 === true) {
       measured.resent++;
       this.#sendNext(withoutExpectation(this.#request), nowMs);
@@ -227,11 +227,8 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     return followRedirect(this.#request, response.status, location, originOf, this.#options.trusted);
   }
 
-  #redirect(status: number, next: HttpRequest, nowMs: number): void {
-    if (next.method !== this.#request.method) {
-      this.context.recorder?.count('redirectedToGet');
-      if (correctsAddress(status, this.#request, next)) this.context.recorder?.count('movedToGet');
-    }
+  #redirect(next: HttpRequest, nowMs: number): void {
+    if (next.method !== this.#request.method) this.context.recorder?.count('redirectedToGet');
     this.#redirects++;
     this.context.measured.redirects++;
     this.#sendNext(next, nowMs);

@@ -1,4 +1,4 @@
-import type { Plan } from '../../../plan/plan.ts';
+import type { Assertion, Plan } from '../../../plan/plan.ts';
 import { reusableBytes } from '../../http/body/kept-body.ts';
 import type { HttpClient } from '../../http/client.ts';
 import { HeaderSelection } from '../../http/header-selection.ts';
@@ -16,7 +16,8 @@ import { hasVariableMethod, isRead } from '../../../syntax/values/methods.ts';
 import { RequestSender } from './request-sender.ts';
 import { RequestTemplate } from './request-template.ts';
 import { longWaitMs } from './timed-step.ts';
-import type { RequestStep } from '../../../plan/steps.ts';
+import { acceptsStatus, type RequestStep } from '../../../plan/steps.ts';
+import { tokensOf } from '../../../syntax/expression-text.ts';
 import { compileResources } from './resources/page-visit.ts';
 
 /** Runs the steps that send an HTTP request. */
@@ -80,11 +81,14 @@ export class RequestProtocol implements Protocol {
     const isAboutRedirect =
       isLogged || extractor.takesLocation || redirectStatuses.some((status) => checker.expects(status));
     const followsRedirects = step.followRedirects !== false && !isAboutRedirect;
+    const followedStatuses = redirectStatuses.filter(
+      (status) => followsRedirects && !step.assertions.some((each) => rulesOut(each, status)),
+    );
     const resendsAfter417 = !checker.expects(417);
     const iap = { readsSignIn: extractor.takesLocation || (followsRedirects && !extractor.isEmpty), checker };
     const bins = readerFor === null ? new BinRecorder(!isAboutRedirect, /^[^?]*\$\{/.test(step.path)) : undefined;
     const { timeoutMs } = needs;
-    const send = this.#sender.compile(step, { timeoutMs, followsRedirects, resendsAfter417, iap, bins });
+    const send = this.#sender.compile(step, { timeoutMs, followedStatuses, resendsAfter417, iap, bins });
     const countsSubmissions = hasVariableMethod(step);
     return (context, nowMs) => {
       const request = template.forAttempt(context);
@@ -111,4 +115,12 @@ export class RequestProtocol implements Protocol {
     this.#client.giveUp(({ handler }, nowMs) => handler instanceof Call && handler.giveUp(loadEndMs, nowMs));
     this.#client.close();
   }
+}
+
+/** An assertion against a redirect could never fail if the step followed that redirect. */
+function rulesOut(assertion: Assertion, status: number): boolean {
+  if (assertion.type === 'statusCode') return assertion.not === true && acceptsStatus(assertion.expected, status);
+  if (assertion.type !== 'expression') return false;
+  const code = tokensOf(assertion.expect).map(({ kind, text }) => (kind === 'string' ? '""' : text));
+  return code.join('').includes(`response.status${assertion.not ? '==' : '!='}${status}`);
 }

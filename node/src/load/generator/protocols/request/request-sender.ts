@@ -33,7 +33,7 @@ export class RequestSender {
 
   compile(
     step: Step,
-    given: Pick<CallOptions, 'timeoutMs' | 'followsRedirects' | 'resendsAfter417' | 'iap' | 'bins'>,
+    given: Pick<CallOptions, 'timeoutMs' | 'followedStatuses' | 'resendsAfter417' | 'iap' | 'bins'>,
   ): SendRequest {
     const options = {
       ...given,

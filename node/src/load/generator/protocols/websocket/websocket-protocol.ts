@@ -40,7 +40,7 @@ class WebSocketProtocol extends ConversationProtocol {
     );
     const iap = { readsSignIn: false, checker };
     // Browsers do not follow a redirect of the handshake either.
-    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followsRedirects: false, iap });
+    const send = this.#sender.compile(step, { timeoutMs: needs.timeoutMs, followedStatuses: [], iap });
     const keepAliveFor = compileKeepAlive(step, this.parts);
     const open = (context: StepContext, response: Response, exchange: Exchange, nowMs: number): Reading => {
       const [connection, request] = [exchange.upgraded!, exchange.request!];

@@ -41,7 +41,7 @@ export function compileResources(
   originOf: OriginOf,
 ): QueueResources {
   // A redirect goes through the queue, because its target may be cached, or on a host that the plan does not allow.
-  const callOptions = { timeoutMs, followsRedirects: false, iap: { readsSignIn: false, checker: null } };
+  const callOptions = { timeoutMs, followedStatuses: [], iap: { readsSignIn: false, checker: null } };
   const options = {
     hosts: page.resources!.hosts.map((text) => parseHostPattern(text)!),
     sendToOrigin: sender.compile(page, callOptions),
