@@ -38,6 +38,7 @@ export interface Extraction extends Partial<Record<Query, string>> {
   attribute?: string;
   pick?: 'first' | 'last' | 'all';
   default?: Written;
+  keep?: boolean;
 }
 
 export interface Assertion extends Partial<
@@ -130,6 +131,8 @@ export interface Plan {
     gracefulStop: string;
     connections?: string;
     customHeaders?: Record<string, string>;
+    /** Stands for a list with the other origin of the target. */
+    credentialOrigins?: true;
     auth?: Auth;
   };
   variables?: Mapping;

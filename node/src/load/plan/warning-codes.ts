@@ -27,5 +27,4 @@ export const warningCodes = [
   'resources_cut_off',
   'resources_on_other_hosts',
   'no_resources',
-  'redirected_to_get',
 ] as const;

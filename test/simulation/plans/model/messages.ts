@@ -83,14 +83,19 @@ function textsOf(field: Fields[string], lookup: Lookup): string[] {
 }
 
 /** Returns the next request of a chain, or null if the step ends with this answer. */
-export function redirected(step: Step, sent: Built, { status, headers: { location } }: Answer): Built | null {
+export function redirected(
+  step: Step,
+  sent: Built,
+  { status, headers: { location } }: Answer,
+  trustsAway: boolean,
+): Built | null {
   const checksRedirects = [301, 302, 303, 307, 308].some((each) => expectsStatus(step, each));
   if (location === undefined || step.followRedirects === false || checksRedirects) return null;
   const isAway = !location.startsWith('/');
   const becomesGet = status === 303 || (sent.method === 'POST' && (status === 301 || status === 302));
   const isKept = (name: string): boolean =>
     !(becomesGet && name === 'content-type') &&
-    !(isAway && /auth|cookie|token|secret|session|password|credential|key$/.test(name));
+    !(isAway && !trustsAway && /auth|cookie|token|secret|session|password|credential|key$/.test(name));
   const headers = Object.fromEntries(Object.entries(sent.headers).filter(([name]) => isKept(name)));
   const path = location.slice(location.lastIndexOf('/'));
   return { ...sent, isAway, path, query: [], headers, ...(becomesGet && { method: 'GET', body: '' }) };
@@ -154,13 +159,13 @@ function isMet(assertion: Assertion, answer: Answer, lookup: Lookup): boolean {
   }
 }
 
-/** Returns undefined if the variable keeps its earlier value. `chain` has the redirects and the last answer. */
+/** Returns undefined for a miss, and throws a `Failure` if it fails the step. `chain` has the redirects and the last answer. */
 export function extract(extraction: Extraction, chain: readonly Answer[], lookup: Lookup): Value | undefined {
   const { type, pick } = extraction;
   const matches = matchesOf(extraction, chain, lookup);
   if (matches.length === 0 && extraction.default !== undefined) return compute(extraction.default, lookup);
   if (pick === 'all') return matches;
-  if (pick === undefined && type === 'jsonPath' && matches.length > 1) return undefined;
+  if (pick === undefined && type === 'jsonPath' && matches.length > 1) throw new Failure('several matches');
   return matches.at(pick === 'last' ? -1 : 0);
 }
 

@@ -273,8 +273,8 @@ const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: P
   ],
   [
     'changes ${next}',
-    { top: 'variables: {next: a}', steps: get('/${next}', extract('next')) },
-    { steps: get('/${next}', `${extract('next')}, repeat: {times: 3}`) },
+    { top: 'variables: {next: a}', steps: get('/${next}', extract('next, keep: true')) },
+    { steps: get('/${next}', `${extract('next, keep: true')}, repeat: {times: 3}`) },
   ],
   [
     'add "per: user"',
@@ -289,7 +289,7 @@ const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: P
   ],
   [
     'no step sends If-None-Match',
-    { config: "customHeaders: {If-None-Match: '${tag}'}", steps: get('/', extract('tag')) },
+    { config: "customHeaders: {If-None-Match: '${tag}'}", steps: get('/', extract('tag, keep: true')) },
     { scenario: 'onStart: [{set: {tag: none}}]' },
   ],
   [
@@ -360,8 +360,8 @@ const mistakes: readonly (readonly [message: string, plan: Parts, ...remedies: P
   ],
   [
     'every iteration begins with its first value again',
-    { ...oauth('${n}'), top: 'variables: {n: a}', steps: get('/', extract('n')) },
-    { steps: `${get('/', extract('n'))}, ${get()}` },
+    { ...oauth('${n}'), top: 'variables: {n: a}', steps: get('/', extract('n, keep: true')) },
+    { steps: `${get('/', extract('n, keep: true'))}, ${get()}` },
   ],
   [
     "sends the text $verb (for the text, write ${'$verb'}); for the value of the variable, write ${verb}",

@@ -15,8 +15,7 @@ import type { ResponseChecker } from '../../scenario/response/response-checker.t
 import type { BinRecorder } from './bin-recorder.ts';
 import type { ExamplePicker } from './example-picker.ts';
 import { owesFirstEvent } from '../stream/first-events.ts';
-import { correctsAddress, followRedirect, maxRedirects } from '../../http/redirect.ts';
-import { redirectStatuses } from '../../../plan/statuses.ts';
+import { followRedirect, maxRedirects } from '../../http/redirect.ts';
 import { withCookies } from './request-headers.ts';
 import type { ThresholdWatch } from './threshold-watch.ts';
 import { TimedStep } from './timed-step.ts';
@@ -50,7 +49,8 @@ export interface ResponseReader extends Partial<BodyReader> {
 /** What all calls of a step have in common. */
 export interface CallOptions {
   readonly timeoutMs: number;
-  readonly followsRedirects: boolean;
+  /** The redirects that the step follows. Any other ends it. */
+  readonly followedStatuses: readonly number[];
   /** Whether a request is sent again without `Expect: 100-continue` if the target refuses that header. */
   readonly resendsAfter417?: boolean;
   /** Decides whether a response of IAP fails the step. Null if the protocol's reader recognizes IAP itself. */
@@ -58,8 +58,8 @@ export interface CallOptions {
   readonly picker: ExamplePicker | null;
   /** Only plain requests have one. */
   readonly bins?: BinRecorder | undefined;
-  /** The origin of `baseUrl`, the only one that gets the credentials of `auth`. */
-  readonly baseOrigin: string;
+  /** The origins that get the credentials of `auth` and `customHeaders`. */
+  readonly trusted: readonly (string | null)[];
   /** Whether the plan has `httpVersion`. Other plans do not count the versions of their responses. */
   readonly countsVersions: boolean;
 }
@@ -151,11 +151,11 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
       this.#reader?.finish(response, nowMs, exchange, true);
       // A 401 or 403 is judged like any other, so that a refused token is replaced.
       this.#complete(response, status < 400 ? 'client_error' : undefined, refusal, nowMs);
-    } else if (status >= 300 && this.#options.followsRedirects && redirectStatuses.includes(status)) {
+    } else if (status >= 300 && this.#options.followedStatuses.includes(status)) {
       this.#hasFollowedIap ||= isFromIap(response);
       const next = this.#afterRedirect(response);
       if (typeof next === 'string') this.#complete(response, 'protocol_error', next, nowMs);
-      else this.#redirect(status, next, nowMs);
+      else this.#redirect(next, nowMs);
     } else if (status === 417 && this.#request.expectsContinue === true && this.#options.resendsAfter417 === true) {
       measured.resent++;
       this.#sendNext(withoutExpectation(this.#request), nowMs);
@@ -205,7 +205,7 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     const { origin, path } = request;
     let complete = request;
     if (state.cookies !== null) complete = withCookies(request, state.cookies.find(origin, path, hostOf(request)));
-    if (authHeaders !== null && origin.id === this.#options.baseOrigin)
+    if (authHeaders !== null && this.#options.trusted.includes(origin.id))
       complete = { ...complete, headers: [...complete.headers, ...authHeaders], http1: null };
     this.context.sent = complete;
     if (isFirst) this.context.recorder?.request(complete);
@@ -223,14 +223,12 @@ export class Call extends TimedStep implements ExchangeHandler, RequestChain {
     if (this.#redirects === maxRedirects) return `more than ${maxRedirects} redirects`;
     const [location] = response.headers('location');
     const { use } = this.#request.origin;
-    return followRedirect(this.#request, response.status, location, (url) => this.#client.origin(url, true, use));
+    const originOf = (url: URL): HttpRequest['origin'] => this.#client.origin(url, true, use);
+    return followRedirect(this.#request, response.status, location, originOf, this.#options.trusted);
   }
 
-  #redirect(status: number, next: HttpRequest, nowMs: number): void {
-    if (next.method !== this.#request.method) {
-      this.context.recorder?.count('redirectedToGet');
-      if (correctsAddress(status, this.#request, next)) this.context.recorder?.count('movedToGet');
-    }
+  #redirect(next: HttpRequest, nowMs: number): void {
+    if (next.method !== this.#request.method) this.context.recorder?.count('redirectedToGet');
     this.#redirects++;
     this.context.measured.redirects++;
     this.#sendNext(next, nowMs);
