@@ -57,9 +57,9 @@ export class Runs {
 async function alone(runs: Runs): Promise<string[]> {
   const outcome = await runs.on(1);
   const { hasSetupFailed } = checkRun(runs.plan, outcome, 1, toleranceMs);
-  const { shortfall } = await runs.accept(true);
-  if (shortfall !== undefined) {
-    check(exitCodeOf(outcome.report) !== 0, 'a plan that is refused for its load could not have passed', shortfall);
+  const { refusal = '' } = await runs.accept(true);
+  if (/because none is used twice|cannot start one every/.test(refusal)) {
+    check(exitCodeOf(outcome.report) !== 0, 'a plan that is refused for its load could not have passed', refusal);
     return ['was rightly refused'];
   }
   return [hasSetupFailed ? 'the setup failed' : 'ran'];
@@ -101,13 +101,14 @@ const spread =
 async function unmarked(runs: Runs): Promise<string[]> {
   const marked = await runs.on(1);
   const target = new Target(runs.plan, marked.exchanges);
+  const accepted = await runs.accept(false);
   const outcome = {
-    report: await runAlone(current, await runs.accept(false), target, runs.seed, 1),
+    report: await runAlone(current, accepted, target, runs.seed, 1),
     exchanges: target.exchanges,
   };
   const difference = differenceOf(marked.exchanges, target.exchanges);
   check(difference === null, 'further headers change nothing else', difference!);
-  return checkWarnings(checkRun(runs.plan, outcome, 1, toleranceMs), outcome);
+  return checkWarnings(checkRun(runs.plan, outcome, 1, toleranceMs), outcome, accepted.refusal);
 }
 
 let previous: Build | undefined;

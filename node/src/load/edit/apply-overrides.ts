@@ -96,6 +96,8 @@ function changesOf(document: PlanDocument, overrides: PlanOverrides): readonly C
   return changes;
 }
 
+const pinPath = ['config', 'resolveTargetAddr'];
+
 /** Steps that spell out the old origin move too, or a test of a copy would send some of its load to the original. */
 function baseUrlChanges(text: string, baseUrl: string, files: PlanFiles): readonly Change[] {
   const option = '--base-url';
@@ -108,7 +110,13 @@ function baseUrlChanges(text: string, baseUrl: string, files: PlanFiles): readon
       `${option} cannot move ${fieldOf(path)}, which names the origin of baseUrl in an included file or a template; write only its path there`,
     );
   });
-  return [{ option, path: ['config', 'baseUrl'], value: baseUrl }, ...ofSteps];
+  // The address of one server behind the old host says nothing about another host.
+  const [pinned, own] = [valueAt(document?.value, pinPath), valueAt(document?.value, ['config', 'baseUrl'])].map(
+    String,
+  );
+  const isPinOf = (url: string): boolean => pinned!.toLowerCase().startsWith(`${URL.parse(url)?.hostname ?? ''}:`);
+  const ofPin = isPinOf(own!) && !isPinOf(baseUrl) ? [{ option, path: pinPath, value: undefined }] : [];
+  return [{ option, path: ['config', 'baseUrl'], value: baseUrl }, ...ofSteps, ...ofPin];
 }
 
 function editFor(text: string, { option, path, value, isBare = false, isItem = false }: Change): Edit | null {

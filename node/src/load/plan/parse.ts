@@ -21,6 +21,7 @@ import { lostSpellings } from './build/lost-spellings.ts';
 import { headersAsData } from './files/header-row.ts';
 import { missingFields } from './files/missing-fields.ts';
 import { durationsWithoutUnit } from './rules/duration-rules.ts';
+import { idleKeys } from './select/idle-keys.ts';
 
 /**
  * Parses the text of a plan. Files, object stores, HTTP, the command line and the reducer of the replicated state all
@@ -131,7 +132,8 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Vi
   const plan = withScenarioIteration(built);
   const { warnings } = timestamps;
   const mistaken = (mistakes: readonly Mistake[]): readonly Violation[] => {
-    const ofData = [
+    const own = [
+      ...idleKeys(plan),
       ...timestamps.mistakes,
       ...lostSpellings(plan, document, used.contents),
       ...headersAsData(plan, document.draft, data.tables),
@@ -141,7 +143,7 @@ function check(document: ResolvedDocument, files: PlanFiles, ofYaml: readonly Vi
     ];
     return document.placeMistakes([
       ...durationsWithoutUnit(document),
-      ...placeMistakes([...ofData, ...mistakes], document),
+      ...placeMistakes([...own, ...mistakes], document),
     ]);
   };
   return { plan: document.finish(warnings.length === 0 ? plan : { ...plan, warnings }), wrong, mistaken };

@@ -109,6 +109,8 @@ export function didYouMean(name: string, known: readonly string[]): string | nul
 /** Returns a violation that points at the last key of the path, rather than at its value. */
 export const atKey = (path: Path, message: string): Violation => ({ path, at: 'key', message });
 
+export const allowingBuild = (violation: Violation): Violation => ({ ...violation, allowsBuild: true });
+
 export const missing = (path: Path, hint: string): Violation => ({
   path,
   at: 'parent',

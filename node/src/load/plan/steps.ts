@@ -38,6 +38,7 @@ export {
   sentFields,
   type TextField,
 } from './template/fields.ts';
+export { generalHeaders, headerNamesOf, type HeaderTemplate } from './template/general-headers.ts';
 export {
   headerOf,
   inExpression,

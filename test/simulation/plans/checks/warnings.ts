@@ -28,7 +28,7 @@ const ifSent =
   ({ attempts }: Evidence): boolean =>
     attempts.length === 0 || textsOf(attempts).some(isTrue);
 
-/** What the warnings state, by their codes. Null leaves a case unchecked. */
+/** What the warnings and refusals state, by their codes. Null leaves a case unchecked. */
 const claims: Readonly<Record<string, (evidence: Evidence) => boolean | null>> = {
   branch_never_taken: neverRan,
   list_always_empty: neverRan,
@@ -45,8 +45,6 @@ const claims: Readonly<Record<string, (evidence: Evidence) => boolean | null>> =
           step.request && !step.request.headers && (detail || name).toLowerCase() in chain[0]!.message.headers,
       ),
     ),
-  unused_set: ({ run, name }) =>
-    !usesOf(run.plan).some(({ prefix }) => prefix === `${name}.`) && !mentions(run.plan, `${name}.time`),
   few_rows_used: ({ rows, figures }) => (rows ? new Set(rows).size <= Number(figures['usedRows']) : null),
   // Whether every user starts or keeps its pace, and how often `nextRow` runs, depends on the target.
   too_few_unique_rows: ({ run, name, failedIterations, rows, figures }) =>
@@ -86,24 +84,32 @@ const claims: Readonly<Record<string, (evidence: Evidence) => boolean | null>> =
     if (ofLater.length === 0 || ofLater.includes(null) || run.plan.scenarios.length > 2) return null;
     return ofLater.some((row) => !ofEarlier.includes(row));
   },
-  // The model sends such a variable as text, so the traffic has confirmed the rest.
-  variable_stays_text: ({ run }) => mentions(run.plan, 'string(') || mentions(run.plan, 'urlEncode('),
-
-  // No generated plan has these mistakes.
-  ...Object.fromEntries(
-    [
-      'unknown_variable',
-      'stray_placeholder',
-      'invalid_json_path',
-      'duration_without_unit',
-      'text_used_as_number',
-      'row_is_not_data',
-    ].map((code) => [code, () => false]),
-  ),
+  row_is_not_data: () => false,
+  impossible: () => false,
 };
 
-/** Checks what the report of an unmarked plan says about its requests. Returns a note for each kind of warning. */
-export function checkWarnings(run: Replay, { report }: Outcome): string[] {
+/** The claim of each refusal. Its pattern finds the name and the detail that the subject of a warning would have. */
+const refusals: readonly (readonly [claim: string, message: RegExp])[] = [
+  ['list_sent_as_text', /: "(.*)" sends the list/],
+  ['template_in_body_file', /: "(.*)" would send .* as it is/],
+  ['header_never_sent', /: no step sends (\S+)/],
+  ['login_cleared', /: "(.*)" logs in under "onStart"/],
+  ['row_changes_after_on_start', /: "onStart" of "(?=.*the set "(\w+)")(.*?)"/],
+  ['later_load_gets_other_rows', /: "(?=.* runs after .* the set "(\w+)")(.*?)"/],
+  // No generated plan has these mistakes.
+  ['impossible', /RFC 9535|seconds; write|as a number, but|seems to begin with|sends the text/],
+];
+
+const claimsIn = (refusal: string) =>
+  refusal.split('\n').flatMap((text) =>
+    refusals.flatMap(([code, message]) => {
+      const [found, name = '', detail = ''] = message.exec(text) ?? [];
+      return found === undefined ? [] : { code, subject: `refusal:${name}#${detail}`, text, figures: {} };
+    }),
+  );
+
+/** Checks what the report of an unmarked plan says about its requests, and why the plan is refused. Returns a note for each kind of warning. */
+export function checkWarnings(run: Replay, { report }: Outcome, refusal = ''): string[] {
   if (report.run.ended !== 'completed') return [];
   for (const scenario of report.scenarios)
     for (const { name, distinctRequests } of scenario.steps)
@@ -115,7 +121,7 @@ export function checkWarnings(run: Replay, { report }: Outcome): string[] {
           name,
         );
 
-  const notes = warningsOf(report).map(({ code, subject, text, figures }) => {
+  const notes = [...warningsOf(report), ...claimsIn(refusal)].map(({ code, subject, text, figures }) => {
     const [, scenario, name = '', detail = ''] = /^\w+:?(?:([^#]*)\/)?([^#]*)#?(.*)/.exec(subject)!;
     const set = run.plan.data?.[name];
     const isTrue = claims[code]?.({

@@ -27,7 +27,7 @@ export type Build = typeof Overrides & typeof EventLoop & typeof Handler & typeo
 type Readers = typeof Secrets & typeof MaskPlan & typeof Traffic & typeof Stored & typeof Parse & typeof Warnings;
 export type Accepted = Required<Pick<Standalone.StandaloneOptions, 'plan' | 'planText' | 'files'>> & {
   /** Why the build refuses the plan, which runs all the same. */
-  readonly shortfall?: string;
+  readonly refusal?: string;
 };
 
 const longestRunMs = 3_600_000;
@@ -58,8 +58,8 @@ export async function loadBuild(program: string): Promise<Build> {
 }
 
 /**
- * Returns the plan as the command would run it, or why the build refuses it. A plan that is refused only because its load
- * cannot be sent is returned too, so that a run can show whether that is true.
+ * Returns the plan as the command would run it, or why the build refuses it. A plan that is refused although it could run
+ * is returned too, so that a run can show whether that is true.
  */
 export async function accept(build: Build, written: WrittenPlan): Promise<Accepted | string> {
   const files = mapValues(written.files, (content) => Buffer.from(content).toString('base64'));
@@ -67,8 +67,8 @@ export async function accept(build: Build, written: WrittenPlan): Promise<Accept
     const { text } =
       written.overrides.length > 0 ? build.applyOverrides(written.text, { var: written.overrides }, files) : written;
     const plan = build.withWarnings(build.planOrThrow(build.parsePlan(text, files)));
-    const shortfall = await build.checkPlanHere(text, 'plan', files).then(nothing, String);
-    return { plan, planText: text, files, ...(shortfall && { shortfall }) };
+    const refusal = await build.checkPlanHere(text, 'plan', files).then(nothing, String);
+    return { plan, planText: text, files, ...(refusal && { refusal }) };
   } catch (error) {
     return (error as Error).message;
   }

@@ -136,6 +136,7 @@ scenarios:
       - name: search
         request: { method: GET, path: '/\${term.text}' }
         extract: [{ type: cookie, name: token, cookie: t }]
+      - request: { method: GET, path: /account }
   - name: edit
     load: { model: concurrent, users: '\${editors}', pacing: 30s }
     steps: [*home]

@@ -1,10 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { describeRun } from '../../../../node/src/cli/plan/validate.ts';
 import { get, mix, rate as ownRate, users } from '../../load/plan/a-mix.ts';
-import { changed, minimal, planOf } from '../../load/plan/a-plan.ts';
+import { withWarnings } from '../../../../node/src/load/validate/warnings/plan-warnings.ts';
+import { changed, minimal, planOf, refusalsOf } from '../../load/plan/a-plan.ts';
 
 const rate = (load: string, config = ''): string =>
   changed('{model: concurrent}', load).replace('duration: 10s', `duration: 60s${config}`);
+/** Lists why a plan is refused, or else the warnings that the command prints. */
+const remarksOn = (text: string): readonly string[] =>
+  refusalsOf(text).length > 0
+    ? refusalsOf(text).map((each) => `refused: ${each}`)
+    : describeRun(withWarnings(planOf(text))).flatMap((line) => /^warning +(.*)/.exec(line)?.[1] ?? []);
 const thinking = (text: string, time: string): string => `${text}        thinkTime: ${time}\n`;
 
 describe('what tutti validate says of a run', () => {
@@ -54,7 +60,7 @@ setup: [{ ${get} }]`;
     [
       'too few workers for the rate',
       thinking(rate('{model: rps, target: 75}', '\n  workers: 25'), '3s'),
-      '25 iterations at a time with 3s of think time allow 8.3 iterations/s, not 75; set load.maxInFlight or config.workers to more than 225, or shorten thinkTime',
+      'refused: 25 iterations at a time with 3s of think time allow 8.3 iterations/s, not 75; set load.maxInFlight or config.workers to more than 225, or shorten thinkTime',
     ],
     [
       'iterations that are longer than the run',
@@ -69,20 +75,24 @@ setup: [{ ${get} }]`;
     [
       'Basic credentials that are not encoded',
       changed('path: /', 'path: /, headers: {Authorization: "Basic ann:${user}"}'),
-      '"Step 1" sends a user and a password after "Basic" without base64; write "auth: { type: basic, user: ..., password: ... }" in its scenario',
+      'refused: "Step 1" has a user and a password after "Basic" without base64; write "auth: { type: basic, user: ..., password: ... }" in its scenario, or take a wrong header from a variable',
     ],
     [
       'a path in typographic quotes',
       changed('path: /', 'path: “/”'),
-      'the path of "Step 1" begins with a typographic quote, which is sent; write " or no quotes',
+      'refused: the path of "Step 1" begins with a typographic quote; write " or no quotes, or put a / before a quote that belongs to the path',
     ],
-  ])('is a warning of %s', (_, text, warning) => {
-    expect(describeRun(planOf(text)).filter((line) => line.startsWith('warning'))).toEqual([`warning   ${warning}`]);
+  ])('is a remark on %s', (_, text, remark) => {
+    expect(remarksOn(text)).toEqual([remark]);
   });
 
-  it('is no warning if the workers just suffice', () => {
-    const text = thinking(rate('{model: rps, target: 75}', '\n  workers: 225'), '3s');
-    expect(describeRun(planOf(text))).toHaveLength(1);
+  it.each([
+    ['{model: rps, target: 75, maxInFlight: 225}', 0],
+    ['{model: rps, target: 75, maxInFlight: 25, iterations: 25}', 0],
+    ['{model: rps, maxInFlight: 200, stages: [{target: 75, duration: 30s}, {target: 75, duration: 3s}]}', 1],
+    ['{model: rps, maxInFlight: 200, stages: [{target: 75, duration: 1s}, {target: 0, duration: 1s}]}', 0],
+  ])('is a refusal only if the limit of %s is certain to be reached', (load, count) => {
+    expect(refusalsOf(thinking(rate(load), '3s'))).toHaveLength(count);
   });
 });
 
@@ -120,18 +130,20 @@ describe('what tutti validate says of several loads', () => {
   it.each([
     [
       `${ownRate(10, 'maxInFlight: 5')}, ${thinks('1s')}`,
-      /load "b", 5 iterations .* set load.maxInFlight to more than 10/,
+      /^refused: .*load "b", 5 iterations .* set load.maxInFlight to more than 10/,
     ],
     [`${users(1, 'duration: 10s')}, ${thinks('6s')}`, /a load of 10s .* set its load.duration to at least 12s/],
     [`${users(1, 'pacing: 4s')}, ${thinks('3s')}`, null],
-    [users(1, 'pacing: 1s, iterationsPerUser: 20, duration: 3s'), /only 3 of its 20 iterationsPerUser; .* 20s/],
+    [
+      users(1, 'pacing: 1s, iterationsPerUser: 20, duration: 3s'),
+      /^refused: .*only 3 of its 20 iterationsPerUser; .* 20s/,
+    ],
     [users(1, 'pacing: 1s, iterationsPerUser: 3, duration: 3s'), null],
     [users(2, 'regions: { eu: 90, us: 10 }'), /the region "us" gets no user/],
     [users(10, 'regions: { eu: 90, us: 10 }'), null],
     [`${users(1)}, ${thinks('25s')}, ${onStop}`, /onStop may not finish; set config.gracefulStop to 40s/],
     [`${users(1, 'duration: 50s')}, ${thinks('25s')}, ${onStop}`, null],
-  ])('for %s is the warning %s', (keys, warning) => {
-    const lines = describeRun(planOf(mix([ownRate(1), keys]))).filter((line) => line.startsWith('warning'));
-    expect(lines).toEqual(warning === null ? [] : [expect.stringMatching(warning)]);
+  ])('for %s is the remark %s', (keys, remark) => {
+    expect(remarksOn(mix([ownRate(1), keys]))).toEqual(remark === null ? [] : [expect.stringMatching(remark)]);
   });
 });

@@ -1,4 +1,4 @@
-import { authFieldsOf, authHeaderOf, authsOf, readsOf, requestOf } from '../../plan/steps.ts';
+import { authFieldsOf, authHeaderOf, authsOf, readsOf, requestOf, headerNamesOf } from '../../plan/steps.ts';
 import { columnVariables, variablesUnsetAt } from '../../plan/flow.ts';
 import { formOf, type Auth, type NameValue, type Plan, type Scenario, type Step } from '../../plan/plan.ts';
 import { isSecretName, parseTemplate, type Template } from '../../syntax/template.ts';
@@ -7,7 +7,6 @@ import type { Authorizer, Credentials, MissingCredentials } from '../scenario/fl
 import { FieldValues } from '../scenario/values/field-values.ts';
 import type { Variables } from '../scenario/values/variables.ts';
 import type { TokenCache, TokenRequest, TokenResult } from './token-cache.ts';
-import { headerNamesOf } from '../protocols/request/request-headers.ts';
 
 type Tokens = Pick<TokenCache, 'usable' | 'get'>;
 

@@ -4,7 +4,7 @@ import { authHeaderOf, signedAudienceProblem } from '../auth.ts';
 import { contradictions, isReversed } from './contradictions.ts';
 import type { PlanTables } from '../files/read-tables.ts';
 import { regexProblem } from '../../syntax/values/regex.ts';
-import { fieldOf, type Violation, type Path, didYouMean, atKey, missing } from '../problems.ts';
+import { fieldOf, type Violation, type Path, didYouMean, atKey, missing, allowingBuild } from '../problems.ts';
 import { planLimits } from '../limits.ts';
 import {
   allSteps,
@@ -58,12 +58,12 @@ export function ruleViolations(
     ...headerViolations(Array.isArray(config?.customHeaders) ? [] : customHeaders(config), ['config', 'customHeaders']),
     ...authViolations(config?.auth, ['config'], generalHeaders),
     ...scenarios.flatMap(({ auth }, index) => authViolations(auth, ['scenarios', index], generalHeaders)),
-    ...originViolations(plan),
+    ...originViolations(plan).map(allowingBuild),
     ...constantViolations(plan),
     ...ownMetricViolations(plan),
     ...dataViolations(plan, data, variables),
     ...variables.violations,
-    ...spellingViolations(document, data, variables.expressions),
+    ...spellingViolations(document, data, variables.expressions).map(allowingBuild),
     ...countViolations(plan),
     ...loadViolations(document),
     ...thresholdViolations(plan),

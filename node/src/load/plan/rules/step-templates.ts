@@ -4,7 +4,7 @@ import type { Reading } from '../../syntax/expression/readings.ts';
 import { namesIn, referencesIn } from '../../syntax/expression-text.ts';
 import { planLimits } from '../limits.ts';
 import { expressionAdvice } from '../other-tools/words.ts';
-import type { Violation, Path } from '../problems.ts';
+import { type Violation, type Path, allowingBuild } from '../problems.ts';
 import {
   scanRegexTemplate,
   isExpression,
@@ -64,8 +64,7 @@ export class TemplateChecker {
     if (!template.text.includes('${')) return;
     const before = this.violations.length;
     this.#template(template, scope);
-    if (mayMeanText(template.path))
-      this.violations.push(...this.violations.splice(before).map((each) => ({ ...each, allowsBuild: true as const })));
+    if (mayMeanText(template.path)) this.violations.push(...this.violations.splice(before).map(allowingBuild));
   }
 
   #template({ path, text, at = 'value', syntax }: PlacedTemplate, scope: Scope): void {

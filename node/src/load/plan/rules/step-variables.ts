@@ -1,5 +1,5 @@
 import { clip } from '../../../lib/text/clip.ts';
-import { atKey, type Path, type Violation } from '../problems.ts';
+import { atKey, type Path, type Violation, allowingBuild } from '../problems.ts';
 import {
   isRow,
   stepsAt,
@@ -151,7 +151,7 @@ function unclearMisses({ step, path }: PlacedStep, { known, possible }: Scope): 
     // With `until`, the extractions run before the assertions.
     if (step.repeat?.until === undefined && step.assertions?.some((each) => demands(each, extraction))) return [];
     const message = `\${${clip(name)}} may already have a value here; for a response without a new one, add "keep: true" to keep that value, or "keep: false" to unset it`;
-    return { path: [...own, 'name'], message };
+    return allowingBuild({ path: [...own, 'name'], message });
   });
 }
 

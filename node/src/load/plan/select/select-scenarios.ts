@@ -7,13 +7,14 @@ import { requestOf } from '../kinds/kinds.ts';
 import { areAllElsewhere } from '../origins.ts';
 import type { Plan } from '../plan.ts';
 import type { Path } from '../problems.ts';
-import { at, listAt, textsIn } from '../raw-values.ts';
+import { at, listAt, textsIn, entriesAt } from '../raw-values.ts';
 import { schedulesOf } from '../schedules.ts';
 import { scanTemplate, variablesOf } from '../../syntax/template.ts';
 import { type BaselineThreshold, streamMetrics, type Threshold } from '../thresholds.ts';
 import { type Edit, editable, editAt, edited } from '../yaml/edit.ts';
 import { choosesStep } from '../step-classes.ts';
 import { newPredecessors, type Replacement, withPossibleTimes } from './skipped-loads.ts';
+import { idleKeys } from './idle-keys.ts';
 
 /**
  * Returns the text of a valid plan with only the named scenarios, and without all that only the others use. Throws
@@ -47,6 +48,7 @@ export function selectScenarios(original: string, plan: Plan, names: readonly st
     ({ name }) => !sequencesOf(rest).some((each) => mayRecord(plan, name, each)),
   );
   const addresses = sequencesOf(rest).flatMap(({ steps }) => steps.flatMap((step) => requestOf(step)?.path ?? []));
+  const idle = idleKeys(rest).map(({ keys }) => keys!);
   const selected = without(
     text,
     [
@@ -58,15 +60,38 @@ export function selectScenarios(original: string, plan: Plan, names: readonly st
       ...lostSets.map(({ name }) => ['data', name]),
       ...(needsOthers(plan.auth) || areAllElsewhere(plan, addresses) ? [['config', 'auth']] : []),
       ...idleThresholds(plan, isKept, keepsTimes),
+      ...idle,
     ],
     newPredecessors(document.value, plan, isKept),
   );
   const headers = plan.headers
-    .filter(({ value }) => !needsOthers(value))
+    .filter(({ name, value }) => !needsOthers(value) && !idle.some((path) => path[2] === name))
     .map(({ name, value }) => [name, value] as const);
-  if (headers.length === plan.headers.length) return selected;
-  const edit = editAt(selected, ['config', 'customHeaders'], JSON.stringify(Object.fromEntries(headers)));
-  return edited(selected, edit as Edit);
+  const hidden = idle.filter(([key]) => key === 'variables').map(([, name]) => name!);
+  const lean = withoutIdleProfileValues(selected, hidden);
+  if (headers.length === plan.headers.length) return lean;
+  const edit = editAt(lean, ['config', 'customHeaders'], JSON.stringify(Object.fromEntries(headers)));
+  return edited(lean, edit as Edit);
+}
+
+/**
+ * A profile may set a variable that only a lost scenario used, which would look like a typo. So this declares the variables
+ * of the chosen profile, and removes the undeclared ones of the others. It also removes the `hidden` ones.
+ */
+function withoutIdleProfileValues(text: string, hidden: Path): string {
+  const root = editable(text)!.document.value;
+  const values = entriesAt(root, 'profiles').flatMap(([profile]) =>
+    entriesAt(at(root, 'profiles'), profile)
+      .filter(([name]) => at(at(root, 'variables'), name) === undefined)
+      .map(([name]) => ({ name, profile, isKept: profile === at(root, 'profile') && !hidden.includes(name) })),
+  );
+  const lost = values.filter(({ isKept }) => !isKept).map(({ profile, name }) => ['profiles', profile, name]);
+  return values
+    .filter(({ isKept }) => isKept)
+    .reduce(
+      (each, { name }) => edited(each, editAt(each, ['variables', name], '""') as Edit),
+      lost.length === 0 ? text : without(text, lost, []),
+    );
 }
 
 /** Returns whether any load gives a region the weight 0. */

@@ -1,14 +1,13 @@
 import { orNull } from '../../../lib/or-null.ts';
 import { unpack } from '../../../lib/packed.ts';
 import { decodeText } from '../../../lib/text/decode-text.ts';
-import { headerNamesOf } from '../../generator/protocols/request/request-headers.ts';
 import { sequencesOf, variablesKnownIn } from '../../plan/flow.ts';
 import type { Plan, Scenario, Step } from '../../plan/plan.ts';
 import { planLimits } from '../../plan/limits.ts';
 import { functionNames } from '../../syntax/expression-text.ts';
 import { isSecretName, scanTemplate, variablesOf } from '../../syntax/template.ts';
 import { hasVariableMethod } from '../../syntax/values/methods.ts';
-import { headerOf, requestOf, type RequestSpec } from '../../plan/steps.ts';
+import { headerOf, requestOf, type RequestSpec, headerNamesOf } from '../../plan/steps.ts';
 import type { Mistake } from '../../plan/mistake.ts';
 
 /** What is wrong with one step, and where in it. */

@@ -5,7 +5,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { callsOf, functionNames, termsOf } from '../../syntax/expression-text.ts';
 import { generalFields, readsOf } from '../../plan/steps.ts';
 import { builtinVariables } from '../../syntax/template.ts';
-import { readsIn, type SequenceUses, type Use } from '../variable-uses.ts';
+import { type SequenceUses, type Use } from '../variable-uses.ts';
 import { type Mistake, placeOfTable } from '../../plan/mistake.ts';
 import { TableRows } from '../../plan/rows.ts';
 
@@ -14,7 +14,6 @@ export function variableMistakes(plan: Plan, uses: readonly SequenceUses[]): rea
   return [
     ...templatesInVariables(plan),
     ...templatesInRows(plan),
-    ...hiddenByColumns(plan, uses),
     ...uses.filter(({ sequence }) => plan.scenarios.includes(sequence)).flatMap((each) => lostChanges(plan, each)),
     ...uses.flatMap(templatesInNames),
     ...uses.flatMap(impossibleValues),
@@ -51,22 +50,6 @@ function templatesInRows(plan: Plan): readonly Mistake[] {
       fragment: '${',
       unlessWritten: [...path, 'path'],
       message: `test data are not templates, so the \${...} in row 1 of ${table.name} would stay text; write it in the step instead, or move the rows to a file if you mean the text`,
-    };
-  });
-}
-
-/** A variable that some scenario does see is a default for the scenarios without data. */
-function hiddenByColumns(plan: Plan, uses: readonly SequenceUses[]): readonly Mistake[] {
-  const readers = uses.map(({ sequence: { data }, all }) => ({
-    table: data && plan.tables![data.table],
-    reads: readsIn(all),
-  }));
-  return (plan.variables ?? []).flatMap(({ name }) => {
-    const tables = readers.filter(({ reads }) => reads.has(name)).map(({ table }) => table);
-    if (tables.length === 0 || !tables.every((table) => table?.columns.includes(name))) return [];
-    return {
-      keys: ['variables', name],
-      message: `a column of ${clip(tables[0]!.name, 200)} hides the variable ${clip(name)}, so its value in "variables", a profile or --var would not be sent; rename or remove one of the two`,
     };
   });
 }

@@ -1,16 +1,10 @@
 import type { Cookie } from 'tough-cookie';
-import { columnVariables, variablesUnsetAt } from '../../../plan/flow.ts';
 import type { Plan, Step } from '../../../plan/plan.ts';
-import { parseTemplate, variablesOf, type Template } from '../../../syntax/template.ts';
+import { parseTemplate } from '../../../syntax/template.ts';
 import { acceptedCodings } from '../../http/body/content-coding.ts';
 import type { HttpRequest } from '../../http/request.ts';
 import type { RequestBody } from './request-body.ts';
-import { requestOf } from '../../../plan/steps.ts';
-
-export interface HeaderTemplate {
-  readonly name: string;
-  readonly value: Template;
-}
+import { generalHeaders, headerNamesOf, type HeaderTemplate, requestOf } from '../../../plan/steps.ts';
 
 /**
  * Combines the headers of the plan and the step; the step's headers take precedence. Adds User-Agent, Accept,
@@ -34,24 +28,6 @@ export function compileHeaders(plan: Plan, step: Step, body: RequestBody | null)
     ...general,
     ...requestOf(step)!.headers.map(({ name, value }) => ({ name, value: parseTemplate(value) })),
   ];
-}
-
-/** Returns the headers of `customHeaders` that a step sends. */
-export function generalHeaders(plan: Plan, step: Step): readonly HeaderTemplate[] {
-  const names = headerNamesOf(step);
-  const unset = plan.headers.some(({ value }) => value.includes('${')) ? variablesUnsetAt(plan, step) : new Set();
-  return plan.headers
-    .map(({ name, value }) => ({ name, value: parseTemplate(value) }))
-    .filter(
-      ({ name, value }) =>
-        !names.has(name.toLowerCase()) && !variablesOf(value, columnVariables(plan)).some((each) => unset.has(each)),
-    );
-}
-
-/** Returns the headers that the step sets or leaves out, in lower case. */
-export function headerNamesOf(step: Step): Set<string> {
-  const { headers = [], withoutHeaders = [] } = requestOf(step) ?? {};
-  return new Set([...headers.map(({ name }) => name.toLowerCase()), ...withoutHeaders]);
 }
 
 /** Adds cookies to a request. The request's own Cookie header takes precedence over cookies with the same names. */

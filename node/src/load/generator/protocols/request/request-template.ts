@@ -2,12 +2,20 @@ import type { NameValue, Plan, Step } from '../../../plan/plan.ts';
 import { isClientHeader, withClientBehaviour } from '../../http/client-headers.ts';
 import type { HttpRequest, ParseOptions } from '../../http/request.ts';
 import { renderWith } from '../../scenario/values/field-values.ts';
-import { headerOf, requestOf, strayCredentials, textValuesAt, trustedOrigins } from '../../../plan/steps.ts';
+import {
+  headerOf,
+  requestOf,
+  strayCredentials,
+  textValuesAt,
+  trustedOrigins,
+  type HeaderTemplate,
+  generalHeaders,
+} from '../../../plan/steps.ts';
 import type { StepRecorder } from '../../scenario/sent/step-recorder.ts';
 import type { StepContext } from '../../scenario/step-protocol.ts';
 import type { Random } from '../../scenario/values/random.ts';
 import { compileBody, type RequestBody } from './request-body.ts';
-import { compileHeaders, generalHeaders, type HeaderTemplate } from './request-headers.ts';
+import { compileHeaders } from './request-headers.ts';
 import { compileMethod } from './request-method.ts';
 import { credentialHeader } from '../../../syntax/values/headers.ts';
 import { hasVariableMethod } from '../../../syntax/values/methods.ts';

@@ -1,5 +1,5 @@
 import { monotonicMs } from '../../../../../lib/clock.ts';
-import { type GrpcStep, omit, type ReflectedCall, trustedOrigins } from '../../../../plan/steps.ts';
+import { type GrpcStep, omit, type ReflectedCall, trustedOrigins, headerNamesOf } from '../../../../plan/steps.ts';
 import type { NameValue, Plan } from '../../../../plan/plan.ts';
 import { parseTemplate } from '../../../../syntax/template.ts';
 import type { TrafficMask } from '../../../../secrets/traffic-mask.ts';
@@ -8,7 +8,6 @@ import { HeaderSelection } from '../../../http/header-selection.ts';
 import type { HttpRequest } from '../../../http/request.ts';
 import type { RunContext } from '../../../run-context.ts';
 import { Variables } from '../../../scenario/values/variables.ts';
-import { headerNamesOf } from '../../request/request-headers.ts';
 import { RequestTemplate } from '../../request/request-template.ts';
 import { grpcHeaders } from '../call-reader.ts';
 import { asCall } from '../grpc-protocol.ts';
